@@ -2,7 +2,8 @@
 //! [`cli::run`].
 //!
 //! # Layout
-//! Each module may use those above it, never those below.
+//! Each module may use those above it, never those below. Those above [`worker`] are re-exported
+//! from the workspace crates in `src/types`, `src/model`, `src/media`, `src/render` and `src/store`.
 //! - [`file_kind`]: what a file is, by its first bytes.
 //! - [`output`]: the kinds of files that renders become.
 //! - [`composition`]: what clients send: parsing, validation, identity.
@@ -19,19 +20,16 @@
 
 pub mod app;
 pub mod cli;
-pub mod composition;
 pub mod edge;
-pub mod file_kind;
 pub mod internal;
-pub mod media;
-pub mod output;
-pub mod plan;
-pub mod render;
 pub mod roles;
-pub mod scene;
 pub mod settings;
-pub mod store;
 pub mod telemetry;
-pub mod timeline;
 pub mod webhook;
 pub mod worker;
+
+pub use framelane_media as media;
+pub use framelane_model::{composition, output, plan, scene, timeline};
+pub use framelane_render as render;
+pub use framelane_store as store;
+pub use framelane_types::file_kind;

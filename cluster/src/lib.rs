@@ -23,12 +23,11 @@ pub mod codec;
 pub mod command;
 pub mod coordinator;
 mod digest;
-pub mod disk_space;
-pub mod model;
 mod raft;
 pub mod replica;
 pub mod state;
 
 pub use coordinator::Coordinator;
+pub use framelane_types::{self as model, disk_space};
 pub use replica::ReadReplica;
 pub use state::State;

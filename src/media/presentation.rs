@@ -8,7 +8,7 @@ mod irregular;
 
 use super::MediaError;
 use super::container::{Clock, Contents, Edit, Packet, Track, TrackKind};
-use crate::timeline::{FrameTable, Notice};
+use framelane_model::timeline::{FrameTable, Notice};
 
 /// Pictures of a track that are decoded and shown.
 #[derive(Debug, Clone, PartialEq)]

@@ -12,7 +12,7 @@ use super::{
     FrameTable, JoinSettings, MediaEngine, MediaError, MediaInfo, MixPlan, PixelFormat, Plane,
     VideoInfo, YuvColor,
 };
-use crate::composition::time::FrameRate;
+use framelane_model::composition::time::FrameRate;
 
 /// Bytes of the index at the beginning of a picture.
 const INDEX_BYTES: usize = 8;
@@ -280,7 +280,7 @@ fn broken(error: &serde_json::Error) -> MediaError {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::output::{Coding, Container, VideoCodec};
+    use framelane_model::output::{Coding, Container, VideoCodec};
 
     const CODING: Coding = Coding {
         codec: Some(VideoCodec::H264),

@@ -32,10 +32,10 @@ fn grown(rect: PixelRect, width: u32, height: u32) -> PixelRect {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::render::Picture;
-    use crate::render::pixels::{index, rgba_frame};
-    use crate::scene::Layer;
-    use crate::scene::testing::{layer, scene, shift};
+    use crate::Picture;
+    use crate::pixels::{index, rgba_frame};
+    use crate::testing::{layer, scene, shift};
+    use framelane_model::scene::Layer;
 
     fn at(x: f64, y: f64, width: u32, height: u32) -> (Layer, Picture) {
         let layer = layer((f64::from(width), f64::from(height)), shift(x, y));

@@ -3,7 +3,7 @@
 
 use super::PixelRect;
 use super::pixels::whole;
-use crate::scene::{Homography, Layer, Rect};
+use framelane_model::scene::{Homography, Layer, Rect};
 
 /// Most texels that a pixel of a tilted layer reads to each side. Towards the horizon there is no end to them.
 const WIDEST: f64 = 32.0;
@@ -334,7 +334,7 @@ fn snap(value: f64) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scene::testing::{layer, shift};
+    use crate::testing::{layer, shift};
 
     fn placed(layer: &Layer, texels: (u32, u32)) -> Placement {
         place(layer, texels, &layer.area).unwrap()

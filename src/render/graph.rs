@@ -8,7 +8,7 @@ use super::geometry::Placement;
 use super::offscreen::{self, Offscreen};
 use super::pixels::premultiplied;
 use super::{Picture, PixelRect};
-use crate::scene::{Layer, Node, Scene};
+use framelane_model::scene::{Layer, Node, Scene};
 
 /// Draws that make one region of the canvas.
 #[derive(Debug, Clone, PartialEq)]

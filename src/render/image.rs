@@ -17,10 +17,10 @@ use image::{DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Li
 use super::jpeg::{self, Strictly, strictly};
 use super::pixels::rgba_frame;
 use super::{RenderError, icc};
-use crate::file_kind;
-use crate::media::{Frame, FrameSource};
-use crate::timeline::{FrameTable, Matrix, MediaInfo, Notice, VideoInfo, YuvColor};
 use animation::Course;
+use framelane_media::{Frame, FrameSource};
+use framelane_model::timeline::{FrameTable, Matrix, MediaInfo, Notice, VideoInfo, YuvColor};
+use framelane_types::file_kind;
 use svg::Svg;
 
 pub use animation::Animation;

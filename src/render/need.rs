@@ -7,7 +7,7 @@ use super::change::Changing;
 use super::graph::{Draw, Source};
 use super::offscreen::Offscreen;
 use super::{Picture, PixelRect};
-use crate::media::PixelFormat;
+use framelane_media::PixelFormat;
 
 /// Bytes of a pixel of the canvas, and of what is mixed for it.
 const CANVAS: u64 = 4;

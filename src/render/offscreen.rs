@@ -9,8 +9,8 @@ use shaders::raster::Pass;
 use super::geometry::{Placement, Quad, drawn_region, place};
 use super::pixels::premultiplied;
 use super::{Part, Picture};
-use crate::composition::Rgba;
-use crate::scene::{Camera, Content, Decoration, Homography, Layer, Rect};
+use framelane_model::composition::Rgba;
+use framelane_model::scene::{Camera, Content, Decoration, Homography, Layer, Rect};
 
 /// Most pixels along a side of such a picture.
 const LONGEST: f64 = 8192.0;

@@ -6,8 +6,8 @@ use bytes::{Bytes, BytesMut};
 use super::pixels::{index, row};
 use super::yuv::round_to_byte;
 use super::{PixelRect, RenderError};
-use crate::media::{Frame, PixelFormat, Plane, luma_and_differences};
-use crate::timeline::YuvColor;
+use framelane_media::{Frame, PixelFormat, Plane, luma_and_differences};
+use framelane_model::timeline::YuvColor;
 
 /// A premultiplied RGBA region made ready for blending into frames of one format.
 #[derive(Debug, Clone)]
@@ -252,8 +252,8 @@ impl Source<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::render::pixels::{i420_frame, rgba_frame};
-    use crate::render::yuv::i420_from_rgba;
+    use crate::pixels::{i420_frame, rgba_frame};
+    use crate::yuv::i420_from_rgba;
 
     fn base() -> Frame {
         let plane = |count: usize, seed: usize| {

@@ -1,11 +1,11 @@
 //! How a frame's pixels come about.
 
-use cluster::model::Digest;
+use framelane_types::Digest;
 use serde::{Deserialize, Serialize};
 use shaders::catalogue::Blend;
 
 use super::geometry::place;
-use crate::scene::{Camera, Content, Node, Scene};
+use framelane_model::scene::{Camera, Content, Node, Scene};
 
 /// A way to a frame's pixels. All of them give the pixels that the scene means; the first that is open to
 /// a frame costs least.
@@ -98,8 +98,8 @@ mod tests {
     use shaders::catalogue::BLENDS;
 
     use super::*;
-    use crate::scene::Layer;
-    use crate::scene::testing::{layer, scene, shift};
+    use crate::testing::{layer, scene, shift};
+    use framelane_model::scene::Layer;
 
     const CLIP: Digest = Digest([1; 32]);
 

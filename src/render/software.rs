@@ -7,7 +7,7 @@ use super::geometry::{Placement, overlap};
 use super::graph::{Draw, Graph, Source};
 use super::pixels::{self, index, is_whole, rgba_frame, whole};
 use super::{Picture, PixelRect, RenderError};
-use crate::media::{Frame, PixelFormat};
+use framelane_media::{Frame, PixelFormat};
 
 /// A layer's colour is rounded to whole codes before it is blended. A little more than a half
 /// sends exact halves up, where single precision on a GPU would send them either way.
@@ -180,10 +180,10 @@ mod tests {
     use shaders::catalogue::BLENDS;
 
     use super::*;
-    use crate::composition::Rgba;
-    use crate::render::reference;
-    use crate::scene::testing::layer;
-    use crate::scene::{Homography, Layer, Node, Rect, Scene};
+    use crate::reference;
+    use crate::testing::layer;
+    use framelane_model::composition::Rgba;
+    use framelane_model::scene::{Homography, Layer, Node, Rect, Scene};
 
     /// A picture of coloured noise.
     fn picture(width: u32, height: u32, seed: u32, area: Rect) -> Picture {

@@ -6,7 +6,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use cluster::model::Digest;
+use framelane_types::Digest;
 use shaders::pose::UnitPose;
 use shaders::programs::table::Table;
 
@@ -14,10 +14,10 @@ use super::image::{decode_image, draw_vector};
 use super::pixels::rgba_frame;
 use super::text::{Drawing, TextEngine, TextPicture};
 use super::{Picture, RenderError, lut};
-use crate::composition::{ElementKind, TextStyle};
-use crate::media::Frame;
-use crate::scene::{Content, Decoration, Homography, Layer, Rect, Scene};
-use crate::timeline::Timeline;
+use framelane_media::Frame;
+use framelane_model::composition::{ElementKind, TextStyle};
+use framelane_model::scene::{Content, Decoration, Homography, Layer, Rect, Scene};
+use framelane_model::timeline::Timeline;
 
 /// Of a text that moves, so many canvases to each side of its box are drawn.
 const CANVASES_ROUND: f64 = 2.0;

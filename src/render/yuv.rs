@@ -2,8 +2,8 @@
 //! processor does. Always `YuvColor::OUTPUT`: BT.709, limited, chroma on the left columns.
 
 use super::pixels::{i420_frame, index, row};
-use crate::media::{Frame, luma_and_differences};
-use crate::timeline::{Matrix, YuvColor};
+use framelane_media::{Frame, luma_and_differences};
+use framelane_model::timeline::{Matrix, YuvColor};
 
 /// The weights of red and blue in luma.
 #[must_use]
@@ -84,8 +84,8 @@ pub(super) fn round_to_byte(value: f32) -> u8 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::render::pixels::rgba_frame;
-    use crate::render::reference::rgba_from_i420;
+    use crate::pixels::rgba_frame;
+    use crate::reference::rgba_from_i420;
 
     fn flat(width: u32, height: u32, color: [u8; 4]) -> Frame {
         rgba_frame(width, height, color.repeat(index(width * height)))

@@ -8,7 +8,7 @@ use std::io::{self, Seek as _, Write as _};
 use std::path::Path;
 use std::sync::LazyLock;
 
-use cluster::model::Digest;
+use framelane_types::Digest;
 use sha2::{Digest as _, Sha256};
 use tokio::runtime::{Builder, Runtime};
 
@@ -171,7 +171,7 @@ fn broken() -> io::Error {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::digest;
+    use crate::digest;
 
     #[tokio::test]
     async fn a_file_has_all_that_was_taken_in_its_order_and_its_hash() {

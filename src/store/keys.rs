@@ -1,7 +1,7 @@
 //! Every object key there is. Keys are made here and nowhere else, so that what a prefix
 //! holds, and who may delete it, can be read off one page.
 
-use cluster::model::{AssetId, Digest, Epoch, EventId, JobId, ObjectKey, TaskKind};
+use framelane_types::{AssetId, Digest, Epoch, EventId, JobId, ObjectKey, TaskKind};
 
 /// Where everything of jobs is.
 pub const JOBS: &str = "jobs/";

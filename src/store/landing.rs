@@ -6,7 +6,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
 use bytes::Bytes;
-use cluster::model::Digest;
+use framelane_types::Digest;
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use tempfile::NamedTempFile;

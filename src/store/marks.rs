@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
-use cluster::disk_space::DiskSpace;
-use cluster::model::ObjectKey;
+use framelane_types::ObjectKey;
+use framelane_types::disk_space::DiskSpace;
 
 use super::keys::COMPOSITION;
 use super::landing::blocking;
@@ -94,7 +94,8 @@ impl Marks {
         )
     }
 
-    pub(crate) fn looking(look: Look, sources_percent: u8, renders_percent: u8) -> Self {
+    /// Like [`Marks::new`], with free space reported by `look`.
+    pub fn looking(look: Look, sources_percent: u8, renders_percent: u8) -> Self {
         Self {
             look,
             sources_percent,

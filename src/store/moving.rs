@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use cluster::model::longest_transfer;
+use framelane_types::longest_transfer;
 use tokio::time::Instant;
 
 use super::StoreError;

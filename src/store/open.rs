@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::model::ObjectKey;
+use framelane_types::ObjectKey;
 
 use super::s3::{S3Options, S3Store};
 use super::{LocalStore, ObjectStore, StoreError, keys};

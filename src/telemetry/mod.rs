@@ -40,10 +40,11 @@ pub enum TelemetryError {
 /// # Errors
 /// [`TelemetryError`] for a filter that cannot be read, or when logging was started before.
 pub fn start_logging(format: LogFormat, filter: &str) -> Result<(), TelemetryError> {
-    let env_filter = EnvFilter::try_new(filter).map_err(|source| TelemetryError::Filter {
-        filter: filter.to_owned(),
-        source,
-    })?;
+    let env_filter =
+        EnvFilter::try_new(crate_targets(filter)).map_err(|source| TelemetryError::Filter {
+            filter: filter.to_owned(),
+            source,
+        })?;
     let lines = tracing_subscriber::fmt()
         .with_env_filter(env_filter)
         // Its own complaint about a line that cannot be written would end the process: it is
@@ -55,4 +56,24 @@ pub fn start_logging(format: LogFormat, filter: &str) -> Result<(), TelemetryErr
         LogFormat::Json => lines.json().flatten_event(true).finish().try_init()?,
     }
     Ok(())
+}
+
+/// Maps the public paths of re-exported crates, such as `framelane::store`, to their log targets.
+fn crate_targets(filter: &str) -> String {
+    ["media", "render", "store"]
+        .iter()
+        .fold(filter.to_owned(), |filter, name| {
+            filter.replace(&format!("framelane::{name}"), &format!("framelane_{name}"))
+        })
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn filters_may_name_re_exported_crates_by_their_public_path() {
+        assert_eq!(
+            super::crate_targets("warn,framelane::store::s3=debug,framelane::edge=info"),
+            "warn,framelane_store::s3=debug,framelane::edge=info"
+        );
+    }
 }

@@ -2,7 +2,7 @@
 
 use super::bits::Bits;
 use super::{Chroma, Coded, Entry};
-use crate::media::container::ColorTags;
+use crate::container::ColorTags;
 
 const SEQUENCE: u8 = 1;
 const FRAME_HEADER: u8 = 3;

@@ -4,7 +4,7 @@
 use super::bits::Bits;
 use super::nal::{Form, unescaped, units};
 use super::{Chroma, Coded, Entry};
-use crate::media::container::ColorTags;
+use crate::container::ColorTags;
 
 /// What of a sequence parameter set is used.
 #[derive(Debug, Clone, Copy, PartialEq)]

@@ -4,7 +4,7 @@ use super::bits::Bits;
 use super::h264::usability;
 use super::nal::{Form, unescaped, units};
 use super::{Chroma, Coded, Entry};
-use crate::media::container::ColorTags;
+use crate::container::ColorTags;
 
 /// A unit's type.
 pub(super) fn kind(unit: &[u8]) -> Option<u8> {

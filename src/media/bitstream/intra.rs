@@ -2,7 +2,7 @@
 //! Theora, H.263.
 
 use super::{Chroma, Coded, Entry};
-use crate::media::container::{Codec, ColorTags};
+use crate::container::{Codec, ColorTags};
 
 pub(super) fn coded(codec: &Codec, _config: &[u8], packet: &[u8]) -> Option<Coded> {
     match codec {

@@ -3,7 +3,7 @@
 use super::bits::Bits;
 use super::nal::next_start_code;
 use super::{Chroma, Coded, Entry};
-use crate::media::container::ColorTags;
+use crate::container::ColorTags;
 
 const PICTURE: u8 = 0x00;
 const SEQUENCE: u8 = 0xb3;

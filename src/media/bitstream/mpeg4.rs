@@ -3,7 +3,7 @@
 use super::bits::Bits;
 use super::mpeg2::headers;
 use super::{Chroma, Coded, Entry};
-use crate::media::container::ColorTags;
+use crate::container::ColorTags;
 
 const LAYERS: std::ops::RangeInclusive<u8> = 0x20..=0x2f;
 const OBJECT: u8 = 0xb5;

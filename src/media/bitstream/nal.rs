@@ -1,7 +1,7 @@
 //! H.264 and H.265 units: their two forms in packets, and their bytes without emulation
 //! prevention.
 
-use crate::media::container::Codec;
+use crate::container::Codec;
 
 /// How units are separated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 use super::h264::{self, Sps};
 use super::nal::next_start_code;
 use super::{Entry, h265, mpeg2, mpeg4};
-use crate::media::container::Codec;
+use crate::container::Codec;
 
 /// The beginning of an access unit in the bytes that were looked at.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 
 use super::bits::Bits;
 use super::{Chroma, Coded, Entry};
-use crate::media::container::ColorTags;
+use crate::container::ColorTags;
 
 fn plain(width: u32, height: u32) -> Coded {
     Coded {

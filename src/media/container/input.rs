@@ -5,7 +5,7 @@ use std::fs::File;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
-use crate::media::MediaError;
+use crate::MediaError;
 
 /// Bytes read ahead at a time.
 const WINDOW: usize = 256 * 1024;

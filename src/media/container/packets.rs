@@ -1,7 +1,7 @@
 //! Reads the bytes of packets.
 
 use super::{Addition, Extent, Input, Packet, Payload, Track};
-use crate::media::MediaError;
+use crate::MediaError;
 
 /// A packet larger than this is damage, whatever size its container states.
 const MAX_PACKET: u32 = 256 * 1024 * 1024;

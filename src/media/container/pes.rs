@@ -9,8 +9,8 @@ use super::{
     AudioFormat, Clock, Codec, Description, Detail, Extent, Finding, MAX_PACKETS, Orientation,
     Packet, PacketFlags, Payload, Track, TrackKind, VideoFormat,
 };
-use crate::media::MediaError;
-use crate::media::bitstream::{Entry, Units};
+use crate::MediaError;
+use crate::bitstream::{Entry, Units};
 
 pub(super) use clock::ProgramClock;
 use clock::{Placed, unwrapped};

@@ -1,12 +1,12 @@
-//! Where the container in a file begins, and which one it is. [`file_kind`](crate::file_kind)
+//! Where the container in a file begins, and which one it is. [`file_kind`](framelane_types::file_kind)
 //! recognises it; what is added here are tags and damage in front of it, and the names of kinds
 //! that are known and not read.
 
 use super::Input;
-pub use crate::file_kind::Container;
-pub(super) use crate::file_kind::transport_stride;
-use crate::file_kind::{LOOK, is_page, text};
-use crate::media::MediaError;
+use crate::MediaError;
+pub use framelane_types::file_kind::Container;
+pub(super) use framelane_types::file_kind::transport_stride;
+use framelane_types::file_kind::{LOOK, is_page, text};
 
 /// Tags in front of a bare format (`ID3v2`) that are passed over; each may be followed by another.
 const MAX_TAGS: usize = 16;

@@ -19,8 +19,8 @@ use super::init::element;
 use super::link::{add, link, location};
 use super::moov::{self, Intended, Priming};
 use super::scratch::Scratch;
-use crate::composition::time::FrameRate;
-use crate::output::{Coding, Container, VideoCodec};
+use framelane_model::composition::time::FrameRate;
+use framelane_model::output::{Coding, Container, VideoCodec};
 
 /// Pictures that may wait for the encoder.
 const AHEAD: usize = 4;

@@ -17,7 +17,7 @@ use super::packets::{Feeding, Part};
 use super::pictures::Decoded;
 use super::sounds;
 use super::stream::Stream;
-use crate::timeline::Notice;
+use framelane_model::timeline::Notice;
 
 /// Pictures that may be decoded until one comes out.
 const TRIES: usize = 3;

@@ -14,7 +14,7 @@ use super::init::element;
 use super::link::{add, link, location};
 use super::moov::{self, Intended, Priming, SOUND_RATE};
 use super::scratch::Scratch;
-use crate::output::{Container, SoundCodec};
+use framelane_model::output::{Container, SoundCodec};
 
 /// Buffers that may wait for the encoder.
 const AHEAD: usize = 20;

@@ -164,7 +164,7 @@ fn turned_plane<const BYTES: usize>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::timeline::YuvColor;
+    use framelane_model::timeline::YuvColor;
 
     /// 4 × 2 luma numbered from 0, chroma 2 × 1.
     fn numbered() -> Frame {

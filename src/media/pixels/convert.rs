@@ -3,8 +3,8 @@
 use super::Native;
 use super::decide::{ColorDecision, Curve};
 use super::rows::{self, Row};
-use crate::media::{Frame, MediaError, PixelFormat, Plane};
-use crate::timeline::{Matrix, YuvColor};
+use crate::{Frame, MediaError, PixelFormat, Plane};
+use framelane_model::timeline::{Matrix, YuvColor};
 
 /// The picture as a frame.
 ///

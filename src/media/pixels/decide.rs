@@ -5,9 +5,9 @@ use std::sync::{Arc, OnceLock};
 
 use super::Layout;
 use super::tone::Lut;
-use crate::media::bitstream::{Chroma, Coded};
-use crate::media::container::{ColorTags, LightLevels};
-use crate::timeline::{Matrix, YuvColor};
+use crate::bitstream::{Chroma, Coded};
+use crate::container::{ColorTags, LightLevels};
+use framelane_model::timeline::{Matrix, YuvColor};
 
 /// Untagged pictures of at least this many lines are taken for BT.709.
 const HD_LINES: u32 = 720;

@@ -6,9 +6,9 @@
 )]
 
 use super::*;
-use crate::media::PixelFormat;
-use crate::media::container::ColorTags;
-use crate::timeline::Matrix;
+use crate::PixelFormat;
+use crate::container::ColorTags;
+use framelane_model::timeline::Matrix;
 
 const COLORS: [[f64; 3]; 7] = [
     [200.0, 80.0, 40.0],
@@ -123,7 +123,7 @@ fn native(layout: Layout, planes: &[(Vec<u8>, usize)]) -> Native<'_> {
 }
 
 /// Red, green and blue of a frame's middle.
-fn shown(frame: &crate::media::Frame) -> [f64; 3] {
+fn shown(frame: &crate::Frame) -> [f64; 3] {
     let at = |plane: usize, x: usize, y: usize| {
         f64::from(frame.planes[plane].data[y * frame.planes[plane].stride + x])
     };
@@ -279,11 +279,11 @@ fn alpha_is_kept_and_colours_are_premultiplied() {
 
 #[test]
 fn the_containers_tag_wins_field_by_field() {
-    let coded = crate::media::bitstream::Coded {
+    let coded = crate::bitstream::Coded {
         width: 8,
         height: 8,
         pixel_aspect: None,
-        chroma: crate::media::bitstream::Chroma::Yuv420,
+        chroma: crate::bitstream::Chroma::Yuv420,
         depth: 8,
         color: ColorTags {
             matrix: Some(9),

@@ -214,8 +214,8 @@ fn method_a(light: [f64; 3], peak: f64) -> [f64; 3] {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::media::container::ColorTags;
-    use crate::media::pixels::{Layout, decide};
+    use crate::container::ColorTags;
+    use crate::pixels::{Layout, decide};
 
     fn decision(transfer: u8) -> ColorDecision {
         let tags = ColorTags {

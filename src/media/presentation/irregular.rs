@@ -7,8 +7,8 @@
 use std::collections::BTreeMap;
 
 use super::Scale;
-use crate::media::container::{Packet, Track};
-use crate::timeline::Notice;
+use crate::container::{Packet, Track};
+use framelane_model::timeline::Notice;
 
 /// A rate is constant when so many of a hundred distances are the usual one.
 const CONSTANT: usize = 95;

@@ -126,7 +126,7 @@ fn sound_starts_behind_its_codec_delay() {
     sound.clock = Clock::hertz(48_000);
     sound.kind = TrackKind::Audio;
     sound.lead = 312;
-    sound.descriptions[0].detail = Detail::Audio(crate::media::container::AudioFormat {
+    sound.descriptions[0].detail = Detail::Audio(crate::container::AudioFormat {
         sample_rate: 48_000,
         ..Default::default()
     });
@@ -185,10 +185,11 @@ fn an_empty_edit_amid_others_shows_nothing_unless_it_is_short() {
         present(&track(film(90), Some(edits)), Moment::ZERO, false).expect("presented")
     };
     let at = |shown: &Presentation, ms: i128| {
-        let time = crate::composition::time::MediaTime::new(ms, 1000);
-        shown
-            .table
-            .at(time, (crate::composition::time::MediaTime::ZERO, time))
+        let time = framelane_model::composition::time::MediaTime::new(ms, 1000);
+        shown.table.at(
+            time,
+            (framelane_model::composition::time::MediaTime::ZERO, time),
+        )
     };
     let long = with_gap(500);
     assert_eq!(at(&long, 90), Some(2));

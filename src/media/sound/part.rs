@@ -4,8 +4,8 @@ use num_rational::Ratio;
 
 use super::super::MediaError;
 use super::{SoundStream, Stereo};
-use crate::composition::time::MediaTime;
-use crate::timeline::SAMPLE_RATE;
+use framelane_model::composition::time::MediaTime;
+use framelane_model::timeline::SAMPLE_RATE;
 
 /// Parts of at most so many samples are kept when they repeat: 2 s. Longer ones are decoded again.
 const KEPT: usize = 96_000;

@@ -265,7 +265,7 @@ fn narrow(value: i128) -> i64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::media::container::{
+    use crate::container::{
         AudioFormat, Description, Orientation, PacketFlags, Payload, TrackKind,
     };
 

@@ -16,8 +16,8 @@ use num_rational::Ratio;
 
 use super::super::MediaError;
 use super::{SoundStream, Stereo};
-use crate::composition::time::MediaTime;
-use crate::timeline::SAMPLE_RATE;
+use framelane_model::composition::time::MediaTime;
+use framelane_model::timeline::SAMPLE_RATE;
 
 /// Samples between the centres of two frames in the output, and half the length of a frame: 15 ms.
 const HOP: usize = 720;

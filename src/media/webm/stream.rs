@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use super::Piece;
-use crate::composition::time::FrameRate;
-use crate::media::MediaError;
-use crate::media::container::{Codec, Contents, Detail, Input, Packets, Track, TrackKind, read};
-use crate::output::{Coding, VideoCodec};
+use crate::MediaError;
+use crate::container::{Codec, Contents, Detail, Input, Packets, Track, TrackKind, read};
+use framelane_model::composition::time::FrameRate;
+use framelane_model::output::{Coding, VideoCodec};
 
 /// Numbers of the tracks.
 const PICTURES: u64 = 1;

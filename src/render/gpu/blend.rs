@@ -6,8 +6,8 @@ use super::device::Gpu;
 use super::draw::{self, Prepared};
 use super::pipelines::{CANVAS, Pipelines};
 use super::pool::Image;
-use crate::render::graph::Draw;
-use crate::render::{PixelRect, RenderError};
+use crate::graph::Draw;
+use crate::{PixelRect, RenderError};
 
 /// Mixes `draw`, whose picture is `picture`, into `target`, which shows `region` of the canvas.
 ///

@@ -6,8 +6,8 @@ use super::device::Gpu;
 use super::draw::{self, Prepared};
 use super::pipelines::{CANVAS, Pipelines};
 use super::pool::Image;
-use crate::render::change::{Changing, Mixed};
-use crate::render::{PixelRect, RenderError};
+use crate::change::{Changing, Mixed};
+use crate::{PixelRect, RenderError};
 
 /// A draw with its texture.
 type Call = (Prepared, Image);

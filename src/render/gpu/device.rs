@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use super::pool::{Image, Origin, Pool, Uniforms};
-use crate::render::RenderError;
+use crate::RenderError;
 
 /// A frame takes milliseconds, on a processor a second; a device silent for longer is gone.
 const DEADLINE: Duration = Duration::from_secs(30);

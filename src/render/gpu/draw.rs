@@ -5,12 +5,12 @@ use shaders::programs::composite::Layer as LayerUniform;
 use super::device::Gpu;
 use super::pipelines::{CANVAS, Pipelines};
 use super::pool::{Image, STEP};
-use crate::render::PixelRect;
-use crate::render::change::PlacedFace;
-use crate::render::geometry::Placement;
-use crate::render::graph::Draw;
-use crate::render::offscreen::{Instance, Offscreen};
-use crate::scene::Homography;
+use crate::PixelRect;
+use crate::change::PlacedFace;
+use crate::geometry::Placement;
+use crate::graph::Draw;
+use crate::offscreen::{Instance, Offscreen};
+use framelane_model::scene::Homography;
 
 /// How a layer's texels are read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

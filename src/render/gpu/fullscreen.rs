@@ -5,7 +5,7 @@ use wgpu::{BindGroupLayout, RenderPipeline, TextureFormat};
 use super::device::Gpu;
 use super::pipelines::{bindings, module, render, texture, uniform};
 use super::pool::Image;
-use crate::render::PixelRect;
+use crate::PixelRect;
 
 /// A program that begins at `vs_fullscreen`. Bound are its uniform, then the textures that it reads.
 #[derive(Debug)]

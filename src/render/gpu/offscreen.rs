@@ -11,8 +11,8 @@ use super::draw::{self, Prepared, narrow};
 use super::passes::Bench;
 use super::pipelines::Pipelines;
 use super::pool::Image;
-use crate::render::RenderError;
-use crate::render::offscreen::Offscreen;
+use crate::RenderError;
+use crate::offscreen::Offscreen;
 
 /// What passes read and write: colours are rounded to 8 bits only on the canvas.
 pub(super) const FORMAT: TextureFormat = TextureFormat::Rgba16Float;

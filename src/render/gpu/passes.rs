@@ -15,7 +15,7 @@ use super::draw::narrow;
 use super::fullscreen::Fullscreen;
 use super::offscreen::{Beside, FORMAT};
 use super::pool::Image;
-use crate::render::RenderError;
+use crate::RenderError;
 
 /// The programs of all passes.
 #[derive(Debug)]

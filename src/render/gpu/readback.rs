@@ -6,11 +6,11 @@ use shaders::programs::planes::RgbToYuv;
 use super::device::Gpu;
 use super::pipelines::Pipelines;
 use super::pool::Image;
-use crate::media::{Frame, PixelFormat, Plane};
-use crate::render::pixels::{index, rgba_frame};
-use crate::render::yuv::even;
-use crate::render::{RenderError, Unfinished};
-use crate::timeline::YuvColor;
+use crate::pixels::{index, rgba_frame};
+use crate::yuv::even;
+use crate::{RenderError, Unfinished};
+use framelane_media::{Frame, PixelFormat, Plane};
+use framelane_model::timeline::YuvColor;
 
 /// Luma samples a shader invocation converts across; rows are padded to whole blocks.
 const BLOCK: u32 = 8;

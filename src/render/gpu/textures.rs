@@ -7,11 +7,11 @@ use wgpu::{TextureFormat, TextureUsages};
 use super::device::Gpu;
 use super::pipelines::Pipelines;
 use super::pool::Image;
-use crate::media::{Frame, PixelFormat};
-use crate::render::pixels::{is_whole, plane_size};
-use crate::render::yuv::coefficients;
-use crate::render::{Picture, RenderError};
-use crate::timeline::YuvColor;
+use crate::pixels::{is_whole, plane_size};
+use crate::yuv::coefficients;
+use crate::{Picture, RenderError};
+use framelane_media::{Frame, PixelFormat};
+use framelane_model::timeline::YuvColor;
 
 /// Textures by picture.
 #[derive(Debug, Default)]

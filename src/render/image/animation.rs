@@ -9,9 +9,9 @@ use image::{DynamicImage, RgbaImage};
 use super::super::{RenderError, icc};
 use super::gif::Gif;
 use super::webp::WebP;
-use crate::media::{Frame, FrameSource, MediaError};
-use crate::render::pixels::rgba_frame;
-use crate::timeline::FrameTable;
+use crate::pixels::rgba_frame;
+use framelane_media::{Frame, FrameSource, MediaError};
+use framelane_model::timeline::FrameTable;
 
 /// Most frames of an animation.
 pub(super) const MOST_FRAMES: usize = 100_000;

@@ -17,9 +17,9 @@ use resvg::usvg::{
 };
 
 use super::super::RenderError;
-use crate::media::Frame;
-use crate::render::pixels::rgba_frame;
-use crate::render::text::bundled_fonts;
+use crate::pixels::rgba_frame;
+use crate::text::bundled_fonts;
+use framelane_media::Frame;
 
 /// Largest file: 32 MiB of text.
 const LARGEST: u64 = 32 << 20;

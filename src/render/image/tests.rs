@@ -138,7 +138,7 @@ fn a_picture_that_lacks_its_end_is_shown_and_called_damaged() {
 #[test]
 fn a_still_is_reported_as_a_track_of_one_frame() {
     let (_folder, path) = saved("a.png", &png(7, 5, [1, 2, 3, 255]));
-    let report = crate::media::Report::of(&probe_image(&path, 100).unwrap());
+    let report = framelane_media::Report::of(&probe_image(&path, 100).unwrap());
     let [track] = &report.tracks[..] else {
         panic!("{report:?}");
     };

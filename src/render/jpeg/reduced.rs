@@ -13,10 +13,7 @@ const MOST_HELD: u64 = 16;
 
 /// The size at which a JPEG of `width` × `height` has at most `max_pixels`; `None` if it has more even at
 /// an eighth.
-pub(in crate::render) fn reduced_size(
-    (width, height): (u32, u32),
-    max_pixels: u64,
-) -> Option<(u32, u32)> {
+pub(crate) fn reduced_size((width, height): (u32, u32), max_pixels: u64) -> Option<(u32, u32)> {
     let sizes = [1, 2, 4, 8].map(|part| (width.div_ceil(part), height.div_ceil(part)));
     let fits = |&(width, height): &(u32, u32)| u64::from(width) * u64::from(height) <= max_pixels;
     sizes.into_iter().find(fits)
@@ -26,7 +23,7 @@ pub(in crate::render) fn reduced_size(
 ///
 /// # Errors
 /// A sentence when it is damaged, of four inks, or would take too much memory.
-pub(in crate::render) fn reduced(
+pub(crate) fn reduced(
     file: &[u8],
     size: (u32, u32),
     max_pixels: u64,

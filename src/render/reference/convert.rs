@@ -1,9 +1,9 @@
 //! Decoded planes to RGBA, by the definition of their numbers.
 
-use crate::media::Frame;
-use crate::render::pixels::{index, plane_size, rgba_frame, round_to_byte, row};
-use crate::render::yuv::coefficients;
-use crate::timeline::YuvColor;
+use crate::pixels::{index, plane_size, rgba_frame, round_to_byte, row};
+use crate::yuv::coefficients;
+use framelane_media::Frame;
+use framelane_model::timeline::YuvColor;
 
 /// Converts an I420 picture to opaque RGBA; chroma is interpolated bilinearly from where its
 /// samples lie.
@@ -86,8 +86,8 @@ impl<'a> Chroma<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::media::stills;
-    use crate::render::pixels::i420_frame;
+    use crate::pixels::i420_frame;
+    use framelane_media::stills;
 
     #[test]
     fn finished_pictures_are_converted_alike() {

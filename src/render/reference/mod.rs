@@ -11,8 +11,8 @@ use super::geometry::Placement;
 use super::offscreen;
 use super::pixels::{index, is_whole, lay_over, premultiplied, rgba_frame, row};
 use super::{Picture, PixelRect, RenderError, yuv};
-use crate::media::{Frame, PixelFormat};
-use crate::scene::{Change, Layer, Node, Scene};
+use framelane_media::{Frame, PixelFormat};
+use framelane_model::scene::{Change, Layer, Node, Scene};
 use sample::Texels;
 
 /// A layer's colour is rounded to whole codes before it is blended. A little more than a half

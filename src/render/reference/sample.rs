@@ -3,9 +3,9 @@
 use shaders::programs::table::Table;
 use shaders::raster::{Beside, Pass, Raster, drawn};
 
-use crate::render::geometry::{Placement, Spot};
-use crate::render::offscreen::Offscreen;
-use crate::render::pixels::whole;
+use crate::geometry::{Placement, Spot};
+use crate::offscreen::Offscreen;
+use crate::pixels::whole;
 
 /// A picture's texels, premultiplied RGBA, 0–255 a channel.
 pub(super) struct Texels {

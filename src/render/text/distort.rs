@@ -7,7 +7,7 @@ use super::parts::Grid;
 use super::raster::Bounds;
 use super::soften::{self, Picture};
 use super::words::Scale;
-use crate::render::pixels::round_to_byte;
+use crate::pixels::round_to_byte;
 
 /// How wide a band of light is, how strong, and how much it leans.
 const BAND: f64 = 0.09;

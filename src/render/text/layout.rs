@@ -7,7 +7,7 @@ use swash::Metrics;
 use super::fonts::{FamilyId, FontId, Fonts, is_ignorable};
 use super::lines;
 use super::shape::{Paragraph, Plans, Shaped};
-use crate::composition::{TextAlign, TextStyle, TextWrap};
+use framelane_model::composition::{TextAlign, TextStyle, TextWrap};
 
 /// One glyph, placed in pixels from the box's left edge and the block's top.
 #[derive(Debug, Clone, Copy, PartialEq)]

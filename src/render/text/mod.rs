@@ -17,12 +17,12 @@ mod words;
 use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use cluster::model::Digest;
 use fonts::Fonts;
 pub(crate) use fonts::bundled_fonts;
 pub use fonts::{
     FaceInfo, FontFiles, FontPlaces, LARGEST_FONT, Library, bundled_faces, fonts_digest, is_font,
 };
+use framelane_types::Digest;
 use layout::{Block, Glyph};
 use paint::Paint;
 use parts::Grid;
@@ -34,10 +34,10 @@ use swash::scale::ScaleContext;
 
 use super::pixels::rgba_frame;
 use super::{Part, RenderError};
-use crate::composition::TextStyle;
-use crate::media::Frame;
-use crate::scene::{Mark, Rect};
-use crate::timeline::{TextBlock, TextMeasure};
+use framelane_media::Frame;
+use framelane_model::composition::TextStyle;
+use framelane_model::scene::{Mark, Rect};
+use framelane_model::timeline::{TextBlock, TextMeasure};
 
 /// Pixels per em beyond which nothing is drawn: an outline's mask would fill the memory.
 const MAX_SIZE: f64 = 16_384.0;

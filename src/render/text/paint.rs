@@ -3,10 +3,10 @@
 use super::Drawing;
 use super::layout::{Block, Line, narrow};
 use super::raster::Bounds;
-use crate::composition::{Rgba, TextDecoration, TextStyle};
-use crate::render::geometry::overlap;
-use crate::render::pixels::round_to_byte;
-use crate::scene::Mark;
+use crate::geometry::overlap;
+use crate::pixels::round_to_byte;
+use framelane_model::composition::{Rgba, TextDecoration, TextStyle};
+use framelane_model::scene::Mark;
 
 /// Radius of the corners behind a marked word in em, where none is given.
 const ROUND: f64 = 0.16;

@@ -7,9 +7,9 @@ use super::raster::Bounds;
 use super::soften::Picture;
 use super::words::{self, Scale};
 use super::{Drawing, distort};
-use crate::render::pixels::rgba_frame;
-use crate::render::{Part, PixelRect};
-use crate::scene::Rect;
+use crate::pixels::rgba_frame;
+use crate::{Part, PixelRect};
+use framelane_model::scene::Rect;
 
 /// Pixels of a row of parts that is not wider than one of them.
 const ROW: usize = 4096;
@@ -55,7 +55,7 @@ pub(super) fn draw(
     paint: impl Fn(&Block) -> Paint,
     mut ink: impl FnMut(&[Glyph], &Paint) -> Option<Picture>,
     (grid, scale): (Grid, Scale),
-) -> Option<(crate::media::Frame, Vec<Part>)> {
+) -> Option<(framelane_media::Frame, Vec<Part>)> {
     let marks = drawing.marks;
     let mut drawn = Vec::new();
     let plates = Paint {
@@ -135,7 +135,7 @@ pub(super) fn draw(
 }
 
 /// Puts parts into rows, each with a transparent pixel round it.
-fn side_by_side(drawn: &[Drawn], grid: Grid) -> (crate::media::Frame, Vec<Part>) {
+fn side_by_side(drawn: &[Drawn], grid: Grid) -> (framelane_media::Frame, Vec<Part>) {
     let widest = drawn.iter().map(|one| one.ink.width() + 2).max();
     let width = widest
         .unwrap_or(1)

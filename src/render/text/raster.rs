@@ -9,8 +9,8 @@ use super::fonts::{Font, Fonts};
 use super::layout::Glyph;
 use super::paint::{Paint, Slab};
 use super::strike::{self, Strike};
-use crate::composition::Rgba;
-use crate::scene::Mark;
+use framelane_model::composition::Rgba;
+use framelane_model::scene::Mark;
 
 /// How far synthesised italics lean, in degrees.
 const SLANT: f32 = 14.0;

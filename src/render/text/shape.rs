@@ -10,7 +10,7 @@ use unicode_script::UnicodeScript;
 use unicode_segmentation::UnicodeSegmentation;
 
 use super::fonts::{Choices, Cut, FontId, Fonts, is_ignorable};
-use crate::composition::TextStyle;
+use framelane_model::composition::TextStyle;
 
 /// Stands for a character that no font has.
 const MISSING: char = '\u{25A1}';

@@ -4,7 +4,7 @@ use swash::FontRef;
 use swash::scale::ScaleContext;
 
 use super::raster::{Bounds, largest_strike};
-use crate::render::pixels::round_to_byte;
+use crate::pixels::round_to_byte;
 
 /// One glyph's bitmap as the font has it.
 pub(super) struct Strike {

@@ -5,7 +5,7 @@ mod files;
 mod scripts;
 
 use super::*;
-use crate::composition::{TextAlign, TextWrap};
+use framelane_model::composition::{ElementKind, Json, Limits, TextAlign, TextWrap, validate};
 
 const EVERYWHERE: Rect = Rect {
     x: -4000.0,
@@ -15,9 +15,16 @@ const EVERYWHERE: Rect = Rect {
 };
 
 fn style(text: &str) -> TextStyle {
-    crate::composition::example(&serde_json::json!({
+    let body = serde_json::json!({"duration": 1, "elements": [{
+        "type": "text", "duration": 1,
         "text": text, "font_size": 20, "text_align": "left", "vertical_align": "top", "leading": 1.5,
-    }))
+    }]});
+    let json = Json::parse(body.to_string().as_bytes()).unwrap();
+    let (mut composition, _) = validate(&json, &Limits::default()).unwrap();
+    let ElementKind::Text(text) = composition.elements.remove(0).kind else {
+        panic!("expected a text element");
+    };
+    text.style
 }
 
 fn drawing(size: (f64, f64)) -> Drawing<'static> {

@@ -6,8 +6,8 @@ use super::layout::{Block, Glyph, Line, SpokenPart, narrow};
 use super::paint::Paint;
 use super::raster::{self, Bounds};
 use super::soften::{self, Picture};
-use crate::composition::Rgba;
-use crate::scene::{Mark, WordLook};
+use framelane_model::composition::Rgba;
+use framelane_model::scene::{Mark, WordLook};
 
 /// Pixels of a text's picture for its lengths.
 #[derive(Debug, Clone, Copy)]
@@ -87,7 +87,7 @@ pub(super) fn seen(picture: Picture, look: &WordLook, scale: Scale) -> Picture {
     };
     if look.opacity < 1.0 {
         for channel in &mut pixels {
-            *channel = crate::render::pixels::round_to_byte(f64::from(*channel) * look.opacity);
+            *channel = crate::pixels::round_to_byte(f64::from(*channel) * look.opacity);
         }
     }
     (bounds, pixels)

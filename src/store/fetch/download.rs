@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use bytes::Bytes;
-use cluster::model::Digest;
+use framelane_types::Digest;
 use reqwest::header;
 use reqwest::{Client, RequestBuilder, Response, StatusCode};
 use tokio::time::{Instant, timeout, timeout_at};
@@ -18,7 +18,7 @@ use super::pace::Pace;
 use super::partial::Partial;
 use super::progress::Meter;
 use super::validators::Known;
-use crate::store::{Marks, Purpose};
+use crate::{Marks, Purpose};
 
 /// A try that brings this much is not held against the server: a long download over a line
 /// that breaks now and then comes to its end.

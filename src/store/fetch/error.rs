@@ -157,17 +157,16 @@ impl FetchError {
     }
 }
 
-impl From<crate::store::StoreError> for FetchError {
-    fn from(error: crate::store::StoreError) -> Self {
+impl From<crate::StoreError> for FetchError {
+    fn from(error: crate::StoreError) -> Self {
         let is_outage = error.is_outage();
         match error {
-            crate::store::StoreError::Full => Self::StorageFull,
-            crate::store::StoreError::Io(source) if is_outage => {
-                Self::StoreOutage(source.to_string())
+            crate::StoreError::Full => Self::StorageFull,
+            crate::StoreError::Io(source) if is_outage => Self::StoreOutage(source.to_string()),
+            crate::StoreError::Io(source) => Self::from_io(&source),
+            other @ (crate::StoreError::NotFound(_) | crate::StoreError::Damaged(_)) => {
+                Self::Storage(other.to_string())
             }
-            crate::store::StoreError::Io(source) => Self::from_io(&source),
-            other @ (crate::store::StoreError::NotFound(_)
-            | crate::store::StoreError::Damaged(_)) => Self::Storage(other.to_string()),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use cluster::model::ObjectRef;
+use framelane_types::ObjectRef;
 use url::Url;
 
 use super::answer::clean;
@@ -11,8 +11,8 @@ use super::error::FetchError;
 use super::progress::{Meter as _, Progress};
 use super::sniff::{LOOK, Sniffed, sniff};
 use super::{Fetcher, Scratch, UNASKED, read_head};
-use crate::store::landing::blocking;
-use crate::store::{hash_file, moving_file};
+use crate::landing::blocking;
+use crate::{hash_file, moving_file};
 
 /// An import that is there.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -28,7 +28,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use cluster::model::{Digest, ObjectKey, ObjectRef};
+use framelane_types::{Digest, ObjectKey, ObjectRef};
 use reqwest::Client;
 use tokio::io::AsyncReadExt;
 use tokio::sync::{Mutex, Semaphore};
@@ -43,7 +43,7 @@ pub use progress::Progress;
 pub use sniff::{LOOK, Sniffed, sniff};
 pub use trim::Needs;
 
-use crate::store::{Marks, ObjectStore, Purpose, StoreError, keys, moving_file};
+use crate::{Marks, ObjectStore, Purpose, StoreError, keys, moving_file};
 use download::{Body, Download, Downloaded};
 use progress::Meter;
 use share::{Direct, ShareService};

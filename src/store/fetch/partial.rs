@@ -3,13 +3,13 @@
 use std::path::Path;
 use std::time::Duration;
 
-use cluster::model::Digest;
+use framelane_types::Digest;
 use reqwest::RequestBuilder;
 use reqwest::header::{self, HeaderMap};
 
 use super::answer::text;
 use super::error::FetchError;
-use crate::store::BulkFile;
+use crate::BulkFile;
 
 /// A file is dated to the second: one that is younger may change again within it.
 const SETTLED: Duration = Duration::from_secs(1);

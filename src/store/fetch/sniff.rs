@@ -1,10 +1,10 @@
 //! The content type of an import or upload, by its first bytes: one of those that uploads are
-//! declared with. [`file_kind`](crate::file_kind) recognises containers of sound and pictures;
+//! declared with. [`file_kind`](framelane_types::file_kind) recognises containers of sound and pictures;
 //! what is added here are images, fonts, colour tables and web pages, and the type's name.
 
-use crate::file_kind::{Container, is_page, text, without_prologue};
+use framelane_types::file_kind::{Container, is_page, text, without_prologue};
 
-pub use crate::file_kind::LOOK;
+pub use framelane_types::file_kind::LOOK;
 
 /// What a file is by its first bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -5,10 +5,10 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use cluster::model::{LogTime, ObjectKey};
+use framelane_types::{LogTime, ObjectKey};
 
 use super::Fetcher;
-use crate::store::{StoreError, keys};
+use crate::{StoreError, keys};
 
 /// The default of `retention.assets`.
 pub(super) const KEPT_UNUSED: Duration = Duration::from_secs(30 * 86_400);

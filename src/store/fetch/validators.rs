@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
-use cluster::model::ObjectRef;
+use framelane_types::ObjectRef;
 use quick_cache::unsync::Cache;
 use serde::{Deserialize, Serialize};
 
@@ -99,7 +99,7 @@ fn write(file: &Path, known: &Cache<String, Known>) -> std::io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use cluster::model::{Digest, ObjectKey};
+    use framelane_types::{Digest, ObjectKey};
 
     use super::*;
 

@@ -82,7 +82,7 @@ fn what_a_crash_left_is_removed_and_what_is_being_written_is_not() {
 async fn uploads_stop_at_their_mark_while_renders_go_on() {
     let directory = tempfile::tempdir().unwrap();
     let look = || {
-        Ok(cluster::disk_space::DiskSpace {
+        Ok(framelane_types::disk_space::DiskSpace {
             available: 260,
             total: 1000,
         })
@@ -102,7 +102,7 @@ async fn uploads_stop_at_their_mark_while_renders_go_on() {
 fn a_look_for_room_takes_none() {
     let directory = tempfile::tempdir().unwrap();
     let look = || {
-        Ok(cluster::disk_space::DiskSpace {
+        Ok(framelane_types::disk_space::DiskSpace {
             available: 1000,
             total: 1000,
         })

@@ -7,9 +7,9 @@ use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::SystemTime;
 
-use cluster::model::{Digest, ObjectKey};
+use framelane_types::{Digest, ObjectKey};
 
-use crate::store::digest;
+use crate::digest;
 
 /// Files in a generation: those of the longest render that there may be. Two generations take some
 /// 4 MB.

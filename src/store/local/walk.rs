@@ -5,10 +5,10 @@ use std::io;
 use std::path::Path;
 use std::time::SystemTime;
 
-use cluster::model::{LogTime, ObjectKey};
+use framelane_types::{LogTime, ObjectKey};
 
 use super::Shared;
-use crate::store::{Listed, StoreError, from_io};
+use crate::{Listed, StoreError, from_io};
 
 impl Shared {
     pub(super) fn list(&self, prefix: &str) -> Result<Vec<Listed>, StoreError> {

@@ -7,14 +7,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use cluster::model::{Digest, ObjectKey, ObjectRef};
+use framelane_types::{Digest, ObjectKey, ObjectRef};
 use futures::StreamExt as _;
 use futures::stream::BoxStream;
 use sha2::{Digest as _, Sha256};
 
 use super::{CHUNK, LocalStore, Shared, fine_if_missing};
-use crate::store::landing::{Landed, Landing};
-use crate::store::{StoreError, from_io};
+use crate::landing::{Landed, Landing};
+use crate::{StoreError, from_io};
 
 /// Where files are written, below the root. No key begins with a dot.
 const INCOMING: &str = ".incoming";

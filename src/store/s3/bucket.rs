@@ -4,13 +4,13 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::model::ObjectKey;
+use framelane_types::ObjectKey;
 use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey};
 use object_store::path::Path;
 use object_store::{BackoffConfig, ClientOptions, RetryConfig};
 
 use super::error;
-use crate::store::StoreError;
+use crate::StoreError;
 
 /// A bucket, and how it is used.
 #[derive(Debug, Clone)]

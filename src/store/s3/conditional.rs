@@ -4,11 +4,11 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::model::ObjectKey;
+use framelane_types::ObjectKey;
 use object_store::{Error, ObjectStore as _, PutMode, PutOptions, PutPayload};
 
 use super::S3Store;
-use crate::store::{ObjectStore as _, StoreError};
+use crate::{ObjectStore as _, StoreError};
 
 /// How long a put with a condition is tried. Servers that know no conditions answer each try with
 /// 501, and the client repeats it as it does with every 5xx.

@@ -4,15 +4,15 @@
 use std::path::Path as FilePath;
 use std::time::Duration;
 
-use cluster::model::{ObjectKey, ObjectRef};
+use framelane_types::{ObjectKey, ObjectRef};
 use object_store::ObjectStoreExt as _;
 use object_store::PutPayload;
 use object_store::path::Path;
 
 use super::bucket::{Bucket, S3Options};
 use super::error;
-use crate::store::open::within;
-use crate::store::{ObjectAbout, StoreError};
+use crate::open::within;
+use crate::{ObjectAbout, StoreError};
 
 /// What a probe puts, and takes away where it may.
 const PROBE: &str = ".framelane-probe";

@@ -2,10 +2,10 @@
 
 use std::io;
 
-use cluster::model::ObjectKey;
+use framelane_types::ObjectKey;
 use object_store::Error;
 
-use crate::store::StoreError;
+use crate::StoreError;
 
 /// Error codes for no room left: S3's own status, and the codes of compatible servers.
 const FULL: [&str; 4] = [

@@ -16,7 +16,7 @@ use std::path::{Path as FilePath, PathBuf};
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::model::{LogTime, ObjectKey, ObjectRef};
+use framelane_types::{LogTime, ObjectKey, ObjectRef};
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt, StreamExt, TryStreamExt};

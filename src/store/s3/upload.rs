@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use cluster::model::{Digest, ObjectKey};
+use framelane_types::{Digest, ObjectKey};
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use object_store::aws::AmazonS3;
@@ -20,8 +20,8 @@ use tokio::task::JoinSet;
 
 use super::bucket::Bucket;
 use super::error;
-use crate::store::landing::blocking;
-use crate::store::{ObjectAbout, StoreError};
+use crate::landing::blocking;
+use crate::{ObjectAbout, StoreError};
 
 /// Parts being sent at a time.
 const IN_FLIGHT: usize = 2;

@@ -5,7 +5,7 @@ use super::wav::track;
 use super::{
     AudioFormat, Codec, Container, Contents, Finding, Input, MAX_PACKETS, Packet, PacketFlags,
 };
-use crate::media::MediaError;
+use crate::MediaError;
 
 /// Samples of one raw block.
 const BLOCK: u32 = 1024;

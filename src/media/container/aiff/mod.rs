@@ -2,7 +2,7 @@
 
 use super::wav::{blocks, track};
 use super::{AudioFormat, Codec, Container, Contents, Finding, Input, PcmFormat};
-use crate::media::MediaError;
+use crate::MediaError;
 
 /// Chunks that are looked at.
 const MAX_CHUNKS: usize = 100_000;

@@ -7,7 +7,7 @@ use stream::Stream;
 
 use super::riff::u32_at;
 use super::{Container, Contents, Finding, Input, MAX_TRACKS};
-use crate::media::MediaError;
+use crate::MediaError;
 
 /// Chunks that are looked at.
 const MAX_CHUNKS: usize = 16_000_000;

@@ -2,7 +2,7 @@
 
 use super::super::riff::WaveFormat;
 use super::super::{Codec, Extent, Input, MAX_PACKETS, Packet, PacketFlags, mp3};
-use crate::media::MediaError;
+use crate::MediaError;
 
 /// Frames of uncompressed sound in one packet.
 const FRAMES: u32 = 4096;

@@ -6,8 +6,8 @@ use super::super::{
     Packet, PacketFlags, Payload, Track, TrackKind, VideoFormat,
 };
 use super::sound;
-use crate::media::MediaError;
-use crate::media::bitstream::{self, Entry};
+use crate::MediaError;
+use crate::bitstream::{self, Entry};
 
 /// A stream while its chunks are gathered.
 pub(super) struct Stream {

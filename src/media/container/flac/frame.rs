@@ -2,7 +2,7 @@
 
 /// `STREAMINFO`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::media::container) struct StreamInfo {
+pub(in crate::container) struct StreamInfo {
     /// Block size of all frames but the last, where it is fixed.
     block: u32,
     /// The largest block.
@@ -11,14 +11,14 @@ pub(in crate::media::container) struct StreamInfo {
     /// 0: not known.
     greatest_frame: u32,
     bits: u32,
-    pub(in crate::media::container) rate: u32,
-    pub(in crate::media::container) channels: u16,
+    pub(in crate::container) rate: u32,
+    pub(in crate::container) channels: u16,
     /// All samples a channel; 0: not known.
-    pub(in crate::media::container) samples: u64,
+    pub(in crate::container) samples: u64,
 }
 
 impl StreamInfo {
-    pub(in crate::media::container) fn read(bytes: &[u8]) -> Option<Self> {
+    pub(in crate::container) fn read(bytes: &[u8]) -> Option<Self> {
         let bytes: &[u8; 34] = bytes.get(..34)?.try_into().ok()?;
         let packed = u64::from_be_bytes(bytes[10..18].try_into().ok()?);
         let rate = u32::try_from(packed >> 44).ok()?;
@@ -53,16 +53,16 @@ impl StreamInfo {
 
 /// One frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::media::container) struct Frame {
+pub(in crate::container) struct Frame {
     /// Its first sample.
     pub(super) first: u64,
     /// Samples a channel.
-    pub(in crate::media::container) samples: u32,
+    pub(in crate::container) samples: u32,
 }
 
 impl Frame {
     /// Reads a frame's header; `None` unless its checksum is right.
-    pub(in crate::media::container) fn read(bytes: &[u8], info: &StreamInfo) -> Option<Self> {
+    pub(in crate::container) fn read(bytes: &[u8], info: &StreamInfo) -> Option<Self> {
         let &[0xff, second, third, fourth, ..] = bytes else {
             return None;
         };

@@ -10,7 +10,7 @@ use super::{
     AudioFormat, ChannelLayout, Codec, Container, Contents, Finding, Input, MAX_PACKETS, Packet,
     PacketFlags,
 };
-use crate::media::MediaError;
+use crate::MediaError;
 
 /// Metadata blocks that are looked at.
 const MAX_BLOCKS: usize = 10_000;

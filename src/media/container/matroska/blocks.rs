@@ -8,7 +8,7 @@ use super::ebml::{Element, header, number, signed, unsigned};
 use super::entry::{Entry, extent};
 use super::is_segment_child;
 use super::lengths::{self, Laced, Lengths};
-use crate::media::MediaError;
+use crate::MediaError;
 
 /// Bytes of a block that its header and lacing may take.
 const HEAD: u64 = 4096;

@@ -3,7 +3,7 @@
 
 use super::super::{Clock, Edit, Track, TrackKind};
 use super::ebml::{child, children, unsigned};
-use crate::media::MediaError;
+use crate::MediaError;
 
 const EDITION: u32 = 0x45b9;
 const ORDERED: u32 = 0x45dd;

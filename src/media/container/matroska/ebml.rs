@@ -1,7 +1,7 @@
 //! EBML elements (RFC 8794): ids, sizes and values.
 
 use super::super::Input;
-use crate::media::MediaError;
+use crate::MediaError;
 
 /// One element's header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

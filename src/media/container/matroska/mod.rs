@@ -13,7 +13,7 @@ use ebml::{child, children, header, text, unsigned};
 use entry::Entry;
 
 use super::{Clock, Container, Contents, Finding, Input, MAX_TRACKS};
-use crate::media::MediaError;
+use crate::MediaError;
 
 const EBML: u32 = 0x1a45_dfa3;
 const SEGMENT: u32 = 0x1853_8067;

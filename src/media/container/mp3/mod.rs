@@ -10,7 +10,7 @@ use super::wav::track;
 use super::{
     AudioFormat, Codec, Container, Contents, Finding, Input, MAX_PACKETS, Packet, PacketFlags,
 };
-use crate::media::MediaError;
+use crate::MediaError;
 
 /// Samples that every decoder is late by, over what the encoder declares.
 const DECODER_DELAY: u64 = 529;

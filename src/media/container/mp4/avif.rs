@@ -5,11 +5,11 @@ use mp4_atom::{Atom, Iinf, Ipma, Iref};
 
 use super::fields::{Fields, boxes, find};
 use super::pictures::detail;
-use crate::media::container::{
+use crate::container::{
     Addition, Clock, Codec, Container, Contents, Description, Detail, Extent, Finding, Input,
     Orientation, Packet, PacketFlags, Payload, Track, TrackKind, VideoFormat,
 };
-use crate::media::{MediaError, bitstream};
+use crate::{MediaError, bitstream};
 
 /// The item descriptions may be so large.
 const LARGEST: u64 = 16 << 20;
@@ -34,7 +34,7 @@ fn invalid(what: &str) -> MediaError {
 }
 
 /// Takes the file apart.
-pub(in crate::media::container) fn read(input: &mut Input) -> Result<Contents, MediaError> {
+pub(in crate::container) fn read(input: &mut Input) -> Result<Contents, MediaError> {
     let (begin, length, moves) = descriptions(input)?;
     let meta = input.exact(begin, length)?.to_vec();
     let items = Items::read(&meta, begin).ok_or_else(|| invalid("does not describe its items"))?;

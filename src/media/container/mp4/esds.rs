@@ -1,7 +1,7 @@
 //! Elementary stream descriptors (ISO 14496-1 §7.2.6): what an `mp4v` or `mp4a` entry carries.
 
 use super::fields::Fields;
-use crate::media::container::Codec;
+use crate::container::Codec;
 
 /// A decoder's configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]

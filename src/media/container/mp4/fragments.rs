@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use super::fields::{Fields, boxes, find};
 use super::movie::Traced;
 use super::samples::{Frames, push};
-use crate::media::MediaError;
-use crate::media::container::{MAX_PACKETS, Packet, PacketFlags};
+use crate::MediaError;
+use crate::container::{MAX_PACKETS, Packet, PacketFlags};
 
 /// Defaults of a track's fragments (`trex`).
 #[derive(Debug, Clone, Copy, Default)]

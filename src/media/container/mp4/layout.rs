@@ -2,7 +2,7 @@
 //! (positions of ISO/IEC 23001-8).
 
 use super::fields::Fields;
-use crate::media::container::{ChannelLayout, Role};
+use crate::container::{ChannelLayout, Role};
 use Role::{
     BackCenter, BackLeft, BackRight, FrontCenter, FrontLeft, FrontLeftOfCenter, FrontRight,
     FrontRightOfCenter, LowFrequency, LowFrequency2, Mono, SideLeft, SideRight, TopBackCenter,
@@ -11,7 +11,7 @@ use Role::{
 };
 
 /// Roles of the bits of a channel bitmap, from the lowest (WAVEFORMATEXTENSIBLE's order).
-pub(in crate::media::container) const BITMAP: [Role; 18] = [
+pub(in crate::container) const BITMAP: [Role; 18] = [
     FrontLeft,
     FrontRight,
     FrontCenter,

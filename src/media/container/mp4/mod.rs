@@ -18,7 +18,7 @@ use movie::Traced;
 
 use super::ogg::opus_samples;
 use super::{Clock, Container, Contents, Finding, Input, MAX_TRACKS, Track, TrackKind};
-use crate::media::MediaError;
+use crate::MediaError;
 
 /// A `QuickTime` sample description outside of its container (Matroska's `V_QUICKTIME`): codec,
 /// configuration, depth and whether it has alpha.

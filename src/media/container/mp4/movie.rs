@@ -3,8 +3,8 @@
 use super::fields::{Fields, boxes, find, find_path};
 use super::samples::{self, Frames};
 use super::{pictures, sounds};
-use crate::media::MediaError;
-use crate::media::container::{
+use crate::MediaError;
+use crate::container::{
     Clock, Codec, Description, Detail, Edit, Orientation, Payload, Track, TrackKind,
 };
 

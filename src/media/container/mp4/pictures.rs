@@ -2,9 +2,7 @@
 
 use super::esds::{self, Stream};
 use super::fields::{Fields, boxes, find};
-use crate::media::container::{
-    Codec, ColorTags, Crop, Description, Detail, LightLevels, VideoFormat,
-};
+use crate::container::{Codec, ColorTags, Crop, Description, Detail, LightLevels, VideoFormat};
 
 /// Bytes of an entry before its boxes: the common part and the visual one.
 const HEADER: usize = 78;
@@ -89,7 +87,7 @@ pub(super) fn description(kind: [u8; 4], body: &[u8]) -> Option<Description> {
 }
 
 /// A four-character code as text.
-pub(in crate::media::container) fn name(kind: [u8; 4]) -> String {
+pub(in crate::container) fn name(kind: [u8; 4]) -> String {
     let is_text = kind.iter().all(|&byte| (0x20..0x7f).contains(&byte));
     if is_text {
         String::from_utf8_lossy(&kind).trim_end().to_owned()

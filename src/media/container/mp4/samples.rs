@@ -2,8 +2,8 @@
 //! as all of them describe.
 
 use super::fields::{Fields, find};
-use crate::media::MediaError;
-use crate::media::container::{MAX_PACKETS, Packet, PacketFlags};
+use crate::MediaError;
+use crate::container::{MAX_PACKETS, Packet, PacketFlags};
 
 /// Frames of uncompressed sound that make one packet.
 const FRAMES_A_PACKET: u32 = 4096;

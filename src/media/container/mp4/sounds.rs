@@ -5,7 +5,7 @@ use super::fields::{Fields, MAX_DEPTH, boxes, find};
 use super::layout;
 use super::pictures::name;
 use super::samples::Frames;
-use crate::media::container::{AudioFormat, Codec, Description, Detail, PcmFormat};
+use crate::container::{AudioFormat, Codec, Description, Detail, PcmFormat};
 
 /// A description, and how samples of uncompressed sound are counted.
 pub(super) struct Entry {

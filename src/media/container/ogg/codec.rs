@@ -2,11 +2,11 @@
 
 use super::super::flac::{Frame, StreamInfo, usual_layout};
 use super::super::{AudioFormat, Clock, Codec, Detail, TrackKind, VideoFormat};
-use crate::media::bitstream::Bits;
+use crate::bitstream::Bits;
 
 /// A stream's codec, by its first packet.
 #[derive(Debug, Clone, PartialEq)]
-pub(in crate::media::container) enum Mapping {
+pub(in crate::container) enum Mapping {
     /// RFC 7845.
     Opus { preskip: u16, channels: u8 },
     /// Vorbis I; the block sizes, and of each mode whether it is long.
@@ -35,8 +35,8 @@ pub(in crate::media::container) enum Mapping {
 }
 
 /// Properties of a packet, from its first bytes.
-pub(in crate::media::container) struct About {
-    pub(in crate::media::container) duration: u32,
+pub(in crate::container) struct About {
+    pub(in crate::container) duration: u32,
     pub(super) is_sync: bool,
 }
 
@@ -50,7 +50,7 @@ pub(super) struct Described {
 
 impl Mapping {
     /// By the first packet of a stream.
-    pub(in crate::media::container) fn of(packet: &[u8]) -> Self {
+    pub(in crate::container) fn of(packet: &[u8]) -> Self {
         Self::opus(packet)
             .or_else(|| Self::vorbis(packet))
             .or_else(|| Self::flac(packet))
@@ -170,7 +170,7 @@ impl Mapping {
     }
 
     /// Once all headers are there.
-    pub(in crate::media::container) fn configure(&mut self, headers: &[Vec<u8>]) {
+    pub(in crate::container) fn configure(&mut self, headers: &[Vec<u8>]) {
         if let (Self::Vorbis { modes, .. }, Some(setup)) = (self, headers.get(2)) {
             *modes = long_modes(setup);
         }
@@ -190,7 +190,7 @@ impl Mapping {
     }
 
     /// How long a packet lasts.
-    pub(in crate::media::container) fn packet(&mut self, head: &[u8]) -> About {
+    pub(in crate::container) fn packet(&mut self, head: &[u8]) -> About {
         let sound = |duration| About {
             duration,
             is_sync: true,
@@ -223,7 +223,7 @@ impl Mapping {
 
     /// Counts the first packet as if a short block stood before it, which decides nothing but when
     /// later packets begin; false where the stream is not Vorbis.
-    pub(in crate::media::container) fn preceded_by_a_short_block(&mut self) -> bool {
+    pub(in crate::container) fn preceded_by_a_short_block(&mut self) -> bool {
         let Self::Vorbis { blocks, last, .. } = self else {
             return false;
         };
@@ -301,7 +301,7 @@ fn behind_lengths(headers: &[Vec<u8>]) -> Vec<u8> {
 }
 
 /// Samples at 48 kHz of an Opus packet (RFC 6716 §3.1).
-pub(in crate::media::container) fn opus_samples(packet: &[u8]) -> u32 {
+pub(in crate::container) fn opus_samples(packet: &[u8]) -> u32 {
     let Some(&toc) = packet.first() else { return 0 };
     let frame = match toc >> 3 {
         config @ 0..=11 => [480, 960, 1920, 2880][usize::from(config & 3)],

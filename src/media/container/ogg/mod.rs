@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use stream::Stream;
 
 use super::{Container, Contents, Finding, Input, MAX_TRACKS};
-use crate::media::MediaError;
+use crate::MediaError;
 
 /// Bytes that are searched for a page together.
 const WINDOW: u64 = 64 * 1024;

@@ -6,7 +6,7 @@ use super::super::{
 };
 use super::Page;
 use super::codec::Mapping;
-use crate::media::MediaError;
+use crate::MediaError;
 
 /// Header packets larger than this are damage.
 const MAX_HEADER: usize = 16 * 1024 * 1024;

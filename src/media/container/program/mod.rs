@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::pes::{ProgramClock, Stream, header};
 use super::{Codec, Container, Contents, Finding, Input, MAX_TRACKS, Track, TrackKind};
-use crate::media::MediaError;
+use crate::MediaError;
 
 /// Bytes that are searched for a start code together.
 const WINDOW: u64 = 64 * 1024;

@@ -10,7 +10,7 @@ use tables::{Section, program_map, programs};
 use super::pes::{PRIVATE, ProgramClock, Stream, header};
 use super::sniff::transport_stride;
 use super::{Codec, Container, Contents, Finding, Input, MAX_TRACKS, Track, TrackKind};
-use crate::media::MediaError;
+use crate::MediaError;
 
 /// Packets that are read together.
 const PACKETS: u64 = 1000;

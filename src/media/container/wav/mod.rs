@@ -5,7 +5,7 @@ use super::{
     AudioFormat, Clock, Codec, Container, Contents, Description, Detail, Finding, Input,
     MAX_PACKETS, Orientation, Packet, PacketFlags, Payload, Track, TrackKind,
 };
-use crate::media::MediaError;
+use crate::MediaError;
 
 /// Frames of uncompressed sound in one packet.
 const FRAMES: u64 = 4096;

@@ -4,8 +4,8 @@ use gstreamer as gst;
 use gstreamer::prelude::*;
 
 use super::{Encoder, int, pace, quantizer};
-use crate::media::{EncodeSettings, MediaError};
-use crate::output::VideoCodec;
+use crate::{EncodeSettings, MediaError};
+use framelane_model::output::VideoCodec;
 
 pub(super) const ENCODER: Encoder = Encoder {
     codec: VideoCodec::Av1,

@@ -11,7 +11,7 @@ use gstreamer::prelude::*;
 
 use super::super::{EncodeSettings, MediaError};
 use super::init::element;
-use crate::output::{Coding, VideoCodec};
+use framelane_model::output::{Coding, VideoCodec};
 
 /// The encoder of a codec.
 pub(super) struct Encoder {

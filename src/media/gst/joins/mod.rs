@@ -7,11 +7,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::moov::{self, Intended, Priming};
-use crate::media::stored::Reader;
-use crate::media::{
-    Frame, JoinSettings, MediaError, PixelFormat, Plane, gif, mp3, stills, wave, webm,
-};
-use crate::output::{Container, SoundCodec};
+use crate::stored::Reader;
+use crate::{Frame, JoinSettings, MediaError, PixelFormat, Plane, gif, mp3, stills, wave, webm};
+use framelane_model::output::{Container, SoundCodec};
 
 /// Joins `segments` and `audio` into `out`. A pipeline in which nothing moves for `stall` is given up.
 pub(super) fn join(

@@ -13,8 +13,8 @@ use super::super::init::element;
 use super::super::link::{add, link, location};
 use super::super::moov::{self, Intended, Priming, VideoTrack};
 use super::super::scratch::Scratch;
-use crate::media::{JoinSettings, MediaError};
-use crate::output::{Container, SoundCodec};
+use crate::{JoinSettings, MediaError};
+use framelane_model::output::{Container, SoundCodec};
 
 /// Joins `segments` and `audio` into `out`.
 pub(super) fn join(

@@ -1,8 +1,8 @@
 //! What a file's tracks say of their coding, as the muxer wrote it: kept byte by byte, whatever the codec, except for
 //! the colour tags, which become those of the output, and bit rates, which belong to the muxer's own timing.
 
-use crate::media::{MediaError, bitstream};
-use crate::output::Container;
+use crate::{MediaError, bitstream};
+use framelane_model::output::Container;
 
 use super::damaged;
 

@@ -15,12 +15,12 @@ use std::path::Path;
 use mp4_atom::{Atom, Co64, Decode, Encode, Ftyp, Moov, Stbl, Stco, StszSamples, Trak};
 
 use super::super::MediaError;
-use crate::composition::time::FrameRate;
-use crate::output::{Container, SoundCodec};
+use framelane_model::composition::time::FrameRate;
+use framelane_model::output::{Container, SoundCodec};
 use times::retime;
 
 /// Samples of sound a second in everything we write.
-pub(super) use crate::output::SAMPLE_RATE as SOUND_RATE;
+pub(super) use framelane_model::output::SAMPLE_RATE as SOUND_RATE;
 /// Bytes that hold the head of a stream.
 const HEAD: u64 = 256;
 /// A longer index than this was not written by this program.

@@ -3,9 +3,9 @@
 use mp4_atom::{Ctts, CttsEntry, Edts, Elst, ElstEntry, Moov, Stbl, Stts, SttsEntry, Trak};
 
 use super::{Intended, Priming, SOUND_RATE, damaged, narrow, sample_count, too_long};
-use crate::composition::time::FrameRate;
-use crate::media::MediaError;
-use crate::output::SoundCodec;
+use crate::MediaError;
+use framelane_model::composition::time::FrameRate;
+use framelane_model::output::SoundCodec;
 
 /// Samples in a packet, and those that a decoder gives before the first sound.
 const fn framing(codec: SoundCodec) -> (u64, u64) {

@@ -150,7 +150,7 @@ fn whole(weight: f32) -> u16 {
 }
 
 /// A face at one weight, opened.
-pub(in crate::render::text) struct Font {
+pub(in crate::text) struct Font {
     bytes: Bytes,
     offset: u32,
     key: CacheKey,
@@ -198,7 +198,7 @@ impl Font {
     }
 
     /// For outlines, pictures and the table of characters.
-    pub(in crate::render::text) fn outlines(&self) -> FontRef<'_> {
+    pub(in crate::text) fn outlines(&self) -> FontRef<'_> {
         FontRef {
             data: self.bytes.as_ref(),
             offset: self.offset,
@@ -207,17 +207,17 @@ impl Font {
     }
 
     /// Where a variable font is drawn between its designs.
-    pub(in crate::render::text) fn coords(&self) -> &[i16] {
+    pub(in crate::text) fn coords(&self) -> &[i16] {
         &self.coords
     }
 
     /// For shaping.
-    pub(in crate::render::text) fn shaping(&self) -> &ShapingFont {
+    pub(in crate::text) fn shaping(&self) -> &ShapingFont {
         &self.shaping
     }
 
     /// Its heights at `size` pixels per em.
-    pub(in crate::render::text) fn metrics(&self, size: f32) -> Metrics {
+    pub(in crate::text) fn metrics(&self, size: f32) -> Metrics {
         self.outlines().metrics(&self.coords).scale(size)
     }
 }

@@ -21,7 +21,7 @@ pub use library::{FontPlaces, Library, is_font};
 pub use unpack::LARGEST as LARGEST_FONT;
 use unpack::unpacked;
 
-use crate::render::RenderError;
+use crate::RenderError;
 
 /// What unknown families are replaced by.
 pub(super) const DEFAULT_FAMILY: &str = "Inter";

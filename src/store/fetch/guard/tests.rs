@@ -13,8 +13,8 @@ use axum::routing::get;
 use futures::future::BoxFuture;
 
 use super::*;
-use crate::store::LocalStore;
-use crate::store::fetch::{FetchError, FetchLimits, Fetcher, Progress};
+use crate::LocalStore;
+use crate::fetch::{FetchError, FetchLimits, Fetcher, Progress};
 
 /// Looks public, and leads to the test's own origin.
 const OUTSIDE: &str = "93.184.215.14";

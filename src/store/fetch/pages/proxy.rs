@@ -16,7 +16,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 use url::Url;
 
-use crate::store::fetch::guard::{Forbidden, Guard, NoWay};
+use crate::fetch::guard::{Forbidden, Guard, NoWay};
 
 /// Connections at a time.
 const CONNECTIONS: usize = 32;

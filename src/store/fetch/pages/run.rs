@@ -14,11 +14,11 @@ use url::Url;
 use super::YtDlp;
 use super::fence::{Fence, start};
 use super::proxy::Proxy;
-use crate::store::fetch::FetchLimits;
-use crate::store::fetch::error::FetchError;
-use crate::store::fetch::guard::Guard;
-use crate::store::fetch::pace::Pace;
-use crate::store::fetch::progress::Meter;
+use crate::fetch::FetchLimits;
+use crate::fetch::error::FetchError;
+use crate::fetch::guard::Guard;
+use crate::fetch::pace::Pace;
+use crate::fetch::progress::Meter;
 
 /// Pages, scripts and headers, beside the video.
 const SLACK: u64 = 64 << 20;
@@ -41,9 +41,9 @@ const MESSAGE_LEN: usize = 300;
 
 /// A video that was downloaded.
 #[derive(Debug)]
-pub(in crate::store::fetch) struct Found {
-    pub(in crate::store::fetch) file: PathBuf,
-    pub(in crate::store::fetch) title: Option<String>,
+pub(in crate::fetch) struct Found {
+    pub(in crate::fetch) file: PathBuf,
+    pub(in crate::fetch) title: Option<String>,
     /// Holds the file; removed with this.
     _directory: Directory,
 }

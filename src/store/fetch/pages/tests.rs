@@ -18,8 +18,8 @@ use tokio::net::{TcpListener, TcpStream};
 
 use super::proxy::Proxy;
 use super::*;
-use crate::store::fetch::{Fetcher, Names, Progress};
-use crate::store::{LocalStore, ObjectStore as _, digest};
+use crate::fetch::{Fetcher, Names, Progress};
+use crate::{LocalStore, ObjectStore as _, digest};
 
 /// Looks public, and leads to loopback.
 const OUTSIDE: &str = "93.184.215.14";
@@ -63,7 +63,7 @@ async fn script(directory: &Path, lines: &str) -> YtDlp {
 }
 
 fn clip() -> Bytes {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/media/bigbuckbunny.mp4");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/media/bigbuckbunny.mp4");
     std::fs::read(path).unwrap().into()
 }
 

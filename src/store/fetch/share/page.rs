@@ -4,11 +4,11 @@
 use url::Url;
 
 use super::ShareService;
-use crate::store::fetch::error::FetchError;
+use crate::fetch::error::FetchError;
 
 /// Where the "download anyway" button of a page leads, if that is where the page itself came
 /// from. Google shows it for files too large to be scanned for viruses.
-pub(in crate::store::fetch) fn confirm(html: &str, page: &Url) -> Option<Url> {
+pub(in crate::fetch) fn confirm(html: &str, page: &Url) -> Option<Url> {
     let form = tags(html, "form").find(|form| {
         form.value("id").as_deref() == Some("download-form")
             || form
@@ -35,11 +35,7 @@ pub(in crate::store::fetch) fn confirm(html: &str, page: &Url) -> Option<Url> {
 }
 
 /// What a page in place of a shared file means.
-pub(in crate::store::fetch) fn refusal(
-    service: ShareService,
-    html: &str,
-    page: &Url,
-) -> FetchError {
+pub(in crate::fetch) fn refusal(service: ShareService, html: &str, page: &Url) -> FetchError {
     let name = service.name();
     let path = page.path().to_ascii_lowercase();
     let host = page.host_str().unwrap_or_default();

@@ -20,7 +20,7 @@ use axum::routing::get;
 use futures::StreamExt;
 
 use super::*;
-use crate::store::LocalStore;
+use crate::LocalStore;
 
 /// The workspace that fetches.
 const OWN: &str = "default";

@@ -102,7 +102,7 @@ async fn time_in_which_our_disk_takes_nothing_is_not_held_against_the_server() {
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
     for _ in 0..(threads / 2).max(1) {
         // The threads that write what is downloaded.
-        tokio::spawn(crate::store::bulk::run(move || {
+        tokio::spawn(crate::bulk::run(move || {
             std::thread::park_timeout(blocked);
             Ok::<_, std::io::Error>(())
         }));

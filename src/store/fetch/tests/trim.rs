@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use cluster::model::LogTime;
+use framelane_types::LogTime;
 
 use super::*;
 
@@ -45,7 +45,7 @@ async fn a_source_ends_at_the_mark_of_the_disk_and_makes_room_for_others() {
     let available = Arc::new(AtomicU64::new(2499));
     let free = Arc::clone(&available);
     let look = move || {
-        Ok(cluster::disk_space::DiskSpace {
+        Ok(framelane_types::disk_space::DiskSpace {
             available: free.load(Ordering::SeqCst),
             total: 10_000,
         })

@@ -1,0 +1,199 @@
+//! Fields that take one of several names, or some of them.
+
+use std::marker::PhantomData;
+
+use serde_json::{Map, Value, json};
+
+use super::misfit::{Misfit, keep, type_name};
+use super::object::{Described, Kind, Part};
+use super::report::{Report, item};
+use super::suggest::nearest;
+use crate::composition::ViolationCode;
+
+/// A closed list of names.
+pub trait Named: Copy + PartialEq + std::fmt::Debug + 'static {
+    /// All of them, in the order of the documentation.
+    fn all() -> impl Iterator<Item = Self> + Clone;
+
+    /// Its name in JSON.
+    fn name(self) -> &'static str;
+
+    /// Whether this build renders it.
+    fn is_rendered(self) -> bool {
+        true
+    }
+}
+
+/// Declares an enum whose variants have names in JSON.
+macro_rules! names {
+    ($(
+        $(#[$about:meta])*
+        $name:ident { $( $(#[$variant_about:meta])* $variant:ident = $text:literal $(, $support:ident)? ; )* }
+    )+) => { $(
+        $(#[$about])*
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
+        pub enum $name {
+            $( $(#[$variant_about])* $variant, )*
+        }
+
+        impl $crate::composition::fields::names::Named for $name {
+            fn all() -> impl Iterator<Item = Self> + Clone {
+                [$( Self::$variant, )*].into_iter()
+            }
+
+            fn name(self) -> &'static str {
+                match self {
+                    $( Self::$variant => $text, )*
+                }
+            }
+
+            fn is_rendered(self) -> bool {
+                match self {
+                    $( Self::$variant => $crate::composition::fields::object::support!($($support)?), )*
+                }
+            }
+        }
+
+        impl $crate::composition::fields::object::Part for $name {
+            type Given = Self;
+
+            fn build(given: Self) -> Option<Self> {
+                Some(given)
+            }
+        }
+    )+ };
+}
+pub(crate) use names;
+
+/// The name that `value` is.
+fn choice<T: Named>(value: &Value) -> Result<T, Misfit> {
+    /// A list that fits a line is listed; a longer one is in the schema.
+    const LISTED: usize = 12;
+    let text = value
+        .as_str()
+        .ok_or_else(|| Misfit::of_type("a string", value))?;
+    if let Some(found) = T::all().find(|one| one.name() == text) {
+        return Ok(found);
+    }
+    let names = || T::all().map(T::name);
+    let listed = if names().count() <= LISTED {
+        let names: Vec<_> = names().collect();
+        format!("must be one of {}", names.join(", "))
+    } else {
+        "is not a known name".to_owned()
+    };
+    Err(Misfit {
+        code: ViolationCode::Enum,
+        message: format!("{listed}; got {}", type_name(value)),
+        suggestion: nearest(text, names()),
+    })
+}
+
+/// One of the names of `T`.
+pub(crate) struct Choice<T>(PhantomData<fn() -> T>);
+
+impl<T> Choice<T> {
+    /// The only value.
+    pub(crate) const NEW: Self = Self(PhantomData);
+}
+
+impl<T: Named> Described for Choice<T> {
+    fn schema(&self, _: &mut Map<String, Value>) -> Value {
+        json!({ "enum": T::all().map(T::name).collect::<Vec<_>>() })
+    }
+
+    fn refused(&self) -> Vec<&'static str> {
+        let refused = T::all().filter(|one| !one.is_rendered());
+        refused.map(T::name).collect()
+    }
+
+    #[cfg(test)]
+    fn another(&self) -> Value {
+        let last = |is_rendered| {
+            T::all()
+                .filter(|one| one.is_rendered() == is_rendered)
+                .last()
+        };
+        json!(last(true).or_else(|| last(false)).map(T::name))
+    }
+}
+
+impl<T: Named> Kind for Choice<T> {
+    type Given = T;
+
+    fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<T> {
+        keep(choice(value), path, report)
+    }
+
+    fn unrendered(&self, given: &T) -> Option<&'static str> {
+        (!given.is_rendered()).then(|| given.name())
+    }
+}
+
+/// A list of some of the names of `T`, each at most once.
+pub(crate) struct Choices<T>(PhantomData<fn() -> T>);
+
+impl<T> Choices<T> {
+    /// The only value.
+    pub(crate) const NEW: Self = Self(PhantomData);
+}
+
+impl<T: Named> Described for Choices<T> {
+    fn schema(&self, definitions: &mut Map<String, Value>) -> Value {
+        json!({
+            "type": "array",
+            "items": Choice::<T>::NEW.schema(definitions),
+            "minItems": 1,
+            "uniqueItems": true,
+        })
+    }
+
+    #[cfg(test)]
+    fn another(&self) -> Value {
+        json!([Choice::<T>::NEW.another()])
+    }
+}
+
+impl<T: Named> Kind for Choices<T> {
+    type Given = Chosen<T>;
+
+    fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<Chosen<T>> {
+        let Value::Array(items) = value else {
+            return keep(Err(Misfit::of_type("a list", value)), path, report);
+        };
+        if items.is_empty() {
+            report.violation(path, ViolationCode::Range, "must not be empty");
+            return None;
+        }
+        let mut chosen = Vec::new();
+        let mut is_right = true;
+        for (index, value) in items.iter().enumerate() {
+            if report.is_full() {
+                return None;
+            }
+            let path = item(path, index);
+            match keep(choice::<T>(value), &path, report) {
+                Some(one) if chosen.contains(&one) => {
+                    let message = format!("`{}` is given more than once", one.name());
+                    report.violation(&path, ViolationCode::Conflict, message);
+                    is_right = false;
+                }
+                Some(one) => chosen.push(one),
+                None => is_right = false,
+            }
+        }
+        is_right.then_some(Chosen(chosen))
+    }
+}
+
+/// Some of the names of `T`.
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct Chosen<T>(pub Vec<T>);
+
+impl<T: Named> Part for Chosen<T> {
+    type Given = Self;
+
+    fn build(given: Self) -> Option<Self> {
+        Some(given)
+    }
+}

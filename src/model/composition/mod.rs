@@ -1,0 +1,40 @@
+//! The client's description of a video: parsing, validation, identity.
+
+mod canonical;
+mod capabilities;
+mod captions;
+mod check;
+mod contract;
+mod fields;
+mod json;
+mod limits;
+mod outline;
+#[cfg(test)]
+mod pages;
+mod problem;
+mod schema;
+mod source_use;
+pub mod time;
+mod values;
+
+pub use canonical::{body_digest, canonical_bytes};
+pub use capabilities::{Capabilities, FeatureList, capabilities};
+pub use captions::Caption;
+pub use check::{validate, validate_import, validate_probe, validate_upload, validate_webhook};
+pub use contract::{
+    Audio, ChromaSettings, Clip, Common, Composition, ContentType, Destination, Easing, Effect,
+    Element, ElementKind, ElementType, Encoding, Event, Fit, FontStyle, Image, ImportRequest,
+    Motion, MotionScope, PictureLook, ProbeRequest, Quality, S3Destination, Speed, Text, TextAlign,
+    TextDecoration, TextStyle, TextWrap, Transition, UploadRequest, VerticalAlign, Video, Visual,
+    WebhookRequest, Word, WordAnimation, WordStyle,
+};
+pub use fields::names::{Chosen, Named};
+#[cfg(test)]
+pub(crate) use fields::object::example;
+pub use json::{Json, MAX_DEPTH, ParseError};
+pub use limits::Limits;
+pub use outline::Outline;
+pub use problem::{Violation, ViolationCode, Warning};
+pub use schema::{json_schema, probe_schema, request_schemas, webhook_schema};
+pub use source_use::{SourceKind, SourceUse};
+pub use values::{Length, Rgba, Size, TrackChoice};

@@ -1,0 +1,13 @@
+//! The pure model of a render: no I/O, no pixels. Each module may use those above it.
+//!
+//! - [`output`]: output containers and codecs.
+//! - [`composition`]: the client's JSON: parsing, validation, identity.
+//! - [`scene`]: the content of one frame, as data.
+//! - [`timeline`]: a composition resolved against its sources, evaluated to scenes.
+//! - [`plan`]: a timeline cut into segments.
+
+pub mod composition;
+pub mod output;
+pub mod plan;
+pub mod scene;
+pub mod timeline;

@@ -1,0 +1,402 @@
+//! What one frame shows, as pure data: the contract between deciding and drawing. Equal scenes draw equal
+//! pixels.
+//!
+//! A scene names sources and texts by digest, never by their place in the composition: what is not
+//! visible in a frame has no part in its scene.
+
+use framelane_types::Digest;
+use serde::{Deserialize, Serialize};
+use shaders::catalogue::{Blend, Transition};
+pub use shaders::homography::Homography;
+use shaders::pose::UnitPose;
+use shaders::programs::ramp::Wipe;
+use shaders::raster::Pass;
+
+use crate::composition::Rgba;
+
+/// The longest side that every adapter takes as a texture.
+const LONGEST_SIDE: f64 = 16_384.0;
+
+/// One frame's picture, as instructions.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Scene {
+    /// Canvas width in pixels.
+    pub width: u32,
+    /// Canvas height in pixels.
+    pub height: u32,
+    /// What lies under everything.
+    pub background: Rgba,
+    /// Back to front.
+    pub nodes: Vec<Node>,
+}
+
+/// Something that lies on the canvas.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[expect(
+    clippy::large_enum_variant,
+    reason = "nearly all are layers, and there are few of them"
+)]
+pub enum Node {
+    /// One picture.
+    Layer(Layer),
+    /// Two pictures of which one follows the other.
+    Change(Change),
+}
+
+/// Two layers on their way from one to the other: each is drawn by itself, then both are mixed.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Change {
+    /// How they are mixed.
+    pub transition: &'static Transition,
+    /// 0 is the first one alone, 1 the second.
+    pub progress: f64,
+    /// The part of the canvas that changes, in pixels.
+    pub part: Rect,
+    /// What leaves; `None`: nothing of it is seen.
+    pub from: Option<Box<Layer>>,
+    /// What comes.
+    pub to: Option<Box<Layer>>,
+    /// How the result mixes with what lies under it.
+    pub blend: &'static Blend,
+}
+
+impl Node {
+    /// Its layers, in the order of their pictures.
+    pub fn layers(&self) -> impl Iterator<Item = &Layer> {
+        let (one, change) = match self {
+            Self::Layer(layer) => (Some(layer), None),
+            Self::Change(change) => (None, Some(change)),
+        };
+        let both = change.into_iter().flat_map(Change::layers);
+        one.into_iter().chain(both)
+    }
+}
+
+impl Change {
+    fn layers(&self) -> impl Iterator<Item = &Layer> {
+        self.from.iter().chain(&self.to).map(AsRef::as_ref)
+    }
+}
+
+impl Scene {
+    /// Every layer, in the order of their pictures.
+    pub fn layers(&self) -> impl Iterator<Item = &Layer> {
+        self.nodes.iter().flat_map(Node::layers)
+    }
+}
+
+/// One thing drawn. A layer has a *box* with its own coordinates: pixels, origin at the
+/// box's top left corner, y down. `transform` takes box coordinates to the canvas.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Layer {
+    /// What it shows.
+    pub content: Content,
+    /// Size of the box in pixels (before `transform`).
+    pub size: (f64, f64),
+    /// The part of the picture that is shown, with the whole picture from 0 to 1 on both axes.
+    pub part: Rect,
+    /// The same at earlier moments, the latest one first.
+    pub earlier: Vec<Content>,
+    /// SHA-256 of the table that its colours are looked up in.
+    pub table: Option<Digest>,
+    /// Where each character of a text is on its way, in reading order. None: all are at rest.
+    pub units: Vec<UnitPose>,
+    /// Where the middle of a band of light is on a text, from 0 at the left edge of its box to 1 at the right one.
+    pub light: Option<f64>,
+    /// Words of a text that look different, in order.
+    pub marks: Vec<Mark>,
+    /// What is done to that part before it is placed, at the size that it is seen in.
+    pub passes: Vec<Pass>,
+    /// Where that part lies in box coordinates. Larger than the box under `cover`: what is outside the box is not
+    /// drawn. For text it is the box itself.
+    pub area: Rect,
+    /// How a camera moves over the picture within the box, once all that is done to it is done.
+    pub camera: Camera,
+    /// Whether the box cuts the content off. False for text.
+    pub is_clipped: bool,
+    /// What lies round it.
+    pub decoration: Option<Decoration>,
+    /// Box to canvas.
+    pub transform: Homography,
+    /// Where it lies at rest, while something moves it: what is drawn by itself first is drawn for that place.
+    pub rest: Option<Homography>,
+    /// Pixels for each unit of the box, of text and of pictures that something is done to: what is enlarged stays
+    /// sharp.
+    pub detail: f64,
+    /// Radius of the corners of a text's plate, in units of the box.
+    pub corners: f64,
+    /// 0–1.
+    pub opacity: f64,
+    /// How it mixes with what lies under it.
+    pub blend: &'static Blend,
+}
+
+/// What a camera sees of a picture in a box.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Camera {
+    /// How much larger than at rest.
+    pub zoom: f64,
+    /// How far it looks past the middle, in widths and heights of the box.
+    pub pan: (f64, f64),
+}
+
+impl Camera {
+    /// It does not move.
+    pub const STILL: Self = Self {
+        zoom: 1.0,
+        pan: (0.0, 0.0),
+    };
+
+    /// Where it sees what lies at `area` of a box of `size`.
+    pub fn sees(&self, area: Rect, size: (f64, f64)) -> Rect {
+        if *self == Self::STILL {
+            return area;
+        }
+        let along = |at: f64, length: f64, pan: f64| {
+            (at - length / 2.0 - pan * length) * self.zoom + length / 2.0
+        };
+        Rect {
+            x: along(area.x, size.0, self.pan.0),
+            y: along(area.y, size.1, self.pan.1),
+            width: area.width * self.zoom,
+            height: area.height * self.zoom,
+        }
+    }
+}
+
+/// Consecutive words of a text that look different from the others.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Mark {
+    /// Index of the first one among the text's words, and the one after the last.
+    pub words: (usize, usize),
+    /// What they look like.
+    pub look: WordLook,
+}
+
+/// What a word looks like.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct WordLook {
+    /// Colour of its letters, or of their outline if they are hollow, if it is another one.
+    pub fill: Option<Rgba>,
+    /// What lies behind it.
+    pub plate: Option<Plate>,
+    /// Colour of the light round its letters.
+    pub glow: Option<Rgba>,
+    /// 0–1.
+    pub opacity: f64,
+    /// Its size against that at rest, from its middle.
+    pub scale: f64,
+    /// Pixels of the box between it and its place of rest: on in the direction in which the line is read, and down.
+    pub shift: (f64, f64),
+    /// Length along the line over which its movement blurs it, in pixels of the box.
+    pub smear: f64,
+}
+
+impl Mark {
+    /// Whether a word is one of them.
+    #[must_use]
+    pub fn holds(&self, word: usize) -> bool {
+        (self.words.0..self.words.1).contains(&word)
+    }
+}
+
+impl WordLook {
+    /// Like all others.
+    pub const PLAIN: Self = Self {
+        fill: None,
+        plate: None,
+        glow: None,
+        opacity: 1.0,
+        scale: 1.0,
+        shift: (0.0, 0.0),
+        smear: 0.0,
+    };
+
+    /// Not there.
+    pub const HIDDEN: Self = Self {
+        opacity: 0.0,
+        ..Self::PLAIN
+    };
+
+    /// Whether its letters are those of a plain word, but for their colour.
+    #[must_use]
+    pub fn is_in_place(&self) -> bool {
+        let colors = Self {
+            fill: None,
+            plate: None,
+            ..*self
+        };
+        colors == Self::PLAIN
+    }
+}
+
+/// A rectangle behind a word.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Plate {
+    /// Its colour.
+    pub color: Rgba,
+    /// Its size against the whole one.
+    pub scale: f64,
+}
+
+impl Layer {
+    /// Width and height, in whole pixels, at which the whole picture is seen at rest: at most `most` pixels
+    /// together.
+    pub fn whole_size(&self, most: u64) -> (u32, u32) {
+        let side = |length: f64, part: f64| (length / part.max(1e-6) * self.detail).max(1.0);
+        let width = side(self.area.width, self.part.width);
+        let height = side(self.area.height, self.part.height);
+        #[expect(
+            clippy::cast_precision_loss,
+            reason = "a limit, which is no exact number"
+        )]
+        let most = most as f64;
+        let scale = (most / (width * height)).sqrt().min(1.0);
+        #[expect(
+            clippy::cast_possible_truncation,
+            clippy::cast_sign_loss,
+            reason = "within limits, and no less than one"
+        )]
+        let whole = |length: f64| {
+            let length = length * scale;
+            let length = if scale < 1.0 {
+                length.floor()
+            } else {
+                length.round()
+            };
+            length.clamp(1.0, LONGEST_SIDE) as u32
+        };
+        (whole(width), whole(height))
+    }
+
+    /// A picture that fills a box of `size` at the canvas's corner, and nothing else.
+    pub fn plain(content: Content, size: (f64, f64)) -> Self {
+        Self {
+            content,
+            size,
+            part: Rect::UNIT,
+            earlier: Vec::new(),
+            table: None,
+            units: Vec::new(),
+            light: None,
+            marks: Vec::new(),
+            passes: Vec::new(),
+            area: Rect {
+                x: 0.0,
+                y: 0.0,
+                width: size.0,
+                height: size.1,
+            },
+            camera: Camera::STILL,
+            is_clipped: true,
+            decoration: None,
+            transform: Homography::IDENTITY,
+            rest: None,
+            detail: 1.0,
+            corners: 0.0,
+            opacity: 1.0,
+            blend: Blend::NONE,
+        }
+    }
+}
+
+/// What a layer shows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Content {
+    /// Frame `frame` (in presentation order) of a video.
+    Video {
+        /// SHA-256 of the file.
+        source: Digest,
+        /// Index in presentation order.
+        frame: u64,
+    },
+    /// A still picture.
+    Still {
+        /// SHA-256 of the file.
+        source: Digest,
+    },
+    /// A text.
+    Text {
+        /// Of what is written and how, fonts included.
+        text: Digest,
+    },
+}
+
+/// What lies round a layer's picture, in units of the box.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Decoration {
+    /// Radius of the box's corners.
+    pub radius: f64,
+    /// Whether the box cuts off what is outside it, with its round corners.
+    pub clips: bool,
+    /// Width and colour of the border along the box's inner edge.
+    pub border: Option<(f64, Rgba)>,
+    /// What lies behind all that is drawn, in its shape.
+    pub shadow: Option<Shadow>,
+    /// What covers a part of all this.
+    pub wipe: Option<Wipe>,
+}
+
+/// A shadow ends at so many standard deviations.
+const SHADOW_REACH: f64 = 3.0;
+
+impl Decoration {
+    /// Nothing.
+    pub const NONE: Self = Self {
+        radius: 0.0,
+        clips: false,
+        border: None,
+        shadow: None,
+        wipe: None,
+    };
+
+    /// How far it reaches out of the box at most.
+    #[must_use]
+    pub fn reach(&self) -> f64 {
+        self.shadow.as_ref().map_or(0.0, |shadow| {
+            shadow.reach() + shadow.offset.0.abs().max(shadow.offset.1.abs())
+        })
+    }
+}
+
+impl Shadow {
+    /// How far its blur reaches.
+    #[must_use]
+    pub fn reach(&self) -> f64 {
+        SHADOW_REACH * self.sigma
+    }
+}
+
+/// A shadow, in units of the box.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Shadow {
+    /// Its colour.
+    pub color: Rgba,
+    /// Standard deviation of its blur.
+    pub sigma: f64,
+    /// How far it lies to the right and below.
+    pub offset: (f64, f64),
+}
+
+/// An axis-parallel rectangle, in pixels unless something else is said.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Rect {
+    /// Left edge.
+    pub x: f64,
+    /// Top edge.
+    pub y: f64,
+    /// Width.
+    pub width: f64,
+    /// Height.
+    pub height: f64,
+}
+
+impl Rect {
+    /// From 0 to 1 on both axes.
+    pub const UNIT: Self = Self {
+        x: 0.0,
+        y: 0.0,
+        width: 1.0,
+        height: 1.0,
+    };
+}

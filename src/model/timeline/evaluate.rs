@@ -1,0 +1,324 @@
+//! One output frame as a scene. A pure function of the timeline and the frame's index.
+
+use std::cmp::Reverse;
+
+use framelane_types::FrameIndex;
+use shaders::pose::{Pose, UnitPose};
+
+use super::captions;
+use super::cues::Written;
+use super::drawn::drawn;
+use super::layout::{self, Natural};
+use super::looks;
+use super::motions::Moving;
+use super::presets;
+use super::{Source, Timeline};
+use crate::composition::time::MediaTime;
+use crate::composition::{Element, ElementKind, Fit, PictureLook, Visual};
+use crate::scene::{Camera, Content, Decoration, Layer, Node, Rect, Scene};
+
+/// Something on the canvas, and whose it is.
+pub(super) struct Placed {
+    /// By which it lies among others: of equal `z_index` the earlier element lies on top, so it is drawn later.
+    pub(super) order: (i32, Reverse<usize>),
+    /// The element of each of its layers.
+    pub(super) elements: Vec<Option<usize>>,
+    pub(super) node: Node,
+}
+
+/// What a frame shows, and whose it is.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Evaluated {
+    /// What it shows.
+    pub scene: Scene,
+    /// The index of the element that each of the scene's layers is of; `None`: the picture under everything.
+    pub elements: Vec<Option<usize>>,
+}
+
+impl Timeline {
+    /// What is drawn in output frame `frame`. Layers that cannot touch a pixel (invisible,
+    /// empty or wholly off the canvas) are left out.
+    pub fn evaluate(&self, frame: FrameIndex) -> Evaluated {
+        let frame = FrameIndex(frame.0.saturating_add(self.first));
+        let at = MediaTime::of_frame(frame, self.composition.frame_rate);
+        let changes = |element: &Element| {
+            let mut passages = self.passages_at(frame);
+            passages.any(|passage| passage.touches(element.index))
+        };
+        let elements = self.composition.elements.iter();
+        let alone = elements.filter_map(|element| {
+            let visual = element.visual()?;
+            if !self.shows(element, at) || changes(element) {
+                return None;
+            }
+            Some(Placed {
+                order: (visual.z_index, Reverse(element.index)),
+                elements: vec![Some(element.index)],
+                node: Node::Layer(self.layer(element, visual, at)?),
+            })
+        });
+        let changing = self.passages_at(frame);
+        let changing = changing.filter_map(|passage| self.change(passage, frame));
+        let under = self.under_everything(at).into_iter();
+        let mut stack: Vec<Placed> = under.chain(alone).chain(changing).collect();
+        stack.sort_by_key(|placed| placed.order);
+        let (elements, nodes): (Vec<_>, Vec<_>) = stack
+            .into_iter()
+            .map(|placed| (placed.elements, placed.node))
+            .unzip();
+        let elements = elements.into_iter().flatten().collect();
+        Evaluated {
+            scene: Scene {
+                width: self.composition.width,
+                height: self.composition.height,
+                background: self.composition.background(),
+                nodes,
+            },
+            elements,
+        }
+    }
+
+    /// The picture that covers the canvas under everything.
+    fn under_everything(&self, at: MediaTime) -> Option<Placed> {
+        let source = self.sources.get(self.background?)?;
+        let video = source.info.video.as_ref()?;
+        let (width, height) = (self.composition.width, self.composition.height);
+        let size = (f64::from(width), f64::from(height));
+        let natural = (f64::from(video.width), f64::from(video.height));
+        let layer = Layer {
+            area: layout::content_rect(Fit::Cover, size, natural),
+            ..Layer::plain(picture(source, at)?, size)
+        };
+        Some(Placed {
+            order: (i32::MIN, Reverse(usize::MAX)),
+            elements: vec![None],
+            node: Node::Layer(layer),
+        })
+    }
+
+    /// An element at `at`. Before and after the time that it is there, it is as at the nearest frame of that.
+    pub(super) fn layer(&self, element: &Element, visual: &Visual, at: MediaTime) -> Option<Layer> {
+        if visual.opacity <= 0.0 {
+            return None;
+        }
+        let canvas = (
+            f64::from(self.composition.width),
+            f64::from(self.composition.height),
+        );
+        let written = self.written(element, at);
+        let lines = written.map_or(0.0, |written| written.lines.height);
+        let (content, natural) = (self.content(element, at)?, self.natural(element, lines)?);
+        let placement = layout::place(visual, canvas, natural);
+        let (size, is_picture) = (placement.size, matches!(natural, Natural::Picture(..)));
+        let mut decoration = looks::decoration(element, visual, size);
+        let drawn = drawn(written, visual, size, decoration.as_ref());
+        let (mut pose, mut units) = (Pose::REST, Vec::new());
+        if !visual.motion.is_empty() {
+            let moving = Moving {
+                motions: &visual.motion,
+                span: self.span(element)?,
+                canvas,
+                bounds: placement.bounds(canvas, drawn),
+            };
+            let at = self.nearest_moment(element, at)?;
+            pose = moving.pose(at)?;
+            units = moved_units(written, &moving, at)?;
+        }
+        let mut light = None;
+        if let Some(coming) = self.coming(element, written, canvas) {
+            let at = self.nearest_moment(element, at)?;
+            units = presets::both(units, coming.units(at));
+            light = coming.light(at);
+            if !units.is_empty() && units.iter().all(|pose| pose.opacity <= 0.0) {
+                return None;
+            }
+        }
+        let opacity = visual.opacity * pose.opacity;
+        if opacity <= 0.0 {
+            return None;
+        }
+        if !is_picture {
+            // It has nothing that could move within its box.
+            let zoom = std::mem::replace(&mut pose.zoom, 1.0);
+            pose.scale = (pose.scale.0 * zoom, pose.scale.1 * zoom);
+        }
+        if let Some(wipe) = pose.wipe {
+            decoration.get_or_insert(Decoration::NONE).wipe = Some(wipe);
+        }
+        let is_at_rest = Pose { wipe: None, ..pose } == Pose::REST;
+        let transform = if is_at_rest {
+            placement.transform
+        } else {
+            placement.moved(&pose)
+        };
+        let (width, height) = size;
+        let mut shown = size;
+        let area = match natural {
+            Natural::Picture(across, down) => {
+                // A shadow reaches out of its box.
+                let is_off = || {
+                    visual.shadow_color.is_none() && layout::is_off_canvas(size, &transform, canvas)
+                };
+                if width <= 0.0 || height <= 0.0 || is_off() {
+                    return None;
+                }
+                let area = layout::content_rect(element.fit(), size, (across, down));
+                shown = (area.width.min(width), area.height.min(height));
+                area
+            }
+            // Text may reach out of its box, so the box alone cannot rule it out.
+            Natural::Lines(_) => Rect {
+                x: 0.0,
+                y: 0.0,
+                width,
+                height,
+            },
+        };
+        let detail = layout::detail(visual, natural, drawn);
+        let setting = looks::Setting {
+            canvas_height: canvas.1,
+            size,
+            shown,
+            detail,
+            time: at - element.common().time,
+        };
+        let table = self.tables.get(element.index).copied().flatten();
+        let table = table.and_then(|table| self.sources.get(table));
+        Some(Layer {
+            earlier: self.earlier(element, content, at),
+            table: table.map(|table| table.digest),
+            units,
+            light,
+            marks: written.map_or_else(Vec::new, |written| {
+                captions::marks(written.style, visual.shadow_color, at)
+            }),
+            passes: looks::passes(element, visual, &setting),
+            decoration,
+            content,
+            size,
+            part: element.look().map_or(Rect::UNIT, part_of),
+            area,
+            camera: Camera {
+                zoom: pose.zoom,
+                pan: pose.pan,
+            },
+            is_clipped: is_picture,
+            transform,
+            rest: (!is_at_rest).then_some(placement.transform),
+            detail,
+            corners: match &element.kind {
+                ElementKind::Text(text) if text.style.background => {
+                    visual.border_radius.pixels(size.0.min(size.1))
+                }
+                _ => 0.0,
+            },
+            opacity,
+            blend: visual.blend_mode,
+        })
+    }
+
+    /// What the element shows at the moments to which its effects look back, none of them before its own time.
+    fn earlier(&self, element: &Element, now: Content, at: MediaTime) -> Vec<Content> {
+        let ages = looks::ages(element).into_iter();
+        let contents = ages.map(|age| {
+            let before = at - MediaTime::new(i128::from(age), 1000);
+            let first = element.common().time.min(at);
+            self.content(element, before.max(first)).unwrap_or(now)
+        });
+        contents.collect()
+    }
+
+    /// `at`, or the first or last moment at which a frame shows the element if it is not there then.
+    pub(super) fn nearest_moment(&self, element: &Element, at: MediaTime) -> Option<MediaTime> {
+        let (start, end) = self.span(element)?;
+        if at < end {
+            return Some(at.max(start));
+        }
+        let frame = MediaTime::of_frame(FrameIndex(1), self.composition.frame_rate).ratio();
+        let last = ((end.ratio() / frame).ceil() - 1) * frame;
+        Some(MediaTime::from(last).max(start))
+    }
+
+    fn content(&self, element: &Element, at: MediaTime) -> Option<Content> {
+        let source = || self.sources.get(self.source_of(element.index)?.0);
+        Some(match &element.kind {
+            ElementKind::Video(video) => Content::Video {
+                source: source()?.digest,
+                frame: self.source_frame(element, video, at)?,
+            },
+            ElementKind::Image(_) => picture(source()?, at - element.common().time)?,
+            ElementKind::Text(_) => Content::Text {
+                text: self.written(element, at)?.lines.digest,
+            },
+            ElementKind::Audio(_) => return None,
+        })
+    }
+
+    /// What the element asks of its box, which has `lines` of text of that height; `None` if there is nothing of it to
+    /// see.
+    pub(super) fn natural(&self, element: &Element, lines: f64) -> Option<Natural> {
+        match &element.kind {
+            ElementKind::Video(_) | ElementKind::Image(_) => {
+                let video = self.source_of(element.index)?.1.video.as_ref()?;
+                let (width, height) = (f64::from(video.width), f64::from(video.height));
+                let part = element.look().map_or(Rect::UNIT, part_of);
+                Some(Natural::Picture(width * part.width, height * part.height))
+            }
+            ElementKind::Text(_) => Some(Natural::Lines(lines)),
+            ElementKind::Audio(_) => None,
+        }
+    }
+}
+
+/// What a picture file shows, `gone` after it began. An animation begins again at its end.
+fn picture(source: &Source, gone: MediaTime) -> Option<Content> {
+    let digest = source.digest;
+    if !source.info.is_played() {
+        return Some(Content::Still { source: digest });
+    }
+    if !source.info.moves() {
+        return Some(Content::Video {
+            source: digest,
+            frame: 0,
+        });
+    }
+    let frames = &source.info.video.as_ref()?.frames;
+    let length = MediaTime::from_nanos(frames.end());
+    let rounds = (gone.ratio() / length.ratio()).floor();
+    let moment = MediaTime::from(gone.ratio() - rounds * length.ratio());
+    Some(Content::Video {
+        source: digest,
+        frame: frames.at(moment, (MediaTime::ZERO, length))?,
+    })
+}
+
+/// Where each character of a text is. Empty: all are at rest; `None`: none is seen.
+fn moved_units(
+    written: Option<Written<'_>>,
+    moving: &Moving<'_>,
+    at: MediaTime,
+) -> Option<Vec<UnitPose>> {
+    let Some(Written { style, lines, .. }) = written else {
+        return Some(Vec::new());
+    };
+    let em = style.font_size;
+    let poses = moving.units(lines.units, (em, em * style.leading), at);
+    let is_seen = poses.iter().any(|pose| pose.opacity > 0.0);
+    if poses.iter().all(|pose| *pose == UnitPose::REST) {
+        return Some(Vec::new());
+    }
+    is_seen.then_some(poses)
+}
+
+/// The part of a picture that its crops leave, from 0 to 1 on both axes.
+fn part_of(look: &PictureLook) -> Rect {
+    Rect {
+        x: look.crop_left,
+        y: look.crop_top,
+        width: 1.0 - look.crop_left - look.crop_right,
+        height: 1.0 - look.crop_top - look.crop_bottom,
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,322 @@
+//! A valid composition and probed sources become a timeline: every length in pixels, every
+//! time known.
+
+use framelane_types::Digest;
+use serde::{Deserialize, Serialize};
+
+use super::layout;
+use super::span;
+use super::{Caption, MediaInfo, Passage, Source};
+use crate::composition::time::MediaTime;
+use crate::composition::{
+    Composition, Element, ElementKind, Limits, SourceKind, SourceUse, TextStyle, TrackChoice,
+    Warning,
+};
+use crate::output::Holds;
+
+/// Length of an output that nothing else determines.
+const DEFAULT_SECONDS: i128 = 10;
+
+/// A composition whose sources are known; `evaluate` and `mix` are functions of it alone.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Timeline {
+    /// What the client asked for.
+    pub composition: Composition,
+    /// Each source, in the order of `Composition::source_urls`; fonts, which
+    /// come last there, may be missing here.
+    pub sources: Vec<Source>,
+    /// Output frames; of sound alone, its length in steps of the frame rate.
+    pub frames: u64,
+    /// The frame of the composition that the output begins with: that of a file with one picture.
+    pub first: u64,
+    /// Which source each element shows or plays, by element index.
+    pub element_sources: Vec<Option<usize>>,
+    /// Which source is the table of colours of each element, by element index.
+    pub tables: Vec<Option<usize>>,
+    /// Which source is the picture under everything.
+    pub background: Option<usize>,
+    /// The lines of each visible text element, by element index.
+    pub texts: Vec<Option<TextBlock>>,
+    /// What texts show that take it from a file, in the order of elements and of time.
+    pub captions: Vec<Caption>,
+    /// Changes from one element to the next, in order.
+    pub passages: Vec<Passage>,
+}
+
+/// A text's lines, laid out.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct TextBlock {
+    /// Of what is written and how, fonts included. Equal digests draw equal lines in equal boxes.
+    pub digest: Digest,
+    /// Height of all lines in pixels.
+    pub height: f64,
+    /// Left, top, right and bottom of the letters, from the box's left edge and the first line's top.
+    pub ink: [f64; 4],
+    /// Characters with something to see, as far as they can move by themselves.
+    pub units: usize,
+}
+
+/// Lays text out; implemented by the renderer's text engine.
+pub trait TextMeasure {
+    /// The lines of `style` when broken to `width` pixels.
+    fn measure(&self, style: &TextStyle, width: f64) -> TextBlock;
+}
+
+/// Why a composition and its sources don't fit together; a render failure of API.md §4.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
+pub struct ResolveError {
+    /// `invalid_source` or `limit_exceeded`.
+    pub code: String,
+    /// A sentence.
+    pub message: String,
+    /// The element, like `elements[1].source_url`.
+    pub path: String,
+}
+
+/// What resolving made.
+pub type Resolved = (Timeline, Vec<Warning>);
+
+impl Timeline {
+    /// Brings a composition and its probed sources together. `sources` follow
+    /// [`Composition::source_urls`]; the fonts at its end may be left out.
+    ///
+    /// # Errors
+    /// [`ResolveError`] when a source is not what its element takes it for, or the output
+    /// turns out longer than `limits` allow.
+    pub fn resolve(
+        composition: Composition,
+        sources: Vec<Source>,
+        measure: &dyn TextMeasure,
+        limits: &Limits,
+    ) -> Result<Resolved, ResolveError> {
+        let uses = composition.source_urls();
+        let source = |(url, kind): (&str, SourceKind)| {
+            let is_it = |used: &SourceUse| used.is_of(url, kind);
+            uses.iter().position(is_it)
+        };
+        let elements = composition.elements.iter();
+        let element_sources = elements
+            .clone()
+            .map(|element| element.kind.source().and_then(source))
+            .collect();
+        let table = |element: &Element| source((element.table_url()?, SourceKind::Table));
+        let tables = elements.map(table).collect();
+        let background = composition.background_image_url.as_deref();
+        let background = background.and_then(|url| source((url, SourceKind::Image)));
+        let mut timeline = Self {
+            composition: composition.snapped(),
+            sources,
+            frames: 1,
+            first: 0,
+            element_sources,
+            tables,
+            background,
+            texts: Vec::new(),
+            captions: Vec::new(),
+            passages: Vec::new(),
+        };
+        for element in timeline
+            .composition
+            .elements
+            .iter()
+            .filter(|e| e.is_visible())
+        {
+            timeline.check_source(element)?;
+        }
+        timeline.check_background()?;
+        let duration = timeline.derived_duration();
+        if duration > limits.duration {
+            return Err(ResolveError {
+                code: "limit_exceeded".into(),
+                message: format!(
+                    "the output would last {duration}, the limit is {}",
+                    limits.duration
+                ),
+                path: "duration".into(),
+            });
+        }
+        timeline.frames = duration.frame_count(timeline.composition.frame_rate);
+        let (width, height) = match timeline.composition.output_format.facts().holds {
+            Holds::Sound => (1, 1),
+            _ => (timeline.composition.width, timeline.composition.height),
+        };
+        if let Some(message) =
+            limits.refuse_render(timeline.frames, u64::from(width), u64::from(height))
+        {
+            return Err(ResolveError {
+                code: "limit_exceeded".into(),
+                message,
+                path: "duration".into(),
+            });
+        }
+        timeline.texts = timeline
+            .composition
+            .elements
+            .iter()
+            .map(|element| match &element.kind {
+                ElementKind::Text(text)
+                    if text.common.visible && text.style.captions_url.is_none() =>
+                {
+                    let width = layout::text_width(&text.visual, timeline.composition.width);
+                    Some(measure.measure(&text.style, width))
+                }
+                ElementKind::Video(_)
+                | ElementKind::Image(_)
+                | ElementKind::Text(_)
+                | ElementKind::Audio(_) => None,
+            })
+            .collect();
+        let outside = timeline.lay_out_captions(measure, limits)?;
+        let (passages, ignored) = timeline.find_passages();
+        timeline.passages = passages;
+        let mut warnings = timeline.warnings(duration);
+        warnings.extend(ignored);
+        warnings.extend(outside);
+        if timeline.composition.output_format.facts().holds == Holds::Still {
+            warnings.extend(timeline.keep_one());
+        }
+        Ok((timeline, warnings))
+    }
+
+    /// Leaves the one frame that is asked for.
+    fn keep_one(&mut self) -> Option<Warning> {
+        let at = self.composition.encoding.at.unwrap_or(MediaTime::ZERO);
+        let asked = at.frame_at(self.composition.frame_rate);
+        let last = self.frames.saturating_sub(1);
+        self.first = asked.min(last);
+        self.frames = 1;
+        (asked > last).then(|| {
+            let message = format!("the output has ended at {at}: its last frame is shown");
+            Warning::new("encoding.at", "clamped", message)
+        })
+    }
+
+    /// Facts of the source that an element shows or plays.
+    pub fn source_of(&self, element: usize) -> Option<(usize, &MediaInfo)> {
+        let source = *self.element_sources.get(element)?.as_ref()?;
+        Some((source, &self.sources.get(source)?.info))
+    }
+
+    /// Facts of the picture under everything.
+    pub fn background_source(&self) -> Option<(usize, &MediaInfo)> {
+        let source = self.background?;
+        Some((source, &self.sources.get(source)?.info))
+    }
+
+    fn check_background(&self) -> Result<(), ResolveError> {
+        let source = self.background.and_then(|source| self.sources.get(source));
+        match source {
+            Some(source) if !source.info.is_image() => Err(ResolveError {
+                code: "invalid_source".into(),
+                message: "the source is no picture file".into(),
+                path: "background_image_url".into(),
+            }),
+            _ => Ok(()),
+        }
+    }
+
+    fn check_source(&self, element: &Element) -> Result<(), ResolveError> {
+        let wanted = match &element.kind {
+            ElementKind::Text(_) => return Ok(()),
+            ElementKind::Video(_) => "moving pictures",
+            ElementKind::Image(_) => "a picture",
+            ElementKind::Audio(_) => "sound",
+        };
+        let fits = self
+            .source_of(element.index)
+            .is_some_and(|(_, info)| match &element.kind {
+                ElementKind::Video(_) => {
+                    let frames = info.video.as_ref().map(|video| &video.frames);
+                    !info.is_image() && frames.is_some_and(|frames| !frames.is_empty())
+                }
+                ElementKind::Image(_) => info.is_image() && info.video.is_some(),
+                ElementKind::Audio(_) => info.audio().is_some(),
+                ElementKind::Text(_) => true,
+            });
+        if !fits {
+            let refusal = self
+                .source_of(element.index)
+                .filter(|_| matches!(element.kind, ElementKind::Video(_)))
+                .and_then(|(_, info)| info.refusal.clone());
+            return Err(ResolveError {
+                code: "invalid_source".into(),
+                message: refusal.unwrap_or_else(|| format!("the source has no {wanted}")),
+                path: format!("elements[{}].source_url", element.index),
+            });
+        }
+        let Some(clip) = element.clip() else {
+            return Ok(());
+        };
+        if let (Some(choice), Some((_, info))) = (&clip.audio_track, self.source_of(element.index))
+            && info.sound(Some(choice)).is_none()
+        {
+            return Err(ResolveError {
+                code: "invalid_source".into(),
+                message: no_such_track(choice, info),
+                path: format!("elements[{}].audio_track", element.index),
+            });
+        }
+        let end = span::source_end(element, self);
+        if clip.out_point.is_none() && end.is_some_and(|end| end <= clip.in_point) {
+            return Err(ResolveError {
+                code: "invalid_source".into(),
+                message: format!(
+                    "in_point is {}, but the source ends at {}",
+                    clip.in_point,
+                    end.unwrap_or(MediaTime::ZERO)
+                ),
+                path: format!("elements[{}].in_point", element.index),
+            });
+        }
+        Ok(())
+    }
+
+    /// The length asked for, or the latest end of the visible elements. Sound without an
+    /// `out_point` counts only when nothing visual has an end.
+    fn derived_duration(&self) -> MediaTime {
+        if let Some(duration) = self.composition.duration {
+            return duration;
+        }
+        let visible = || self.composition.elements.iter().filter(|e| e.is_visible());
+        let latest = |elements: &mut dyn Iterator<Item = &Element>| {
+            elements
+                .filter_map(|element| Some(self.span(element)?.1))
+                .max()
+        };
+        let visual = latest(&mut visible().filter(|e| e.visual().is_some()));
+        let trimmed_sound = latest(&mut visible().filter(
+            |e| matches!(&e.kind, ElementKind::Audio(audio) if audio.clip.out_point.is_some()),
+        ));
+        let any_sound =
+            || latest(&mut visible().filter(|e| matches!(e.kind, ElementKind::Audio(_))));
+        match visual {
+            Some(end) => trimmed_sound.map_or(end, |sound| sound.max(end)),
+            None => any_sound().unwrap_or(MediaTime::new(DEFAULT_SECONDS, 1)),
+        }
+    }
+}
+
+/// Which tracks there are instead of the one that was asked for.
+fn no_such_track(choice: &TrackChoice, info: &MediaInfo) -> String {
+    let wanted = match choice {
+        TrackChoice::Number(number) => format!("sound track {number}"),
+        TrackChoice::Language(language) => format!("sound track in `{language}`"),
+    };
+    if info.sounds.is_empty() {
+        return format!("the source has no {wanted}, and no other sound");
+    }
+    let there: Vec<String> = info
+        .sounds
+        .iter()
+        .enumerate()
+        .map(|(number, sound)| match &sound.language {
+            Some(language) => format!("{number} ({language})"),
+            None => number.to_string(),
+        })
+        .collect();
+    format!("the source has no {wanted}; it has {}", there.join(", "))
+}
+
+#[cfg(test)]
+mod tests;

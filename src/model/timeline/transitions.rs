@@ -1,0 +1,296 @@
+//! Which frames the changes from one element to the next take, and what they show.
+
+use std::cmp::Reverse;
+
+use framelane_types::{FrameIndex, FrameRange};
+use serde::{Deserialize, Serialize};
+use shaders::catalogue::Blend;
+
+use super::Timeline;
+use super::drawn::drawn;
+use super::evaluate::Placed;
+use super::layout;
+use super::looks;
+use crate::composition::time::MediaTime;
+use crate::composition::{Element, Transition, Warning};
+use crate::scene::{Change, Layer, Node, Rect};
+
+/// A part of the canvas that is all of it for the eye.
+const NEARLY_ALL: f64 = 0.98;
+
+/// A change on the output's timeline.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Passage {
+    /// Index in the composition's transitions.
+    pub transition: usize,
+    /// The element that leaves.
+    pub from: usize,
+    /// The element that comes.
+    pub to: usize,
+    /// When it happens.
+    pub frames: FrameRange,
+}
+
+impl Passage {
+    pub(super) fn touches(&self, element: usize) -> bool {
+        self.from == element || self.to == element
+    }
+
+    fn shares_element(&self, other: &Self) -> bool {
+        self.touches(other.from) || self.touches(other.to)
+    }
+
+    /// 0 on the first frame, under 1 on the last one.
+    #[expect(clippy::cast_precision_loss, reason = "frames of one change")]
+    pub(super) fn progress(&self, frame: FrameIndex) -> f64 {
+        (frame.0 - self.frames.start) as f64 / self.frames.count() as f64
+    }
+}
+
+/// Two elements, and what is asked between them.
+struct Pair<'a> {
+    index: usize,
+    transition: &'a Transition,
+    from: &'a Element,
+    to: &'a Element,
+}
+
+impl Timeline {
+    /// The changes in which `frame` lies.
+    pub(super) fn passages_at(&self, frame: FrameIndex) -> impl Iterator<Item = &Passage> {
+        let is_there =
+            move |one: &&Passage| one.frames.start <= frame.0 && frame.0 < one.frames.end;
+        self.passages.iter().filter(is_there)
+    }
+
+    /// When an element is drawn: from its `time` to its end, and while it comes or leaves in a change.
+    pub(super) fn drawn_span(&self, element: &Element) -> Option<(MediaTime, MediaTime)> {
+        let rate = self.composition.frame_rate;
+        let at = |frame| MediaTime::of_frame(FrameIndex(frame), rate);
+        let passages = self.passages.iter();
+        let own = passages.filter(|passage| passage.touches(element.index));
+        Some(own.fold(self.span(element)?, |(from, to), passage| {
+            let FrameRange { start, end } = passage.frames;
+            (from.min(at(start)), to.max(at(end)))
+        }))
+    }
+
+    /// Both elements of a change at `frame`. `None`: nothing of them is seen.
+    pub(super) fn change(&self, passage: &Passage, frame: FrameIndex) -> Option<Placed> {
+        let asked = self.composition.transitions.get(passage.transition)?;
+        let element = |index: usize| self.composition.elements.get(index);
+        let (from, to) = (element(passage.from)?, element(passage.to)?);
+        let (leaving, coming) = (from.visual()?, to.visual()?);
+        let at = MediaTime::of_frame(frame, self.composition.frame_rate);
+        let layer = |element, visual| {
+            let layer = self.layer(element, visual, at)?;
+            let blend = Blend::NONE;
+            Some(Box::new(Layer { blend, ..layer }))
+        };
+        let change = Change {
+            transition: asked.kind,
+            progress: passage.progress(frame),
+            part: self.part_of(from, to)?,
+            from: layer(from, leaving),
+            to: layer(to, coming),
+            blend: common_blend(from, to).unwrap_or(Blend::NONE),
+        };
+        let sides = [(&change.from, from), (&change.to, to)];
+        let shown = sides.iter().filter(|(layer, _)| layer.is_some());
+        let elements: Vec<_> = shown.map(|(_, element)| Some(element.index)).collect();
+        let upper = [(leaving, from), (coming, to)];
+        let upper = upper.map(|(visual, element)| (visual.z_index, Reverse(element.index)));
+        let (z_index, index) = upper[0].max(upper[1]);
+        (!elements.is_empty()).then(|| Placed {
+            order: (asked.z_index.unwrap_or(z_index), index),
+            elements,
+            node: Node::Change(change),
+        })
+    }
+
+    /// The part of the canvas that both elements cover at rest; all of it, if that is nearly all, or if nothing of them is
+    /// on it then.
+    fn part_of(&self, from: &Element, to: &Element) -> Option<Rect> {
+        let (width, height) = (self.composition.width, self.composition.height);
+        let canvas = (f64::from(width), f64::from(height));
+        let bounds = |element: &Element| {
+            if element.captions_url().is_some() {
+                // Its lines are not the same all the time.
+                return Some([0.0, 0.0, canvas.0, canvas.1]);
+            }
+            let visual = element.visual()?;
+            let text = self.written(element, element.common().time);
+            let natural = self.natural(element, self.tallest(element))?;
+            let placement = layout::place(visual, canvas, natural);
+            let decoration = looks::decoration(element, visual, placement.size);
+            let drawn = drawn(text, visual, placement.size, decoration.as_ref());
+            Some(placement.bounds(canvas, drawn))
+        };
+        let (a, b) = (bounds(from)?, bounds(to)?);
+        let (x, y) = (a[0].min(b[0]).max(0.0), a[1].min(b[1]).max(0.0));
+        let part = Rect {
+            x,
+            y,
+            width: a[2].max(b[2]).min(canvas.0) - x,
+            height: a[3].max(b[3]).min(canvas.1) - y,
+        };
+        let is_off = part.width <= 0.0 || part.height <= 0.0;
+        let is_nearly_all = part.width * part.height >= NEARLY_ALL * canvas.0 * canvas.1;
+        Some(if is_off || is_nearly_all {
+            Rect {
+                x: 0.0,
+                y: 0.0,
+                width: canvas.0,
+                height: canvas.1,
+            }
+        } else {
+            part
+        })
+    }
+
+    /// All changes, with what clients should know of those that do not happen as asked.
+    pub(super) fn find_passages(&self) -> (Vec<Passage>, Vec<Warning>) {
+        let mut warnings = Vec::new();
+        let mut passages: Vec<Passage> = Vec::new();
+        for pair in self.pairs() {
+            let path = format!("transitions[{}]", pair.index);
+            let known = |one: &Passage| (one.from, one.to) == (pair.from.index, pair.to.index);
+            if passages.iter().any(known) {
+                // What is named comes first, and holds against a change between all.
+                if pair.transition.from_id.is_some() {
+                    warnings.push(Warning::new(
+                        path,
+                        "transition_ignored",
+                        "another one is asked for between the same elements",
+                    ));
+                }
+                continue;
+            }
+            match self.frames_of(&pair) {
+                Some(frames) => passages.push(Passage {
+                    transition: pair.index,
+                    from: pair.from.index,
+                    to: pair.to.index,
+                    frames,
+                }),
+                None => warnings.push(Warning::new(
+                    path,
+                    "transition_ignored",
+                    format!(
+                        "elements[{}] and elements[{}] do not meet; one is cut to the other",
+                        pair.from.index, pair.to.index
+                    ),
+                )),
+            }
+            if common_blend(pair.from, pair.to).is_none() {
+                warnings.push(Warning::new(
+                    format!("transitions[{}]", pair.index),
+                    "transition_blend_ignored",
+                    "its elements have different blend modes; none is used while they change",
+                ));
+            }
+        }
+        let between_all = self.composition.transitions.iter().enumerate();
+        let between_all = between_all.filter(|(_, one)| one.from_id.is_none());
+        if self.row().len() < 2 {
+            warnings.extend(between_all.map(|(index, _)| {
+                let message =
+                    "it is between elements of the lowest z_index, and there are no two of them";
+                Warning::new(
+                    format!("transitions[{index}]"),
+                    "transition_ignored",
+                    message,
+                )
+            }));
+        }
+        passages.sort_by_key(|passage| (passage.frames.start, passage.transition));
+        (apart(passages), warnings)
+    }
+
+    /// Those that are named come first: they hold against a change that is asked for between all.
+    fn pairs(&self) -> Vec<Pair<'_>> {
+        let elements = &self.composition.elements;
+        let seen = |element: &&Element| element.is_visible() && element.visual().is_some();
+        let by_id = |id: &str| {
+            let mut those = elements.iter().filter(seen);
+            those.find(|element| element.common().id.as_deref() == Some(id))
+        };
+        let row = self.row();
+        let (mut named, mut between_all) = (Vec::new(), Vec::new());
+        for (index, transition) in self.composition.transitions.iter().enumerate() {
+            let pair = |from, to| Pair {
+                index,
+                transition,
+                from,
+                to,
+            };
+            match (&transition.from_id, &transition.to_id) {
+                (Some(from), Some(to)) => {
+                    named.extend(by_id(from).zip(by_id(to)).map(|(from, to)| pair(from, to)));
+                }
+                _ => between_all.extend(row.windows(2).map(|two| pair(two[0], two[1]))),
+            }
+        }
+        named.append(&mut between_all);
+        named
+    }
+
+    /// The elements between which a change happens that names none: those of the lowest `z_index`, in order.
+    fn row(&self) -> Vec<&Element> {
+        let elements = self.composition.elements.iter();
+        let seen = elements.filter(|element| element.is_visible());
+        let seen = seen.filter_map(|element| Some((element.visual()?.z_index, element)));
+        let lowest = seen.clone().map(|(z_index, _)| z_index).min();
+        let lowest = seen.filter(|(z_index, _)| Some(*z_index) == lowest);
+        let mut row: Vec<&Element> = lowest.map(|(_, element)| element).collect();
+        row.sort_by_key(|element| (element.common().time, element.index));
+        row
+    }
+
+    /// The frames that a change takes: around the cut where both meet, else the end of their overlap. `None`: they do
+    /// not meet, or no frame lies in it.
+    fn frames_of(&self, pair: &Pair<'_>) -> Option<FrameRange> {
+        let (from, to) = (self.span(pair.from)?, self.span(pair.to)?);
+        let rate = self.composition.frame_rate;
+        let frame = MediaTime::of_frame(FrameIndex(1), rate);
+        let duration = pair.transition.duration;
+        let (begin, end) = (from.0.max(to.0), from.1.min(to.1));
+        let (first, last) = if end > begin + frame {
+            ((end - duration).max(begin), end)
+        } else if begin <= end + frame {
+            let half = MediaTime::from(duration.ratio() / 2);
+            ((to.0 - half).max(from.0), (to.0 + half).min(to.1))
+        } else {
+            return None;
+        };
+        let index = |time: MediaTime| {
+            let frames = (time.max(MediaTime::ZERO).ratio() / frame.ratio()).ceil();
+            let frames = u64::try_from(frames.to_integer()).unwrap_or(u64::MAX);
+            frames.min(self.frames)
+        };
+        FrameRange::new(index(first), index(last))
+    }
+}
+
+/// The blend mode that both have.
+fn common_blend(from: &Element, to: &Element) -> Option<&'static Blend> {
+    let [from, to] = [from, to].map(|element| element.visual().map(|visual| visual.blend_mode));
+    from.filter(|_| from == to)
+}
+
+/// Changes of one element never overlap: where they would, each takes its half. `passages` are in order.
+fn apart(mut passages: Vec<Passage>) -> Vec<Passage> {
+    for next in 1..passages.len() {
+        for before in 0..next {
+            let (first, second) = (passages[before].frames, passages[next].frames);
+            if second.start >= first.end || !passages[before].shares_element(&passages[next]) {
+                continue;
+            }
+            let middle = second.start.midpoint(first.end.min(second.end));
+            passages[before].frames.end = middle;
+            passages[next].frames.start = middle;
+        }
+    }
+    passages.retain(|passage| passage.frames.start < passage.frames.end);
+    passages
+}

@@ -1,0 +1,224 @@
+//! Drawing: a scene and its pictures in, pixels out. A scene is compiled to a [`graph`] of draws, which a
+//! compositor carries out. The [`reference`] draws scenes themselves, slowly and obviously; everything else
+//! is held to it.
+
+pub mod change;
+pub mod damage;
+pub mod geometry;
+#[cfg(feature = "gpu")]
+pub mod gpu;
+pub mod graph;
+mod icc;
+pub mod image;
+mod jpeg;
+pub mod lut;
+mod need;
+pub mod offscreen;
+pub mod overlay;
+pub mod path;
+mod pixels;
+pub mod reference;
+pub mod software;
+mod stage;
+#[cfg(test)]
+mod testing;
+pub mod text;
+pub mod yuv;
+
+pub use graph::Graph;
+pub use pixels::{i420_frame, rgba_frame};
+pub use stage::Stage;
+
+use std::sync::Arc;
+
+use shaders::programs::table::Table;
+
+use framelane_media::{Frame, MediaError};
+use framelane_model::scene::Rect;
+
+/// What one layer shows, as pixels. `pictures[n]` belongs to the scene's layer `n`.
+#[derive(Debug, Clone)]
+pub struct Picture {
+    /// Equal ids mean equal pixels: textures are kept by it.
+    pub id: u64,
+    /// The pixels: I420 as decoded, or premultiplied RGBA.
+    pub frame: Frame,
+    /// Where the whole picture lies in the layer's box coordinates. For video and image the
+    /// layer's `area`; for text, where its ink was drawn.
+    pub area: Rect,
+    /// What of it lies side by side in the pixels, bottom first: each part has its own `area`. Empty: it is one picture.
+    pub parts: Vec<Part>,
+    /// The layer's earlier pictures, the latest one first.
+    pub earlier: Vec<Self>,
+    /// The table that its colours are looked up in.
+    pub table: Option<Arc<Table>>,
+}
+
+/// A part of a picture that can move by itself.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub struct Part {
+    /// The character that it is of, in reading order; `None`: it belongs to all.
+    pub unit: Option<usize>,
+    /// Where it lies among the pixels.
+    pub texels: PixelRect,
+    /// Where it lies in the layer's box at rest.
+    pub area: Rect,
+    /// The middle of its character in the box.
+    pub pivot: (f64, f64),
+    /// How far above that its character ends, and how far below it the baseline lies.
+    pub reach: (f64, f64),
+}
+
+impl Picture {
+    /// A picture without anything beside it.
+    #[must_use]
+    pub fn new(id: u64, frame: Frame, area: Rect) -> Self {
+        Self {
+            id,
+            frame,
+            area,
+            parts: Vec::new(),
+            earlier: Vec::new(),
+            table: None,
+        }
+    }
+
+    /// Its id, and those of its earlier pictures.
+    #[cfg(feature = "gpu")]
+    fn ids(&self) -> Vec<u64> {
+        let earlier = self.earlier.iter().map(|picture| picture.id);
+        std::iter::once(self.id).chain(earlier).collect()
+    }
+
+    /// Width and height of the pixels.
+    fn texels(&self) -> (u32, u32) {
+        (self.frame.width, self.frame.height)
+    }
+}
+
+/// A rectangle of whole canvas pixels.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub struct PixelRect {
+    /// Left column.
+    pub x: u32,
+    /// Top row.
+    pub y: u32,
+    /// Columns.
+    pub width: u32,
+    /// Rows.
+    pub height: u32,
+}
+
+impl PixelRect {
+    /// The part within `other`, if there is one.
+    fn cut(self, other: Self) -> Option<Self> {
+        let (x, y) = (self.x.max(other.x), self.y.max(other.y));
+        let right = (self.x + self.width).min(other.x + other.width);
+        let bottom = (self.y + self.height).min(other.y + other.height);
+        (x < right && y < bottom).then(|| Self {
+            x,
+            y,
+            width: right - x,
+            height: bottom - y,
+        })
+    }
+
+    /// The least rectangle that holds both.
+    fn union(self, other: Self) -> Self {
+        let (x, y) = (self.x.min(other.x), self.y.min(other.y));
+        Self {
+            x,
+            y,
+            width: (self.x + self.width).max(other.x + other.width) - x,
+            height: (self.y + self.height).max(other.y + other.height) - y,
+        }
+    }
+
+    /// Whether they share a pixel.
+    fn meets(self, other: Self) -> bool {
+        self.cut(other).is_some()
+    }
+}
+
+/// Waits for a frame that is being drawn. After an error the compositor must not be used any more.
+pub type Unfinished = Box<dyn FnOnce() -> Result<Frame, RenderError> + Send>;
+
+/// Draws. Not shared: one per worker, on the worker's own thread.
+pub trait Compositor: Send {
+    /// Draws a graph, blended in gamma space. `pictures` are those it was compiled with. The answer is
+    /// premultiplied RGBA of the region's size.
+    ///
+    /// # Errors
+    /// [`RenderError`] when the device is lost or out of memory.
+    fn draw(&mut self, graph: &Graph, pictures: &[Picture]) -> Result<Frame, RenderError> {
+        self.begin_rgba(graph, pictures)?()
+    }
+
+    /// Begins to draw the same over black, converted to I420 in `YuvColor::OUTPUT`, the last column and row
+    /// doubled up to even size. Others can be begun before it is finished.
+    ///
+    /// # Errors
+    /// As [`Compositor::draw`].
+    fn begin_i420(
+        &mut self,
+        graph: &Graph,
+        pictures: &[Picture],
+    ) -> Result<Unfinished, RenderError>;
+
+    /// Begins to draw premultiplied RGBA. Others can be begun before it is finished.
+    ///
+    /// # Errors
+    /// As [`Compositor::draw`].
+    fn begin_rgba(
+        &mut self,
+        graph: &Graph,
+        pictures: &[Picture],
+    ) -> Result<Unfinished, RenderError>;
+
+    /// [`Compositor::begin_i420`] at once.
+    ///
+    /// # Errors
+    /// As [`Compositor::draw`].
+    fn draw_i420(&mut self, graph: &Graph, pictures: &[Picture]) -> Result<Frame, RenderError> {
+        self.begin_i420(graph, pictures)?()
+    }
+
+    /// What of it can change pixels: adapter, driver, backend.
+    fn fingerprint(&self) -> String;
+}
+
+/// Why nothing was drawn.
+#[derive(Debug, thiserror::Error)]
+pub enum RenderError {
+    /// No adapter of the wanted kind is there.
+    #[error("no gpu adapter: {0}")]
+    NoAdapter(String),
+    /// The device went away.
+    #[error("gpu device was lost: {0}")]
+    DeviceLost(String),
+    /// It is larger than what can be drawn here.
+    #[error("limit exceeded: {0}")]
+    Limit(String),
+    /// A font that was asked for cannot be used.
+    #[error("font cannot be used: {0}")]
+    Font(String),
+    /// A font file of this machine cannot be read, or has changed.
+    #[error("a font of this machine cannot be used: {0}; restart the server")]
+    FontFile(String),
+    /// A picture file cannot be used.
+    #[error("picture cannot be used: {0}")]
+    Picture(String),
+}
+
+impl From<RenderError> for MediaError {
+    fn from(error: RenderError) -> Self {
+        match error {
+            RenderError::Limit(why) => Self::Limit(why),
+            RenderError::Picture(why) => Self::Invalid(why),
+            RenderError::NoAdapter(_)
+            | RenderError::DeviceLost(_)
+            | RenderError::Font(_)
+            | RenderError::FontFile(_) => Self::Engine(error.to_string()),
+        }
+    }
+}
