@@ -22,6 +22,7 @@ mod fonts;
 mod heap;
 mod jobs;
 mod keys;
+mod local_files;
 mod nodes;
 mod preview;
 mod private;

@@ -35,11 +35,12 @@ pub(super) fn run(
         .any(|name| extension.eq_ignore_ascii_case(name));
     let accept = if is_jpeg { "image/jpeg" } else { "image/png" };
     with_server(flags, async |private| {
+        let body = super::local_files::upload(private, file, serde_json::to_vec(&body)?).await?;
         let request = private.client.post(format!("{}/v1/preview", private.base));
         let request = request
             .header("accept", accept)
             .header("content-type", "application/json");
-        let answer = request.body(serde_json::to_vec(&body)?).send().await?;
+        let answer = request.body(body).send().await?;
         if !answer.status().is_success() {
             show_refusal(&serde_json::from_slice(&answer.bytes().await?)?, false);
             return Ok(ExitCode::FAILURE);

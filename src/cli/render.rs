@@ -22,6 +22,7 @@ pub(super) fn run(
     let body = with_format(super::read(file)?, output)?;
     check_place(output)?;
     with_server(flags, async |private| {
+        let body = super::local_files::upload(private, file, body).await?;
         render(&private.client, &private.base, body, output, json).await
     })
 }

@@ -11,11 +11,13 @@ use crate::composition;
 pub(super) fn run(file: &Path, as_json: bool, flags: &ConfigFlags) -> anyhow::Result<ExitCode> {
     let settings = flags.load()?;
     let tree = composition::Json::parse(&super::read(file)?)?;
-    let (violations, warnings) =
+    let (tree, unreadable) = super::local_files::check(file, &tree)?;
+    let (mut violations, warnings) =
         match composition::validate(&tree, &crate::app::composition_limits(&settings)) {
             Ok((_, warnings)) => (Vec::new(), warnings),
             Err(violations) => (violations, Vec::new()),
         };
+    violations.extend(unreadable);
     let is_valid = violations.is_empty();
     if as_json {
         outln!(

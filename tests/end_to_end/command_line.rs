@@ -44,6 +44,56 @@ async fn render_makes_a_file_without_a_server() -> Result<()> {
 }
 
 #[tokio::test]
+async fn media_fields_take_paths_relative_to_the_composition() -> Result<()> {
+    let turn = turn().await?;
+    let (file, out) = (turn.bench.file("c.json"), turn.bench.file("out.png"));
+    image::RgbImage::from_pixel(8, 8, image::Rgb([255, 0, 0]))
+        .save(turn.bench.file("red #1.png"))?;
+    let lut = turn.bench.file("invert.cube");
+    tokio::fs::write(&lut, "LUT_1D_SIZE 2\n1 1 1\n0 0 0\n").await?;
+    let composition = serde_json::json!({
+        "width": 64, "height": 64, "duration": 1, "output_format": "png",
+        "elements": [
+            {"type": "image", "id": "a", "duration": 1, "source_url": "red #1.png",
+             "lut_url": format!("file://{}", lut.display())},
+            {"type": "video", "source_url": "absent.mp4", "visible": false},
+        ],
+    });
+    tokio::fs::write(&file, composition.to_string()).await?;
+    for command in [&["render"][..], &["preview", "--at", "0"]] {
+        let done = framelane()
+            .args(command)
+            .arg(&file)
+            .arg("-o")
+            .arg(&out)
+            .output()
+            .await?;
+        ensure!(
+            done.status.success(),
+            "{}",
+            String::from_utf8_lossy(&done.stderr)
+        );
+        assert_eq!(
+            image::open(&out)?.to_rgb8().get_pixel(32, 32).0,
+            [0, 255, 255]
+        );
+        tokio::fs::remove_file(&out).await?;
+    }
+    tokio::fs::remove_file(&lut).await?;
+    let done = framelane().arg("validate").arg(&file).output().await?;
+    let output = String::from_utf8_lossy(&done.stdout);
+    ensure!(
+        !done.status.success() && output.lines().count() == 1,
+        "{output}"
+    );
+    ensure!(
+        output.starts_with("elements[0].lut_url: failed to read"),
+        "{output}"
+    );
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_reader_that_is_gone_ends_the_output_and_not_the_command() -> Result<()> {
     let turn = turn().await?;
     let file = turn.bench.file("c.json");

@@ -1,0 +1,204 @@
+//! Local files in compositions. The API accepts only HTTP URLs, so the CLI uploads every file that a media
+//! field names by path or `file://` URL, and substitutes the upload's `source_url`.
+
+use std::collections::BTreeMap;
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context as _, anyhow, bail, ensure};
+use serde_json::{Value, json};
+use url::Url;
+
+use super::private::Private;
+use crate::composition::{Json, Violation, ViolationCode};
+use crate::store::fetch::{LOOK, Sniffed, sniff};
+
+const ELEMENT_FIELDS: [&str; 4] = ["source_url", "font_url", "lut_url", "captions_url"];
+const UPLOAD_TIMEOUT: Duration = Duration::from_secs(3600);
+/// Replaces paths that are not uploaded. It is never fetched.
+const PLACEHOLDER: &str = "https://local.invalid/file";
+
+/// A media field that names a local file.
+struct LocalField<'a> {
+    /// Such as `elements[0].source_url`.
+    name: String,
+    value: &'a mut Value,
+    file: PathBuf,
+    /// The files of invisible elements need not exist.
+    is_used: bool,
+}
+
+/// Uploads the local files of `body`, the content of the file `composition`, and returns the body to submit.
+pub(super) async fn upload(
+    server: &Private,
+    composition: &Path,
+    body: Vec<u8>,
+) -> anyhow::Result<Vec<u8>> {
+    // The server reports malformed JSON.
+    let Ok(json) = Json::parse(&body) else {
+        return Ok(body);
+    };
+    let (_, violations) = check(composition, &json)?;
+    let lines = violations
+        .iter()
+        .map(|one| format!("{}: {}", one.path, one.message));
+    ensure!(
+        violations.is_empty(),
+        "{}",
+        lines.collect::<Vec<_>>().join("\n")
+    );
+    let mut tree = json.value().clone();
+    let mut urls: BTreeMap<PathBuf, Value> = BTreeMap::new();
+    for field in local_fields(&mut tree, composition) {
+        if field.is_used && !urls.contains_key(&field.file) {
+            let failed = || {
+                format!(
+                    "{}: failed to upload `{}`",
+                    field.name,
+                    field.file.display()
+                )
+            };
+            let url = upload_file(server, &field.file)
+                .await
+                .with_context(failed)?;
+            urls.insert(field.file.clone(), url);
+        }
+        *field.value = urls.get(&field.file).cloned().unwrap_or(PLACEHOLDER.into());
+    }
+    Ok(serde_json::to_vec(&tree)?)
+}
+
+/// Returns `json` with placeholder URLs for local files, and a violation for each unusable file.
+pub(super) fn check(composition: &Path, json: &Json) -> anyhow::Result<(Json, Vec<Violation>)> {
+    let mut tree = json.value().clone();
+    let mut violations = Vec::new();
+    for field in local_fields(&mut tree, composition) {
+        if field.is_used
+            && let Err(error) = content_type(&field.file)
+        {
+            let message = format!("failed to read `{}`: {error}", field.file.display());
+            violations.push(Violation {
+                path: field.name,
+                code: ViolationCode::UnknownReference,
+                message,
+                suggestion: None,
+            });
+        }
+        *field.value = PLACEHOLDER.into();
+    }
+    Ok((Json::parse(&serde_json::to_vec(&tree)?)?, violations))
+}
+
+fn local_fields<'a>(tree: &'a mut Value, composition: &Path) -> Vec<LocalField<'a>> {
+    let directory = composition.parent().unwrap_or(Path::new(""));
+    let mut fields = Vec::new();
+    let mut add = |name: String, value: &'a mut Value, is_used: bool| {
+        if let Some(path) = value.as_str().and_then(local_path) {
+            let file = directory.join(path);
+            fields.push(LocalField {
+                name,
+                value,
+                file,
+                is_used,
+            });
+        }
+    };
+    for (key, value) in tree.as_object_mut().into_iter().flatten() {
+        if key == "background_image_url" {
+            add(key.clone(), value, true);
+        } else if key == "elements" {
+            for (index, element) in value.as_array_mut().into_iter().flatten().enumerate() {
+                let is_used = element.get("visible") != Some(&Value::Bool(false));
+                for (key, value) in element.as_object_mut().into_iter().flatten() {
+                    if ELEMENT_FIELDS.contains(&key.as_str()) {
+                        add(format!("elements[{index}].{key}"), value, is_used);
+                    }
+                }
+            }
+        }
+    }
+    fields
+}
+
+/// `None` for empty text and for URLs of other schemes than `file`.
+fn local_path(text: &str) -> Option<PathBuf> {
+    match Url::parse(text) {
+        Ok(url) if url.scheme() == "file" => url.to_file_path().ok(),
+        Err(url::ParseError::RelativeUrlWithoutBase) if !text.is_empty() => Some(text.into()),
+        _ => None,
+    }
+}
+
+fn content_type(file: &Path) -> anyhow::Result<&'static str> {
+    // Opening a FIFO would block.
+    ensure!(file.metadata()?.is_file(), "not a regular file");
+    let mut head = Vec::new();
+    std::fs::File::open(file)?
+        .take(u64::try_from(LOOK)?)
+        .read_to_end(&mut head)?;
+    match sniff(&head, None, &file.to_string_lossy()) {
+        Sniffed::Media(content_type) => Ok(content_type),
+        Sniffed::Html | Sniffed::Other => {
+            bail!("not a supported video, audio, image, font, LUT or caption file")
+        }
+    }
+}
+
+/// Returns the upload's `source_url`.
+async fn upload_file(server: &Private, path: &Path) -> anyhow::Result<Value> {
+    let content_type = content_type(path)?;
+    let file = tokio::fs::File::open(path).await?;
+    let size = file.metadata().await?.len();
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let body = json!({"content_type": content_type, "filename": name, "size_bytes": size, "multipart": false});
+    let create = server.client.post(format!("{}/v1/uploads", server.base));
+    let create = create
+        .header("content-type", "application/json")
+        .body(body.to_string());
+    let upload = send(create).await?;
+    let url = upload["upload_url"]
+        .as_str()
+        .context("the response has no upload_url")?;
+    let put = server.client.put(url).timeout(UPLOAD_TIMEOUT);
+    let put = put
+        .header("content-type", content_type)
+        .header("content-length", size);
+    send(put.body(file)).await?;
+    // Previews do not wait for ingest.
+    let id = upload["id"].as_str().unwrap_or_default();
+    loop {
+        let upload = send(
+            server
+                .client
+                .get(format!("{}/v1/uploads/{id}", server.base)),
+        )
+        .await?;
+        match upload["status"].as_str() {
+            Some("ready") => return Ok(upload["source_url"].clone()),
+            Some("pending" | "processing") => tokio::time::sleep(Duration::from_millis(20)).await,
+            _ => return Err(api_error(&upload)),
+        }
+    }
+}
+
+async fn send(request: reqwest::RequestBuilder) -> anyhow::Result<Value> {
+    let response = request.send().await?;
+    let is_success = response.status().is_success();
+    let body: Value = serde_json::from_slice(&response.bytes().await?).unwrap_or_default();
+    if is_success {
+        Ok(body)
+    } else {
+        Err(api_error(&body))
+    }
+}
+
+fn api_error(body: &Value) -> anyhow::Error {
+    let error = &body["error"];
+    let details = error["details"].as_array().into_iter().flatten();
+    let messages = [error]
+        .into_iter()
+        .chain(details)
+        .filter_map(|one| one["message"].as_str());
+    anyhow!(messages.collect::<Vec<_>>().join(" "))
+}
