@@ -15,10 +15,10 @@ setup-test:
 
 demo: ## render a real composition and leave demo.mp4
 	@begun=$$(date +%s) && .ci/setup && installed=$$(date +%s) && \
-	cargo build --release --locked -p framelane -p chaos --bin framelane --bin demo && \
+	cargo build --release --locked -p framelane --bin framelane && \
 	built=$$(date +%s) && \
 	bin="$${CARGO_TARGET_DIR:-target}/release" && \
-	"$$bin/demo" --binary "$$bin/framelane" --out demo.mp4 && \
+	"$$bin/framelane" render docs/examples/demo.json -o demo.mp4 && \
 	ended=$$(date +%s) && \
 	echo "demo.mp4 is ready: packages $$((installed - begun)) s, build $$((built - installed)) s, render $$((ended - built)) s, all $$((ended - begun)) s"
 
@@ -70,7 +70,7 @@ acceptance: setup-test ## the acceptance list at full size, with figures (CLAIMS
 
 pictures: setup-test ## draw docs/pictures, sheets of all that the renderer is held to
 	@DRAW_GOLDEN=1 cargo test --test main --locked -- golden:: motions:: transitions:: values:: && \
-	cargo run --locked --example sheets
+	cargo run --locked --features tools --example sheets
 
 golden-diff: setup-test ## draw pictures that have changed as they were before (NAMES="text_bold", default: all changed)
 	@.ci/golden-diff $(NAMES)
@@ -91,7 +91,7 @@ mutants: setup-test ## undo what the simulation holds, one thing at a time: each
 	@.ci/mutants $(or $(SEEDS),300)
 
 fleet: setup ## a thousand simulated render nodes take work from three coordinators
-	cargo build --release --locked -p framelane --bin framelane --example fleet
+	cargo build --release --locked -p framelane --bin framelane --features tools --example fleet
 	@bin="$${CARGO_TARGET_DIR:-target}/release" && "$$bin/examples/fleet" --binary "$$bin/framelane"
 
 corpus: setup-test ## write the corpus of media files to target/corpus (OUT=dir, ONLY=text)

@@ -4,7 +4,7 @@ use std::io::Write as _;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::api::{Api, is_terminal};
 use crate::origin::Origin;
@@ -15,23 +15,9 @@ const LIMIT: Duration = Duration::from_secs(600);
 /// Eight seconds: the clip, a second placement of it in a corner, a picture, a title with an
 /// emoji, and the clip's sound.
 pub fn composition(origin: &Origin) -> Value {
-    let clip = origin.url("bigbuckbunny.mp4");
-    json!({
-        "width": 1280, "height": 720, "duration": 8, "frame_rate": 30,
-        "background_color": "#10222e",
-        "elements": [
-            {"type": "video", "id": "opening", "source_url": clip,
-             "time": 0, "in_point": 0, "out_point": 5, "fade_in_duration": 0.5},
-            {"type": "video", "id": "again", "source_url": clip, "time": 4, "in_point": 1,
-             "out_point": 5, "z_index": 1, "width": "50%", "height": "50%", "x": "72%", "y": "36%",
-             "z_rotation": 4, "fade_out_duration": 1},
-            {"type": "image", "id": "badge", "source_url": origin.url("framelane.png"),
-             "time": 0.5, "duration": 7.5, "z_index": 2, "width": 160, "height": "auto",
-             "x": "4%", "y": "6%", "x_anchor": "0%", "y_anchor": "0%", "opacity": 90},
-            {"type": "text", "id": "title", "text": "Frames in, video out 🎬", "time": 1,
-             "duration": 7, "z_index": 3, "font_size": 64, "font_weight": 700, "y": "86%"},
-        ],
-    })
+    let demo = include_str!("../../docs/examples/demo.json");
+    serde_json::from_str(&demo.replace("../../tests/media/", &origin.url("")))
+        .expect("the demo is valid JSON")
 }
 
 /// Looks at a render four times a second, and shows it, until it has ended or has this share of its
