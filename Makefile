@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: pictures golden-diff help setup setup-test demo cluster test check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
+.PHONY: pictures golden-diff help setup setup-test demo cluster test lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 14
@@ -39,15 +39,17 @@ test: ## everything: units, properties, goldens, media, end to end with the real
 	ended=$$(date +%s) && \
 	echo "make test: ok; packages $$((installed - begun)) s, build $$((built - installed)) s, tests $$((ended - built)) s"
 
-check: ## everything that can be checked without running the product; writes nothing
+lint: setup ## rustfmt, clippy, layers, file sizes and links
 	cargo fmt --all --check
-	.ci/optional taplo taplo fmt --check
-	.ci/optional typos typos
 	.ci/layers
 	.ci/sizes
 	.ci/links
+	cargo clippy --workspace --all-targets --features tools --locked -- -D warnings
+
+check: lint ## everything that can be checked without running the product
+	.ci/optional taplo taplo fmt --check
+	.ci/optional typos typos
 	.ci/deploy
-	cargo clippy --workspace --all-targets --locked -- -D warnings
 	cargo clippy -p framelane --all-targets --no-default-features --locked -- -D warnings
 	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --document-private-items --locked
 	.ci/optional cargo-deny cargo deny --all-features check
