@@ -2,6 +2,7 @@
 //! same arithmetic in plain Rust. Uses no graphics library.
 
 pub mod catalogue;
+pub mod cpu;
 pub mod curves;
 pub mod homography;
 pub mod noise;

@@ -2,6 +2,7 @@
 
 /// PCG3D by Jarzynski and Olano, on wrapping 32-bit words.
 #[must_use]
+#[inline(always)]
 pub fn pcg3d(words: [u32; 3]) -> [u32; 3] {
     let [mut x, mut y, mut z] =
         words.map(|word| word.wrapping_mul(1_664_525).wrapping_add(1_013_904_223));

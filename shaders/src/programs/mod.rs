@@ -1,4 +1,4 @@
-//! What runs on a GPU, a folder for each program.
+//! One folder per program: its WGSL, its CPU kernel and its parameters.
 
 pub mod blend;
 pub mod blur;
@@ -10,6 +10,7 @@ pub mod key;
 pub mod lens;
 pub mod planes;
 pub mod ramp;
+pub mod reduce;
 pub mod table;
 pub mod trail;
 
@@ -34,6 +35,7 @@ pub const SHADERS: &[Shader] = &[
     blur::SHADER,
     frame::SHADER,
     ramp::SHADER,
+    reduce::SHADER,
     cells::SHADER,
     key::SHADER,
     lens::SHADER,

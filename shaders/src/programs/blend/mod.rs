@@ -1,5 +1,7 @@
 //! Blend modes, by the formulas of W3C Compositing and Blending Level 1, on gamma-encoded colours.
 
+mod cpu;
+
 use super::part;
 use crate::Shader;
 use crate::uniform::uniform;

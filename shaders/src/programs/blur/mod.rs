@@ -1,5 +1,7 @@
 //! Gaussian blurs, and what sharpens by one.
 
+pub(crate) mod cpu;
+
 use super::part;
 use crate::Shader;
 use crate::raster::{Raster, held};

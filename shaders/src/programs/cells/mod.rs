@@ -1,5 +1,7 @@
 //! Square cells of one colour each.
 
+pub(crate) mod cpu;
+
 use super::part;
 use crate::Shader;
 use crate::raster::Raster;

@@ -1,5 +1,7 @@
 //! Draws one layer.
 
+pub mod cpu;
+
 use super::part;
 use crate::Shader;
 use crate::uniform::uniform;

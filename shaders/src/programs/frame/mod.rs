@@ -1,5 +1,7 @@
 //! What lies round a picture: rounded corners, a border, a shadow.
 
+mod cpu;
+
 use serde::{Deserialize, Serialize};
 
 use super::part;

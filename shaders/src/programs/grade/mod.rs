@@ -1,5 +1,7 @@
 //! Colours of single pixels: a list of steps, all done in one pass.
 
+pub(crate) mod cpu;
+
 use serde::{Deserialize, Serialize};
 
 use super::part;
@@ -34,6 +36,25 @@ uniform! {
         size: [f32; 2],
         /// [`Step::code`] of each.
         steps: [[[f32; 4]; 4]; MOST_STEPS],
+    }
+}
+
+impl Grade {
+    /// The `override` constants that specialise the shader to the kinds of these steps.
+    #[must_use]
+    pub fn constants(&self) -> Vec<(&'static str, f64)> {
+        let nibbles = |steps: &[[[f32; 4]; 4]]| {
+            steps
+                .iter()
+                .rev()
+                .fold(0.0, |packed, step| packed * 16.0 + f64::from(step[0][0]))
+        };
+        let (low, high) = self.steps.split_at(8);
+        vec![
+            ("COUNT", self.count.into()),
+            ("KINDS_LOW", nibbles(low)),
+            ("KINDS_HIGH", nibbles(high)),
+        ]
     }
 }
 

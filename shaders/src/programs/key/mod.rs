@@ -1,5 +1,7 @@
 //! Makes a range of colours transparent, and takes their reflection from what is left.
 
+mod cpu;
+
 use serde::{Deserialize, Serialize};
 
 use super::part;

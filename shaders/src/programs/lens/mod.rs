@@ -1,5 +1,7 @@
 //! Colour channels that are seen at different places.
 
+pub(crate) mod cpu;
+
 use super::part;
 use crate::Shader;
 use crate::raster::Raster;

@@ -1,5 +1,7 @@
 //! Conversions between the planes of decoders and encoders and RGBA.
 
+pub mod cpu;
+
 use super::part;
 use crate::Shader;
 use crate::uniform::uniform;

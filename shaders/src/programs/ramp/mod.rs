@@ -1,5 +1,7 @@
 //! One number for each pixel parts two pictures, or one and nothing: an edge travels from where it is 0 to where it is 1.
 
+mod cpu;
+
 use serde::{Deserialize, Serialize};
 
 use super::part;

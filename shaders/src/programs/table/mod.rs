@@ -1,5 +1,7 @@
 //! Colours looked up in a table (LUT): three curves, or a cube.
 
+pub(crate) mod cpu;
+
 use super::part;
 use crate::Shader;
 use crate::raster::{Raster, straight};

@@ -1,5 +1,7 @@
 //! Earlier pictures of a layer, fainter and larger the older they are.
 
+pub(crate) mod cpu;
+
 use super::part;
 use crate::Shader;
 use crate::raster::Raster;
