@@ -16,6 +16,7 @@ pub mod gst;
 #[cfg(feature = "gst")]
 mod mp3;
 pub mod pixels;
+mod pool;
 pub mod presentation;
 mod report;
 pub mod sound;
@@ -35,6 +36,7 @@ use serde::{Deserialize, Serialize};
 pub use deep::luma_and_differences;
 pub use error::MediaError;
 pub use frame::{Frame, PixelFormat, Plane};
+pub use pool::PlaneBuffer;
 pub use report::{
     ColorReport, EditReport, NoticeReport, PictureReport, Report, SoundReport, TrackReport,
 };

@@ -1,9 +1,7 @@
 //! Frames made progressive, cropped and turned, plane by plane.
 
-use bytes::Bytes;
-
 use super::super::container::{Crop, Orientation};
-use super::super::{Frame, PixelFormat, Plane};
+use super::super::{Frame, PixelFormat, Plane, PlaneBuffer};
 
 /// Thousandths of a sample in one.
 const THOUSANDTHS: u32 = 1000;
@@ -136,29 +134,39 @@ fn turned_plane<const BYTES: usize>(
     } else {
         (columns, rows)
     };
-    let mut out = Vec::with_capacity(width * height * BYTES);
-    for y in 0..height {
-        for x in 0..width {
-            let (column, row) = match rotation {
-                90 => (y, rows - 1 - x),
-                180 => (columns - 1 - x, rows - 1 - y),
-                270 => (columns - 1 - y, x),
-                _ => (x, y),
-            };
-            let column = if mirrored {
-                columns - 1 - column
-            } else {
-                column
-            };
-            let at = row * plane.stride + column * BYTES;
-            let sample = plane.data.get(at..at + BYTES);
-            out.extend_from_slice(sample.unwrap_or(&[0; BYTES]));
+    let is_sideways = rotation % 180 == 90;
+    let flips_rows = matches!(rotation, 90 | 180);
+    let flips_columns = matches!(rotation, 180 | 270) != mirrored;
+    let flip = |at: usize, length: usize, flips: bool| if flips { length - 1 - at } else { at };
+    let source = |y: usize| {
+        let start = flip(y, rows, flips_rows) * plane.stride;
+        plane.data[start..start + columns * BYTES]
+            .as_chunks::<BYTES>()
+            .0
+    };
+    let mut out = PlaneBuffer::new(width * BYTES, height);
+    if is_sideways {
+        // A strip of source rows fills one cache line of every output row.
+        let strip = 64 / BYTES;
+        for left in (0..width).step_by(strip) {
+            let lines: Vec<_> = (left..width.min(left + strip)).map(source).collect();
+            for y in 0..height {
+                let column = flip(y, columns, flips_columns);
+                for (sample, line) in out.row(y).as_chunks_mut().0[left..].iter_mut().zip(&lines) {
+                    *sample = line[column];
+                }
+            }
+        }
+    } else {
+        for y in 0..height {
+            let row = out.row(y).as_chunks_mut().0;
+            row.copy_from_slice(source(y));
+            if flips_columns {
+                row.reverse();
+            }
         }
     }
-    Plane {
-        data: Bytes::from(out),
-        stride: width * BYTES,
-    }
+    out.freeze()
 }
 
 #[cfg(test)]

@@ -1,9 +1,12 @@
 //! Pictures converted row by row.
 
+use shaders::cpu::simd::{saturate, single, to_int};
+use shaders::simd;
+
 use super::Native;
 use super::decide::{ColorDecision, Curve};
 use super::rows::{self, Row};
-use crate::{Frame, MediaError, PixelFormat, Plane};
+use crate::{Frame, MediaError, PixelFormat, Plane, PlaneBuffer};
 use framelane_model::timeline::{Matrix, YuvColor};
 
 /// The picture as a frame.
@@ -20,15 +23,14 @@ pub fn to_frame(native: &Native<'_>, decision: &ColorDecision) -> Result<Frame, 
     })
 }
 
-/// A word of `bits` bits in eight, rounded.
-fn narrowed(word: u16, bits: u8) -> u8 {
-    let rounded = if bits > 8 {
-        let shift = bits - 8;
-        (u32::from(word) + (1 << (shift - 1))) >> shift
-    } else {
-        u32::from(word)
-    };
-    u8::try_from(rounded).unwrap_or(255)
+/// Rounds words of `bits` bits to eight.
+#[inline(always)]
+fn narrow(words: &[u16], bits: u8, out: &mut [u8]) {
+    let shift = bits.saturating_sub(8);
+    let half = (1_u16 << shift) / 2;
+    for (out, word) in out.iter_mut().zip(words) {
+        *out = u8::try_from(word.saturating_add(half) >> shift).unwrap_or(255);
+    }
 }
 
 /// Luma and colour differences in 8 bits, halved both ways.
@@ -37,12 +39,12 @@ fn planes(native: &Native<'_>, color: YuvColor) -> Frame {
     let (half_width, half_height) = (width.div_ceil(2), height.div_ceil(2));
     let bits = native.layout.bits();
     let mut row = Row::default();
-    let mut luma = Vec::with_capacity(width * height);
+    let mut luma = PlaneBuffer::new(width, height);
     for y in 0..height {
         rows::luma(native, y, &mut row);
-        luma.extend(row.parts[0].iter().map(|&word| narrowed(word, bits)));
+        simd!(narrow(&row.parts[0], bits, luma.row(y)));
     }
-    let mut chroma = [Vec::new(), Vec::new()];
+    let mut chroma = [(); 2].map(|()| Vec::with_capacity(half_width * half_height));
     match native.layout.halved() {
         None => {
             chroma = [
@@ -82,11 +84,7 @@ fn planes(native: &Native<'_>, color: YuvColor) -> Frame {
         width: native.width,
         height: native.height,
         format: PixelFormat::I420(color),
-        planes: vec![
-            plane(luma, width),
-            plane(u, half_width),
-            plane(v, half_width),
-        ],
+        planes: vec![luma.freeze(), plane(u, half_width), plane(v, half_width)],
     }
 }
 
@@ -98,10 +96,11 @@ fn halved(own: &[u16], next: &[u16], across: bool, count: usize, bits: u8, out: 
     let pair = |x: usize| at(own, x) + at(next, x);
     let mean = |sum: u32, weight: u32| {
         let whole = weight << shift;
-        u8::try_from((sum + whole / 2) / whole).unwrap_or(255)
+        u8::try_from((sum + whole / 2) >> whole.trailing_zeros()).unwrap_or(255)
     };
     if across {
-        out.extend((0..count).map(|x| mean(pair(x), 2)));
+        let pairs = own[..count].iter().zip(next);
+        out.extend(pairs.map(|(own, next)| mean(u32::from(*own) + u32::from(*next), 2)));
         return;
     }
     out.extend((0..count).map(|x| {
@@ -139,13 +138,9 @@ impl Scale {
     }
 }
 
-#[expect(
-    clippy::cast_possible_truncation,
-    clippy::cast_sign_loss,
-    reason = "clamped to a byte before the cast"
-)]
-fn byte(value: f32) -> u8 {
-    (value * 255.0 + 0.5).clamp(0.0, 255.0) as u8
+#[inline(always)]
+fn code(value: f32) -> u32 {
+    to_int((saturate(value) * 255.0 + 0.5).floor())
 }
 
 /// Premultiplied RGBA.
@@ -156,79 +151,98 @@ fn rgba(native: &Native<'_>, decision: &ColorDecision) -> Frame {
     let most = f32::from(u16::try_from((1_u32 << bits) - 1).unwrap_or(u16::MAX));
     let (across, down) = native.layout.halved().unwrap_or((false, false));
     let mut row = Row::default();
-    let mut pixels = Vec::with_capacity(width * height * 4);
+    let has_chroma = decision.matrix.is_some() && native.layout.halved().is_some();
+    let mut coded = [(); 3].map(|()| vec![0.5; width.next_multiple_of(2)]);
+    let mut pixels = PlaneBuffer::new(width * 4, height);
     for y in 0..height {
         rows::luma(native, y, &mut row);
-        if decision.matrix.is_some() && native.layout.halved().is_some() {
-            rows::chroma(native, if down { y / 2 } else { y }, &mut row);
+        let luma_like = if decision.matrix.is_none() { 3 } else { 1 };
+        for (out, words) in coded.iter_mut().zip(&row.parts).take(luma_like) {
+            simd!(normalise(words, [scale.luma_base, scale.luma, 0.0], out));
         }
-        for x in 0..width {
-            let word = |part: usize, x: usize| {
-                let row = &row.parts[part];
-                f32::from(row.get(x).or(row.last()).copied().unwrap_or(0))
-            };
-            let coded = match decision.matrix {
-                None => [0, 1, 2].map(|part| (word(part, x) - scale.luma_base) * scale.luma),
-                Some(_) => {
-                    let luma = (word(0, x) - scale.luma_base) * scale.luma;
-                    let difference = |part: usize| {
-                        let value = if !across {
-                            word(part, x)
-                        } else if x % 2 == 0 {
-                            word(part, x / 2)
-                        } else {
-                            (word(part, x / 2) + word(part, x / 2 + 1)) * 0.5
-                        };
-                        (value - scale.middle) * scale.chroma + 0.5
-                    };
-                    if native.layout.is_gray() {
-                        [luma, 0.5, 0.5]
-                    } else {
-                        [luma, difference(1), difference(2)]
-                    }
+        if has_chroma && (!down || y % 2 == 0) {
+            rows::chroma(native, if down { y / 2 } else { y }, &mut row);
+            let line = [scale.middle, scale.chroma, 0.5];
+            for (out, words) in coded.iter_mut().zip(&mut row.parts).skip(1) {
+                if across {
+                    words.extend(words.last().copied());
+                    simd!(upsample(words, line, out));
+                } else {
+                    simd!(normalise(words, line, out));
                 }
-            };
-            let color = if decision.curve == Curve::Sdr {
-                sdr(decision.matrix, coded)
-            } else {
-                decision.lut().apply(coded)
-            };
-            let alpha = match native.alpha {
-                Some(plane) => {
-                    // Full range, as the encoder was given it.
-                    plane.row(y, width).get(x).copied().unwrap_or(255)
-                }
-                None if row.parts[3].is_empty() => 255,
-                None => byte(word(3, x) / most),
-            };
-            let over = |channel: u8| {
-                u8::try_from((u16::from(channel) * u16::from(alpha) + 127) / 255).unwrap_or(255)
-            };
-            let [r, g, b] = if alpha == 255 { color } else { color.map(over) };
-            pixels.extend([r, g, b, alpha]);
+            }
+        }
+        let out = pixels.row(y).as_chunks_mut().0;
+        if decision.curve == Curve::Sdr {
+            simd!(sdr(decision.matrix, &coded, out));
+        } else {
+            simd!(decision.lut().apply(&coded, out));
+        }
+        match native.alpha {
+            // Full range, as the encoder was given it.
+            Some(plane) => simd!(premultiply(out, plane.row(y, width), u32::from)),
+            None => simd!(premultiply(out, &row.parts[3], |word| code(
+                f32::from(word) / most
+            ))),
         }
     }
     Frame {
         width: native.width,
         height: native.height,
         format: PixelFormat::Rgba,
-        planes: vec![Plane {
-            data: pixels.into(),
-            stride: width * 4,
-        }],
+        planes: vec![pixels.freeze()],
     }
 }
 
-fn sdr(matrix: Option<Matrix>, coded: [f32; 3]) -> [u8; 3] {
-    let Some(matrix) = matrix else {
-        return coded.map(byte);
+#[inline(always)]
+fn normalise(words: &[u16], [zero, scale, offset]: [f32; 3], out: &mut [f32]) {
+    for (out, word) in out.iter_mut().zip(words) {
+        *out = (f32::from(*word) - zero) * scale + offset;
+    }
+}
+
+/// Like [`normalise`], with the mean of two samples between them.
+#[inline(always)]
+fn upsample(words: &[u16], [zero, scale, offset]: [f32; 3], out: &mut [f32]) {
+    for ((out, word), next) in out
+        .as_chunks_mut()
+        .0
+        .iter_mut()
+        .zip(words)
+        .zip(words.get(1..).unwrap_or_default())
+    {
+        let (word, next) = (f32::from(*word), f32::from(*next));
+        *out = [
+            (word - zero) * scale + offset,
+            ((word + next) * 0.5 - zero) * scale + offset,
+        ];
+    }
+}
+
+#[inline(always)]
+fn premultiply<T: Copy>(pixels: &mut [[u8; 4]], alphas: &[T], to_code: impl Fn(T) -> u32) {
+    for (pixel, alpha) in pixels.iter_mut().zip(alphas) {
+        let (color, alpha) = (u32::from_le_bytes(*pixel), to_code(*alpha));
+        let scaled = |shift: u32| (((color >> shift & 255) * alpha + 127) / 255) << shift;
+        *pixel = (scaled(0) | scaled(8) | scaled(16) | alpha << 24).to_le_bytes();
+    }
+}
+
+#[inline(always)]
+fn sdr(matrix: Option<Matrix>, [first, second, third]: &[Vec<f32>; 3], out: &mut [[u8; 4]]) {
+    let opaque =
+        |r: f32, g: f32, b: f32| (code(r) | code(g) << 8 | code(b) << 16 | 255 << 24).to_le_bytes();
+    let pixels = out.iter_mut().zip(first).zip(second).zip(third);
+    let Some((red, blue)) = matrix.map(Matrix::weights) else {
+        for (((out, r), g), b) in pixels {
+            *out = opaque(*r, *g, *b);
+        }
+        return;
     };
-    let (red, blue) = matrix.weights();
-    #[expect(clippy::cast_possible_truncation, reason = "four digits")]
-    let (red, blue) = (red as f32, blue as f32);
-    let [luma, u, v] = [coded[0], coded[1] - 0.5, coded[2] - 0.5];
-    let r = luma + 2.0 * (1.0 - red) * v;
-    let b = luma + 2.0 * (1.0 - blue) * u;
-    let g = (luma - red * r - blue * b) / (1.0 - red - blue);
-    [r, g, b].map(byte)
+    let (red, blue) = (single(red), single(blue));
+    for (((out, luma), u), v) in pixels {
+        let r = luma + 2.0 * (1.0 - red) * (v - 0.5);
+        let b = luma + 2.0 * (1.0 - blue) * (u - 0.5);
+        *out = opaque(r, (luma - red * r - blue * b) / (1.0 - red - blue), b);
+    }
 }

@@ -68,7 +68,7 @@ pub struct ColorDecision {
     /// Of a high dynamic range.
     pub light: LightLevels,
     has_alpha: bool,
-    lut: Arc<OnceLock<Lut>>,
+    lut: OnceLock<Arc<Lut>>,
 }
 
 /// Decides for pictures of `layout` that are `height` lines high.
@@ -126,7 +126,7 @@ pub fn decide(
             content_peak: container.light.content_peak.or(own.light.content_peak),
         },
         has_alpha: layout.has_alpha(),
-        lut: Arc::default(),
+        lut: OnceLock::new(),
     }
 }
 
@@ -180,6 +180,6 @@ impl ColorDecision {
 
     /// The table that brings a high dynamic range to a standard one.
     pub(super) fn lut(&self) -> &Lut {
-        self.lut.get_or_init(|| Lut::new(self))
+        self.lut.get_or_init(|| Lut::shared(self))
     }
 }

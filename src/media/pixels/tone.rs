@@ -1,6 +1,11 @@
 //! High dynamic range to BT.709: ITU-R BT.2446-1 method A, evaluated once into a table of three
 //! dimensions that pictures are looked up in.
 
+use std::sync::{Arc, Mutex, PoisonError};
+
+use framelane_model::timeline::Matrix;
+use shaders::cpu::simd::{max, min, saturate, to_int};
+
 use super::decide::{ColorDecision, Curve};
 
 /// Nodes of the table along each axis.
@@ -13,60 +18,99 @@ const GAMMA: f64 = 2.4;
 /// From three coded components, each 0–1, to red, green and blue.
 #[derive(Debug)]
 pub(super) struct Lut {
-    nodes: Vec<[f32; 3]>,
+    /// Red, green and blue on the scale 0–255, padded to a vector.
+    nodes: Vec<[f32; 4]>,
 }
 
 impl Lut {
-    pub(super) fn new(decision: &ColorDecision) -> Self {
+    /// The table of `decision`. The last one is cached: it takes as long to build as several frames to convert.
+    pub(super) fn shared(decision: &ColorDecision) -> Arc<Self> {
+        type Key = (Option<Matrix>, Curve, Option<u8>, f64);
+        static LAST: Mutex<Option<(Key, Arc<Lut>)>> = Mutex::new(None);
+        let key = (
+            decision.matrix,
+            decision.curve,
+            decision.primaries,
+            decision.peak(),
+        );
+        let mut last = LAST.lock().unwrap_or_else(PoisonError::into_inner);
+        last.take_if(|(cached, _)| *cached != key);
+        Arc::clone(
+            &last
+                .get_or_insert_with(|| (key, Arc::new(Self::new(decision))))
+                .1,
+        )
+    }
+
+    fn new(decision: &ColorDecision) -> Self {
         let mut nodes = Vec::with_capacity(NODES * NODES * NODES);
         let step = |index: usize| index_to_unit(index);
         for first in 0..NODES {
             for second in 0..NODES {
                 for third in 0..NODES {
                     let coded = [step(first), step(second), step(third)];
-                    nodes.push(mapped(decision, coded).map(narrow));
+                    let [r, g, b] = mapped(decision, coded).map(|value| narrow(value * 255.0));
+                    nodes.push([r, g, b, 255.0]);
                 }
             }
         }
         Self { nodes }
     }
 
-    #[expect(
-        clippy::cast_possible_truncation,
-        clippy::cast_sign_loss,
-        reason = "clamped to the table and to a byte before the casts"
-    )]
-    /// Interpolates within the tetrahedron that `coded` lies in; bytes of red, green and blue.
-    pub(super) fn apply(&self, coded: [f32; 3]) -> [u8; 3] {
-        let scaled = coded.map(|value| value.clamp(0.0, 1.0) * (NODES - 1) as f32);
-        let base = scaled.map(|value| (value as usize).min(NODES - 2));
-        let [x, y, z] = [0, 1, 2].map(|axis| scaled[axis] - base[axis] as f32);
-        let node = |dx: usize, dy: usize, dz: usize| {
-            let at = ((base[0] + dx) * NODES + base[1] + dy) * NODES + base[2] + dz;
-            self.nodes.get(at).copied().unwrap_or_default()
-        };
-        let (low, high) = (node(0, 0, 0), node(1, 1, 1));
-        // From the largest fraction down: the edges that lead from one corner to the other.
-        let (a, b, weights) = if x >= y && y >= z {
-            (node(1, 0, 0), node(1, 1, 0), [1.0 - x, x - y, y - z, z])
-        } else if x >= z && z >= y {
-            (node(1, 0, 0), node(1, 0, 1), [1.0 - x, x - z, z - y, y])
-        } else if z >= x && x >= y {
-            (node(0, 0, 1), node(1, 0, 1), [1.0 - z, z - x, x - y, y])
-        } else if y >= x && x >= z {
-            (node(0, 1, 0), node(1, 1, 0), [1.0 - y, y - x, x - z, z])
-        } else if y >= z && z >= x {
-            (node(0, 1, 0), node(0, 1, 1), [1.0 - y, y - z, z - x, x])
-        } else {
-            (node(0, 0, 1), node(0, 1, 1), [1.0 - z, z - y, y - x, x])
-        };
-        [0, 1, 2].map(|channel| {
-            let value = low[channel] * weights[0]
-                + a[channel] * weights[1]
-                + b[channel] * weights[2]
-                + high[channel] * weights[3];
-            (value * 255.0 + 0.5).clamp(0.0, 255.0) as u8
-        })
+    /// Converts a row of coded components to opaque RGBA by tetrahedral interpolation.
+    #[inline(always)]
+    pub(super) fn apply(&self, coded: &[Vec<f32>; 3], out: &mut [[u8; 4]]) {
+        const BATCH: usize = 128;
+        const LAST: f32 = (NODES - 1) as f32;
+        const STRIDES: [f32; 3] = [(NODES * NODES) as f32, NODES as f32, 1.0];
+        const DIAGONAL: usize = NODES * NODES + NODES + 1;
+        let (mut corners, mut weights) = ([[0; BATCH]; 3], [[0.0; BATCH]; 4]);
+        let mut colors = [[0.0; 4]; BATCH];
+        for (batch, out) in out.chunks_mut(BATCH).enumerate() {
+            let count = out.len().min(BATCH);
+            let input = |axis: usize| &coded[axis][batch * BATCH..][..count];
+            let split = |value: f32| {
+                let position = saturate(value) * LAST;
+                let cell = min(position.floor(), LAST - 1.0);
+                (cell, position - cell)
+            };
+            let (first, second, third) = (input(0), input(1), input(2));
+            for n in 0..count {
+                let ((i, x), (j, y), (k, z)) = (split(first[n]), split(second[n]), split(third[n]));
+                let (high, low) = (max(max(x, y), z), min(min(x, y), z));
+                let middle = max(min(x, y), min(max(x, y), z));
+                // The path to the far corner starts along the largest fraction and ends along the smallest.
+                let stride = |of: f32| {
+                    if x == of {
+                        STRIDES[0]
+                    } else if y == of {
+                        STRIDES[1]
+                    } else {
+                        STRIDES[2]
+                    }
+                };
+                let base = i * STRIDES[0] + j * STRIDES[1] + k;
+                corners[0][n] = to_int(base);
+                corners[1][n] = to_int(base + stride(high));
+                corners[2][n] = to_int(base + DIAGONAL as f32 - stride(low));
+                (weights[0][n], weights[1][n], weights[2][n], weights[3][n]) =
+                    (1.0 - high, high - middle, middle - low, low);
+            }
+            for n in 0..count {
+                let node =
+                    |corner: usize, offset: usize| self.nodes[corners[corner][n] as usize + offset];
+                let (a, b, c, d) = (node(0, 0), node(1, 0), node(2, 0), node(0, DIAGONAL));
+                for lane in 0..4 {
+                    colors[n][lane] = a[lane] * weights[0][n]
+                        + b[lane] * weights[1][n]
+                        + c[lane] * weights[2][n]
+                        + d[lane] * weights[3][n];
+                }
+            }
+            for (code, value) in out.as_flattened_mut().iter_mut().zip(colors.as_flattened()) {
+                *code = to_int(*value).to_le_bytes()[0];
+            }
+        }
     }
 }
 
@@ -268,7 +312,11 @@ mod tests {
             [0.12, 0.5, 0.52],
         ] {
             let exact = mapped(&decision, coded).map(|value| value * 255.0);
-            let looked_up = decision.lut().apply(coded.map(narrow));
+            let mut looked_up = [0; 4];
+            decision.lut().apply(
+                &coded.map(|value| vec![narrow(value)]),
+                std::slice::from_mut(&mut looked_up),
+            );
             for (exact, found) in exact.iter().zip(looked_up) {
                 assert!(
                     (exact - f64::from(found)).abs() <= 2.0,
