@@ -80,10 +80,11 @@ pub(super) fn is_whole(frame: &Frame) -> bool {
 #[expect(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
-    reason = "clamped to a byte before the cast"
+    reason = "the cast saturates"
 )]
 pub(super) fn round_to_byte(value: f64) -> u8 {
-    value.round().clamp(0.0, 255.0) as u8
+    // Equal to `round`, which is a library call on baseline x86-64.
+    (value + 0.5_f64.next_down()) as u8
 }
 
 /// Lays `color`, premultiplied RGBA in whole codes, over a pixel.

@@ -4,6 +4,7 @@
 mod distort;
 mod edge;
 mod fonts;
+mod glyph_cache;
 mod layout;
 mod lines;
 mod paint;
@@ -23,6 +24,7 @@ pub use fonts::{
     FaceInfo, FontFiles, FontPlaces, LARGEST_FONT, Library, bundled_faces, fonts_digest, is_font,
 };
 use framelane_types::Digest;
+use glyph_cache::GlyphCache;
 use layout::{Block, Glyph};
 use paint::Paint;
 use parts::Grid;
@@ -30,7 +32,6 @@ use raster::Bounds;
 use sha2::{Digest as _, Sha256};
 use shaders::pose::UnitPose;
 use shape::Plans;
-use swash::scale::ScaleContext;
 
 use super::pixels::rgba_frame;
 use super::{Part, RenderError};
@@ -50,7 +51,7 @@ pub struct TextEngine {
 struct State {
     fonts: Fonts,
     plans: Plans,
-    scaler: ScaleContext,
+    stamps: GlyphCache,
 }
 
 /// Text as pixels.
@@ -114,7 +115,7 @@ impl TextEngine {
             state: Mutex::new(State {
                 fonts: Fonts::new(files),
                 plans: Plans::new(),
-                scaler: ScaleContext::new(),
+                stamps: GlyphCache::default(),
             }),
         }
     }
@@ -192,7 +193,7 @@ impl TextEngine {
         let State {
             fonts,
             plans,
-            scaler,
+            stamps,
         } = &mut *state;
         let block = layout::lay_out(fonts, plans, style, size.0);
         if let Some(why) = &fonts.trouble {
@@ -211,7 +212,7 @@ impl TextEngine {
         let mut ink = |glyphs: &[Glyph], paint: &Paint| {
             let glyphs = glyphs.iter().map(|glyph| glyph.enlarged(detail));
             let glyphs: Vec<_> = glyphs.collect();
-            raster::draw(fonts, scaler, &glyphs, origin, paint, window)
+            raster::draw(fonts, stamps, &glyphs, origin, paint, window)
         };
         let scale = words::Scale {
             detail,

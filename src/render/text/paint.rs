@@ -149,10 +149,19 @@ impl Slab {
 
     /// Coverage of each pixel of `bounds`, row after row.
     pub(super) fn mask(&self, bounds: Bounds) -> Vec<u8> {
-        let rows = bounds.top..bounds.bottom;
-        let pixels = rows.flat_map(|y| (bounds.left..bounds.right).map(move |x| (x, y)));
-        let covered = pixels.map(|(x, y)| self.coverage(f64::from(x) + 0.5, f64::from(y) + 0.5));
-        covered.map(|part| round_to_byte(part * 255.0)).collect()
+        let mut mask = Vec::with_capacity(bounds.width() * bounds.height());
+        // All rows between the corners are equal.
+        let straight = self.top + self.radius + 2.0..self.bottom - self.radius - 1.0;
+        for y in (bounds.top..bounds.bottom).map(|y| f64::from(y) + 0.5) {
+            if straight.contains(&y) && !mask.is_empty() {
+                mask.extend_from_within(mask.len() - bounds.width()..);
+            } else {
+                let covered =
+                    (bounds.left..bounds.right).map(|x| self.coverage(f64::from(x) + 0.5, y));
+                mask.extend(covered.map(|part| round_to_byte(part * 255.0)));
+            }
+        }
+        mask
     }
 
     fn coverage(&self, x: f64, y: f64) -> f64 {

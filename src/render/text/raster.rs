@@ -1,11 +1,16 @@
 //! Positioned glyphs to pixels: outlines as coverage of one colour, emoji as pictures.
 
+use std::ops::Range;
+use std::sync::Arc;
+
+use shaders::simd;
 use swash::FontRef;
 use swash::scale::{Render, ScaleContext, Source, StrikeWith};
 use swash::zeno::{Angle, Format, Join, Placement, Stroke, Style, Transform, Vector};
 
 use super::edge::edge;
 use super::fonts::{Font, Fonts};
+use super::glyph_cache::{GlyphCache, GlyphKey};
 use super::layout::Glyph;
 use super::paint::{Paint, Slab};
 use super::strike::{self, Strike};
@@ -89,7 +94,7 @@ impl Bounds {
 }
 
 /// A glyph as pixels.
-enum Stamp {
+pub(super) enum Stamp {
     /// Coverage, one byte a pixel.
     Mask(Bounds, Vec<u8>),
     /// Premultiplied RGBA.
@@ -103,6 +108,11 @@ impl Stamp {
         has_room.then_some(Self::Mask(bounds, coverage))
     }
 
+    pub(super) fn bytes(&self) -> usize {
+        let (Self::Mask(_, pixels) | Self::Picture(_, pixels)) = self;
+        pixels.len()
+    }
+
     fn bounds(&self) -> Bounds {
         match self {
             Self::Mask(bounds, _) | Self::Picture(bounds, _) => *bounds,
@@ -114,24 +124,24 @@ impl Stamp {
 /// premultiplied RGBA with its place, or `None` when there is no ink.
 pub(super) fn draw(
     fonts: &Fonts,
-    scaler: &mut ScaleContext,
+    cache: &mut GlyphCache,
     glyphs: &[Glyph],
     origin: (f64, f64),
     paint: &Paint,
     window: Bounds,
 ) -> Option<(Bounds, Vec<u8>)> {
-    let mut stamps = |stroke: Option<Pen>, of: &dyn Fn(&Glyph) -> bool| -> Vec<Stamp> {
+    let mut stamps = |stroke: Option<Pen>, of: &dyn Fn(&Glyph) -> bool| -> Vec<Arc<Stamp>> {
         let glyphs = glyphs.iter().filter(|glyph| of(glyph));
-        let stamps = glyphs.filter_map(|glyph| stamp(fonts, scaler, glyph, origin, stroke, window));
+        let stamps = glyphs.filter_map(|glyph| stamp(fonts, cache, glyph, origin, stroke, window));
         stamps.collect()
     };
     let slab = |slab: &Slab| {
         let bounds = slab.bounds().cut(window)?;
-        Some(Stamp::Mask(bounds, slab.mask(bounds)))
+        Some(Arc::new(Stamp::Mask(bounds, slab.mask(bounds))))
     };
     let plates = paint.plates.iter();
     let plates = plates.map(|(plate, color)| (slab(plate).into_iter().collect(), Some(*color)));
-    let mut layers: Vec<(Vec<Stamp>, Option<Rgba>)> = plates.collect();
+    let mut layers: Vec<(Vec<Arc<Stamp>>, Option<Rgba>)> = plates.collect();
     let is_of = |glyph: &Glyph, mark: &Mark| glyph.word.is_some_and(|word| mark.holds(word));
     let has_own = |glyph: &Glyph| paint.words.iter().any(|(mark, _)| is_of(glyph, mark));
     if let Some((width, color)) = paint.stroke {
@@ -159,7 +169,7 @@ pub(super) fn draw(
     let ink = layers
         .iter()
         .flat_map(|(stamps, _)| stamps)
-        .map(Stamp::bounds)
+        .map(|stamp| stamp.bounds())
         .reduce(Bounds::union)?
         .cut(window)?;
     let is_painted = layers.iter().any(|(_, color)| color.is_some());
@@ -169,7 +179,10 @@ pub(super) fn draw(
     let mut pixels = vec![0; ink.width() * ink.height() * 4];
     for (stamps, color) in &layers {
         // A marked word is small against the whole text.
-        let own = stamps.iter().map(Stamp::bounds).reduce(Bounds::union);
+        let own = stamps
+            .iter()
+            .map(|stamp| stamp.bounds())
+            .reduce(Bounds::union);
         if let (Some(own), Some(color)) = (own.and_then(|own| own.cut(ink)), *color) {
             paint_over(&mut pixels, ink, (own, &covered(stamps, own)), color);
         }
@@ -180,7 +193,7 @@ pub(super) fn draw(
         .skip(first_letters)
         .filter(|_| paint.has_pictures);
     for stamp in letters.flat_map(|(stamps, _)| stamps) {
-        if let Stamp::Picture(bounds, picture) = stamp {
+        if let Stamp::Picture(bounds, picture) = &**stamp {
             lay_over(&mut pixels, ink, *bounds, picture, opacity);
         }
     }
@@ -199,12 +212,12 @@ struct Pen {
 /// Renders one glyph, or a line along its edge; `None` if it has no ink or lies outside.
 fn stamp(
     fonts: &Fonts,
-    scaler: &mut ScaleContext,
+    cache: &mut GlyphCache,
     glyph: &Glyph,
     origin: (f64, f64),
     stroke: Option<Pen>,
     window: Bounds,
-) -> Option<Stamp> {
+) -> Option<Arc<Stamp>> {
     let font = fonts.font(glyph.font);
     let x = f64::from(glyph.x) + origin.0;
     // Baselines lie on whole pixels, as in print: horizontal stems stay sharp.
@@ -212,14 +225,25 @@ fn stamp(
     if !near(window, (x, y), f64::from(glyph.size)) {
         return None;
     }
-    if let Some(strike) = Strike::of(scaler, font.outlines(), glyph.id) {
-        if stroke.is_some() {
-            return None;
+    let key = GlyphKey {
+        font: glyph.font,
+        id: glyph.id,
+        size: glyph.size.to_bits(),
+        position: [x, y].map(f64::to_bits),
+        slanted: glyph.slanted,
+        thickened: glyph.thickened,
+        stroke: stroke.map(|pen| (pen.width.to_bits(), pen.is_seen_within)),
+    };
+    cache.get(key, |scaler| {
+        if let Some(strike) = Strike::of(scaler, font.outlines(), glyph.id) {
+            if stroke.is_some() {
+                return None;
+            }
+            let (placement, picture) = strike::scaled(&strike, (x, y), f64::from(glyph.size))?;
+            return Some(Stamp::Picture(placement, picture));
         }
-        let (placement, picture) = strike::scaled(&strike, (x, y), f64::from(glyph.size))?;
-        return Some(Stamp::Picture(placement, picture));
-    }
-    outline(scaler, font, glyph, (x, y), stroke)
+        outline(scaler, font, glyph, (x, y), stroke)
+    })
 }
 
 /// Whether a glyph at `at` can reach into `window`: no glyph is six times its size.
@@ -291,30 +315,32 @@ fn split(value: f64) -> (i32, f32) {
 }
 
 /// The union of all masks: overlapping glyphs don't darken a translucent colour.
-fn covered(stamps: &[Stamp], ink: Bounds) -> Vec<u8> {
+fn covered(stamps: &[Arc<Stamp>], ink: Bounds) -> Vec<u8> {
     let mut coverage = vec![0; ink.width() * ink.height()];
     for stamp in stamps {
-        let Stamp::Mask(bounds, mask) = stamp else {
+        let Stamp::Mask(bounds, mask) = &**stamp else {
             continue;
         };
-        each_pixel(*bounds, ink, |from, to| {
-            let (above, below) = (u16::from(mask[from]), u16::from(coverage[to]));
-            coverage[to] = byte(above + below - product(above, below));
-        });
+        for (from, to) in shared_rows(*bounds, ink, 1) {
+            screen_row(&mut coverage[to], &mask[from]);
+        }
     }
     coverage
 }
 
 /// Lays one colour over a picture, as much as is covered in a part of it.
 fn paint_over(pixels: &mut [u8], ink: Bounds, (own, coverage): (Bounds, &[u8]), color: Rgba) {
-    each_pixel(own, ink, |from, to| {
-        let alpha = product(u16::from(coverage[from]), u16::from(color.a));
-        let channels = [color.r, color.g, color.b].map(|one| product(u16::from(one), alpha));
-        let over = channels.into_iter().chain([alpha]);
-        for (under, over) in pixels[to * 4..to * 4 + 4].iter_mut().zip(over) {
-            *under = byte(over + product(u16::from(*under), 255 - alpha));
-        }
-    });
+    let opaque = u32::from_le_bytes([color.r, color.g, color.b, u8::MAX]);
+    for (from, to) in shared_rows(own, ink, 1) {
+        simd!(
+            for (pixel, covered) in pixels.as_chunks_mut().0[to].iter_mut().zip(&coverage[from]) {
+                source_over(
+                    pixel,
+                    scaled(opaque, scaled((*covered).into(), color.a.into())),
+                );
+            }
+        );
+    }
 }
 
 /// Source-over of a premultiplied picture, made as opaque as the text's colour is.
@@ -325,48 +351,60 @@ pub(super) fn lay_over(
     picture: &[u8],
     opacity: u8,
 ) {
-    each_pixel(bounds, ink, |from, to| {
-        let over: [u16; 4] =
-            [0, 1, 2, 3].map(|n| product(u16::from(picture[from * 4 + n]), u16::from(opacity)));
-        for (under, over_channel) in pixels[to * 4..to * 4 + 4].iter_mut().zip(over) {
-            *under = byte(over_channel + product(u16::from(*under), 255 - over[3]));
-        }
-    });
+    for (from, to) in shared_rows(bounds, ink, 1) {
+        simd!(for (pixel, above) in pixels.as_chunks_mut().0[to]
+            .iter_mut()
+            .zip(&picture.as_chunks().0[from])
+        {
+            source_over(pixel, scaled(u32::from_le_bytes(*above), opacity.into()));
+        });
+    }
 }
 
 /// Adds a premultiplied picture of light: no channel gets darker.
 pub(super) fn screen(pixels: &mut [u8], ink: Bounds, bounds: Bounds, picture: &[u8]) {
-    each_pixel(bounds, ink, |from, to| {
-        let light = &picture[from * 4..from * 4 + 4];
-        for (under, light) in pixels[to * 4..to * 4 + 4].iter_mut().zip(light) {
-            let (one, other) = (u16::from(*under), u16::from(*light));
-            *under = byte(one + other - product(one, other));
-        }
-    });
-}
-
-/// Calls `visit(from, to)` with the offsets in both pictures of each pixel they share.
-fn each_pixel(from: Bounds, to: Bounds, mut visit: impl FnMut(usize, usize)) {
-    let Some(shared) = from.cut(to) else {
-        return;
-    };
-    for y in shared.top..shared.bottom {
-        for x in shared.left..shared.right {
-            if let (Some(a), Some(b)) = (from.offset(x, y), to.offset(x, y)) {
-                visit(a, b);
-            }
-        }
+    for (from, to) in shared_rows(bounds, ink, 4) {
+        screen_row(&mut pixels[to], &picture[from]);
     }
 }
 
-/// a × b as fractions of 255, rounded.
-fn product(a: u16, b: u16) -> u16 {
-    let product = u32::from(a) * u32::from(b) + 127;
-    u16::try_from(product / 255).unwrap_or(255)
+fn screen_row(below: &mut [u8], above: &[u8]) {
+    for (below, above) in below.iter_mut().zip(above) {
+        let (a, b) = (u16::from(*below), u16::from(*above));
+        *below = (a + b - (a * b + 127) / 255).to_le_bytes()[0];
+    }
 }
 
-fn byte(value: u16) -> u8 {
-    u8::try_from(value.min(255)).unwrap_or(255)
+/// For each row that two pictures share, its range in both, with `samples` entries per pixel.
+fn shared_rows(
+    from: Bounds,
+    to: Bounds,
+    samples: usize,
+) -> impl Iterator<Item = (Range<usize>, Range<usize>)> {
+    from.cut(to).into_iter().flat_map(move |shared| {
+        let range = move |bounds: Bounds, y: i32| {
+            let start = bounds.offset(shared.left, y)?;
+            Some(start * samples..(start + shared.width()) * samples)
+        };
+        (shared.top..shared.bottom).filter_map(move |y| range(from, y).zip(range(to, y)))
+    })
+}
+
+/// Each of four packed bytes times `factor` ÷ 255, rounded.
+#[inline(always)]
+fn scaled(pixel: u32, factor: u32) -> u32 {
+    const EVEN: u32 = 0x00ff_00ff;
+    let two = |bytes: u32| {
+        let product = (bytes & EVEN) * factor + 0x0080_0080;
+        (product + (product >> 8 & EVEN)) >> 8 & EVEN
+    };
+    two(pixel) | two(pixel >> 8) << 8
+}
+
+/// Premultiplied channels are at most alpha, so no sum carries into the next byte.
+#[inline(always)]
+fn source_over(pixel: &mut [u8; 4], above: u32) {
+    *pixel = (above + scaled(u32::from_le_bytes(*pixel), 255 - (above >> 24))).to_le_bytes();
 }
 
 /// Emoji come as one large picture each.

@@ -197,15 +197,13 @@ impl Mask {
             .chunks(self.width)
             .zip(across.chunks_mut(self.width))
         {
-            for (x, to) in to.iter_mut().enumerate() {
-                let first = x.saturating_sub(radius);
-                let near = &row[first..(x + radius + 1).min(row.len())];
-                let weights = &weights[radius + first - x..];
-                *to = near
-                    .iter()
-                    .zip(weights)
-                    .map(|(value, weight)| value * weight)
-                    .sum();
+            // One tap at a time over the whole row, which vectorises.
+            for (tap, weight) in weights.iter().enumerate() {
+                let to = to.get_mut(radius.saturating_sub(tap)..).unwrap_or_default();
+                let from = row.get(tap.saturating_sub(radius)..).unwrap_or_default();
+                for (to, value) in to.iter_mut().zip(from) {
+                    *to += value * weight;
+                }
             }
         }
         let mut values = vec![0.0; self.values.len()];

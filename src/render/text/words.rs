@@ -86,8 +86,10 @@ pub(super) fn seen(picture: Picture, look: &WordLook, scale: Scale) -> Picture {
         picture
     };
     if look.opacity < 1.0 {
+        let faded: [u8; 256] =
+            std::array::from_fn(|code| crate::pixels::round_to_byte(code as f64 * look.opacity));
         for channel in &mut pixels {
-            *channel = crate::pixels::round_to_byte(f64::from(*channel) * look.opacity);
+            *channel = faded[usize::from(*channel)];
         }
     }
     (bounds, pixels)
