@@ -5,8 +5,10 @@
     reason = "a test that cannot be set up has failed"
 )]
 
+use framelane::render::Graph;
 use serde_json::{Value, json};
 
+use crate::support::backends::each_backend;
 use crate::support::golden::{Pixels, drawn, staged};
 
 const FORMULAS: &str = include_str!("golden/formulas.txt");
@@ -53,14 +55,12 @@ fn a_thousand_colours_are_within_a_code_of_every_formula() {
         let wanted = hex::decode(codes).unwrap();
         assert_eq!(wanted.len(), 3000);
         holds(&drawn(&scene, &pictures), &wanted, line.get(..24).unwrap());
-        #[cfg(feature = "gpu")]
-        if let Some(mut gpu) = crate::support::golden::gpu() {
-            use framelane::render::{Compositor as _, Graph};
-            let frame = gpu
+        each_backend(|backend| {
+            let frame = backend
                 .draw(&Graph::whole(&scene, &pictures), &pictures)
                 .unwrap();
             holds(&Pixels::of(&frame), &wanted, line.get(..24).unwrap());
-        }
+        });
         tried += 1;
     }
     assert_eq!(tried, 20);

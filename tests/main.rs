@@ -11,6 +11,7 @@ mod golden;
 mod media;
 mod motions;
 mod random;
+mod shortcuts;
 mod store;
 mod support;
 mod transitions;

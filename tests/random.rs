@@ -9,10 +9,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use framelane::composition::capabilities;
-use framelane::render::{Picture, PixelRect};
+use framelane::render::planar::PlanarCompositor;
+use framelane::render::{Compositor, Graph, Picture, PixelRect, reference};
 use framelane::scene::Scene;
 use serde_json::{Map, Value, json};
+use shaders::cpu::simd::with_baseline;
 
+use crate::shortcuts::samples;
+use crate::support::backends::each_backend;
 use crate::support::golden::{Pixels, drawn, staged_at};
 
 /// Compositions where nothing else is asked for.
@@ -271,19 +275,15 @@ impl Dice {
     }
 }
 
-/// How far the GPU's picture is from the reference's; 0 without one. A part of it drawn by itself must be the same.
-#[cfg(feature = "gpu")]
-fn distance_on_gpu(
+/// How far a backend's picture is from the reference's. A part of it drawn by itself must be the same.
+fn distance(
+    backend: &mut dyn Compositor,
     scene: &Scene,
     pictures: &[Picture],
     wanted: &Pixels,
     part: PixelRect,
 ) -> Result<f64, String> {
-    use framelane::render::{Compositor as _, Graph};
-    let Some(mut gpu) = crate::support::golden::gpu() else {
-        return Ok(0.0);
-    };
-    let mut draw = |graph| Pixels::of(&gpu.draw(&graph, pictures).unwrap());
+    let mut draw = |graph| Pixels::of(&backend.draw(&graph, pictures).unwrap());
     let whole = draw(Graph::whole(scene, pictures));
     let alone = draw(Graph::compile(scene, pictures, part));
     for y in 0..part.height {
@@ -299,9 +299,33 @@ fn distance_on_gpu(
     Ok(whole.distance(wanted))
 }
 
-#[cfg(not(feature = "gpu"))]
-fn distance_on_gpu(_: &Scene, _: &[Picture], _: &Pixels, _: PixelRect) -> Result<f64, String> {
-    Ok(0.0)
+/// The planar path gives the same bytes with warm caches and AVX2 as with neither, and stays near the reference.
+fn check_planar(
+    warm: &mut PlanarCompositor,
+    scene: &Scene,
+    pictures: &[Picture],
+) -> Result<(), String> {
+    let graph = Graph::whole(scene, pictures);
+    let draw = |planar: &mut PlanarCompositor| {
+        samples(&planar.draw(&graph, pictures, None).unwrap().unwrap().1)
+    };
+    let cold = with_baseline(|| draw(&mut PlanarCompositor::new(0)));
+    if draw(warm) != cold || draw(warm) != cold {
+        return Err("caches or the instruction set change the planes".to_owned());
+    }
+    let (actual, expected) = (
+        cold.concat(),
+        samples(&reference::draw_i420(scene, pictures).unwrap()).concat(),
+    );
+    let total: f64 = actual
+        .iter()
+        .zip(expected)
+        .map(|(a, b)| f64::from(a.abs_diff(b)))
+        .sum();
+    match total / actual.len() as f64 {
+        ..=DISTANCE => Ok(()),
+        mean => Err(format!("the planes differ by {mean:.1} codes")),
+    }
 }
 
 #[test]
@@ -313,6 +337,7 @@ fn whatever_validates_is_drawn_alike_by_both() {
         turns: BTreeMap::new(),
         seen: BTreeSet::new(),
     };
+    let mut planar = PlanarCompositor::new(u64::MAX);
     let drawn_apart = (0..cases).filter_map(|case| {
         let composition = dice.composition();
         // Also while one follows the other.
@@ -331,12 +356,16 @@ fn whatever_validates_is_drawn_alike_by_both() {
             width: 1 + dice.below(96 - x),
             height: 1 + dice.below(54 - y),
         };
-        let problem = match distance_on_gpu(&scene, &pictures, &wanted, part) {
-            Ok(distance) if distance <= DISTANCE => return None,
-            Ok(distance) => format!("{distance:.1} codes"),
-            Err(problem) => problem,
-        };
-        Some(format!("{problem} on frame {frame} of {composition}"))
+        let mut problems = Vec::from_iter(check_planar(&mut planar, &scene, &pictures).err());
+        each_backend(|backend| {
+            let problem = match distance(backend, &scene, &pictures, &wanted, part) {
+                Ok(distance) if distance <= DISTANCE => return,
+                Ok(distance) => format!("{distance:.1} codes"),
+                Err(problem) => problem,
+            };
+            problems.push(format!("{}: {problem}", backend.fingerprint()));
+        });
+        (!problems.is_empty()).then(|| format!("{problems:?} on frame {frame} of {composition}"))
     });
     let off: Vec<String> = drawn_apart.collect();
     assert!(

@@ -16,7 +16,7 @@ pub fn touched(graph: &Graph) -> Option<PixelRect> {
 
 /// Chroma sample *i* reads luma columns 2i − 1 to 2i + 1: the pair right of an even edge is
 /// reached too. Rows are paired without overlap.
-fn grown(rect: PixelRect, width: u32, height: u32) -> PixelRect {
+pub(crate) fn grown(rect: PixelRect, width: u32, height: u32) -> PixelRect {
     let x = rect.x - rect.x % 2;
     let y = rect.y - rect.y % 2;
     let right = ((rect.x + rect.width) / 2 * 2 + 2).min(width);

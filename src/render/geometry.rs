@@ -165,6 +165,24 @@ impl Placement {
         !self.to_texel.is_affine()
     }
 
+    /// Whether the picture's axes are the canvas's, so that its filter is separable.
+    pub(crate) fn is_upright(&self) -> bool {
+        let is_diagonal = |map: &Homography| map.is_affine() && map.b == 0.0 && map.c == 0.0;
+        is_diagonal(&self.to_texel) && is_diagonal(&self.to_region)
+    }
+
+    /// Whether it is upright and fully covers every pixel of `rect`.
+    pub(crate) fn covers(&self, rect: PixelRect) -> bool {
+        let is_covered =
+            |x: f64, y: f64| self.at(x, y).is_some_and(|spot| spot.coverage > 1.0 - 1e-4);
+        self.is_upright()
+            && is_covered(f64::from(rect.x) + 0.5, f64::from(rect.y) + 0.5)
+            && is_covered(
+                f64::from(rect.x + rect.width) - 0.5,
+                f64::from(rect.y + rect.height) - 0.5,
+            )
+    }
+
     /// What the canvas pixel with centre (`x`, `y`) sees: the exact area for upright regions, by the distance to the
     /// edges for turned ones. `None`: the layer lies behind whoever looks.
     #[must_use]

@@ -2,7 +2,10 @@
 //! compositor carries out. The [`reference`] draws scenes themselves, slowly and obviously; everything else
 //! is held to it.
 
+mod backend;
+mod cache;
 pub mod change;
+pub mod cpu;
 pub mod damage;
 pub mod geometry;
 #[cfg(feature = "gpu")]
@@ -13,10 +16,12 @@ pub mod image;
 mod jpeg;
 pub mod lut;
 mod need;
+pub mod occlusion;
 pub mod offscreen;
 pub mod overlay;
 pub mod path;
 mod pixels;
+pub mod planar;
 pub mod reference;
 pub mod software;
 mod stage;
@@ -25,6 +30,7 @@ mod testing;
 pub mod text;
 pub mod yuv;
 
+pub use backend::Backend;
 pub use graph::Graph;
 pub use pixels::{i420_frame, rgba_frame};
 pub use stage::Stage;
@@ -84,7 +90,6 @@ impl Picture {
     }
 
     /// Its id, and those of its earlier pictures.
-    #[cfg(feature = "gpu")]
     fn ids(&self) -> Vec<u64> {
         let earlier = self.earlier.iter().map(|picture| picture.id);
         std::iter::once(self.id).chain(earlier).collect()
@@ -110,6 +115,36 @@ pub struct PixelRect {
 }
 
 impl PixelRect {
+    /// A rectangle at the origin.
+    fn sized(width: u32, height: u32) -> Self {
+        Self {
+            x: 0,
+            y: 0,
+            width,
+            height,
+        }
+    }
+
+    fn size(self) -> (usize, usize) {
+        (self.width as usize, self.height as usize)
+    }
+
+    /// Its position within `outer`, which contains it.
+    fn offset_in(self, outer: Self) -> (usize, usize) {
+        ((self.x - outer.x) as usize, (self.y - outer.y) as usize)
+    }
+
+    /// The smallest rectangle with even edges that contains it.
+    fn even(self) -> Self {
+        let (x, y) = (self.x & !1, self.y & !1);
+        Self {
+            x,
+            y,
+            width: yuv::even(self.x + self.width) - x,
+            height: yuv::even(self.y + self.height) - y,
+        }
+    }
+
     /// The part within `other`, if there is one.
     fn cut(self, other: Self) -> Option<Self> {
         let (x, y) = (self.x.max(other.x), self.y.max(other.y));

@@ -8,7 +8,7 @@ use shaders::raster::Pass;
 
 use super::geometry::{Placement, Quad, drawn_region, place};
 use super::pixels::premultiplied;
-use super::{Part, Picture};
+use super::{Part, Picture, PixelRect};
 use framelane_model::composition::Rgba;
 use framelane_model::scene::{Camera, Content, Decoration, Homography, Layer, Rect};
 
@@ -26,6 +26,17 @@ pub struct Offscreen {
     pub instances: Vec<Instance>,
     /// What is done to it.
     pub passes: Vec<Pass>,
+}
+
+impl Offscreen {
+    pub(crate) fn rect(&self) -> PixelRect {
+        PixelRect::sized(self.width, self.height)
+    }
+
+    /// Whether a single instance covers it at full opacity.
+    pub(crate) fn is_filled(&self) -> bool {
+        matches!(&self.instances[..], [only] if only.opacity >= 1.0 && only.placement.covers(self.rect()))
+    }
 }
 
 /// A picture, or a part of it, at one place.

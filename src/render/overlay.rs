@@ -1,33 +1,127 @@
-//! Titles over untouched video: a drawn region is converted once to the frames' format with
-//! alpha, then blended into each frame's planes. Samples under alpha 0 stay byte-identical.
+//! Overlays: a layer is converted once to the frames' format with alpha, then blended into each frame's planes.
+//! Samples under alpha 0 stay byte-identical.
 
-use bytes::{Bytes, BytesMut};
+use framelane_media::{Frame, PixelFormat, Plane, PlaneBuffer};
+use framelane_model::timeline::YuvColor;
+use shaders::cpu::Rows;
+use shaders::cpu::simd::to_code;
+use shaders::programs::planes::cpu::{RGB_TO_BT709, blend, store, store_component, subsample};
 
 use super::pixels::{index, row};
-use super::yuv::round_to_byte;
 use super::{PixelRect, RenderError};
-use framelane_media::{Frame, PixelFormat, Plane, luma_and_differences};
-use framelane_model::timeline::YuvColor;
+use crate::cpu::frames::Bitmap;
 
 /// A premultiplied RGBA region made ready for blending into frames of one format.
 #[derive(Debug, Clone)]
 pub struct PreparedOverlay {
     at: PixelRect,
-    format: PixelFormat,
-    planes: Vec<OverlayPlane>,
-}
-
-/// One plane of the overlay: what is added, and what is left of the base.
-#[derive(Debug, Clone)]
-struct OverlayPlane {
-    width: usize,
-    added: Vec<u8>,
-    kept: Vec<u8>,
-    /// Columns of each row that change anything.
-    spans: Vec<std::ops::Range<usize>>,
+    /// Premultiplied samples.
+    pub(crate) color: Frame,
+    /// Alpha for each sample of the first plane, and of the chroma planes. Empty if it is opaque.
+    alpha: Vec<Plane>,
 }
 
 impl PreparedOverlay {
+    pub(crate) fn opaque(color: Frame) -> Self {
+        Self {
+            at: PixelRect::sized(color.width, color.height),
+            color,
+            alpha: Vec::new(),
+        }
+    }
+
+    pub(crate) fn from_planes(
+        at: PixelRect,
+        planes: [Plane; 3],
+        alpha: Option<[Plane; 2]>,
+    ) -> Self {
+        let format = PixelFormat::I420(YuvColor::OUTPUT);
+        let color = Frame {
+            width: at.width,
+            height: at.height,
+            format,
+            planes: planes.into(),
+        };
+        Self {
+            at,
+            color,
+            alpha: alpha.map(Vec::from).unwrap_or_default(),
+        }
+    }
+
+    /// Converts RGB rows to I420. An odd last column or row is doubled.
+    pub(crate) fn from_rows(mut rows: Rows, at: PixelRect) -> Self {
+        let at = PixelRect {
+            x: at.x,
+            y: at.y,
+            ..PixelRect::sized(at.width, at.height).even()
+        };
+        let ((width, height), channels) = (at.size(), rows.channels);
+        let plane = |pitch: usize| PlaneBuffer::new(width / pitch, height / pitch);
+        let (mut planes, mut alpha) = (
+            [1, 2, 2].map(plane),
+            rows.has_alpha().then(|| [1, 2].map(plane)),
+        );
+        let mut pair = [rows.buffer(), rows.buffer()];
+        let (mut half, mut scratch) = (vec![vec![0.0; width / 2]; channels], vec![0.0; width + 2]);
+        let (last, repeats_edge) = (rows.width - 1, at.x == 0 || !rows.has_alpha());
+        for y in 0..height {
+            let row = &mut pair[y % 2];
+            rows.read(y.min(rows.height - 1), row);
+            let luma = planes[0].row(y);
+            store_component(&row[..channels], RGB_TO_BT709[0], luma);
+            luma[width - 1] = luma[last];
+            if let Some([alpha, _]) = &mut alpha {
+                let alpha = alpha.row(y);
+                store(&row[3], 255.0, alpha);
+                alpha[width - 1] = alpha[last];
+            }
+            if y % 2 == 0 {
+                continue;
+            }
+            for (channel, half) in half.iter_mut().enumerate() {
+                subsample(
+                    [&pair[0][channel], &pair[1][channel]],
+                    repeats_edge,
+                    &mut scratch,
+                    half,
+                );
+            }
+            for n in [1, 2] {
+                store_component(&half, RGB_TO_BT709[n], planes[n].row(y / 2));
+            }
+            if let Some([_, alpha]) = &mut alpha {
+                store(&half[3], 255.0, alpha.row(y / 2));
+            }
+        }
+        Self::from_planes(
+            at,
+            planes.map(PlaneBuffer::freeze),
+            alpha.map(|alpha| alpha.map(PlaneBuffer::freeze)),
+        )
+    }
+
+    pub(crate) fn bytes(&self) -> usize {
+        self.color
+            .planes
+            .iter()
+            .chain(&self.alpha)
+            .map(|plane| plane.data.len())
+            .sum()
+    }
+
+    fn blend_into(&self, planes: &mut [PlaneBuffer], opacity: f32) {
+        for (n, (base, color)) in planes.iter_mut().zip(&self.color.planes).enumerate() {
+            let rect = in_plane(self.at, self.color.format, n);
+            let width = index(rect.width);
+            for y in 0..rect.height {
+                let base = &mut base.row(index(rect.y + y))[index(rect.x)..][..width];
+                let alpha = self.alpha.get(n.min(1)).map(|alpha| row(alpha, y, width));
+                blend(base, row(color, y, width), alpha, opacity);
+            }
+        }
+    }
+
     /// Prepares `overlay`, whose top left pixel lies at the even position (`at.x`, `at.y`), for
     /// I420 frames in [`YuvColor::OUTPUT`]. An odd last column or row is doubled: it lies at an
     /// odd canvas's edge, whose output is padded the same way.
@@ -36,44 +130,7 @@ impl PreparedOverlay {
     /// [`RenderError::Picture`] when the frame is not RGBA of `at`'s size or lies oddly.
     pub fn for_planes(overlay: &Frame, at: PixelRect) -> Result<Self, RenderError> {
         check(overlay, at, 2)?;
-        let source = Source {
-            frame: overlay,
-            at_canvas_edge: at.x == 0,
-        };
-        let (columns, rows) = (at.width.div_ceil(2), at.height.div_ceil(2));
-        let at = PixelRect {
-            width: columns * 2,
-            height: rows * 2,
-            ..at
-        };
-        let mut planes = vec![
-            OverlayPlane::sized(at.width, at.height),
-            OverlayPlane::sized(columns, rows),
-            OverlayPlane::sized(columns, rows),
-        ];
-        for y in 0..at.height {
-            for x in 0..at.width {
-                let [r, g, b, alpha] = source.pixel(i64::from(x), y);
-                let [luma, ..] = luma_and_differences([r, g, b]);
-                planes[0].push(luma, 16.0, alpha);
-            }
-        }
-        for y in 0..rows {
-            for x in 0..columns {
-                let [r, g, b, alpha] = source.filtered(x * 2, y * 2);
-                let [_, u, v] = luma_and_differences([r, g, b]);
-                planes[1].push(u, 128.0, alpha);
-                planes[2].push(v, 128.0, alpha);
-            }
-        }
-        for plane in &mut planes {
-            plane.find_spans();
-        }
-        Ok(Self {
-            at,
-            format: PixelFormat::I420(YuvColor::OUTPUT),
-            planes,
-        })
+        Ok(Self::from_rows(Bitmap::new(overlay.clone()).all_rows(), at))
     }
 
     /// Prepares `overlay`, whose top left pixel lies at (`at.x`, `at.y`), for premultiplied RGBA frames.
@@ -82,19 +139,14 @@ impl PreparedOverlay {
     /// [`RenderError::Picture`] when the frame is not RGBA of `at`'s size.
     pub fn for_rgba(overlay: &Frame, at: PixelRect) -> Result<Self, RenderError> {
         check(overlay, at, 1)?;
-        let mut plane = OverlayPlane::sized(at.width * 4, at.height);
-        for y in 0..at.height {
-            let line = row(&overlay.planes[0], y, index(at.width) * 4);
-            for texel in line.as_chunks::<4>().0 {
-                plane.added.extend(texel);
-                plane.kept.extend([255 - texel[3]; 4]);
-            }
-        }
-        plane.find_spans();
+        let stride = index(at.width) * 4;
+        let pixels =
+            (0..at.height).flat_map(|y| row(&overlay.planes[0], y, stride).as_chunks::<4>().0);
+        let data = pixels.flat_map(|pixel| [pixel[3]; 4]).collect();
         Ok(Self {
             at,
-            format: PixelFormat::Rgba,
-            planes: vec![plane],
+            color: overlay.clone(),
+            alpha: vec![Plane { data, stride }],
         })
     }
 
@@ -103,7 +155,7 @@ impl PreparedOverlay {
     /// # Errors
     /// [`RenderError::Picture`] when the base is of another format or too small.
     pub fn apply(&self, base: &Frame) -> Result<Frame, RenderError> {
-        let fits = base.format == self.format
+        let fits = base.format == self.color.format
             && self.at.x + self.at.width <= base.width
             && self.at.y + self.at.height <= base.height
             && super::pixels::is_whole(base);
@@ -113,22 +165,9 @@ impl PreparedOverlay {
                 self.at, base.width, base.height, base.format
             )));
         }
-        let planes = base.planes.iter().zip(&self.planes).enumerate();
-        Ok(Frame {
-            planes: planes
-                .map(|(n, (plane, layer))| {
-                    let half = u32::from(n > 0);
-                    let (x, y) = (index(self.at.x >> half), index(self.at.y >> half));
-                    let samples = if self.format == PixelFormat::Rgba {
-                        4
-                    } else {
-                        1
-                    };
-                    layer.over(plane, x * samples, y)
-                })
-                .collect(),
-            ..*base
-        })
+        let mut canvas = Canvas::of(base.clone());
+        canvas.blend(self, 1.0);
+        Ok(canvas.finish())
     }
 }
 
@@ -150,102 +189,126 @@ fn check(overlay: &Frame, at: PixelRect, step: u32) -> Result<(), RenderError> {
     )))
 }
 
-impl OverlayPlane {
-    fn sized(width: u32, height: u32) -> Self {
-        let samples = index(width) * index(height);
+/// `rect` in the bytes and rows of plane `n`.
+fn in_plane(rect: PixelRect, format: PixelFormat, n: usize) -> PixelRect {
+    let PixelRect {
+        x,
+        y,
+        width,
+        height,
+    } = rect;
+    match (format, n) {
+        (PixelFormat::Rgba, _) => PixelRect {
+            x: x * 4,
+            width: width * 4,
+            ..rect
+        },
+        (PixelFormat::I420(_), 0) => rect,
+        (PixelFormat::I420(_), _) => PixelRect {
+            x: x / 2,
+            y: y / 2,
+            width: width.div_ceil(2),
+            height: height.div_ceil(2),
+        },
+    }
+}
+
+/// A frame that overlays are blended into. It copies on write, so an opaque full-frame overlay costs nothing.
+pub(crate) struct Canvas {
+    pub(crate) rect: PixelRect,
+    format: PixelFormat,
+    content: Content,
+}
+
+enum Content {
+    Solid([u8; 3]),
+    Shared(Frame),
+    Owned(Vec<PlaneBuffer>),
+}
+
+impl Canvas {
+    /// An I420 canvas of a premultiplied colour over black.
+    pub(crate) fn new(rect: PixelRect, background: [u8; 4]) -> Self {
+        let [r, g, b, _] = background.map(|code| f32::from(code) / 255.0);
+        let yuv = RGB_TO_BT709.map(|w| to_code(r * w[0] + g * w[1] + b * w[2] + w[3]));
         Self {
-            width: index(width),
-            added: Vec::with_capacity(samples),
-            kept: Vec::with_capacity(samples),
-            spans: Vec::with_capacity(index(height)),
+            rect,
+            format: PixelFormat::I420(YuvColor::OUTPUT),
+            content: Content::Solid(yuv),
         }
     }
 
-    /// Adds a sample: `value` is premultiplied and without its offset.
-    fn push(&mut self, value: f32, offset: f32, alpha: f32) {
-        self.added
-            .push(round_to_byte(value + offset * alpha / 255.0));
-        self.kept.push(255 - round_to_byte(alpha));
-    }
-
-    fn find_spans(&mut self) {
-        let touched = |(added, kept): (&u8, &u8)| *added != 0 || *kept != 255;
-        for (added, kept) in self
-            .added
-            .chunks_exact(self.width)
-            .zip(self.kept.chunks_exact(self.width))
-        {
-            let first = added.iter().zip(kept).position(touched);
-            let last = added.iter().zip(kept).rposition(touched);
-            self.spans.push(match (first, last) {
-                (Some(first), Some(last)) => first..last + 1,
-                _ => 0..0,
-            });
+    fn of(frame: Frame) -> Self {
+        Self {
+            rect: PixelRect::sized(frame.width, frame.height),
+            format: frame.format,
+            content: Content::Shared(frame),
         }
     }
 
-    fn over(&self, base: &Plane, x: usize, y: usize) -> Plane {
-        let mut data = BytesMut::from(&base.data[..]);
-        for (line, span) in self.spans.iter().enumerate() {
-            let from = (y + line) * base.stride + x;
-            let own = line * self.width;
-            blend_row(
-                &mut data[from + span.start..from + span.end],
-                &self.added[own + span.start..own + span.end],
-                &self.kept[own + span.start..own + span.end],
-            );
-        }
-        Plane {
-            data: Bytes::from(data),
-            stride: base.stride,
+    pub(crate) fn blend(&mut self, overlay: &PreparedOverlay, opacity: f32) {
+        if opacity >= 1.0 && overlay.alpha.is_empty() && overlay.at == self.rect {
+            self.content = Content::Shared(overlay.color.clone());
+        } else {
+            let mut planes = self.take_planes();
+            overlay.blend_into(&mut planes, opacity);
+            self.content = Content::Owned(planes);
         }
     }
-}
 
-/// base × kept ÷ 255 + added, rounded; `kept` 255 with `added` 0 changes nothing.
-fn blend_row(base: &mut [u8], added: &[u8], kept: &[u8]) {
-    for ((base, added), kept) in base.iter_mut().zip(added).zip(kept) {
-        let product = u32::from(*base) * u32::from(*kept) + 128;
-        let left = (product * 257) >> 16;
-        *base = (left + u32::from(*added)).min(255).to_le_bytes()[0];
-    }
-}
-
-struct Source<'a> {
-    frame: &'a Frame,
-    at_canvas_edge: bool,
-}
-
-impl Source<'_> {
-    /// The pixel at (`x`, `y`). Left of the region there is nothing, unless the canvas ends
-    /// there and its first column stands in; right and below, the last ones do.
-    fn pixel(&self, x: i64, y: u32) -> [f32; 4] {
-        if x < 0 && !self.at_canvas_edge {
-            return [0.0; 4];
+    /// An independent canvas with the same content.
+    pub(crate) fn fork(&mut self) -> Self {
+        match self.content {
+            Content::Solid(yuv) => Self {
+                content: Content::Solid(yuv),
+                ..*self
+            },
+            Content::Shared(_) | Content::Owned(_) => Self::of(self.finish()),
         }
-        let column = u32::try_from(x).unwrap_or(0).min(self.frame.width - 1);
-        let line = row(
-            &self.frame.planes[0],
-            y.min(self.frame.height - 1),
-            index(self.frame.width) * 4,
-        );
-        let at = index(column) * 4;
-        [line[at], line[at + 1], line[at + 2], line[at + 3]].map(f32::from)
     }
 
-    /// The mean under the chroma sample of the 2×2 block at (`x`, `y`), as
-    /// [`super::yuv::i420_from_rgba`] filters it.
-    fn filtered(&self, x: u32, y: u32) -> [f32; 4] {
-        let mut sum = [0.0; 4];
-        let x = i64::from(x);
-        for line in [y, y + 1] {
-            for (column, weight) in [(x - 1, 1.0), (x, 2.0), (x + 1, 1.0)] {
-                for (total, channel) in sum.iter_mut().zip(self.pixel(column, line)) {
-                    *total += channel * weight;
+    /// The content so far.
+    pub(crate) fn finish(&mut self) -> Frame {
+        if let Content::Shared(frame) = &self.content {
+            return frame.clone();
+        }
+        let planes = self
+            .take_planes()
+            .into_iter()
+            .map(PlaneBuffer::freeze)
+            .collect();
+        let frame = Frame {
+            width: self.rect.width,
+            height: self.rect.height,
+            format: self.format,
+            planes,
+        };
+        self.content = Content::Shared(frame.clone());
+        frame
+    }
+
+    fn take_planes(&mut self) -> Vec<PlaneBuffer> {
+        let allocate = |count: usize| -> Vec<PlaneBuffer> {
+            let sizes = (0..count).map(|n| in_plane(self.rect, self.format, n).size());
+            sizes
+                .map(|(stride, rows)| PlaneBuffer::new(stride, rows))
+                .collect()
+        };
+        match &mut self.content {
+            Content::Owned(planes) => std::mem::take(planes),
+            Content::Solid(yuv) => {
+                let mut planes = allocate(3);
+                for (plane, code) in planes.iter_mut().zip(yuv) {
+                    plane.fill(*code);
                 }
+                planes
+            }
+            Content::Shared(frame) => {
+                let mut planes = allocate(frame.planes.len());
+                PreparedOverlay::opaque(frame.clone()).blend_into(&mut planes, 1.0);
+                planes
             }
         }
-        sum.map(|total: f32| total / 8.0)
     }
 }
 

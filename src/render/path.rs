@@ -13,11 +13,11 @@ use framelane_model::scene::{Camera, Content, Node, Scene};
 pub enum Path {
     /// The finished frame before, again.
     Same,
-    /// The decoded planes of a source as they are; as RGBA where the encoder takes that.
+    /// The decoded planes of a source as they are.
     Copy,
-    /// The same with something blended over a part of it.
+    /// Video is scaled, placed and blended in Y, U and V.
     Planes,
-    /// Every layer drawn, and the canvas converted to planes.
+    /// Every layer is drawn in RGB.
     Composite,
 }
 

@@ -1,6 +1,9 @@
 //! Between RGB and the encoder's planes: matrix coefficients and the conversion the
 //! processor does. Always `YuvColor::OUTPUT`: BT.709, limited, chroma on the left columns.
 
+use shaders::cpu::simd::single;
+use shaders::programs::planes::cpu::{ColorMatrix, RGB_TO_BT709};
+
 use super::pixels::{i420_frame, index, row};
 use framelane_media::{Frame, luma_and_differences};
 use framelane_model::timeline::{Matrix, YuvColor};
@@ -9,6 +12,38 @@ use framelane_model::timeline::{Matrix, YuvColor};
 #[must_use]
 pub fn coefficients(matrix: Matrix) -> (f64, f64) {
     matrix.weights()
+}
+
+/// Y, U and V codes to RGB in 0–1.
+pub(crate) fn rgb_matrix(color: YuvColor) -> ColorMatrix {
+    let (kr, kb) = coefficients(color.matrix);
+    let kg = 1.0 - kr - kb;
+    let (black, luma_span, chroma_span) = if color.full_range {
+        (0.0, 255.0, 255.0)
+    } else {
+        (16.0, 219.0, 224.0)
+    };
+    let (red, blue) = (
+        2.0 * (1.0 - kr) / chroma_span,
+        2.0 * (1.0 - kb) / chroma_span,
+    );
+    let row =
+        |u: f64, v: f64| [1.0 / luma_span, u, v, -black / luma_span - (u + v) * 128.0].map(single);
+    [
+        row(0.0, red),
+        row(-kb * blue / kg, -kr * red / kg),
+        row(blue, 0.0),
+    ]
+}
+
+/// Y, U and V codes to those of [`YuvColor::OUTPUT`].
+pub(crate) fn output_matrix(color: YuvColor) -> ColorMatrix {
+    let [red, green, blue] = rgb_matrix(color);
+    RGB_TO_BT709.map(|[r, g, b, offset]| {
+        let mut row: [f32; 4] = std::array::from_fn(|n| r * red[n] + g * green[n] + b * blue[n]);
+        row[3] += offset;
+        row
+    })
 }
 
 /// Converts premultiplied RGBA over black to I420 in [`YuvColor::OUTPUT`]. An odd last column

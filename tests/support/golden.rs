@@ -1,9 +1,5 @@
-//! The golden harness: a composition is drawn by the reference and by the GPU; the first has
-//! to equal the stored hash, the second the first within fixed bounds.
-#![cfg_attr(
-    not(feature = "gpu"),
-    expect(dead_code, reason = "there is nothing to compare with")
-)]
+//! The golden harness: a composition is drawn by the reference and by both backends; the first has
+//! to equal the stored hash, the others the first within fixed bounds.
 #![expect(
     clippy::unwrap_used,
     reason = "a test that cannot be set up has failed"
@@ -19,20 +15,18 @@ use framelane::composition::{Json, Limits, SourceKind, validate};
 use framelane::media::{Frame, FrameTable, Matrix, MediaInfo, PixelFormat, VideoInfo, YuvColor};
 use framelane::render::image::probe_image;
 use framelane::render::text::TextEngine;
-use framelane::render::{Picture, PixelRect, RenderError, Stage, i420_frame, reference};
+use framelane::render::{
+    Compositor, Graph, Picture, PixelRect, RenderError, Stage, i420_frame, reference,
+};
 use framelane::scene::Scene;
 use framelane::timeline::{Source, Timeline, subtitles};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
-#[cfg(feature = "gpu")]
-use {
-    framelane::render::gpu::GpuCompositor,
-    framelane::render::{Compositor as _, Graph},
-    shaders::raster::Pass,
-    std::sync::MutexGuard,
-};
+use shaders::raster::Pass;
 
-/// Codes a GPU may differ by on nearly every pixel, and how many may differ by more.
+use super::backends::each_backend;
+
+/// Codes a backend may differ by on nearly every pixel, and how many may differ by more.
 const CODES: u8 = 2;
 const SHARE: f64 = 0.001;
 /// Codes it may differ by anywhere but beside an edge.
@@ -159,7 +153,7 @@ pub(crate) fn golden_over_time(
     assert!(!is_same, "changing {} changes nothing", mutation.0);
 }
 
-/// Holds pictures, stored one below the other, to the hash of NAME, and the GPU to each of them.
+/// Holds pictures, stored one below the other, to the hash of NAME, and both backends to each of them.
 pub(crate) fn golden_of_many(name: &str, drawn: &[(Scene, Vec<Picture>, Pixels)]) {
     let all = drawn.iter().map(|(.., pixels)| pixels);
     let stacked = Pixels {
@@ -169,7 +163,7 @@ pub(crate) fn golden_of_many(name: &str, drawn: &[(Scene, Vec<Picture>, Pixels)]
     };
     against_stored(name, &stacked);
     for (scene, pictures, reference) in drawn {
-        on_gpu(name, scene, pictures, reference);
+        each_backend(|backend| on_backend(backend, name, scene, pictures, reference));
     }
 }
 
@@ -235,6 +229,7 @@ pub(crate) fn staged_at(composition: &Value, frame: u64) -> (Scene, Vec<Picture>
             let name = files[source].file_name().unwrap().to_str().unwrap();
             Ok::<Frame, RenderError>(match name {
                 "dot.mp4" => dot(frame),
+                _ if name.starts_with("footage") => crate::shortcuts::footage(name),
                 _ => video(name),
             })
         };
@@ -433,42 +428,16 @@ fn against_stored(name: &str, reference: &Pixels) {
     }
 }
 
-#[cfg(not(feature = "gpu"))]
-fn on_gpu(_: &str, _: &Scene, _: &[Picture], _: &Pixels) {}
-
-/// The compositor that all tests share; `None`: this machine has none, and need not have one.
-#[cfg(feature = "gpu")]
-#[expect(
-    clippy::print_stderr,
-    reason = "reports why half of a test was skipped"
-)]
-pub(crate) fn gpu() -> Option<MutexGuard<'static, GpuCompositor>> {
-    static GPU: OnceLock<Result<Mutex<GpuCompositor>, String>> = OnceLock::new();
-    let opened = GPU.get_or_init(|| {
-        GpuCompositor::new("auto")
-            .map(Mutex::new)
-            .map_err(|error| error.to_string())
-    });
-    match opened {
-        Ok(gpu) => Some(gpu.lock().unwrap_or_else(PoisonError::into_inner)),
-        Err(error) => {
-            assert!(
-                std::env::var_os("FRAMELANE_REQUIRE_GPU").is_none(),
-                "{error}"
-            );
-            eprintln!("skipped on the GPU: {error}");
-            None
-        }
-    }
-}
-
-#[cfg(feature = "gpu")]
-fn on_gpu(name: &str, scene: &Scene, pictures: &[Picture], reference: &Pixels) {
-    let Some(mut gpu) = gpu() else {
-        return;
-    };
+fn on_backend(
+    backend: &mut dyn Compositor,
+    name: &str,
+    scene: &Scene,
+    pictures: &[Picture],
+    reference: &Pixels,
+) {
+    let device = backend.fingerprint();
     let graph = Graph::whole(scene, pictures);
-    let actual = Pixels::of(&gpu.draw(&graph, pictures).unwrap());
+    let actual = Pixels::of(&backend.draw(&graph, pictures).unwrap());
     let is_filter = |pass: &Pass| !matches!(pass, Pass::Grade(_));
     let mut passes = scene.layers().flat_map(|layer| &layer.passes);
     let flip_mean = if passes.any(is_filter) {
@@ -480,11 +449,12 @@ fn on_gpu(name: &str, scene: &Scene, pictures: &[Picture], reference: &Pixels) {
         actual.save(&output(name, "actual"));
         reference.save(&output(name, "expected"));
         difference(&actual, reference).save(&output(name, "diff"));
-        panic!("{name} on the GPU: {why}; see target/golden");
+        panic!("{name} on {device}: {why}; see target/golden");
     }
-    let planes = gpu.draw_i420(&graph, pictures).unwrap();
+    let planes = backend.draw_i420(&graph, pictures).unwrap();
     let wanted = reference::draw_i420(scene, pictures).unwrap();
-    compare_planes(&planes, &wanted).unwrap_or_else(|why| panic!("{name} as I420: {why}"));
+    compare_planes(&planes, &wanted)
+        .unwrap_or_else(|why| panic!("{name} as I420 on {device}: {why}"));
 }
 
 fn gap(a: [u8; 4], b: [u8; 4]) -> u8 {

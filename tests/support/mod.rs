@@ -1,5 +1,6 @@
 //! What the tests stand on.
 
+pub(crate) mod backends;
 #[cfg(feature = "gst")]
 pub(crate) mod clips;
 pub(crate) mod golden;

@@ -33,10 +33,7 @@ enum Trouble {
 
 impl Gpu {
     pub(super) fn open(wanted: &str) -> Result<Self, RenderError> {
-        let mut description = wgpu::InstanceDescriptor::new_without_display_handle();
-        description.backends = wgpu::Backends::VULKAN;
-        let instance = wgpu::Instance::new(description);
-        let adapter = choose(&instance, wanted)?;
+        let adapter = choose(&instance(), wanted)?;
         let info = adapter.get_info();
         let limits = adapter.limits();
         let max_side = limits.max_texture_dimension_2d;
@@ -303,6 +300,17 @@ fn report(place: &Mutex<Option<Trouble>>, trouble: Trouble) {
         .get_or_insert(trouble);
 }
 
+fn instance() -> wgpu::Instance {
+    let mut description = wgpu::InstanceDescriptor::new_without_display_handle();
+    description.backends = wgpu::Backends::VULKAN;
+    wgpu::Instance::new(description)
+}
+
+pub(crate) fn has_hardware_adapter() -> bool {
+    choose(&instance(), "auto")
+        .is_ok_and(|adapter| adapter.get_info().device_type != wgpu::DeviceType::Cpu)
+}
+
 fn choose(instance: &wgpu::Instance, wanted: &str) -> Result<wgpu::Adapter, RenderError> {
     let mut adapters = pollster::block_on(instance.enumerate_adapters(wgpu::Backends::VULKAN));
     // The fastest kind first; among equals, the system's order.
@@ -328,8 +336,7 @@ fn choose(instance: &wgpu::Instance, wanted: &str) -> Result<wgpu::Adapter, Rend
         })
         .ok_or_else(|| {
             RenderError::NoAdapter(if names.is_empty() {
-                "this machine has no vulkan driver; a software one (mesa-vulkan-drivers) will do"
-                    .to_owned()
+                "this machine has no Vulkan driver; render.backend = \"cpu\" needs none".to_owned()
             } else {
                 format!("none matches `{wanted}`; there are: {}", names.join(", "))
             })

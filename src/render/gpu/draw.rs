@@ -182,7 +182,7 @@ impl Prepared {
 }
 
 /// `map` for coordinates that begin at the region's corner.
-fn moved(map: Homography, region: PixelRect) -> Homography {
+pub(super) fn moved(map: Homography, region: PixelRect) -> Homography {
     let (x, y) = (f64::from(region.x), f64::from(region.y));
     Homography {
         e: map.a * x + map.c * y + map.e,

@@ -1,5 +1,7 @@
 //! Programs that make every pixel of a texture from others.
 
+use std::cell::RefCell;
+
 use wgpu::{BindGroupLayout, RenderPipeline, TextureFormat};
 
 use super::device::Gpu;
@@ -7,11 +9,45 @@ use super::pipelines::{bindings, module, render, texture, uniform};
 use super::pool::Image;
 use crate::PixelRect;
 
+/// The binding of the bilinear sampler, after all textures.
+const SAMPLER: u32 = 8;
+const MAX_VARIANTS: usize = 64;
+
+/// An entry point with values for its `override` constants.
+#[derive(Debug, PartialEq)]
+pub(super) struct Variant {
+    pub(super) entry: &'static str,
+    pub(super) textures: u32,
+    pub(super) format: TextureFormat,
+    pub(super) constants: Vec<(&'static str, f64)>,
+    pub(super) has_sampler: bool,
+}
+
+/// Specialised pipelines, compiled on first use.
+#[derive(Debug, Default)]
+pub(super) struct Variants(RefCell<Vec<(Variant, Fullscreen)>>);
+
+impl Variants {
+    pub(super) fn get(&self, gpu: &Gpu, shader: &shaders::Shader, variant: Variant) -> Fullscreen {
+        let mut compiled = self.0.borrow_mut();
+        if let Some((_, program)) = compiled.iter().find(|(known, _)| *known == variant) {
+            return program.clone();
+        }
+        if compiled.len() == MAX_VARIANTS {
+            compiled.remove(0);
+        }
+        let program = Fullscreen::specialised(gpu, shader, &variant);
+        compiled.push((variant, program.clone()));
+        program
+    }
+}
+
 /// A program that begins at `vs_fullscreen`. Bound are its uniform, then the textures that it reads.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Fullscreen {
     pipeline: RenderPipeline,
     bound: BindGroupLayout,
+    sampler: Option<wgpu::Sampler>,
 }
 
 impl Fullscreen {
@@ -19,18 +55,59 @@ impl Fullscreen {
     pub(super) fn new(
         gpu: &Gpu,
         shader: &shaders::Shader,
-        entry: &str,
+        entry: &'static str,
         textures: u32,
         format: TextureFormat,
     ) -> Self {
+        Self::specialised(
+            gpu,
+            shader,
+            &Variant {
+                entry,
+                textures,
+                format,
+                constants: Vec::new(),
+                has_sampler: false,
+            },
+        )
+    }
+
+    fn specialised(gpu: &Gpu, shader: &shaders::Shader, variant: &Variant) -> Self {
         let fragment = wgpu::ShaderStages::FRAGMENT;
         let mut entries = vec![uniform(0, fragment, shader.uniform.size, false)];
-        entries.extend((1..=textures).map(|binding| texture(binding, fragment)));
+        entries.extend(
+            (1..=variant.textures).map(|binding| texture(binding, fragment, variant.has_sampler)),
+        );
+        let sampler = variant.has_sampler.then(|| {
+            let ty = wgpu::BindingType::Sampler(wgpu::SamplerBindingType::Filtering);
+            entries.push(wgpu::BindGroupLayoutEntry {
+                binding: SAMPLER,
+                visibility: fragment,
+                ty,
+                count: None,
+            });
+            gpu.device.create_sampler(&wgpu::SamplerDescriptor {
+                mag_filter: wgpu::FilterMode::Linear,
+                min_filter: wgpu::FilterMode::Linear,
+                ..Default::default()
+            })
+        });
         let bound = bindings(gpu, shader.name, &entries);
-        let entries = ("vs_fullscreen", entry);
+        let entries = ("vs_fullscreen", variant.entry);
         let groups = [Some(&bound)];
-        let pipeline = render(gpu, &module(gpu, shader), entries, &groups, (format, None));
-        Self { pipeline, bound }
+        let pipeline = render(
+            gpu,
+            &module(gpu, shader),
+            entries,
+            &groups,
+            (variant.format, None),
+            &variant.constants,
+        );
+        Self {
+            pipeline,
+            bound,
+            sampler,
+        }
     }
 
     /// Fills `part` of `target`, or all of it.
@@ -53,6 +130,10 @@ impl Fullscreen {
         entries.extend(read.map(|(binding, image)| wgpu::BindGroupEntry {
             binding,
             resource: wgpu::BindingResource::TextureView(image.view()),
+        }));
+        entries.extend(self.sampler.iter().map(|sampler| wgpu::BindGroupEntry {
+            binding: SAMPLER,
+            resource: wgpu::BindingResource::Sampler(sampler),
         }));
         let group = gpu.device.create_bind_group(&wgpu::BindGroupDescriptor {
             label: None,

@@ -11,11 +11,13 @@ mod passes;
 mod pipelines;
 mod pool;
 mod readback;
+mod reduce;
 mod textures;
 
 use std::sync::Arc;
 
 use device::Gpu;
+pub(crate) use device::has_hardware_adapter;
 use draw::Prepared;
 use offscreen::Beside;
 use pipelines::{CANVAS, Pipelines};
@@ -24,9 +26,10 @@ use shaders::programs::blend::Mode;
 use shaders::programs::table::Table;
 use textures::Textures;
 
+use super::cache::PictureKey;
 use super::graph::{Draw, Source};
 use super::offscreen::Offscreen;
-use super::{Compositor, Graph, Picture, RenderError, Unfinished, need};
+use super::{Compositor, Graph, Picture, PixelRect, RenderError, Unfinished, need};
 
 /// Draws through `wgpu`.
 #[derive(Debug)]
@@ -37,6 +40,7 @@ pub struct GpuCompositor {
     /// Those of the last frame: what stands still is worked on once.
     worked_on: Vec<WorkedOn>,
     tables: Vec<ColorTable>,
+    shortcuts: bool,
 }
 
 /// A table of colours as a texture.
@@ -51,9 +55,7 @@ const DRAWN_AT_ONCE: u64 = 1 << 30;
 /// A picture that something was done to.
 #[derive(Debug)]
 struct WorkedOn {
-    /// The picture, and its earlier ones.
-    pictures: Vec<u64>,
-    table: Option<Arc<Table>>,
+    picture: PictureKey,
     stages: Vec<Offscreen>,
     image: Image,
 }
@@ -61,11 +63,7 @@ struct WorkedOn {
 impl WorkedOn {
     /// Whether `draw` does the same to the same picture.
     fn is_of(&self, picture: &Picture, draw: &Draw) -> bool {
-        let is_same_table = match (&self.table, &picture.table) {
-            (Some(own), Some(table)) => Arc::ptr_eq(own, table),
-            (own, table) => own.is_none() && table.is_none(),
-        };
-        is_same_table && self.pictures == picture.ids() && self.stages == draw.stages
+        self.picture == PictureKey::of(picture) && self.stages == draw.stages
     }
 }
 
@@ -85,6 +83,7 @@ impl GpuCompositor {
             textures: Textures::default(),
             worked_on: Vec::new(),
             tables: Vec::new(),
+            shortcuts: false,
         })
     }
 
@@ -93,6 +92,13 @@ impl GpuCompositor {
     #[must_use]
     pub fn with_memory(mut self, bytes: u64) -> Self {
         self.gpu.memory = bytes;
+        self
+    }
+
+    /// Lets it scale with mip levels and hardware filtering, and scale video before the conversion to RGB.
+    #[must_use]
+    pub fn with_shortcuts(mut self) -> Self {
+        self.shortcuts = true;
         self
     }
 
@@ -123,7 +129,8 @@ impl GpuCompositor {
         // Drawn in one pass, until a layer has to read what lies under it.
         let mut calls = Vec::with_capacity(graph.draws.len());
         let mut before = std::mem::take(&mut self.worked_on);
-        for draw in &graph.draws {
+        for draw in graph.visible(pictures) {
+            let draw = &mut draw.clone();
             let bytes = draw.bytes(pictures);
             let is_full = held > 0 && held.saturating_add(bytes) > self.gpu.memory;
             if is_full || drawn > DRAWN_AT_ONCE {
@@ -143,7 +150,7 @@ impl GpuCompositor {
             if self.gpu.is_software() {
                 drawn += need::canvas(draw.bounds);
             }
-            let image = self.finished(draw, pictures, &mut before, encoder)?;
+            let image = self.finished(draw, region, pictures, &mut before, encoder)?;
             let (gpu, pipelines) = (&self.gpu, &self.pipelines);
             if draw.blend == Mode::Normal {
                 calls.push((Prepared::new(draw, region), image));
@@ -158,10 +165,11 @@ impl GpuCompositor {
         Ok(target)
     }
 
-    /// The texture that `draw` places.
+    /// The texture that `draw` places in `region`. A shortcut changes its placement to match.
     fn finished(
         &mut self,
-        draw: &Draw,
+        draw: &mut Draw,
+        region: PixelRect,
         pictures: &[Picture],
         before: &mut Vec<WorkedOn>,
         encoder: &mut wgpu::CommandEncoder,
@@ -171,8 +179,8 @@ impl GpuCompositor {
             Source::Change(change) => {
                 let mut sides = [None, None];
                 for (side, draw) in sides.iter_mut().zip([&change.from, &change.to]) {
-                    if let Some(draw) = draw {
-                        let image = self.finished(draw, pictures, before, encoder)?;
+                    if let Some(draw) = &mut draw.clone() {
+                        let image = self.finished(draw, change.area, pictures, before, encoder)?;
                         *side = Some((Prepared::new(draw, change.area), image));
                     }
                 }
@@ -183,6 +191,12 @@ impl GpuCompositor {
         let picture = pictures
             .get(index)
             .ok_or_else(|| RenderError::Picture(format!("layer {index} has no picture")))?;
+        if draw.stages.is_empty()
+            && let Some(rect) = draw.bounds.cut(region)
+            && let Some(image) = self.reduce(picture, &mut draw.placement, rect, encoder)?
+        {
+            return Ok(image);
+        }
         self.worked_on(draw, picture, before, encoder)
     }
 
@@ -204,19 +218,28 @@ impl GpuCompositor {
         if let Some(table) = &picture.table {
             beside.table = Some(self.table(table)?);
         }
+        let (mut stages, mut reduced) = (draw.stages.clone(), None);
+        if let Some(stage) = stages.first_mut()
+            && let [only] = &mut stage.instances[..]
+            && let Some(rect) = only.placement.bounds(stage.width, stage.height)
+        {
+            reduced = self.reduce(picture, &mut only.placement, rect, encoder)?;
+        }
         let (gpu, pipelines) = (&self.gpu, &self.pipelines);
         for earlier in &picture.earlier {
             let image = self.textures.image(gpu, pipelines, encoder, earlier)?;
             beside.earlier.push(image);
         }
-        let mut image = self.textures.image(gpu, pipelines, encoder, picture)?;
-        for offscreen in &draw.stages {
+        let mut image = match reduced {
+            Some(image) => image,
+            None => self.textures.image(gpu, pipelines, encoder, picture)?,
+        };
+        for offscreen in &stages {
             image = offscreen::record(gpu, pipelines, encoder, offscreen, &image, &beside)?;
         }
         if !draw.stages.is_empty() {
             self.worked_on.push(WorkedOn {
-                pictures: picture.ids(),
-                table: picture.table.clone(),
+                picture: PictureKey::of(picture),
                 stages: draw.stages.clone(),
                 image: image.clone(),
             });

@@ -12,7 +12,7 @@ use wgpu::TextureUsages;
 
 use super::device::Gpu;
 use super::draw::narrow;
-use super::fullscreen::Fullscreen;
+use super::fullscreen::{Fullscreen, Variant, Variants};
 use super::offscreen::{Beside, FORMAT};
 use super::pool::Image;
 use crate::RenderError;
@@ -20,7 +20,7 @@ use crate::RenderError;
 /// The programs of all passes.
 #[derive(Debug)]
 pub(super) struct Passes {
-    grade: Fullscreen,
+    grade: Variants,
     halve: Fullscreen,
     blur: Fullscreen,
     enlarge: Fullscreen,
@@ -42,7 +42,7 @@ impl Passes {
             |shader, entry, textures| Fullscreen::new(gpu, shader, entry, textures, FORMAT);
         let copies = u32::try_from(trail::COPIES).unwrap_or(u32::MAX);
         Self {
-            grade: program(&grade::SHADER, "fs_grade", 1),
+            grade: Variants::default(),
             halve: program(&blur::SHADER, "fs_halve", 1),
             blur: program(&blur::SHADER, "fs_blur", 1),
             enlarge: program(&blur::SHADER, "fs_enlarge", 1),
@@ -134,7 +134,15 @@ impl Bench<'_> {
         for (code, step) in params.steps.iter_mut().zip(steps) {
             *code = step.code();
         }
-        self.draw(&self.passes.grade, from.size(), &params, &[from])
+        let variant = Variant {
+            entry: "fs_grade",
+            textures: 1,
+            format: FORMAT,
+            constants: params.constants(),
+            has_sampler: false,
+        };
+        let program = self.passes.grade.get(self.gpu, &grade::SHADER, variant);
+        self.draw(&program, from.size(), &params, &[from])
     }
 
     fn blur(&mut self, from: &Image, sigma: f64) -> Result<Image, RenderError> {

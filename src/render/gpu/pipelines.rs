@@ -3,7 +3,7 @@
 use std::cell::OnceCell;
 
 use super::device::Gpu;
-use super::fullscreen::Fullscreen;
+use super::fullscreen::{Fullscreen, Variants};
 use super::offscreen;
 use super::passes::Passes;
 use shaders::Shader;
@@ -45,6 +45,7 @@ pub(super) struct Pipelines {
     /// Two pictures, mixed pixel by pixel.
     mix: OnceCell<Fullscreen>,
     passes: OnceCell<Passes>,
+    pub(super) variants: Variants,
     /// Planes to RGBA.
     pub(super) yuv_to_rgb: Fullscreen,
     /// Canvas to planes.
@@ -63,13 +64,13 @@ impl Pipelines {
             "layer",
             &[uniform(0, both, composite::SHADER.uniform.size, true)],
         );
-        let layer_picture = bindings(gpu, "picture", &[texture(0, fragment)]);
+        let layer_picture = bindings(gpu, "picture", &[texture(0, fragment, false)]);
         let canvas_planes = bindings(
             gpu,
             "canvas",
             &[
                 uniform(0, compute, planes::RGB_TO_YUV.uniform.size, false),
-                texture(1, compute),
+                texture(1, compute, false),
                 BindGroupLayoutEntry {
                     binding: 2,
                     visibility: compute,
@@ -108,6 +109,7 @@ impl Pipelines {
             blend,
             mix: OnceCell::new(),
             passes: OnceCell::new(),
+            variants: Variants::default(),
             yuv_to_rgb,
             rgb_to_yuv,
             canvas_planes,
@@ -132,7 +134,16 @@ impl Filters {
         groups: &[Option<&BindGroupLayout>],
         format: wgpu::TextureFormat,
     ) -> Self {
-        let filter = |entry| render(gpu, drawing, ("vs_layer", entry), groups, (format, OVER));
+        let filter = |entry| {
+            render(
+                gpu,
+                drawing,
+                ("vs_layer", entry),
+                groups,
+                (format, OVER),
+                &[],
+            )
+        };
         Self {
             copy: filter("fs_copy"),
             bilinear: filter("fs_bilinear"),
@@ -158,7 +169,16 @@ impl Pipelines {
             alpha: ADDED,
         };
         let target = (CANVAS, Some(blend));
-        let make = || render(gpu, &self.drawing, ("vs_layer", "fs_face"), &groups, target);
+        let make = || {
+            render(
+                gpu,
+                &self.drawing,
+                ("vs_layer", "fs_face"),
+                &groups,
+                target,
+                &[],
+            )
+        };
         self.face.get_or_init(make)
     }
 
@@ -197,6 +217,7 @@ pub(super) fn render(
     (vertex, fragment): (&str, &str),
     groups: &[Option<&BindGroupLayout>],
     (format, blend): (wgpu::TextureFormat, Option<wgpu::BlendState>),
+    constants: &[(&str, f64)],
 ) -> wgpu::RenderPipeline {
     gpu.device
         .create_render_pipeline(&wgpu::RenderPipelineDescriptor {
@@ -214,7 +235,10 @@ pub(super) fn render(
             fragment: Some(wgpu::FragmentState {
                 module,
                 entry_point: Some(fragment),
-                compilation_options: wgpu::PipelineCompilationOptions::default(),
+                compilation_options: wgpu::PipelineCompilationOptions {
+                    constants,
+                    ..Default::default()
+                },
                 targets: &[Some(wgpu::ColorTargetState {
                     format,
                     blend,
@@ -256,12 +280,16 @@ pub(super) fn uniform(
     }
 }
 
-pub(super) fn texture(binding: u32, visibility: ShaderStages) -> BindGroupLayoutEntry {
+pub(super) fn texture(
+    binding: u32,
+    visibility: ShaderStages,
+    filterable: bool,
+) -> BindGroupLayoutEntry {
     BindGroupLayoutEntry {
         binding,
         visibility,
         ty: BindingType::Texture {
-            sample_type: wgpu::TextureSampleType::Float { filterable: false },
+            sample_type: wgpu::TextureSampleType::Float { filterable },
             view_dimension: wgpu::TextureViewDimension::D2,
             multisampled: false,
         },

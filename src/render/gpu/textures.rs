@@ -8,7 +8,7 @@ use super::device::Gpu;
 use super::pipelines::Pipelines;
 use super::pool::Image;
 use crate::pixels::{is_whole, plane_size};
-use crate::yuv::coefficients;
+use crate::yuv::rgb_matrix;
 use crate::{Picture, RenderError};
 use framelane_media::{Frame, PixelFormat};
 use framelane_model::timeline::YuvColor;
@@ -51,11 +51,6 @@ impl Textures {
             gpu.hold(&known.image);
             return Ok(known.image.clone());
         }
-        if !is_whole(&picture.frame) {
-            return Err(RenderError::Picture(
-                "a frame is shorter than its size".to_owned(),
-            ));
-        }
         let frame = &picture.frame;
         let image = match frame.format {
             PixelFormat::Rgba => upload(gpu, frame, 0, TextureFormat::Rgba8Unorm)?,
@@ -72,11 +67,23 @@ impl Textures {
 
 /// Plane `n` of `frame` as a texture.
 fn upload(gpu: &Gpu, frame: &Frame, n: usize, format: TextureFormat) -> Result<Image, RenderError> {
+    if !is_whole(frame) {
+        return Err(RenderError::Picture(
+            "a frame is shorter than its size".to_owned(),
+        ));
+    }
     let plane = &frame.planes[n];
     let stride = u32::try_from(plane.stride)
         .map_err(|_| RenderError::Limit(format!("rows of {} bytes", plane.stride)))?;
     let rows = (&*plane.data, stride);
     gpu.written("picture", plane_size(frame, n), format, rows)
+}
+
+/// Uploads Y, U and V.
+pub(super) fn planes(gpu: &Gpu, frame: &Frame) -> Result<Vec<Image>, RenderError> {
+    (0..3)
+        .map(|n| upload(gpu, frame, n, TextureFormat::R8Unorm))
+        .collect()
 }
 
 /// A decoded frame as an RGBA texture, by a pass over its planes.
@@ -87,10 +94,7 @@ fn converted(
     frame: &Frame,
     color: YuvColor,
 ) -> Result<Image, RenderError> {
-    let mut planes = Vec::with_capacity(3);
-    for n in 0..3 {
-        planes.push(upload(gpu, frame, n, TextureFormat::R8Unorm)?);
-    }
+    let planes = planes(gpu, frame)?;
     let usage = TextureUsages::TEXTURE_BINDING | TextureUsages::RENDER_ATTACHMENT;
     let size = (frame.width, frame.height);
     let target = gpu.texture("picture", size, TextureFormat::Rgba8Unorm, usage)?;
@@ -106,36 +110,16 @@ fn converted(
 }
 
 /// The linear map from samples (0–1) to RGB, with range and matrix folded into it.
-fn conversion(frame: &Frame, color: YuvColor) -> YuvToRgb {
-    let (kr, kb) = coefficients(color.matrix);
-    let kg = 1.0 - kr - kb;
-    let (luma_zero, luma_span, chroma_span) = if color.full_range {
-        (0.0, 255.0, 255.0)
-    } else {
-        (16.0, 219.0, 224.0)
-    };
-    let y = 255.0 / luma_span;
-    let c = 255.0 / chroma_span;
-    let (red, blue) = (2.0 * (1.0 - kr), 2.0 * (1.0 - kb));
-    let row = |u: f64, v: f64| {
-        let offset = -luma_zero / luma_span - (u + v) * 128.0 / chroma_span;
-        [y, c * u, c * v, offset].map(narrow)
-    };
+pub(super) fn conversion(frame: &Frame, color: YuvColor) -> YuvToRgb {
+    let [red, green, blue] =
+        rgb_matrix(color).map(|[y, u, v, offset]| [y * 255.0, u * 255.0, v * 255.0, offset]);
     let (width, height) = plane_size(frame, 1);
     let last = |length: u32| i32::try_from(length).unwrap_or(i32::MAX) - 1;
     YuvToRgb {
-        red: row(0.0, red),
-        green: row(-kb * blue / kg, -kr * red / kg),
-        blue: row(blue, 0.0),
+        red,
+        green,
+        blue,
         site: [if color.centered_chroma { 0.5 } else { 0.0 }, 0.5],
         last: [last(width), last(height)],
     }
-}
-
-#[expect(
-    clippy::cast_possible_truncation,
-    reason = "shaders compute in single precision"
-)]
-fn narrow(value: f64) -> f32 {
-    value as f32
 }

@@ -1,0 +1,194 @@
+//! Builds the row pipeline of one draw: its stages, its passes and its transition.
+
+use std::sync::Arc;
+
+use shaders::cpu::simd::single;
+use shaders::cpu::{PassInputs, Rows};
+use shaders::programs::frame::Shadow;
+use shaders::programs::table::Table;
+use shaders::raster::Pass;
+
+use super::CpuCompositor;
+use super::frames::Bitmap;
+use super::place::{Image, faded, stack};
+use crate::cache::PictureKey;
+use crate::change::{Changing, Mixed};
+use crate::graph::{Draw, Source};
+use crate::occlusion::is_opaque;
+use crate::offscreen::{Instance, Offscreen};
+use crate::{Picture, PixelRect};
+
+impl CpuCompositor {
+    /// `rect` of a transparent canvas with `draw` alone on it.
+    pub(crate) fn layer(&mut self, draw: &Draw, pictures: &[Picture], rect: PixelRect) -> Rows {
+        let Some(touched) = draw.bounds.cut(rect) else {
+            return Rows::transparent(rect.size());
+        };
+        let rows = match &draw.source {
+            Source::Picture(index) => self.image(&pictures[*index], &draw.stages).place(
+                &draw.placement,
+                touched,
+                self.shortcuts,
+            ),
+            Source::Change(change) => self.transition(change, pictures, touched),
+        };
+        stack(vec![(touched, faded(rows, draw.opacity))], rect)
+    }
+
+    fn transition(&mut self, change: &Changing, pictures: &[Picture], rect: PixelRect) -> Rows {
+        let mut side = |is_next: bool, rect: PixelRect| match if is_next {
+            &change.to
+        } else {
+            &change.from
+        } {
+            Some(draw) => self.layer(draw, pictures, rect),
+            None => Rows::transparent(rect.size()),
+        };
+        match &change.mixed {
+            Mixed::Pixels(mixture) => {
+                let [from, to] = [false, true].map(|is_next| side(is_next, rect).quantized());
+                mixture.apply(from, to, (rect.x as usize, rect.y as usize))
+            }
+            Mixed::Faces(faces) => {
+                faces
+                    .iter()
+                    .fold(Rows::transparent(rect.size()), |sum, face| {
+                        let rows = Image::Lazy(side(face.is_next, change.area)).place(
+                            &face.placement,
+                            rect,
+                            false,
+                        );
+                        sum.plus(rows, single(face.light))
+                    })
+            }
+        }
+    }
+
+    /// The picture after `stages`. Video streams through them; stills and text are stored after each, because the
+    /// next frame is likely to show them again.
+    fn image(&mut self, picture: &Picture, stages: &[Offscreen]) -> Image {
+        let last = stages.split_last();
+        if is_opaque(&picture.frame) {
+            return match last {
+                Some((stage, before)) => {
+                    Image::Lazy(self.stage(picture, before, stage, &stage.passes))
+                }
+                None => Image::Stored(Bitmap::opaque(picture.frame.clone())),
+            };
+        }
+        let key = (PictureKey::of(picture), stages.to_vec());
+        Image::Stored(self.bitmaps.get(&key).unwrap_or_else(|| {
+            let bitmap = match last {
+                Some((stage, before)) => {
+                    Bitmap::collect(self.stage(picture, before, stage, &stage.passes))
+                }
+                None => Bitmap::new(picture.frame.clone()),
+            };
+            self.bitmaps
+                .insert(key, bitmap.frame.planes[0].data.len(), bitmap)
+        }))
+    }
+
+    /// Places the result of the stages `before` in `stage`, and applies `passes`.
+    fn stage(
+        &mut self,
+        picture: &Picture,
+        before: &[Offscreen],
+        stage: &Offscreen,
+        passes: &[Pass],
+    ) -> Rows {
+        let image = self.image(picture, before);
+        let place = |image: Image, instance: &Instance| {
+            let rect = instance.placement.bounds(stage.width, stage.height)?;
+            Some((
+                rect,
+                faded(
+                    image.place(&instance.placement, rect, self.shortcuts),
+                    instance.opacity,
+                ),
+            ))
+        };
+        let layers = if let [only] = &stage.instances[..] {
+            Vec::from_iter(place(image, only))
+        } else {
+            let atlas = image.into_rgba();
+            stage
+                .instances
+                .iter()
+                .filter_map(|instance| place(Image::Stored(atlas.clone()), instance))
+                .collect()
+        };
+        let mut rows = stack(layers, stage.rect());
+        for (index, pass) in passes.iter().enumerate() {
+            let applied = &passes[..index];
+            rows = pass.apply(
+                rows,
+                &mut Inputs {
+                    compositor: self,
+                    picture,
+                    before,
+                    stage,
+                    applied,
+                },
+            );
+        }
+        rows
+    }
+}
+
+/// The position of a pass in its layer's pipeline.
+struct Inputs<'a> {
+    compositor: &'a mut CpuCompositor,
+    picture: &'a Picture,
+    before: &'a [Offscreen],
+    stage: &'a Offscreen,
+    /// The stage's passes before this one.
+    applied: &'a [Pass],
+}
+
+impl PassInputs for Inputs<'_> {
+    fn lut(&self) -> Option<Arc<Table>> {
+        self.picture.table.clone()
+    }
+
+    fn history(&mut self, passes: &[Pass]) -> Vec<Rows> {
+        let frames = self.picture.earlier.iter().map(|earlier| {
+            let earlier = Picture {
+                table: self.lut(),
+                ..earlier.clone()
+            };
+            self.compositor
+                .stage(&earlier, self.before, self.stage, passes)
+        });
+        frames.collect()
+    }
+
+    fn shadow_matte(&mut self, shadow: &Shadow) -> Arc<Vec<f32>> {
+        let mut stages = self.before.to_vec();
+        stages.push(Offscreen {
+            passes: [self.applied, &[Pass::Shadow(*shadow)]].concat(),
+            ..self.stage.clone()
+        });
+        // Every frame of an opaque video casts the same shadow.
+        let is_geometric = is_opaque(&self.picture.frame)
+            && stages
+                .iter()
+                .flat_map(|stage| &stage.passes)
+                .all(Pass::alpha_ignores_color);
+        let key = (
+            (!is_geometric).then(|| PictureKey::of(self.picture)),
+            stages,
+        );
+        self.compositor.shadows.get(&key).unwrap_or_else(|| {
+            let matte = shadow.matte(self.compositor.stage(
+                self.picture,
+                self.before,
+                self.stage,
+                self.applied,
+            ));
+            self.compositor
+                .shadows
+                .insert(key, size_of_val(&matte[..]), Arc::new(matte))
+        })
+    }
+}

@@ -1,0 +1,73 @@
+//! Finds the layers that opaque video hides, so that they are neither decoded nor drawn. Pure.
+
+use framelane_media::{Frame, PixelFormat};
+use framelane_model::scene::{Content, Layer, Node, Scene};
+use shaders::programs::blend::Mode;
+use shaders::raster::Pass;
+
+use crate::change::canvas;
+use crate::graph::{self, Draw, Source};
+use crate::{Graph, Picture, PixelRect, rgba_frame};
+
+/// The nodes that hide the whole canvas if their video decodes to a frame that [`is_opaque`], topmost first.
+pub fn covering_videos(scene: &Scene) -> impl Iterator<Item = (usize, &Layer)> {
+    scene
+        .nodes
+        .iter()
+        .enumerate()
+        .rev()
+        .filter_map(|(index, node)| match node {
+            Node::Layer(layer) if matches!(layer.content, Content::Video { .. }) => {
+                // Coverage does not depend on the resolution.
+                let stand_in = Picture::new(0, rgba_frame(1, 1, vec![255; 4]), layer.area);
+                let draw = graph::draw(scene, layer, 0, &stand_in, canvas(scene));
+                draw?.fills(canvas(scene)).then_some((index, layer))
+            }
+            Node::Layer(_) | Node::Change(_) => None,
+        })
+}
+
+/// Whether the frame's format has no alpha.
+#[must_use]
+pub fn is_opaque(frame: &Frame) -> bool {
+    matches!(frame.format, PixelFormat::I420(_))
+}
+
+impl Draw {
+    /// Whether it replaces every pixel of `rect` if its picture is opaque.
+    fn fills(&self, rect: PixelRect) -> bool {
+        self.opacity >= 1.0
+            && self.blend == Mode::Normal
+            && self.placement.covers(rect)
+            && self
+                .stages
+                .iter()
+                .all(|stage| stage.is_filled() && stage.passes.iter().all(Pass::preserves_opacity))
+    }
+
+    fn hides(&self, rect: PixelRect, pictures: &[Picture]) -> bool {
+        let Source::Picture(index) = self.source else {
+            return false;
+        };
+        pictures
+            .get(index)
+            .is_some_and(|picture| is_opaque(&picture.frame))
+            && self.fills(rect)
+    }
+}
+
+impl Graph {
+    /// The draws that touch the region and that no later draw hides.
+    pub(crate) fn visible<'a>(&'a self, pictures: &'a [Picture]) -> impl Iterator<Item = &'a Draw> {
+        self.draws
+            .iter()
+            .enumerate()
+            .filter_map(move |(index, draw)| {
+                let rect = draw.bounds.cut(self.region)?;
+                let is_hidden = self.draws[index + 1..]
+                    .iter()
+                    .any(|above| above.hides(rect, pictures));
+                (!is_hidden).then_some(draw)
+            })
+    }
+}

@@ -1,0 +1,223 @@
+//! Compositing directly in the encoder's I420 planes, on both backends.
+//!
+//! Each draw becomes an overlay in Y, U and V, which is cached while the draw does not change. Upright video gets
+//! there without leaving YUV; other layers are drawn in RGB, in their own rectangle only. Every choice depends on
+//! the frame's graph alone, so any segmentation gives the same bytes.
+
+mod video;
+
+use framelane_media::{Frame, Plane};
+use shaders::cpu::simd::single;
+use shaders::programs::blend::Mode;
+use shaders::programs::ramp::Shape;
+
+use crate::cache::{FrameCache, PictureKey};
+use crate::change::Mixed;
+use crate::cpu::frames::Bitmap;
+use crate::cpu::{self, CpuCompositor};
+use crate::graph::{Draw, Source};
+use crate::occlusion::is_opaque;
+use crate::overlay::{Canvas, PreparedOverlay};
+use crate::path::Path;
+use crate::{Graph, Picture, PixelRect, RenderError, damage};
+
+/// Draws a part of the frame as RGBA on the GPU.
+pub type DrawOnGpu<'a> = &'a mut dyn FnMut(&Graph) -> Result<Frame, RenderError>;
+
+/// Draws frames for encoders that take I420.
+#[derive(Debug)]
+pub struct PlanarCompositor {
+    cpu: CpuCompositor,
+    overlays: FrameCache<(Vec<PictureKey>, Graph), PreparedOverlay>,
+}
+
+impl PlanarCompositor {
+    /// A compositor that caches at most `memory` bytes between frames.
+    #[must_use]
+    pub fn new(memory: u64) -> Self {
+        Self {
+            cpu: CpuCompositor::new(memory / 2).with_shortcuts(),
+            overlays: FrameCache::new(memory / 2),
+        }
+    }
+
+    /// Draws the graph of a whole canvas over black. With `gpu`, expensive layers are drawn there. Returns `None` if
+    /// the backend should draw the whole frame: the canvas has an odd size, or the GPU would do all the work anyway.
+    ///
+    /// # Errors
+    /// [`RenderError::Picture`] for a missing or truncated frame, and the errors of `gpu`.
+    pub fn draw(
+        &mut self,
+        graph: &Graph,
+        pictures: &[Picture],
+        gpu: Option<DrawOnGpu<'_>>,
+    ) -> Result<Option<(Path, Frame)>, RenderError> {
+        cpu::check(graph, pictures)?;
+        let draws: Vec<&Draw> = graph.visible(pictures).collect();
+        // The draws from the first to the last of these are drawn together, in RGB.
+        let needs_rgb =
+            |draw: &&Draw| draw.blend != Mode::Normal || gpu.is_some() && !is_cheap(draw, pictures);
+        let first = draws.iter().position(needs_rgb).unwrap_or(draws.len());
+        let end = draws
+            .iter()
+            .rposition(needs_rgb)
+            .map_or(first, |last| last + 1);
+        let has_planes = draws[..first]
+            .iter()
+            .any(|draw| stays_in_yuv(draw, pictures));
+        if graph.region != graph.region.even() || gpu.is_some() && !has_planes {
+            return Ok(None);
+        }
+        let mut canvas = Canvas::new(graph.region, graph.background);
+        for draw in &draws[..first] {
+            self.paint(&mut canvas, draw, pictures);
+        }
+        if let Some(bounds) = draws[first..end]
+            .iter()
+            .map(|draw| draw.bounds)
+            .reduce(PixelRect::union)
+        {
+            // Blend modes read their backdrop, so it is drawn again with them.
+            let has_backdrop = draws[first..end]
+                .iter()
+                .any(|draw| draw.blend != Mode::Normal);
+            let (start, background) = if has_backdrop {
+                (0, graph.background)
+            } else {
+                (first, [0; 4])
+            };
+            let region = damage::grown(bounds, graph.region.width, graph.region.height);
+            let group = Graph {
+                region,
+                background,
+                draws: draws[start..end].iter().copied().cloned().collect(),
+            };
+            canvas.blend(
+                &self.group_overlay(group, has_backdrop, pictures, gpu)?,
+                1.0,
+            );
+        }
+        for draw in &draws[end..] {
+            self.paint(&mut canvas, draw, pictures);
+        }
+        self.overlays.end_frame();
+        self.cpu.end_frame();
+        let frame = canvas.finish();
+        let is_decoded = |own: &Plane| {
+            let mut decoded = pictures.iter().flat_map(|picture| &picture.frame.planes);
+            decoded.any(|plane| plane.data.as_ptr_range().contains(&own.data.as_ptr()))
+        };
+        let is_copy = frame.planes.iter().all(is_decoded);
+        let path = match (is_copy, has_planes) {
+            (true, _) => Path::Copy,
+            (false, true) => Path::Planes,
+            (false, false) => Path::Composite,
+        };
+        Ok(Some((path, frame)))
+    }
+
+    fn paint(&mut self, canvas: &mut Canvas, draw: &Draw, pictures: &[Picture]) {
+        let Some((sides, progress)) = dissolve(draw) else {
+            let overlay = self.overlay(draw, pictures, canvas.rect);
+            return canvas.blend(&overlay, single(draw.opacity));
+        };
+        // Source-over is linear in the layer, so mixing two canvases equals mixing the two layers.
+        let mut next = canvas.fork();
+        for (canvas, side) in [&mut *canvas, &mut next].into_iter().zip(sides) {
+            if let Some(side) = side {
+                self.paint(canvas, side, pictures);
+            }
+        }
+        canvas.blend(&PreparedOverlay::opaque(next.finish()), single(progress));
+    }
+
+    /// `draw` at full opacity, so that a fading layer stays cached.
+    fn overlay(&mut self, draw: &Draw, pictures: &[Picture], canvas: PixelRect) -> PreparedOverlay {
+        let draws = vec![Draw {
+            opacity: 1.0,
+            ..draw.clone()
+        }];
+        let key = key(
+            Graph {
+                region: canvas,
+                background: [0; 4],
+                draws,
+            },
+            pictures,
+        );
+        self.overlays.get(&key).unwrap_or_else(|| {
+            let draw = &key.1.draws[0];
+            let overlay = video::overlay(draw, pictures).unwrap_or_else(|| {
+                let mut rect = draw.bounds.even();
+                if !draw.placement.covers(rect) {
+                    rect = damage::grown(draw.bounds, canvas.width, canvas.height);
+                }
+                PreparedOverlay::from_rows(self.cpu.layer(draw, pictures, rect), rect)
+            });
+            self.overlays.insert(key, overlay.bytes(), overlay)
+        })
+    }
+
+    fn group_overlay(
+        &mut self,
+        group: Graph,
+        has_backdrop: bool,
+        pictures: &[Picture],
+        gpu: Option<DrawOnGpu<'_>>,
+    ) -> Result<PreparedOverlay, RenderError> {
+        let key = key(group, pictures);
+        if let Some(overlay) = self.overlays.get(&key) {
+            return Ok(overlay);
+        }
+        let frame = match gpu {
+            Some(draw) => draw(&key.1)?,
+            None => self.cpu.compose(&key.1, pictures),
+        };
+        let bitmap = if has_backdrop {
+            Bitmap::opaque(frame)
+        } else {
+            Bitmap::new(frame)
+        };
+        let overlay = PreparedOverlay::from_rows(bitmap.all_rows(), key.1.region);
+        Ok(self.overlays.insert(key, overlay.bytes(), overlay))
+    }
+}
+
+fn key(graph: Graph, pictures: &[Picture]) -> (Vec<PictureKey>, Graph) {
+    let layers = graph.draws.iter().flat_map(Draw::layers);
+    (
+        layers
+            .map(|layer| PictureKey::of(&pictures[layer]))
+            .collect(),
+        graph,
+    )
+}
+
+/// The two sides and the progress of a cross dissolve.
+fn dissolve(draw: &Draw) -> Option<([Option<&Draw>; 2], f64)> {
+    let Source::Change(change) = &draw.source else {
+        return None;
+    };
+    let Mixed::Pixels(mixture) = &change.mixed else {
+        return None;
+    };
+    let is_dissolve = mixture.ramp.shape == Shape::Even && mixture.tint.1 == 0.0;
+    is_dissolve.then_some(([change.from.as_ref(), change.to.as_ref()], mixture.ramp.way))
+}
+
+fn stays_in_yuv(draw: &Draw, pictures: &[Picture]) -> bool {
+    match dissolve(draw) {
+        Some((sides, _)) => sides
+            .iter()
+            .flatten()
+            .all(|side| stays_in_yuv(side, pictures)),
+        None => video::source(draw, pictures).is_some(),
+    }
+}
+
+/// Whether it is not worth a GPU upload and readback: planar video, or plain text or a plain still.
+fn is_cheap(draw: &Draw, pictures: &[Picture]) -> bool {
+    let is_rgba =
+        matches!(draw.source, Source::Picture(index) if !is_opaque(&pictures[index].frame));
+    stays_in_yuv(draw, pictures) || is_rgba && draw.stages.is_empty()
+}

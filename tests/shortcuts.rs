@@ -1,0 +1,210 @@
+//! Every shortcut of both backends against the reference, on real footage.
+#![expect(
+    clippy::unwrap_used,
+    reason = "a test that cannot be set up has failed"
+)]
+
+use std::collections::BTreeMap;
+use std::process::Command;
+use std::sync::Mutex;
+
+use framelane::media::{Frame, Matrix, YuvColor};
+use framelane::render::path::Path;
+use framelane::render::planar::PlanarCompositor;
+use framelane::render::{Graph, i420_frame, reference};
+use serde_json::{Value, json};
+use shaders::cpu::simd::with_baseline;
+
+use crate::support::backends::on_gpu;
+use crate::support::golden::staged_at;
+
+const MIN_PSNR: [f64; 3] = [45.0, 40.0, 40.0];
+/// Codes by which the mean of 16×16 samples may move.
+const MAX_BLOCK_SHIFT: f64 = 2.0;
+
+/// A 720p frame of the vendored clip. `footage-jpeg.mp4` is full-range BT.601 with centred chroma.
+pub(crate) fn footage(name: &str) -> Frame {
+    static FRAMES: Mutex<BTreeMap<String, Frame>> = Mutex::new(BTreeMap::new());
+    let decode = || {
+        let jpeg = YuvColor {
+            matrix: Matrix::Bt601,
+            full_range: true,
+            centered_chroma: true,
+        };
+        let (filter, color) = match name {
+            "footage-jpeg.mp4" => ("colormatrix=bt709:bt601,format=yuvj420p", jpeg),
+            _ => ("null", YuvColor::OUTPUT),
+        };
+        let clip = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/media/bigbuckbunny.mp4");
+        let arguments = [
+            "-ss",
+            "2",
+            "-i",
+            clip,
+            "-vf",
+            filter,
+            "-frames:v",
+            "1",
+            "-f",
+            "rawvideo",
+            "-",
+        ];
+        let raw = Command::new("ffmpeg")
+            .args(arguments)
+            .output()
+            .unwrap()
+            .stdout;
+        let (y, chroma) = raw.split_at(1280 * 720);
+        let (u, v) = chroma.split_at(640 * 360);
+        i420_frame(1280, 720, color, [y, u, v].map(<[u8]>::to_vec))
+    };
+    FRAMES
+        .lock()
+        .unwrap()
+        .entry(name.to_owned())
+        .or_insert_with(decode)
+        .clone()
+}
+
+/// The planes of an I420 frame without padding.
+pub(crate) fn samples(frame: &Frame) -> [Vec<u8>; 3] {
+    [0, 1, 2].map(|n| {
+        let [width, height] = [frame.width, frame.height].map(|side| side as usize >> n.min(1));
+        let rows = frame.planes[n]
+            .data
+            .chunks(frame.planes[n].stride)
+            .take(height);
+        rows.map(|row| &row[..width]).collect::<Vec<_>>().concat()
+    })
+}
+
+/// PSNR, the largest shift of a block's mean, and the largest error of a sample.
+fn errors(actual: &[u8], expected: &[u8], width: usize) -> (f64, f64, f64) {
+    let columns = width.div_ceil(16);
+    let mut blocks = vec![0.0; columns * (actual.len() / width).div_ceil(16)];
+    let (mut squares, mut largest) = (0.0, 0.0_f64);
+    for (at, (actual, expected)) in actual.iter().zip(expected).enumerate() {
+        let error = f64::from(*actual) - f64::from(*expected);
+        squares += error * error;
+        largest = largest.max(error.abs());
+        blocks[at / width / 16 * columns + at % width / 16] += error / 256.0;
+    }
+    let psnr = 10.0 * (255.0 * 255.0 * actual.len() as f64 / squares).log10();
+    (
+        psnr,
+        blocks.into_iter().map(f64::abs).fold(0.0, f64::max),
+        largest,
+    )
+}
+
+/// Holds the frame at 1 s to the bounds, as the CPU draws it by `path` and as the GPU does. Returns the largest error
+/// of a luma sample.
+#[expect(clippy::print_stdout, reason = "--nocapture shows the figures")]
+fn check(path: Path, elements: &[Value], transitions: &[Value]) -> f64 {
+    let composition = json!({
+        "width": 640, "height": 360, "duration": 2, "background_color": "#405060",
+        "elements": elements, "transitions": transitions,
+    });
+    let (scene, pictures) = staged_at(&composition, 30);
+    let graph = Graph::whole(&scene, &pictures);
+    let on_cpu = || {
+        PlanarCompositor::new(0)
+            .draw(&graph, &pictures, None)
+            .unwrap()
+            .unwrap()
+    };
+    let (taken, frame) = on_cpu();
+    assert_eq!(taken, path);
+    assert!(
+        samples(&frame) == samples(&with_baseline(on_cpu).1),
+        "the instruction set changes the frame"
+    );
+    let mut frames = vec![("CPU", frame)];
+    on_gpu(true, |gpu| {
+        frames.push(("GPU", gpu.draw_i420(&graph, &pictures).unwrap()));
+        let mixed = PlanarCompositor::new(0).draw(
+            &graph,
+            &pictures,
+            Some(&mut |part| gpu.draw(part, &pictures)),
+        );
+        frames.extend(mixed.unwrap().map(|(_, frame)| ("planes and GPU", frame)));
+    });
+    let expected = samples(&reference::draw_i420(&scene, &pictures).unwrap());
+    let luma_errors = frames.iter().map(|(backend, frame)| {
+        let actual = samples(frame);
+        let planes = [0, 1, 2].map(|n| errors(&actual[n], &expected[n], 640 >> n.min(1)));
+        println!("{backend}: {planes:.1?}");
+        for ((psnr, shift, _), min_psnr) in planes.into_iter().zip(MIN_PSNR) {
+            assert!(
+                psnr >= min_psnr && shift <= MAX_BLOCK_SHIFT,
+                "{backend}: {planes:.1?}"
+            );
+        }
+        planes[0].2
+    });
+    luma_errors.fold(0.0, f64::max)
+}
+
+fn clip(mut fields: Value) -> Value {
+    let object = fields.as_object_mut().unwrap();
+    object
+        .entry("source_url")
+        .or_insert(json!("http://media.test/footage.mp4"));
+    object.insert("type".to_owned(), json!("video"));
+    fields
+}
+
+macro_rules! cases {
+    ($($name:ident: $path:ident, [$($fields:tt),+];)*) => {$(
+        #[test]
+        fn $name() {
+            check(Path::$path, &[$(clip(json!($fields))),+], &[]);
+        }
+    )*};
+}
+
+cases! {
+    cropped: Copy, [{"width": 1280, "height": 720}];
+    at_an_odd_pixel: Planes, [{"width": 1280, "height": 720, "x": 321, "y": 177}];
+    reduced: Planes, [{}];
+    enlarged_and_flipped: Planes, [{"width": 1900, "height": 1100, "flip_horizontal": true, "flip_vertical": true}];
+    between_pixels_and_faded: Planes, [{}, {"width": 401.3, "height": 233.7, "x": 300.4, "opacity": 60, "z_index": 1}];
+    mip_mapped: Planes, [{"width": 250, "height": 70, "fit": "fill", "crop_left": 0.13}];
+    blurred: Planes, [{"blur": 15}];
+    widely_blurred: Planes, [{"blur": 90}];
+    other_matrix_range_and_siting: Planes, [{"source_url": "http://media.test/footage-jpeg.mp4", "width": 1280, "height": 720}];
+    graded_after_reduction: Composite, [{"contrast": 20, "saturation": 30}];
+    graded_at_full_size: Composite, [{"contrast": 20, "saturation": 30, "width": 1280, "height": 720}];
+    rotated: Composite, [{"z_rotation": 5}];
+    decorated_inset: Planes, [{}, {
+        "width": 300, "height": 170, "z_index": 1, "z_rotation": 5, "border_radius": 20,
+        "shadow_color": "#000000", "shadow_blur": 24
+    }];
+    blend_mode_in_its_rectangle: Planes, [{}, {"width": 301, "height": 171, "z_index": 1, "blend_mode": "overlay"}];
+}
+
+#[test]
+fn dissolved() {
+    let clips = [
+        json!({"duration": 1.1}),
+        json!({"time": 1.1, "width": "70%", "flip_horizontal": true}),
+    ];
+    check(
+        Path::Planes,
+        &clips.map(clip),
+        &[json!({"type": "cross_dissolve", "duration": 1})],
+    );
+}
+
+#[test]
+fn text_and_logos_stay_sharp() {
+    let text = json!({"type": "text", "text": "Sharp edges", "duration": 2, "font_size": 31, "y": 61.3, "text_color": "#ffd000"});
+    let logo = |size: u32| {
+        json!({
+            "type": "image", "id": size.to_string(), "source_url": "http://media.test/disc.png", "duration": 2,
+            "width": size, "height": size, "x": 10 * size + 1,
+        })
+    };
+    let largest = check(Path::Composite, &[text, logo(48), logo(23), logo(10)], &[]);
+    assert!(largest <= 4.0, "a luma sample is off by {largest}");
+}
