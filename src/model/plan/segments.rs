@@ -71,7 +71,16 @@ pub fn cut(
     if longest.is_none_or(|longest| longest <= most) && preferred.len() as u64 <= MAX_SEGMENTS {
         return preferred;
     }
+    if is_short(frames, rate) && interval == 1 && settings.segment_frames == 0 {
+        // With so few segments, a remainder would leave slots idle for much of the render.
+        return equal(frames, frames.div_ceil(most).next_power_of_two());
+    }
     shorten(frames, interval, most)
+}
+
+fn is_short(frames: u64, rate: FrameRate) -> bool {
+    u128::from(frames) * u128::from(rate.denominator())
+        <= EQUAL_PARTS_SECONDS * u128::from(rate.numerator())
 }
 
 /// Cuts of at most `most` frames: whole intervals where one fits, else equal parts of each.
@@ -100,7 +109,7 @@ fn prefer(frames: u64, rate: FrameRate, interval: u64, segment_frames: u32) -> V
         return grid(frames, whole_intervals(step, interval));
     }
     let (numerator, denominator) = (u128::from(rate.numerator()), u128::from(rate.denominator()));
-    if u128::from(frames) * denominator <= EQUAL_PARTS_SECONDS * numerator {
+    if is_short(frames, rate) {
         let most = (frames / MIN_FRAMES).max(1);
         let parts = 1_u64 << most.ilog2();
         if interval == 1 {
@@ -260,7 +269,7 @@ mod tests {
     #[test]
     fn no_segment_has_more_pixels_than_the_operator_allows() {
         assert_eq!(lengths(&bounded(300, None, 7_500)), [75; 4], "it fits");
-        assert_eq!(lengths(&bounded(300, None, 7_499)), [74, 74, 74, 74, 4]);
+        assert_eq!(lengths(&bounded(300, None, 7_499)), [37, 38].repeat(4));
         let hour = bounded(3600 * 30, None, 12_000);
         assert_eq!(hour.len(), 900, "the grid is not doubled any more");
         assert_eq!(lengths(&bounded(300, Some(48), 10_000)), [96, 96, 96, 12]);
