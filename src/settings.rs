@@ -147,6 +147,8 @@ pub struct Fonts {
 pub struct Render {
     /// Renders at once; 0: one a core.
     pub slots: u32,
+    /// Whether the GPU or the CPU composites.
+    pub backend: crate::render::Backend,
     /// `auto`, or part of an adapter's name.
     pub adapter: String,
     /// `auto` or `x264`.
@@ -411,6 +413,7 @@ impl Default for Render {
     fn default() -> Self {
         Self {
             slots: 0,
+            backend: crate::render::Backend::Auto,
             adapter: "auto".into(),
             encoder: "auto".into(),
             decoder: "auto".into(),

@@ -30,7 +30,7 @@ struct Finding {
 const GSTREAMER_ADVICE: &str =
     "install gstreamer1.0-plugins-base, -good, -bad, -ugly and gstreamer1.0-libav";
 const ADAPTER_ADVICE: &str =
-    "install a Vulkan driver; mesa-vulkan-drivers has one that needs no GPU";
+    "install the GPU's Vulkan driver, or set render.backend and render.adapter to auto";
 
 const MEMORY_ADVICE: &str = "renders of the largest pictures may fail: lower limits.pixels, use fewer render.slots, or set render.worker_memory";
 const YT_DLP_ADVICE: &str = "imports of video pages fail without it: install a current yt-dlp (github.com/yt-dlp/yt-dlp), and ffmpeg beside it";
@@ -171,21 +171,17 @@ fn check_media() -> Finding {
     )
 }
 
-#[cfg(feature = "gpu")]
 fn check_adapter(settings: &Settings) -> Finding {
-    use crate::render::Compositor;
-    match crate::render::gpu::GpuCompositor::new(&settings.render.adapter) {
-        Ok(compositor) => found("graphics adapter", compositor.fingerprint()),
-        Err(error) => missing("graphics adapter", error.to_string(), ADAPTER_ADVICE),
-    }
-}
-
-#[cfg(not(feature = "gpu"))]
-fn check_adapter(_settings: &Settings) -> Finding {
-    missing(
+    let adapter = &settings.render.adapter;
+    let backend = settings.render.backend.resolve(adapter);
+    let detail = match backend.open(adapter, 0) {
+        Ok(_) if backend == crate::render::Backend::Cpu => "none used".to_owned(),
+        Ok(compositor) => compositor.fingerprint(),
+        Err(error) => return missing("graphics adapter", error.to_string(), ADAPTER_ADVICE),
+    };
+    found(
         "graphics adapter",
-        "this build is without one".into(),
-        ADAPTER_ADVICE,
+        format!("{detail} (backend: {})", backend.name()),
     )
 }
 

@@ -65,7 +65,7 @@ enum Command {
     },
     /// Render one composition to a file, with a private server that ends with it.
     Render {
-        /// The composition, as JSON; `-` for standard input.
+        /// The composition, as JSON; `-` for standard input. Media fields may be paths relative to it.
         file: PathBuf,
         /// Where the video goes.
         #[arg(short, long)]
@@ -78,7 +78,7 @@ enum Command {
     },
     /// Draw single frames of a composition, as the render draws them.
     Preview {
-        /// The composition, as JSON; `-` for standard input.
+        /// The composition, as JSON; `-` for standard input. Media fields may be paths relative to it.
         file: PathBuf,
         /// Seconds of the frame to show; several, separated by commas, come on one sheet.
         #[arg(long, value_delimiter = ',', default_value = "0")]
@@ -91,7 +91,7 @@ enum Command {
     },
     /// Say what is wrong with a composition.
     Validate {
-        /// The composition, as JSON; `-` for standard input.
+        /// The composition, as JSON; `-` for standard input. Media fields may be paths relative to it.
         file: PathBuf,
         /// Print violations and warnings as JSON.
         #[arg(long)]

@@ -2,6 +2,7 @@
 
 pub mod bitstream;
 pub mod container;
+pub mod cpu_time;
 #[cfg_attr(
     all(not(feature = "gst"), not(test)),
     expect(dead_code, reason = "files are written with the feature gst")
@@ -121,6 +122,10 @@ pub struct EncodeSettings {
     pub keyframe_interval: u32,
     /// Pictures of this segment.
     pub frames: u64,
+    /// Slices per frame that x264 encodes in parallel; 0 means 1. It changes the bytes, so it must not depend on the
+    /// machine.
+    #[serde(default)]
+    pub threads: u32,
 }
 
 /// The order of a join.

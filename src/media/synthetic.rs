@@ -312,6 +312,7 @@ mod tests {
             kbps: None,
             keyframe_interval: 60,
             frames: 10,
+            threads: 1,
         };
         let mut parts = Vec::new();
         for (part, range) in [0..4, 4..10].into_iter().enumerate() {

@@ -65,7 +65,7 @@ impl Workers {
         data_dir: &Path,
     ) -> anyhow::Result<Self> {
         let fonts = super::fonts::list_for_workers(settings, data_dir);
-        let settings = WorkerSettings {
+        let mut settings = WorkerSettings {
             fonts,
             ..workers::settings(settings, data_dir)
         };
@@ -74,6 +74,13 @@ impl Workers {
             ask_facts(&program, &settings),
             workers::check_sandbox(&program, &settings),
         )?;
+        // Workers must use the backend of the fingerprint, and need not search for adapters again.
+        settings.backend = facts.backend;
+        tracing::info!(
+            backend = facts.backend.name(),
+            device = facts.gpu,
+            "compositor selected"
+        );
         Ok(Self {
             libraries: Arc::new(InstalledLibraries::now(&facts.paths)),
             program,

@@ -117,6 +117,9 @@ impl Settings {
         }
         self.validate_origins()?;
         self.validate_buckets()?;
+        if self.render.backend == crate::render::Backend::Cpu && self.render.adapter != "auto" {
+            return refuse("render.adapter", "must be auto when render.backend is cpu");
+        }
         if !matches!(self.render.encoder.as_str(), "auto" | "x264") {
             return refuse("render.encoder", "must be auto or x264");
         }

@@ -30,6 +30,7 @@ const SUBMISSIONS: &str = "framelane_submissions_total";
 const COMMIT_SECONDS: &str = "framelane_commit_seconds";
 const STORE_ERRORS: &str = "framelane_store_errors_total";
 const FRAMES: &str = "framelane_frames_total";
+const STAGE_CPU: &str = "framelane_segment_cpu_seconds";
 const QUEUE_DEPTH: &str = "framelane_queue_depth";
 const QUEUE_AGE: &str = "framelane_queue_oldest_seconds";
 const PROCESSING: &str = "framelane_renders_processing";
@@ -115,6 +116,7 @@ fn describe() {
     );
     describe_counter!(STORE_ERRORS, "Failed object store calls, by who made them");
     describe_counter!(FRAMES, "Rendered frames, by how their pixels came about");
+    describe_histogram!(STAGE_CPU, Unit::Seconds, "CPU time of a segment, by stage");
     describe_gauge!(QUEUE_DEPTH, "Renders that are queued");
     describe_gauge!(QUEUE_AGE, Unit::Seconds, "Age of the oldest queued render");
     describe_gauge!(PROCESSING, "Renders that are processing");
@@ -278,6 +280,11 @@ pub fn store_error(caller: &'static str) {
 /// `count` frames of a finished segment were made by `path`.
 pub fn frames_made(path: &'static str, count: u64) {
     counter!(FRAMES, "path" => path).increment(count);
+}
+
+/// A finished segment took this CPU time in `stage`.
+pub(crate) fn stage_cpu(stage: &'static str, time: Duration) {
+    histogram!(STAGE_CPU, "stage" => stage).record(time);
 }
 
 /// How many renders wait and run, and how long the first of them has waited.

@@ -7,6 +7,8 @@ use std::collections::BTreeMap;
 use cluster::model::Failure;
 
 use super::failure;
+use crate::render::graph::{Draw, Source};
+use crate::render::occlusion::is_opaque;
 use crate::render::{Graph, Picture};
 use crate::scene::{Content, Layer};
 use crate::timeline::{Evaluated, Timeline};
@@ -77,7 +79,18 @@ impl Budget {
         elements: &[Option<usize>],
     ) -> Result<(), Failure> {
         let most = self.textures();
-        for draw in &graph.draws {
+        // A copy of decoded planes takes no memory of its own.
+        let is_copy = |draw: &Draw| {
+            let is_video = |index: usize| {
+                pictures
+                    .get(index)
+                    .is_some_and(|picture| is_opaque(&picture.frame))
+            };
+            draw.placement.exact
+                && draw.stages.is_empty()
+                && matches!(draw.source, Source::Picture(index) if is_video(index))
+        };
+        for draw in graph.draws.iter().filter(|draw| !is_copy(draw)) {
             let bytes = draw.bytes(pictures);
             if bytes > most {
                 let layers = draw.layers().into_iter();

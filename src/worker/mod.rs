@@ -29,12 +29,14 @@ pub mod sandbox;
 pub mod scratch;
 mod segment;
 pub mod settings;
+mod stages;
 #[cfg(test)]
 mod tests;
 mod tools;
 
 pub use host::{Bucket, Host, HostSettings, Transfers};
 pub use settings::WorkerSettings;
+pub use stages::StageTimes;
 
 /// Prints what the kernel takes away from this process, as JSON: `framelane worker
 /// --probe-sandbox`.

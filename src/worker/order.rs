@@ -149,6 +149,9 @@ pub enum Made {
         file: PathBuf,
         /// How its frames were made.
         paths: PathCounts,
+        /// The CPU time that they took.
+        #[serde(default)]
+        cpu: super::StageTimes,
     },
     /// The sound.
     Audio {

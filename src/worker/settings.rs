@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::sandbox::{Mode, Policy};
 use super::scratch::SlotDirs;
+use crate::render::Backend;
 use crate::render::text::Library;
 
 /// The environment variable that holds [`WorkerSettings`] as JSON.
@@ -45,6 +46,8 @@ const INHERITED_PREFIXES: [&str; 10] = [
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct WorkerSettings {
+    /// `render.backend`.
+    pub backend: Backend,
     /// `render.adapter`: `auto`, or part of an adapter's name.
     pub adapter: String,
     /// Largest picture of a source, in pixels.
@@ -68,6 +71,7 @@ pub struct WorkerSettings {
 impl Default for WorkerSettings {
     fn default() -> Self {
         Self {
+            backend: Backend::Auto,
             adapter: "auto".to_owned(),
             pixels: 33_177_600,
             sandbox: Mode::Auto,

@@ -18,7 +18,7 @@ use super::{failure, finish, ingest, prepare, preview, segment};
 use crate::composition::{ElementKind, SourceKind, Warning};
 use crate::media::{MediaEngine, MediaError, MediaInfo};
 use crate::render::text::{FontFiles, LARGEST_FONT, Library, TextEngine, TextNotice};
-use crate::render::{Compositor, RenderError};
+use crate::render::{Backend, Compositor, RenderError};
 use crate::timeline::Timeline;
 
 /// Sources whose probes are remembered.
@@ -123,17 +123,22 @@ impl Tools {
         Ok(Arc::new(text))
     }
 
-    /// The compositor for whole frames and for moving pictures.
-    pub(super) fn compositor(&mut self) -> Result<&mut dyn Compositor, Failure> {
-        if self.compositor.is_none() {
-            let textures = Budget(self.settings.memory).textures();
-            let made = compositor(&self.settings.adapter, textures);
-            self.compositor = Some(made.map_err(|error| failure::of_render(&error, None))?);
-        }
-        self.compositor
-            .as_deref_mut()
-            .map(|compositor| compositor as &mut dyn Compositor)
-            .ok_or_else(|| failure::engine("no compositor"))
+    /// The GPU or the CPU. Decided once, so that a lost GPU is never replaced by the CPU within a fingerprint.
+    pub(super) fn backend(&mut self) -> Backend {
+        self.settings.backend = self.settings.backend.resolve(&self.settings.adapter);
+        self.settings.backend
+    }
+
+    /// The compositor for frames and layers in RGB.
+    pub(super) fn compositor(&mut self) -> Result<&mut dyn Compositor, RenderError> {
+        let compositor = match self.compositor.take() {
+            Some(compositor) => compositor,
+            None => self.backend().open(
+                &self.settings.adapter,
+                Budget(self.settings.memory).textures(),
+            )?,
+        };
+        Ok(self.compositor.insert(compositor).as_mut())
     }
 
     /// Lets go of a compositor whose device is lost; the next one is made anew.
@@ -235,23 +240,6 @@ pub(super) fn media_engine(settings: &WorkerSettings) -> Result<Arc<dyn MediaEng
         let _ = settings;
         Err(MediaError::Engine(
             "this build has no media engine".to_owned(),
-        ))
-    }
-}
-
-/// The compositor of this build on the wanted adapter, whose textures take about `memory` bytes at most.
-pub(super) fn compositor(adapter: &str, memory: u64) -> Result<Box<dyn Compositor>, RenderError> {
-    #[cfg(feature = "gpu")]
-    {
-        Ok(Box::new(
-            crate::render::gpu::GpuCompositor::new(adapter)?.with_memory(memory),
-        ))
-    }
-    #[cfg(not(feature = "gpu"))]
-    {
-        let _ = (adapter, memory);
-        Err(RenderError::NoAdapter(
-            "this build draws without one".to_owned(),
         ))
     }
 }

@@ -21,6 +21,7 @@ const H264: Coding = Coding {
 
 pub(crate) fn settings(rate: FrameRate) -> EncodeSettings {
     EncodeSettings {
+        threads: 1,
         coding: H264,
         width: WIDTH as u32,
         height: HEIGHT as u32,
@@ -185,6 +186,34 @@ fn the_film_is_tagged_and_its_index_comes_first() {
     let find = |what: &[u8]| bytes.windows(what.len()).position(|window| window == what);
     assert!(find(b"moov") < find(b"mdat"));
     assert!(find(b"colrnclx\0\x01\0\x01\0\x01").is_some());
+}
+
+#[test]
+fn sliced_threads_give_the_same_bytes_every_time() {
+    let dir = tempfile::tempdir().unwrap();
+    let encode = |threads| {
+        let settings = EncodeSettings {
+            threads,
+            width: 1280,
+            height: 720,
+            ..settings(FrameRate::new(30, 1).unwrap())
+        };
+        let file = dir.path().join("sliced.mp4");
+        let mut sink = engine().encode(&settings, &file).unwrap();
+        for name in ["footage.mp4", "footage-jpeg.mp4"].repeat(4) {
+            let format = PixelFormat::I420(YuvColor::OUTPUT);
+            sink.push(&Frame {
+                format,
+                ..crate::shortcuts::footage(name)
+            })
+            .unwrap();
+        }
+        sink.finish().unwrap();
+        Sha256::digest(std::fs::read(file).unwrap())
+    };
+    let sliced = encode(4);
+    assert_eq!([encode(4), encode(4)], [sliced; 2]);
+    assert_ne!(encode(1), sliced);
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Decoded pictures of a picture track, one after the other from a given packet on.
 
 use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -70,6 +71,7 @@ impl Pictures {
         add(&pipeline, &elements)?;
         link(&elements)?;
         let errors = DecodeErrors::of(&decoder.element);
+        count_cpu_time(&decoder.element);
         let running = Running::new(pipeline, stall)?;
         running.start()?;
         Ok(Self {
@@ -108,6 +110,16 @@ impl Pictures {
                 return Err(MediaError::Stalled(self.running.stall()));
             }
         }
+    }
+}
+
+fn count_cpu_time(decoder: &gst::Element) {
+    let is_first = AtomicBool::new(true);
+    if let Some(pad) = decoder.static_pad("sink") {
+        pad.add_probe(gst::PadProbeType::BUFFER, move |_, _| {
+            crate::cpu_time::charge_decoder(is_first.swap(false, Ordering::Relaxed));
+            gst::PadProbeReturn::Ok
+        });
     }
 }
 

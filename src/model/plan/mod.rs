@@ -43,6 +43,21 @@ pub struct PlannedFont {
 }
 
 impl Plan {
+    /// Sliced threads for the encoder of each segment: more than one where there are too few segments to fill a
+    /// machine. A function of the plan alone, because it changes the bytes.
+    pub fn encoder_threads(&self) -> u32 {
+        /// Lower slices cost noticeable bitrate.
+        const MIN_SLICE_HEIGHT: u32 = 256;
+        let threads = match self.segments.len() {
+            1 => 4,
+            2 | 3 => 2,
+            _ => 1,
+        };
+        threads
+            .min(self.timeline.composition.height / MIN_SLICE_HEIGHT)
+            .max(1)
+    }
+
     /// Width and height of the file: those of the canvas, made even where the coding needs that. Of sound alone, 0.
     pub fn output_size(&self) -> (u32, u32) {
         let composition = &self.timeline.composition;

@@ -103,6 +103,7 @@ mod tests {
         for (now, at_start, is_proven) in cases {
             let facts = RenderFacts {
                 fingerprint: Fingerprint(Digest([0; 32])),
+                backend: crate::render::Backend::Cpu,
                 gpu: String::new(),
                 media: String::new(),
                 fonts: String::new(),

@@ -11,6 +11,7 @@ use crate::worker::settings::{WorkerSettings, usual_registry};
 /// The settings of this node's workers, as far as they are known before its first worker.
 pub(crate) fn settings(settings: &Settings, data_dir: &Path) -> WorkerSettings {
     WorkerSettings {
+        backend: settings.render.backend,
         adapter: settings.render.adapter.clone(),
         pixels: settings.limits.pixels,
         frame_digests: settings.render.frame_digests,

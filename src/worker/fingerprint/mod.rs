@@ -24,6 +24,7 @@ use super::golden;
 use super::program::{self, AskError};
 use super::settings::WorkerSettings;
 use super::tools::Tools;
+use crate::render::Backend;
 use crate::render::text::{self, FontPlaces, fonts_digest};
 
 pub use installed::InstalledLibraries;
@@ -43,7 +44,10 @@ pub struct RenderFacts {
     /// Digest of everything below but `paths`, `reserved` and the words of a failure.
     #[serde(with = "as_hex")]
     pub fingerprint: Fingerprint,
-    /// The adapter in words, or why there is none.
+    /// The backend that `render.backend` selects here.
+    #[serde(default)]
+    pub backend: Backend,
+    /// `CPU`, the adapter in words, or why there is none.
     pub gpu: String,
     /// The media engine in words, or why there is none.
     pub media: String,
@@ -66,6 +70,7 @@ pub struct RenderFacts {
 
 /// What the thread that starts drivers found.
 struct Found {
+    backend: Backend,
     gpu: String,
     media: String,
     reserved: u64,
@@ -87,6 +92,7 @@ impl RenderFacts {
             hasher.update((part.len() as u64).to_be_bytes());
             hasher.update(part);
         };
+        add(self.backend.name());
         add(&self.gpu);
         add(&self.media);
         add(&self.fonts);
@@ -140,6 +146,7 @@ impl Look {
         };
         let mut facts = RenderFacts {
             fingerprint: Fingerprint(Digest([0; 32])),
+            backend: self.found.backend,
             gpu: self.found.gpu,
             media: self.found.media,
             fonts: fonts_digest(fonts),
@@ -168,7 +175,8 @@ fn start_and_render(
         .map(|compositor| compositor.fingerprint());
     let media = tools.engine().map(|engine| engine.fingerprint());
     let found = Found {
-        gpu: gpu.unwrap_or_else(words),
+        backend: tools.backend(),
+        gpu: gpu.unwrap_or_else(|error| error.to_string()),
         media: media.unwrap_or_else(words),
         reserved: reserved(),
     };

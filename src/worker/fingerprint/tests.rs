@@ -9,6 +9,7 @@ fn facts() -> RenderFacts {
     };
     let mut facts = RenderFacts {
         fingerprint: Fingerprint(Digest([0; 32])),
+        backend: Backend::Gpu,
         gpu: "llvmpipe".to_owned(),
         media: "gstreamer".to_owned(),
         fonts: "abc".to_owned(),

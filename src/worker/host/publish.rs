@@ -44,8 +44,11 @@ pub(super) async fn publish(
                 facts,
             },
         ) => output.plan(&plan, &findings, facts).await?,
-        (TaskKind::Segment(_), Made::Segment { file, paths }) => {
+        (TaskKind::Segment(_), Made::Segment { file, paths, cpu }) => {
             let object = output.store(&file).await?;
+            for (stage, time) in cpu.iter() {
+                metrics::stage_cpu(stage, time);
+            }
             for (path, frames) in paths.iter() {
                 metrics::frames_made(path.name(), frames);
             }

@@ -53,6 +53,7 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
             .ok_or_else(|| failure::engine(format!("the plan has no segment {segment}")))?;
         let file = order.out.join(format!("segment-{segment:05}.mp4"));
         let mut digests = keeps_digests.then(FrameDigests::default);
+        let start = painter.stage_times();
         let encoded = render(
             engine.as_ref(),
             &encode_settings(&plan, range),
@@ -71,7 +72,8 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
             return Err(failure::engine("the encoder changed its parameters"));
         }
         let paths = painter.take_paths();
-        run.made(&Made::Segment { file, paths })?;
+        let cpu = painter.stage_times().since(start);
+        run.made(&Made::Segment { file, paths, cpu })?;
     }
     Ok(())
 }
@@ -178,5 +180,6 @@ fn encode_settings(plan: &Plan, segment: FrameRange) -> EncodeSettings {
         kbps: encoding.video_bitrate,
         keyframe_interval: encoding.keyframe_interval.unwrap_or(longest).max(1),
         frames: segment.count(),
+        threads: plan.encoder_threads(),
     }
 }

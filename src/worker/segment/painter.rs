@@ -2,20 +2,23 @@
 //! right pixels. The path is a function of the frame's scene and the sources alone, never
 //! of what was drawn before: any cut of the timeline gives the same bytes.
 
+use std::collections::BTreeMap;
+use std::time::Duration;
+
 use cluster::model::{Failure, FrameIndex};
 
 use super::decoders::{Decoders, Use};
-use crate::composition::Rgba;
 use crate::composition::time::MediaTime;
-use crate::media::{Frame, MediaError, stills};
-use crate::render::overlay::PreparedOverlay;
-use crate::render::path::{self, Path, PathCounts};
-use crate::render::{Graph, Picture, RenderError, Stage, Unfinished, damage, software};
+use crate::media::{Frame, MediaError, cpu_time};
+use crate::render::path::{Path, PathCounts};
+use crate::render::planar::{DrawOnGpu, PlanarCompositor};
+use crate::render::{Backend, Graph, Picture, RenderError, Stage, Unfinished, occlusion};
 use crate::scene::{Content, Layer, Node, Scene};
 use crate::timeline::{Evaluated, Timeline};
 use crate::worker::damage::Damage;
 use crate::worker::failure;
 use crate::worker::memory::Budget;
+use crate::worker::stages::StageTimes;
 use crate::worker::tools::Tools;
 
 /// Draws the frames of one run.
@@ -28,8 +31,11 @@ pub(super) struct Painter<'a> {
     last: Option<Scene>,
     /// The frame that was finished last.
     finished: Option<Frame>,
-    /// What last lay over a base.
-    overlay: Option<Overlay>,
+    planar: PlanarCompositor,
+    /// The video frames of the current scene, and whether each is damaged. Layers that show the same one share it.
+    decoded: BTreeMap<Content, (Frame, bool)>,
+    /// This thread's CPU time in decoders.
+    reading: Duration,
     /// Layers of the last scene whose pictures are damaged.
     damaged: Vec<usize>,
     damage: Damage,
@@ -44,14 +50,6 @@ pub(super) enum Begun {
     Finished(Frame),
     /// The compositor draws it.
     Drawing(Unfinished),
-}
-
-/// What lies over a base, ready for blending.
-struct Overlay {
-    nodes: Vec<Node>,
-    pictures: Vec<u64>,
-    /// None: nothing of it can be seen.
-    prepared: Option<PreparedOverlay>,
 }
 
 /// Why a layer has no picture.
@@ -74,13 +72,15 @@ impl<'a> Painter<'a> {
         decoders: Decoders,
     ) -> Self {
         Self {
+            planar: PlanarCompositor::new(Budget(tools.settings().memory).textures()),
             tools,
             stage,
             timeline,
             decoders,
             last: None,
             finished: None,
-            overlay: None,
+            decoded: BTreeMap::new(),
+            reading: Duration::ZERO,
             damaged: Vec::new(),
             damage: Damage::default(),
             paths: PathCounts::default(),
@@ -95,6 +95,11 @@ impl<'a> Painter<'a> {
     /// How the frames since this was asked last were made.
     pub(super) fn take_paths(&mut self) -> PathCounts {
         std::mem::take(&mut self.paths)
+    }
+
+    /// The CPU time of each stage so far.
+    pub(super) fn stage_times(&self) -> StageTimes {
+        StageTimes::now(self.reading)
     }
 
     /// Begins output frame `frame`. Frames are finished in the order in which they were begun.
@@ -128,17 +133,12 @@ impl<'a> Painter<'a> {
     fn draw(&mut self, shown: &Evaluated) -> Result<(Path, Begun), Failure> {
         let scene = &shown.scene;
         self.stage.begin_frame();
+        self.decoded.clear();
+        let (hidden, visible) = scene.nodes.split_at(self.hidden_nodes(shown)?);
         self.damaged.clear();
-        let base = self.base(shown)?;
-        // What a base hides is never decoded.
-        let above = base.as_ref().map_or(0, |(node, _)| node + 1);
-        let (hidden, above) = scene.nodes.split_at(above);
         let first = hidden.iter().flat_map(Node::layers).count();
-        let layers = above.iter().flat_map(Node::layers).zip(first..);
         let budget = Budget(self.tools.settings().memory);
-        // The base is read too.
-        let begin = first - usize::from(base.is_some());
-        let read = || scene.layers().zip(0..).skip(begin);
+        let read = || scene.layers().zip(0..).skip(first);
         budget.check_videos(self.timeline, shown, read())?;
         let videos: Vec<_> = read()
             .filter_map(|(layer, index)| Some((video(layer)?, *shown.elements.get(index)?)))
@@ -149,28 +149,39 @@ impl<'a> Painter<'a> {
                 !at.is_round_before || earlier.iter().any(|frame| frame > now)
             })
         });
-        let pictures = layers.map(|(layer, index)| self.picture(shown, layer, index));
+        let pictures = read().map(|(layer, index)| self.picture(shown, layer, index));
         let pictures = pictures.collect::<Result<Vec<_>, _>>()?;
-        if let Some((_, base)) = base {
-            let above = Scene {
-                background: Rgba::NOTHING,
-                nodes: above.to_vec(),
-                ..*scene
-            };
-            let elements = shown.elements.get(first..).unwrap_or_default();
-            let (path, frame) = self.over(base, &above, (&pictures, elements))?;
-            return Ok((path, Begun::Finished(frame)));
-        }
-        let graph = Graph::whole(scene, &pictures);
-        budget.check_draws(&graph, &pictures, &shown.elements)?;
-        let takes_planes = self.takes_planes();
-        let compositor = self.tools.compositor()?;
-        let drawing = if takes_planes {
-            compositor.begin_i420(&graph, &pictures)
-        } else {
-            compositor.begin_rgba(&graph, &pictures)
+        let visible = Scene {
+            nodes: visible.to_vec(),
+            ..*scene
         };
-        let drawing = drawing.map_err(|error| self.undrawn(&error))?;
+        let graph = Graph::whole(&visible, &pictures);
+        budget.check_draws(
+            &graph,
+            &pictures,
+            shown.elements.get(first..).unwrap_or_default(),
+        )?;
+        self.composite(&graph, &pictures)
+            .map_err(|error| self.undrawn(&error))
+    }
+
+    fn composite(
+        &mut self,
+        graph: &Graph,
+        pictures: &[Picture],
+    ) -> Result<(Path, Begun), RenderError> {
+        let drawing = if self.timeline.composition.coding().takes_planes() {
+            let has_gpu = self.tools.backend() == Backend::Gpu;
+            let gpu: DrawOnGpu<'_> = &mut |part| self.tools.compositor()?.draw(part, pictures);
+            if let Some((path, frame)) =
+                self.planar.draw(graph, pictures, has_gpu.then_some(gpu))?
+            {
+                return Ok((path, Begun::Finished(frame)));
+            }
+            self.tools.compositor()?.begin_i420(graph, pictures)?
+        } else {
+            self.tools.compositor()?.begin_rgba(graph, pictures)?
+        };
         Ok((Path::Composite, Begun::Drawing(drawing)))
     }
 
@@ -187,38 +198,30 @@ impl<'a> Painter<'a> {
         }
     }
 
-    fn takes_planes(&self) -> bool {
-        self.timeline.composition.coding().takes_planes()
-    }
-
-    /// The node whose decoded planes can be the output's, with them as the encoder takes them: nothing of
-    /// them changes but what lies above.
-    fn base(&mut self, shown: &Evaluated) -> Result<Option<(usize, Frame)>, Failure> {
+    /// How many of the bottom nodes an opaque video hides. They are never decoded.
+    fn hidden_nodes(&mut self, shown: &Evaluated) -> Result<usize, Failure> {
         let sources = &self.timeline.sources;
-        let base = path::base(&shown.scene, |digest| {
-            let source = sources.iter().find(|source| source.digest == digest)?;
-            let video = source.info.video.as_ref().filter(|video| video.plain)?;
-            Some((video.coded_width, video.coded_height))
-        });
-        let nodes = &shown.scene.nodes;
-        let Some((index, Node::Layer(layer))) = base.and_then(|one| Some((one, nodes.get(one)?)))
-        else {
-            return Ok(None);
+        let is_plain = |layer: &Layer| {
+            let mut sources = sources
+                .iter()
+                .filter(|one| one.info.video.as_ref().is_some_and(|video| video.plain));
+            sources.any(|one| matches!(layer.content, Content::Video { source, .. } if source == one.digest))
         };
-        let before = nodes.iter().take(index).flat_map(Node::layers).count();
-        let frame = self.picture(shown, layer, before)?.frame;
-        // A stream can change its size on the way.
-        let is_whole = (frame.width, frame.height) == (shown.scene.width, shown.scene.height);
-        if !is_whole {
-            self.damaged.clear();
-            return Ok(None);
+        let covering = occlusion::covering_videos(&shown.scene).filter(|(node, _)| *node > 0);
+        for (rank, (node, layer)) in covering.enumerate() {
+            // Only decoding shows whether a source that is not plain has alpha. The memory check comes later, so
+            // that is tried for one at most.
+            if rank == 0 || is_plain(layer) {
+                let index = shown.scene.nodes[..node]
+                    .iter()
+                    .flat_map(Node::layers)
+                    .count();
+                if occlusion::is_opaque(&self.picture(shown, layer, index)?.frame) {
+                    return Ok(node);
+                }
+            }
         }
-        let frame = if self.takes_planes() {
-            frame
-        } else {
-            stills::rgba(&frame).map_err(|error| failure::of_media(&error, None))?
-        };
-        Ok(Some((index, frame)))
+        Ok(0)
     }
 
     /// What `layer` shows, which has this index among all layers.
@@ -236,7 +239,16 @@ impl<'a> Painter<'a> {
         if !frames.is_empty() {
             frames.push(now);
         }
+        // Effects that read earlier frames need their own decoder.
+        let shared = self
+            .decoded
+            .get(&layer.content)
+            .filter(|_| frames.is_empty())
+            .cloned();
         let decode = |frame| {
+            if let Some((frame, _)) = &shared {
+                return Ok(frame.clone());
+            }
             let is_round_before = frame > now;
             let round = frames.iter().filter(|one| (**one > now) == is_round_before);
             let oldest = round.min().copied();
@@ -252,17 +264,26 @@ impl<'a> Painter<'a> {
                 element,
                 is_round_before,
             };
+            let start = cpu_time::thread();
             let decoded = decoders.frame(at, source, frame, oldest, info);
+            self.reading += cpu_time::thread().saturating_sub(start);
             decoded.map_err(Unseen::Media)
         };
         let picture = self.stage.picture(&shown.scene, layer, decode);
         let is_damaged = match layer.content {
-            Content::Video { .. } => self.decoders.is_damaged(element),
+            Content::Video { .. } => shared.map_or_else(
+                || self.decoders.is_damaged(element),
+                |(_, is_damaged)| is_damaged,
+            ),
             Content::Still { source } => self.stage.is_damaged(source),
             Content::Text { .. } => false,
         };
         if is_damaged {
             self.damaged.push(index);
+        }
+        if let (Content::Video { .. }, Ok(picture)) = (layer.content, &picture) {
+            self.decoded
+                .insert(layer.content, (picture.frame.clone(), is_damaged));
         }
         let path = || match element {
             Some(element) => format!("elements[{element}].source_url"),
@@ -272,77 +293,6 @@ impl<'a> Painter<'a> {
             Unseen::Media(error) => failure::of_media(&error, Some(&path())),
             Unseen::Render(error) => failure::of_render(&error, Some(&path())),
         })
-    }
-
-    /// `base` with the layers of `above`, a scene over nothing, blended over it. `pictures` come with the elements that
-    /// they are of.
-    fn over(
-        &mut self,
-        base: Frame,
-        above: &Scene,
-        (pictures, elements): (&[Picture], &[Option<usize>]),
-    ) -> Result<(Path, Frame), Failure> {
-        let is_same = self.overlay.as_ref().is_some_and(|overlay| {
-            let ids = pictures.iter().map(|picture| &picture.id);
-            overlay.nodes == above.nodes && overlay.pictures.iter().eq(ids)
-        });
-        if !is_same {
-            self.overlay = Some(Overlay {
-                nodes: above.nodes.clone(),
-                pictures: pictures.iter().map(|picture| picture.id).collect(),
-                prepared: self.prepare(above, pictures, elements)?,
-            });
-        }
-        let overlay = self.overlay.as_ref();
-        match overlay.and_then(|overlay| overlay.prepared.as_ref()) {
-            Some(prepared) => {
-                let blended = prepared.apply(&base);
-                let blended = blended.map_err(|error| self.undrawn(&error))?;
-                Ok((Path::Planes, blended))
-            }
-            None => Ok((Path::Copy, base)),
-        }
-    }
-
-    /// Draws what lies over a base in the rectangle it touches. Moving pictures, and those that are worked on, need the
-    /// compositor's speed; text and stills are drawn once, on the processor.
-    fn prepare(
-        &mut self,
-        above: &Scene,
-        pictures: &[Picture],
-        elements: &[Option<usize>],
-    ) -> Result<Option<PreparedOverlay>, Failure> {
-        let Some(region) = damage::touched(&Graph::whole(above, pictures)) else {
-            return Ok(None);
-        };
-        let graph = Graph::compile(above, pictures, region);
-        let is_costly = |node: &Node| match node {
-            Node::Layer(layer) => {
-                matches!(layer.content, Content::Video { .. })
-                    || !layer.passes.is_empty()
-                    || layer.decoration.is_some()
-                    || !layer.units.is_empty()
-            }
-            Node::Change(_) => true,
-        };
-        let budget = Budget(self.tools.settings().memory);
-        budget.check_draws(&graph, pictures, elements)?;
-        let takes_planes = self.takes_planes();
-        let drawn = if above.nodes.iter().any(is_costly) {
-            self.tools.compositor()?.draw(&graph, pictures)
-        } else {
-            software::draw(&graph, pictures)
-        };
-        drawn
-            .and_then(|drawn| {
-                if takes_planes {
-                    PreparedOverlay::for_planes(&drawn, region)
-                } else {
-                    PreparedOverlay::for_rgba(&drawn, region)
-                }
-            })
-            .map(Some)
-            .map_err(|error| self.undrawn(&error))
     }
 
     /// A drawing that failed; a lost device is dropped, so that the next try makes another.

@@ -117,13 +117,13 @@ fn every_frame_goes_the_cheapest_way_that_gives_its_pixels() {
 }
 
 #[test]
-fn encoders_that_take_rgba_get_the_same_pictures_the_same_way() {
+fn encoders_that_take_rgba_get_the_same_pictures() {
     let clip = json!({"type": "video", "source_url": "http://host/a.mp4"});
     let title = json!({"type": "text", "text": "Hi", "duration": 1, "font_size": 24});
     let elements = json!([clip, title]);
-    let (ways, planes) = paint_as("mp4", 0, &elements).unwrap();
-    let (same_ways, painted) = paint_as("gif", 0, &elements).unwrap();
-    assert_eq!(same_ways, ways);
+    let (_, planes) = paint_as("mp4", 0, &elements).unwrap();
+    let (ways, painted) = paint_as("gif", 0, &elements).unwrap();
+    assert_eq!(ways, [("same", 30), ("composite", 30)]);
     assert_eq!(painted.len(), planes.len());
     // The source is grey, the title white.
     let is_white = |texel: &[u8; 4]| texel.iter().all(|channel| *channel > 200);

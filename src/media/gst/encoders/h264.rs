@@ -16,7 +16,7 @@ pub(super) const ENCODER: Encoder = Encoder {
     parser: Some("h264parse"),
     muxer: "mp4mux",
     tidy: None,
-    revision: "x264 threads=1 cpu-independent=1 vbv=0 bframes=3 high ending",
+    revision: "x264 sliced-threads cpu-independent=1 vbv=0 bframes=3 high ending",
 };
 
 fn stored() -> gst::Caps {
@@ -28,8 +28,9 @@ fn stored() -> gst::Caps {
 }
 
 fn configure(encoder: &gst::Element, settings: &EncodeSettings) -> Result<(), MediaError> {
-    // Several threads don't give the same bytes every time, nor do several kinds of processor.
-    encoder.set_property("threads", 1_u32);
+    // Frame threads are not reproducible; sliced threads are. Without cpu-independent, bytes differ between CPUs.
+    encoder.set_property("threads", settings.threads.max(1));
+    encoder.set_property("sliced-threads", settings.threads > 1);
     let options = format!("cpu-independent=1:{}", ending(settings.frames));
     encoder.set_property("option-string", options);
     set_preset(encoder, settings)?;
