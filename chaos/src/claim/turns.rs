@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{Bench, Figure, Figures, RENDER_LIMIT, Scale};
 use crate::api::{Job, is_terminal};
@@ -15,13 +15,15 @@ use crate::latencies::Latencies;
 
 /// The 95th percentile of the time from the submit to the end, at 1080p.
 const P95: Duration = Duration::from_secs(6);
+/// The same where the long video is rotated and colour-adjusted.
+const P95_WITH_EFFECTS: Duration = Duration::from_secs(8);
 /// From the end of a segment of the long render to the beginning of the short one.
 const AFTER_SEGMENT: Duration = Duration::from_secs(2);
 /// Meanwhile the long render takes all slots again.
 const PAUSE: Duration = Duration::from_secs(3);
 const POLL: Duration = Duration::from_millis(25);
 
-/// Renders one long video and, beside it, short ones of another workspace.
+/// Renders one long video and, beside it, short ones of another workspace: once plain, once with effects.
 ///
 /// # Errors
 /// When a short render fails, begins too late, or takes too long.
@@ -29,12 +31,41 @@ pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
     let (size, count) = scale.pick(((640, 360), 4), ((1920, 1080), 20));
     let clip = bench.repository_file("tests/media/bigbuckbunny.mp4")?;
     clips::remade(&clip, &bench.file("long.mp4"), size, 10).await?;
+    let mut figures = Vec::new();
+    let effects = json!({"z_rotation": 1, "contrast": 20, "saturation": 20});
+    for (name, fields, bound) in [
+        ("plain", json!({}), P95),
+        ("rotated and graded", effects, P95_WITH_EFFECTS),
+    ] {
+        figures.push(Figure::new("long video", name.to_owned()));
+        figures.extend(
+            measure(bench, (size, count), &fields, bound)
+                .await
+                .context(name)?,
+        );
+    }
+    Ok(figures)
+}
+
+/// `count` short renders beside a long one whose clips have `fields`.
+async fn measure(
+    bench: &Bench,
+    (size, count): ((u32, u32), usize),
+    fields: &Value,
+    bound: Duration,
+) -> Result<Figures> {
     let origin = bench.origin().await?;
     let node = bench.node().slots(2).start().await?;
     let keys = Keys::new(&node.api()?).await?;
     let (slow, quick) = (keys.client("slow").await?, keys.client("quick").await?);
     quick.rendered(&plain("first"), RENDER_LIMIT).await?;
-    let composition = long_clip(&origin.url("long.mp4"), size, 600);
+    let mut composition = long_clip(&origin.url("long.mp4"), size, 600);
+    let elements = composition["elements"].as_array_mut().into_iter().flatten();
+    for clip in elements.filter(|element| element["type"] == "video") {
+        for (name, value) in fields.as_object().into_iter().flatten() {
+            clip[name] = value.clone();
+        }
+    }
     let long = slow.make("/v1/renders", &composition).await?;
     while done_segments(&keys, &long).await? == 0 {
         tokio::time::sleep(POLL).await;
@@ -57,7 +88,7 @@ pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
         ),
     ];
     ensure!(
-        whole.p95() <= P95 && after.longest() <= AFTER_SEGMENT,
+        whole.p95() <= bound && after.longest() <= AFTER_SEGMENT,
         "{}",
         Figure::line(&figures)
     );
