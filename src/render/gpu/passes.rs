@@ -166,7 +166,7 @@ impl Bench<'_> {
         let (halvings, small) = blur::halvings(sigma);
         let mut soft = from.clone();
         for _ in 0..halvings {
-            let half = (soft.size().0.div_ceil(2), soft.size().1.div_ceil(2));
+            let half = (soft.size().0.div_ceil(2) + 2, soft.size().1.div_ceil(2) + 2);
             soft = self.draw(&passes.halve, half, &reading(&soft), &[&soft])?;
         }
         for step in [[1, 0], [0, 1]] {

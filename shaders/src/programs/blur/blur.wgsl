@@ -31,9 +31,11 @@ fn texel(at: vec2<i32>) -> vec4<f32> {
     return textureLoad(picture, clamp(at, vec2<i32>(0), params.last), 0);
 }
 
+// Adds one texel on every side, which holds the true edge for the blur to repeat. After halving to 1 / scale, the
+// margin is 2 - 2 / scale texels.
 @fragment
 fn fs_halve(@builtin(position) position: vec4<f32>) -> @location(0) vec4<f32> {
-    let at = vec2<i32>(floor(position.xy)) * 2;
+    let at = vec2<i32>(floor(position.xy)) * 2 - 2;
     let top = texel(at) + texel(at + vec2<i32>(1, 0));
     let bottom = texel(at + vec2<i32>(0, 1)) + texel(at + vec2<i32>(1, 1));
     return (top + bottom) / 4.0;
@@ -56,7 +58,7 @@ fn fs_blur(@builtin(position) position: vec4<f32>) -> @location(0) vec4<f32> {
 
 @fragment
 fn fs_enlarge(@builtin(position) position: vec4<f32>) -> @location(0) vec4<f32> {
-    let place = position.xy / params.scale - 0.5;
+    let place = (position.xy - 2.0) / params.scale + 1.5;
     let base = floor(place);
     let part = place - base;
     let first = vec2<i32>(base);

@@ -69,7 +69,8 @@ fn fs_shadow(@builtin(position) position: vec4<f32>) -> @location(0) vec4<f32> {
     if picture_here.a >= 1.0 {
         return picture_here;
     }
-    let place = (position.xy - params.offset) / params.scale - 0.5;
+    // A reduced blur has a margin: see fs_halve.
+    let place = (position.xy - params.offset - 2.0) / params.scale + 1.5;
     let base = floor(place);
     let part = place - base;
     let first = vec2<i32>(base);
