@@ -175,12 +175,23 @@ cases! {
     other_matrix_range_and_siting: Planes, [{"source_url": "http://media.test/footage-jpeg.mp4", "width": 1280, "height": 720}];
     graded_after_reduction: Composite, [{"contrast": 20, "saturation": 30}];
     graded_at_full_size: Composite, [{"contrast": 20, "saturation": 30, "width": 1280, "height": 720}];
+    echoed: Composite, [{"width": 1280, "height": 720, "effects": [{"type": "echo"}]}];
+    tilted: Composite, [{"y_rotation": 25, "crop_top": 0.1}];
     rotated: Composite, [{"z_rotation": 5}];
     decorated_inset: Planes, [{}, {
         "width": 300, "height": 170, "z_index": 1, "z_rotation": 5, "border_radius": 20,
         "shadow_color": "#000000", "shadow_blur": 24
     }];
     blend_mode_in_its_rectangle: Planes, [{}, {"width": 301, "height": 171, "z_index": 1, "blend_mode": "overlay"}];
+}
+
+#[test]
+fn ken_burns_over_a_photo() {
+    let photo = json!({
+        "type": "image", "id": "photo", "source_url": "http://media.test/footage.png", "duration": 2,
+        "motion": [{"type": "ken_burns_in"}],
+    });
+    check(Path::Composite, &[photo], &[]);
 }
 
 #[test]

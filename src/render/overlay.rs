@@ -3,8 +3,8 @@
 
 use framelane_media::{Frame, PixelFormat, Plane, PlaneBuffer};
 use framelane_model::timeline::YuvColor;
-use shaders::cpu::Rows;
 use shaders::cpu::simd::to_code;
+use shaders::cpu::{Channel, Rows};
 use shaders::programs::planes::cpu::{RGB_TO_BT709, blend, store, store_component, subsample};
 
 use super::pixels::{index, row};
@@ -63,7 +63,10 @@ impl PreparedOverlay {
             rows.has_alpha().then(|| [1, 2].map(plane)),
         );
         let mut pair = [rows.buffer(), rows.buffer()];
-        let (mut half, mut scratch) = (vec![vec![0.0; width / 2]; channels], vec![0.0; width + 2]);
+        let (mut half, mut scratch) = (
+            vec![Channel::new(width / 2); channels],
+            vec![0.0; width + 2],
+        );
         let (last, repeats_edge) = (rows.width - 1, at.x == 0 || !rows.has_alpha());
         for y in 0..height {
             let row = &mut pair[y % 2];

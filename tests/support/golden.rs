@@ -206,6 +206,10 @@ pub(crate) fn staged_at(composition: &Value, frame: u64) -> (Scene, Vec<Picture>
             MediaInfo::of_table()
         } else if used.kind == SourceKind::Captions {
             MediaInfo::of_captions(subtitles::read(CAPTIONS.as_bytes()).unwrap())
+        } else if name == "footage.png" {
+            let frame = crate::shortcuts::footage("footage.mp4");
+            Pixels::of(&reference::rgba_from_i420(&frame, YuvColor::OUTPUT)).save(&file);
+            probe_image(&file, 1 << 24).unwrap()
         } else if name.ends_with(".png") {
             std::fs::write(&file, still(&name)).unwrap();
             probe_image(&file, 1 << 24).unwrap()

@@ -3,10 +3,12 @@
 //! An image is a lazy sequence of planar `f32` [`Rows`]. Every pass wraps the rows of its input, so a whole chain
 //! runs on one row while that row is in cache. Each program's kernel is the `cpu.rs` beside its WGSL.
 
+mod channel;
 mod resample;
 mod rows;
 pub mod simd;
 
+pub use channel::Channel;
 pub use resample::Axis;
 pub(crate) use resample::weighted_sum;
 pub use rows::{Row, Rows};
@@ -24,8 +26,8 @@ pub trait PassInputs {
     /// The layer's LUT.
     fn lut(&self) -> Option<Arc<Table>>;
 
-    /// The layer's earlier frames after `passes`, newest first.
-    fn history(&mut self, passes: &[Pass]) -> Vec<Rows>;
+    /// One of the layer's earlier frames, 0 being the newest, after `passes` and [`Rows::zoomed`].
+    fn history(&mut self, age: usize, passes: &[Pass], zoom: f64) -> Option<Rows>;
 
     /// [`Shadow::matte`] of the pass's input.
     fn shadow_matte(&mut self, shadow: &Shadow) -> Arc<Vec<f32>>;
@@ -47,7 +49,13 @@ impl Pass {
                 None => input,
             },
             Self::Trail { copies, before } => {
-                trail::cpu::apply(input, inputs.history(before), copies)
+                let echoes = copies
+                    .iter()
+                    .enumerate()
+                    .filter_map(|(age, (strength, zoom))| {
+                        Some((inputs.history(age, before, *zoom)?, *strength))
+                    });
+                echoes.fold(input, trail::cpu::add_echo)
             }
             Self::Border(border) => border.apply(input),
             Self::Shadow(shadow) => shadow.apply(input, inputs.shadow_matte(shadow)),

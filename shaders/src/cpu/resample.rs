@@ -1,9 +1,9 @@
-//! Separable resampling: a vertical filter, then a horizontal one.
+//! Separable resampling.
 
 use std::ops::Range;
 
 use super::simd::single;
-use super::{RowCache, Rows};
+use super::{Channel, RowCache, Rows};
 use crate::simd;
 
 /// Outputs that the horizontal filter computes together.
@@ -50,10 +50,31 @@ impl Axis {
         reason = "coordinates are clamped to the image"
     )]
     pub fn tent(count: usize, (start, step): (f64, f64), radius: f64, limits: (i64, i64)) -> Self {
+        if step == 1.0 && radius == 1.0 && start.fract() == 0.5 {
+            return Self::new(count, limits, |output| {
+                (start as i64 + output as i64, [1.0])
+            });
+        }
+        Self::varying_tent(count, limits, |output| {
+            (start + output as f64 * step, radius)
+        })
+    }
+
+    /// Like [`Axis::tent`], with a centre and a radius for each output.
+    #[expect(
+        clippy::cast_possible_truncation,
+        reason = "coordinates are clamped to the image"
+    )]
+    pub fn varying_tent(
+        count: usize,
+        limits: (i64, i64),
+        tent: impl Fn(usize) -> (f64, f64),
+    ) -> Self {
         /// Taps closer than this to the end of the tent have no weight.
         const EPSILON: f64 = 1e-6;
         Self::new(count, limits, |output| {
-            let centre = start + output as f64 * step - 0.5;
+            let (centre, radius) = tent(output);
+            let centre = centre - 0.5;
             let centre = centre
                 .max(limits.0 as f64 - radius)
                 .min(limits.1 as f64 + radius);
@@ -135,8 +156,25 @@ impl Rows {
             let top = vertical.span().start;
             return Self::new(size, channels, move |y, row| self.read(top + y, row));
         }
+        if !horizontal.is_copy() && 3 * vertical.span().len() <= 2 * size.1 {
+            // The horizontal filter is the expensive one: run it before the rows multiply.
+            let copy = |length: usize| Axis::tent(length, (0.5, 1.0), 1.0, Axis::all(length));
+            let all_rows = copy(self.height);
+            return self
+                .filter(&horizontal, columns, all_rows)
+                .resample(copy(size.0), vertical);
+        }
+        self.filter(&horizontal, columns, vertical)
+    }
+
+    /// Filters `columns` vertically, then horizontally.
+    fn filter(self, horizontal: &Axis, columns: Range<usize>, vertical: Axis) -> Self {
+        let (size, channels) = (
+            (horizontal.windows.len(), vertical.windows.len()),
+            self.channels,
+        );
         let mut input = RowCache::new(self, vertical.max_taps());
-        let mut filter = (!horizontal.is_copy()).then(|| HorizontalFilter::new(&horizontal));
+        let mut filter = (!horizontal.is_copy()).then(|| HorizontalFilter::new(horizontal));
         Self::new(size, channels, move |y, row| {
             for (channel, out) in row[..channels].iter_mut().enumerate() {
                 let origin = (columns.start, y);
@@ -188,7 +226,7 @@ fn accumulate<const N: usize>(out: &mut [f32], mut taps: [(&[f32], f32); N], is_
 /// An [`Axis`] laid out for vectors: blocks of outputs that all have the same number of taps.
 struct HorizontalFilter {
     /// The row to filter, padded so that every block can load whole vectors.
-    input: Vec<f32>,
+    input: Channel,
     /// For each block: its lowest input, and each lane's offset from there.
     blocks: Vec<(usize, [u32; LANES])>,
     /// For each block, for each tap.
@@ -216,7 +254,7 @@ impl HorizontalFilter {
             }
             blocks.push((base, offsets));
         }
-        let input = vec![0.0; axis.span().end + taps + vectors * LANES];
+        let input = Channel::new(axis.span().end + taps + vectors * LANES);
         Self {
             input,
             blocks,
@@ -277,11 +315,12 @@ impl HorizontalFilter {
 
         use bytemuck::cast;
 
+        let input = &self.input[..];
         let taps = if TAPS == 0 { self.taps } else { TAPS };
         let blocks = self.blocks.iter().zip(self.weights.chunks_exact(taps));
         for (out, ((base, offsets), weights)) in out.iter_mut().zip(blocks) {
             let offsets = cast(*offsets);
-            let input = &self.input[*base..*base + taps + VECTORS * LANES];
+            let input = &input[*base..*base + taps + VECTORS * LANES];
             let mut sum = _mm256_setzero_ps();
             for (tap, weights) in weights.iter().enumerate() {
                 let vectors = input[tap..tap + VECTORS * LANES].as_chunks::<LANES>().0;
@@ -312,7 +351,7 @@ mod tests {
         let mut output = input.resample(axis, Axis::tent(1, (0.5, 1.0), 1.0, (0, 0)));
         let mut row = output.buffer();
         output.read(0, &mut row);
-        row[0].clone()
+        row[0].to_vec()
     }
 
     #[test]

@@ -3,11 +3,12 @@
 use std::fmt;
 use std::ops::Range;
 
+use super::Channel;
 use super::simd::saturate;
 use crate::simd;
 
 /// One row, one vector per channel. Channels that the image lacks are unspecified.
-pub type Row = [Vec<f32>; 4];
+pub type Row = [Channel; 4];
 
 type Producer = Box<dyn FnMut(usize, &mut Row)>;
 
@@ -67,14 +68,11 @@ impl Rows {
     #[must_use]
     pub fn buffer(&self) -> Row {
         std::array::from_fn(|channel| {
-            vec![
-                0.0;
-                if channel < self.channels {
-                    self.width
-                } else {
-                    0
-                }
-            ]
+            Channel::new(if channel < self.channels {
+                self.width
+            } else {
+                0
+            })
         })
     }
 

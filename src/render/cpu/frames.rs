@@ -65,18 +65,21 @@ impl Bitmap {
             Sampling::copy(columns.clone(), width),
             Sampling::copy(0..height, height),
         ];
-        self.sample_planes(unscaled).unwrap_or_else(|| {
-            let (plane, channels) = (
-                self.frame.planes[0].clone(),
-                if self.is_opaque { 3 } else { 4 },
-            );
-            Rows::new((columns.len(), height), channels, move |y, row| {
-                unpack(
-                    &plane.data[y * plane.stride + columns.start * 4..],
-                    &mut row[..channels],
+        // The reference rounds converted video to 8 bits.
+        self.sample_planes(unscaled)
+            .map(Rows::quantized)
+            .unwrap_or_else(|| {
+                let (plane, channels) = (
+                    self.frame.planes[0].clone(),
+                    if self.is_opaque { 3 } else { 4 },
                 );
+                Rows::new((columns.len(), height), channels, move |y, row| {
+                    unpack(
+                        &plane.data[y * plane.stride + columns.start * 4..],
+                        &mut row[..channels],
+                    );
+                })
             })
-        })
     }
 
     /// Resamples Y, U and V to the target's pixels and then converts to RGB. `None` for an RGBA frame.

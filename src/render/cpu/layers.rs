@@ -36,6 +36,7 @@ impl CpuCompositor {
     }
 
     fn transition(&mut self, change: &Changing, pictures: &[Picture], rect: PixelRect) -> Rows {
+        let shortcuts = self.shortcuts;
         let mut side = |is_next: bool, rect: PixelRect| match if is_next {
             &change.to
         } else {
@@ -53,22 +54,28 @@ impl CpuCompositor {
                 faces
                     .iter()
                     .fold(Rows::transparent(rect.size()), |sum, face| {
+                        let bounds = face
+                            .placement
+                            .bounds(rect.x + rect.width, rect.y + rect.height);
+                        let Some(bounds) = bounds.and_then(|bounds| bounds.cut(rect)) else {
+                            return sum;
+                        };
                         let rows = Image::Lazy(side(face.is_next, change.area)).place(
                             &face.placement,
-                            rect,
-                            false,
+                            bounds,
+                            shortcuts,
                         );
-                        sum.plus(rows, single(face.light))
+                        sum.plus(rows, bounds.offset_in(rect), single(face.light))
                     })
             }
         }
     }
 
-    /// The picture after `stages`. Video streams through them; stills and text are stored after each, because the
-    /// next frame is likely to show them again.
+    /// The picture after `stages`. Video streams through them. With shortcuts, stills and text are stored in 8 bits
+    /// after each, because the next frame is likely to show them again.
     fn image(&mut self, picture: &Picture, stages: &[Offscreen]) -> Image {
         let last = stages.split_last();
-        if is_opaque(&picture.frame) {
+        if is_opaque(&picture.frame) || !self.shortcuts && last.is_some() {
             return match last {
                 Some((stage, before)) => {
                     Image::Lazy(self.stage(picture, before, stage, &stage.passes))
@@ -151,16 +158,26 @@ impl PassInputs for Inputs<'_> {
         self.picture.table.clone()
     }
 
-    fn history(&mut self, passes: &[Pass]) -> Vec<Rows> {
-        let frames = self.picture.earlier.iter().map(|earlier| {
-            let earlier = Picture {
-                table: self.lut(),
-                ..earlier.clone()
-            };
-            self.compositor
-                .stage(&earlier, self.before, self.stage, passes)
-        });
-        frames.collect()
+    fn history(&mut self, age: usize, passes: &[Pass], zoom: f64) -> Option<Rows> {
+        let earlier = Picture {
+            table: self.lut(),
+            ..self.picture.earlier.get(age)?.clone()
+        };
+        let mut stage = self.stage.clone();
+        let is_copy = passes.is_empty() && stage.is_filled() && stage.instances[0].placement.exact;
+        if !(self.compositor.shortcuts && is_copy) {
+            return Some(
+                self.compositor
+                    .stage(&earlier, self.before, &stage, passes)
+                    .zoomed(zoom),
+            );
+        }
+        // Zoom while the planes are sampled, instead of resampling the converted frame.
+        let map = &mut stage.instances[0].placement.to_texel;
+        (map.a, map.d) = (1.0 / zoom, 1.0 / zoom);
+        map.e += f64::from(stage.width) / 2.0 * (1.0 - map.a);
+        map.f += f64::from(stage.height) / 2.0 * (1.0 - map.d);
+        Some(self.compositor.stage(&earlier, self.before, &stage, passes))
     }
 
     fn shadow_matte(&mut self, shadow: &Shadow) -> Arc<Vec<f32>> {

@@ -45,7 +45,7 @@ impl CpuCompositor {
         }
     }
 
-    /// Lets it scale video before the conversion to RGB.
+    /// Lets it scale video before the conversion to RGB, and cache processed stills in 8 bits.
     #[must_use]
     pub fn with_shortcuts(self) -> Self {
         Self {

@@ -169,7 +169,7 @@ impl Image {
     /// `rect` of a target that shows the image at `placement`. With `shortcuts`, video is scaled in YUV.
     pub(super) fn place(self, placement: &Placement, rect: PixelRect, shortcuts: bool) -> Rows {
         if !placement.is_upright() {
-            return warp(self.into_rgba(), placement, rect);
+            return warp(self, placement, rect, shortcuts);
         }
         let axes = |sampling: [Sampling; 2]| Sampling::axes(sampling, Grid::PIXELS, Grid::PIXELS);
         let rows = match self {
@@ -198,14 +198,50 @@ impl Image {
     }
 }
 
-fn warp(bitmap: Bitmap, placement: &Placement, rect: PixelRect) -> Rows {
-    let warp = Warp {
+/// The horizontal filter of a layer that is tilted about a vertical axis, which is the same in every row.
+fn column_filter(placement: &Placement, rect: PixelRect, limits: (i64, i64)) -> Option<Axis> {
+    if placement.to_texel.c != 0.0 || placement.to_texel.h != 0.0 {
+        return None;
+    }
+    let spots = (rect.x..rect.x + rect.width).map(|x| placement.at(f64::from(x) + 0.5, 0.0));
+    let spots: Vec<_> = spots.collect::<Option<_>>()?;
+    // Every column pays for the widest tent, which is too much near the horizon.
+    let max_radius = 4.0 * ((limits.1 - limits.0) as f64 / f64::from(rect.width)).max(1.0);
+    let is_even = spots.iter().all(|spot| spot.radius.0 <= max_radius);
+    is_even.then(|| {
+        Axis::varying_tent(spots.len(), limits, |x| {
+            (spots[x].texel.0, spots[x].radius.0)
+        })
+    })
+}
+
+fn warp(mut image: Image, placement: &Placement, rect: PixelRect, shortcuts: bool) -> Rows {
+    let size = match &image {
+        Image::Stored(bitmap) => bitmap.size(),
+        Image::Lazy(rows) => rows.size(),
+    };
+    let [first, last] = limits(placement, size);
+    let mut warp = Warp {
         to_texel: placement.to_texel,
         to_region: placement.to_region,
         region: placement.region,
-        texels: limits(placement, bitmap.size()),
+        texels: [first, last],
         radius: placement.radius(),
+        filtered_from: None,
     };
+    if shortcuts && let Some(mut horizontal) = column_filter(placement, rect, (first.0, last.0)) {
+        let rows = match image {
+            Image::Stored(bitmap) => bitmap.rows(horizontal.crop()),
+            Image::Lazy(rows) => rows,
+        };
+        image = Image::Lazy(rows.resample(
+            horizontal,
+            Axis::tent(size.1, (0.5, 1.0), 1.0, (first.1, last.1)),
+        ));
+        warp.texels = [(0, first.1), (i64::from(rect.width) - 1, last.1)];
+        warp.filtered_from = Some(rect.x);
+    }
+    let bitmap = image.into_rgba();
     Rows::new(rect.size(), 4, move |y, row| {
         let plane = &bitmap.frame.planes[0];
         let [stride, y] =

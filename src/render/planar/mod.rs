@@ -7,6 +7,7 @@
 mod video;
 
 use framelane_media::{Frame, Plane};
+use framelane_model::timeline::YuvColor;
 use shaders::cpu::simd::single;
 use shaders::programs::blend::Mode;
 use shaders::programs::ramp::Shape;
@@ -147,15 +148,50 @@ impl PlanarCompositor {
         );
         self.overlays.get(&key).unwrap_or_else(|| {
             let draw = &key.1.draws[0];
-            let overlay = video::overlay(draw, pictures).unwrap_or_else(|| {
+            let overlay = if let Some((frame, color)) = video::source(draw, pictures) {
+                video::overlay(draw, frame, color)
+            } else if let Some(frame) = self.reduced_photo(draw, pictures) {
+                video::overlay(draw, &frame, YuvColor::OUTPUT)
+            } else {
                 let mut rect = draw.bounds.even();
                 if !draw.placement.covers(rect) {
                     rect = damage::grown(draw.bounds, canvas.width, canvas.height);
                 }
                 PreparedOverlay::from_rows(self.cpu.layer(draw, pictures, rect), rect)
-            });
+            };
             self.overlays.insert(key, overlay.bytes(), overlay)
         })
+    }
+
+    /// A large opaque image as I420, if `draw` only reduces it, and so far that subsampled chroma loses little. A pan
+    /// or zoom over it then filters half as many samples.
+    fn reduced_photo(&mut self, draw: &Draw, pictures: &[Picture]) -> Option<Frame> {
+        const MIN_REDUCTION: f64 = 1.5;
+        const MIN_SIDE: u32 = 720;
+        let Source::Picture(index) = draw.source else {
+            return None;
+        };
+        let (frame, density) = (&pictures[index].frame, draw.placement.density);
+        let is_reduced = draw.placement.is_upright() && density.0.min(density.1) >= MIN_REDUCTION;
+        if !is_reduced || !draw.stages.is_empty() || frame.width.min(frame.height) < MIN_SIDE {
+            return None;
+        }
+        let region = PixelRect::sized(frame.width, frame.height);
+        let key = (
+            vec![PictureKey::of(&pictures[index])],
+            Graph {
+                region,
+                background: [0; 4],
+                draws: Vec::new(),
+            },
+        );
+        let converted = self.overlays.get(&key).or_else(|| {
+            let rows = Bitmap::new(frame.clone()).all_rows();
+            let converted =
+                (!rows.has_alpha()).then(|| PreparedOverlay::from_rows(rows, region))?;
+            Some(self.overlays.insert(key, converted.bytes(), converted))
+        });
+        Some(converted?.color)
     }
 
     fn group_overlay(

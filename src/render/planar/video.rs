@@ -41,9 +41,8 @@ fn sigma(pass: &Pass) -> Option<f64> {
     }
 }
 
-/// The overlay of a draw that has a [`source`].
-pub(super) fn overlay(draw: &Draw, pictures: &[Picture]) -> Option<PreparedOverlay> {
-    let (frame, color) = source(draw, pictures)?;
+/// The overlay of a draw of an I420 `frame`, which must qualify as in [`source`].
+pub(super) fn overlay(draw: &Draw, frame: &Frame, color: YuvColor) -> PreparedOverlay {
     let at = draw.bounds.even();
     // Coverage of luma and of chroma, unless the edges are on chroma samples.
     let edges = (!draw.placement.covers(at)).then(|| {
@@ -95,11 +94,11 @@ pub(super) fn overlay(draw: &Draw, pictures: &[Picture]) -> Option<PreparedOverl
             None => rows,
         })
     });
-    Some(PreparedOverlay::from_planes(
+    PreparedOverlay::from_planes(
         at,
         planes,
         edges.map(|edges| edges.each_ref().map(alpha_plane)),
-    ))
+    )
 }
 
 fn collect(mut rows: Rows) -> Plane {

@@ -58,7 +58,7 @@ pub(crate) fn sharpen(input: Rows, sigma: f64, amount: f64) -> Rows {
     }
     let (has_alpha, opaque) = (input.has_alpha(), vec![1.0; input.width]);
     gaussian(input, sigma, move |blurred, original| {
-        let alpha = if has_alpha { &original[3] } else { &opaque };
+        let alpha: &[f32] = if has_alpha { &original[3] } else { &opaque };
         for (blurred, original) in blurred[..3].iter_mut().zip(original) {
             simd!(unsharp(blurred, original, alpha, single(amount)));
         }

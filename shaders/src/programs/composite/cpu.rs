@@ -1,7 +1,7 @@
 //! Packed RGBA on the CPU: loads, stores, and sampling under rotation and perspective.
 
 use crate::cpu::simd::{centre, max, min, quantize, saturate, single, to_int};
-use crate::cpu::{Row, Rows};
+use crate::cpu::{Channel, Row, Rows};
 use crate::homography::Homography;
 use crate::simd;
 
@@ -13,7 +13,7 @@ const MAX_TILTED_RADIUS: f32 = 32.0;
 type Batch = [f32; BATCH];
 
 /// Converts 8-bit RGBA to the first three or all four channels of a row.
-pub fn unpack(bytes: &[u8], channels: &mut [Vec<f32>]) {
+pub fn unpack(bytes: &[u8], channels: &mut [Channel]) {
     for (out, shift) in channels.iter_mut().zip([0, 8, 16, 24]) {
         simd!(unpack_channel(bytes, shift, out));
     }
@@ -56,17 +56,20 @@ pub fn is_opaque(bytes: &[u8]) -> bool {
 }
 
 impl Rows {
-    /// Adds another image of the same size, whose colour is scaled by `light`.
+    /// Adds a smaller image at an offset, with its colour scaled by `light`.
     #[must_use]
-    pub fn plus(self, other: Self, light: f32) -> Self {
+    pub fn plus(self, other: Self, (left, top): (usize, usize), light: f32) -> Self {
         let mut other = other.with_alpha();
         let mut added = other.buffer();
         self.with_alpha().map(move |y, row| {
-            other.read(y, &mut added);
+            if !(top..top + other.height).contains(&y) {
+                return;
+            }
+            other.read(y - top, &mut added);
             simd!(for ((channel, added), gain) in
                 row.iter_mut().zip(&added).zip([light, light, light, 1.0])
             {
-                for (value, added) in channel.iter_mut().zip(added) {
+                for (value, added) in channel[left..].iter_mut().zip(added) {
                     *value = min(*value + added * gain, 1.0);
                 }
             });
@@ -100,6 +103,8 @@ pub struct Warp {
     pub texels: [(i64, i64); 2],
     /// Filter radius in texels, unless the layer is tilted.
     pub radius: (f64, f64),
+    /// If the image is already filtered horizontally: the target column of its first column.
+    pub filtered_from: Option<u32>,
 }
 
 /// One coordinate of a batch under a homography, and its change per target pixel.
@@ -144,10 +149,19 @@ impl Warp {
         } else {
             MAX_TILTED_RADIUS
         };
-        let taps = (
+        let mut taps = (
             u.limit_radius(&coverage, max_radius),
             v.limit_radius(&coverage, max_radius),
         );
+        if let Some(first) = self.filtered_from {
+            u = project_axis(
+                &Homography::IDENTITY,
+                [1.0, 0.0, -f64::from(first)],
+                origin,
+                1.0,
+            );
+            taps.0 = 1;
+        }
         let [(left, top), (right, bottom)] = self.texels;
         let mut total = [0.0; BATCH];
         for j in 0..taps.1 {

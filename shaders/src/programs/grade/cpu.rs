@@ -18,7 +18,7 @@ pub(crate) fn apply(input: Rows, steps: &[Step]) -> Rows {
     let (size, mut saved) = (input.size(), input.buffer());
     input.map_straight(move |y, row| {
         if mixes_input {
-            saved[..3].clone_from_slice(&row[..3]);
+            save(row, &mut saved);
         }
         for (step, curve) in &steps {
             simd!(run(step, curve, row, &mut saved, y, size));
@@ -91,7 +91,7 @@ fn run(step: &Step, curve: &[f32], row: &mut Row, saved: &mut Row, y: usize, siz
                 [r + noise, g + noise, b + noise]
             });
         }
-        Step::Keep => saved[..3].clone_from_slice(&row[..3]),
+        Step::Keep => save(row, saved),
         Step::Mix(amount) => {
             for (channel, saved) in row[..3].iter_mut().zip(saved) {
                 for (value, saved) in channel.iter_mut().zip(saved) {
@@ -117,5 +117,11 @@ fn map_channels(row: &mut Row, change: impl Fn(f32) -> f32) {
         for value in channel {
             *value = change(*value);
         }
+    }
+}
+
+fn save(row: &Row, saved: &mut Row) {
+    for (saved, channel) in saved.iter_mut().zip(&row[..3]) {
+        saved.copy_from_slice(channel);
     }
 }

@@ -1,7 +1,7 @@
 //! 8-bit YUV planes on the CPU: loads, stores, conversion and blending. Samples are on the scale 0–255.
 
-use crate::cpu::simd::{lerp, quantize, saturate, to_code};
-use crate::cpu::{Row, Rows};
+use crate::cpu::simd::{lerp, saturate, to_code};
+use crate::cpu::{Channel, Row, Rows};
 use crate::simd;
 
 /// An affine map of three components: three coefficients and an offset per output.
@@ -37,7 +37,7 @@ fn store_row(values: &[f32], scale: f32, out: &mut [u8]) {
     }
 }
 
-/// Converts Y, U and V planes of one size to RGB with 8-bit precision. `matrix` is that of a YCbCr standard: red
+/// Converts Y, U and V planes of one size to RGB. `matrix` is that of a YCbCr standard: red
 /// does not depend on U, nor blue on V.
 #[must_use]
 pub fn yuv_to_rgb(mut planes: [Rows; 3], matrix: ColorMatrix) -> Rows {
@@ -58,21 +58,17 @@ fn yuv_to_rgb_row([y, u, v, _]: &mut Row, [red, green, blue]: ColorMatrix) {
         let r = luma + *v * red[2] + red[3];
         let g = luma + *u * green[1] + *v * green[2] + green[3];
         let b = luma + *u * blue[1] + blue[3];
-        (*y, *u, *v) = (
-            quantize(saturate(r)),
-            quantize(saturate(g)),
-            quantize(saturate(b)),
-        );
+        (*y, *u, *v) = (saturate(r), saturate(g), saturate(b));
     }
 }
 
 /// Stores one row of a [`ColorMatrix`] applied to RGB or RGBA `channels`.
-pub fn store_component(channels: &[Vec<f32>], weights: [f32; 4], out: &mut [u8]) {
+pub fn store_component(channels: &[Channel], weights: [f32; 4], out: &mut [u8]) {
     simd!(component_row(channels, weights, out));
 }
 
 #[inline(always)]
-fn component_row(channels: &[Vec<f32>], w: [f32; 4], out: &mut [u8]) {
+fn component_row(channels: &[Channel], w: [f32; 4], out: &mut [u8]) {
     let pixels = out
         .iter_mut()
         .zip(&channels[0])

@@ -2,7 +2,7 @@
 
 use super::{Mask, Mixture, OPENING, RINGS, Ramp, Shape};
 use crate::cpu::simd::{centre, lerp, min, saturate, single, smooth};
-use crate::cpu::{Row, Rows, multiply};
+use crate::cpu::{Channel, Row, Rows, multiply};
 use crate::simd;
 
 impl Ramp {
@@ -73,7 +73,7 @@ impl Mixture {
                 let [color @ .., alpha] = row;
                 simd!(tint(
                     color,
-                    if to.has_alpha() { alpha } else { &opaque },
+                    if to.has_alpha() { &alpha[..] } else { &opaque },
                     self.tint
                 ));
             }
@@ -82,7 +82,7 @@ impl Mixture {
 }
 
 #[inline(always)]
-fn mix(from: &mut [Vec<f32>], to: &Row, passed: &[f32]) {
+fn mix(from: &mut [Channel], to: &Row, passed: &[f32]) {
     for (from, to) in from.iter_mut().zip(to) {
         for ((value, to), passed) in from.iter_mut().zip(to).zip(passed) {
             *value = lerp(*value, *to, *passed);
@@ -91,7 +91,7 @@ fn mix(from: &mut [Vec<f32>], to: &Row, passed: &[f32]) {
 }
 
 #[inline(always)]
-fn tint(color: &mut [Vec<f32>], alpha: &[f32], (tint, amount): ([f64; 3], f64)) {
+fn tint(color: &mut [Channel], alpha: &[f32], (tint, amount): ([f64; 3], f64)) {
     for (channel, tint) in color.iter_mut().zip(tint) {
         for (value, alpha) in channel.iter_mut().zip(alpha) {
             *value = lerp(*value, single(tint) * alpha, single(amount));
