@@ -150,6 +150,7 @@ impl AudioReader {
             from,
             part: Part::Sound,
             until: None,
+            skip_below: 0,
         };
         let source = source(&self.file, feeding, &decoder.caps, &fault)?;
         let float = element("capsfilter")?;

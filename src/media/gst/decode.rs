@@ -20,6 +20,8 @@ use super::stream::Stream;
 const WORTH_SEEKING: usize = 12;
 /// How often decoding begins one keyframe earlier when a picture did not come.
 const EARLIER: usize = 3;
+/// Frames before the requested one that are never skipped: its first field, or its stand-in if it is damaged.
+const FULL_PREROLL: u32 = 2;
 
 /// Reads one video file.
 pub(super) struct VideoReader {
@@ -32,6 +34,8 @@ pub(super) struct VideoReader {
     stall: Duration,
     /// Each picture is wanted alone: what follows it is not decoded.
     is_single: bool,
+    /// Whether pre-roll omits non-reference frames. It ends when a frame is missing.
+    skips_preroll: bool,
     stream: Option<Running>,
     /// The newest picture taken from the decoder.
     latest: Option<Decoded>,
@@ -83,6 +87,7 @@ impl VideoReader {
             stall,
             // Pictures without ranks are known by their number: none before or behind may be missing.
             is_single: is_single && has_ranks,
+            skips_preroll: has_ranks,
             stream: None,
             latest: None,
             before: None,
@@ -165,12 +170,21 @@ impl VideoReader {
         (self.latest, self.before) = (None, None);
         let description = self.description(from)?.clone();
         let until = self.is_single.then_some(wanted + 1);
+        let rank = self
+            .pictured
+            .ranks
+            .as_ref()
+            .and_then(|ranks| ranks.get(wanted));
+        let skip_below = rank
+            .filter(|_| self.skips_preroll)
+            .map_or(0, |rank| rank.saturating_sub(FULL_PREROLL));
         let feeding = Feeding {
             contents: Arc::clone(&self.opened.contents),
             track: self.track,
             ranks: self.pictured.ranks.clone(),
             from,
             until,
+            skip_below,
             part: Part::Picture,
         };
         let counted = (self.pictured.shown.packets)
@@ -294,8 +308,8 @@ impl FrameSource for VideoReader {
                 continue;
             }
             let from = self.stream.as_ref().map_or(0, |running| running.from);
-            if std::mem::take(&mut self.is_single) {
-                // Its second field may be in the next packet.
+            if std::mem::take(&mut self.is_single) | std::mem::take(&mut self.skips_preroll) {
+                // Its second field may be in the next packet, or a skipped frame may have to stand in for it.
                 self.begin(from, packet)?;
                 continue;
             }

@@ -23,7 +23,7 @@ use framelane_model::composition::time::FrameRate;
 use framelane_model::output::{Coding, Container, VideoCodec};
 
 /// Pictures that may wait for the encoder.
-const AHEAD: usize = 4;
+const AHEAD: usize = 2;
 
 /// Begins a segment file at `out`.
 pub(super) fn begin(

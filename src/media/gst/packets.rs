@@ -27,6 +27,8 @@ pub(super) struct Feeding {
     /// The packet before which it ends; `None`: the end of the file. Only the picture of the last one is wanted then:
     /// those before it that no other leans on are left out.
     pub(super) until: Option<usize>,
+    /// Non-reference frames of a lower rank are pre-roll that nothing needs, and are skipped.
+    pub(super) skip_below: u32,
     /// What is taken of each packet, and how it is timed.
     pub(super) part: Part,
 }
@@ -173,7 +175,13 @@ impl Cursor {
                 self.packets.read_addition(addition, &mut self.bytes)?;
             } else {
                 self.packets.read(track, packet, &mut self.bytes)?;
-                if self.feeding.until.is_some_and(|until| index + 1 < until)
+                let rank = self
+                    .feeding
+                    .ranks
+                    .as_ref()
+                    .and_then(|ranks| ranks.get(index));
+                let is_preroll = rank.is_some_and(|rank| *rank < self.feeding.skip_below);
+                if (is_preroll || self.feeding.until.is_some_and(|until| index + 1 < until))
                     && let Some(description) =
                         track.descriptions.get(usize::from(packet.description))
                     && bitstream::is_disposable(

@@ -20,8 +20,9 @@ use super::errors::DecodeErrors;
 use super::link::{add, link};
 use super::packets::{Fault, Feeding, rank_of, source};
 
-/// Decoded pictures that may wait, so that decoding overlaps with what the caller does.
-const AHEAD: u32 = 4;
+/// Decoded pictures that may wait, so that decoding overlaps with what the caller does. Those that still wait at
+/// the end of a run were decoded in vain.
+const AHEAD: u32 = 1;
 /// Threads for a picture that somebody waits for, on two cores too: while one decodes a keyframe, the others work on what
 /// follows as far as it is done. More hold more pictures and gain little.
 const THREADS: u32 = 4;

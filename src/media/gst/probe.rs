@@ -384,6 +384,7 @@ fn first_picture(
         ranks: pictured.ranks.clone(),
         from,
         until: None,
+        skip_below: 0,
         part: Part::Picture,
     };
     let mut stream = Stream::open(file, feeding, description, true, stall)?;
