@@ -195,6 +195,16 @@ fn ken_burns_over_a_photo() {
 }
 
 #[test]
+fn mip_levels_keep_a_transparent_edge() {
+    let sliver = json!({
+        "type": "image", "id": "sliver", "source_url": "http://media.test/disc.png", "duration": 2,
+        "width": 1, "height": 48, "x": 20.5, "fit": "fill",
+    });
+    let largest = check(Path::Composite, &[sliver], &[]);
+    assert!(largest <= 4.0, "a luma sample is off by {largest}");
+}
+
+#[test]
 fn dissolved() {
     let clips = [
         json!({"duration": 1.1}),

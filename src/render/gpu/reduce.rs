@@ -127,16 +127,18 @@ impl GpuCompositor {
 }
 
 /// Moves `sampling` to the next mip level, and returns the sampling that creates that level and its size. A level
-/// holds only the cropped part, and only the axes that need it are halved.
+/// holds only the cropped part, and only the axes that need it are halved. Those get a margin of one texel, so
+/// that the filter repeats the true edge and not an average.
 fn next_level(sampling: &mut Placement) -> (Placement, (u32, u32)) {
     let [first, last] = sampling.texels;
     let [a, d] = [sampling.density.0, sampling.density.1]
         .map(|density| if density > MAX_RADIUS { 2.0 } else { 1.0 });
+    let margin = |factor: f64| 2.0 * (factor - 1.0);
     let side = |texels: i64, factor: f64| {
-        u32::try_from(whole((texels as f64 / factor).ceil())).unwrap_or(1)
+        u32::try_from(whole((texels as f64 / factor).ceil() + margin(factor))).unwrap_or(1)
     };
     let size = (side(last.0 - first.0 + 1, a), side(last.1 - first.1 + 1, d));
-    let (e, f) = (first.0 as f64, first.1 as f64);
+    let (e, f) = (first.0 as f64 - margin(a), first.1 as f64 - margin(d));
     let halving = Placement {
         to_texel: Homography {
             a,
