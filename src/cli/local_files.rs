@@ -124,7 +124,11 @@ fn local_fields<'a>(tree: &'a mut Value, composition: &Path) -> Vec<LocalField<'
 /// `None` for empty text and for URLs of other schemes than `file`.
 fn local_path(text: &str) -> Option<PathBuf> {
     match Url::parse(text) {
-        Ok(url) if url.scheme() == "file" => url.to_file_path().ok(),
+        Ok(url) if url.scheme() == "file" => {
+            Some(url.to_file_path().unwrap_or_else(|()| text.into()))
+        }
+        // A file name with a colon, such as `take:2.mp4`.
+        Ok(url) if url.cannot_be_a_base() && url.scheme() != "data" => Some(text.into()),
         Err(url::ParseError::RelativeUrlWithoutBase) if !text.is_empty() => Some(text.into()),
         _ => None,
     }

@@ -48,13 +48,13 @@ async fn media_fields_take_paths_relative_to_the_composition() -> Result<()> {
     let turn = turn().await?;
     let (file, out) = (turn.bench.file("c.json"), turn.bench.file("out.png"));
     image::RgbImage::from_pixel(8, 8, image::Rgb([255, 0, 0]))
-        .save(turn.bench.file("red #1.png"))?;
+        .save(turn.bench.file("red:a #1.png"))?;
     let lut = turn.bench.file("invert.cube");
     tokio::fs::write(&lut, "LUT_1D_SIZE 2\n1 1 1\n0 0 0\n").await?;
     let composition = serde_json::json!({
         "width": 64, "height": 64, "duration": 1, "output_format": "png",
         "elements": [
-            {"type": "image", "id": "a", "duration": 1, "source_url": "red #1.png",
+            {"type": "image", "id": "a", "duration": 1, "source_url": "red:a #1.png",
              "lut_url": format!("file://{}", lut.display())},
             {"type": "video", "source_url": "absent.mp4", "visible": false},
         ],
