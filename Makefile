@@ -39,11 +39,12 @@ test: ## everything: units, properties, goldens, media, end to end with the real
 	ended=$$(date +%s) && \
 	echo "make test: ok; packages $$((installed - begun)) s, build $$((built - installed)) s, tests $$((ended - built)) s"
 
-lint: setup ## rustfmt, clippy, layers, file sizes and links
+lint: setup-test ## rustfmt, clippy, ruff, mypy, layers, file sizes and links
 	cargo fmt --all --check
 	.ci/layers
 	.ci/sizes
 	.ci/links
+	.ci/lint-python
 	cargo clippy --workspace --all-targets --features tools --locked -- -D warnings
 
 check: lint ## everything that can be checked without running the product
@@ -77,8 +78,11 @@ pictures: setup-test ## draw docs/pictures, sheets of all that the renderer is h
 golden-diff: setup-test ## draw pictures that have changed as they were before (NAMES="text_bold", default: all changed)
 	@.ci/golden-diff $(NAMES)
 
-bench: ## wall time against ffmpeg doing the same composition
-	@$(MAKE) --no-print-directory acceptance CLAIMS=j
+bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; FIELDS=1: the cost of single fields)
+	@.ci/setup bench
+	cargo build --release --locked -p framelane --bin framelane
+	@target="$${CARGO_TARGET_DIR:-target}" && python3 -B tests/bench/bench.py --binary "$$target/release/framelane" \
+	--media "$$target/bench" --only "$(ONLY)" $(if $(PAIRS),--pairs $(PAIRS)) $(if $(FIELDS),--fields)
 
 chaos: setup-test ## do things to a cluster at work, and judge what clients saw (LINE=leader-killed RUNS=n SEED=s FORMER=binary)
 	cargo build --release --locked -p framelane -p chaos --bins

@@ -1,0 +1,74 @@
+"""Benchmarks framelane against ffmpeg and melt. See docs/performance.md."""
+
+import argparse
+from pathlib import Path
+from statistics import median
+
+import fields
+import peers
+import report
+import sources
+from rows import EXTRA_ROWS, ROWS, Row
+from server import Run, serve
+
+
+def median_run(runs: list[Run]) -> Run:
+    return sorted(runs, key=lambda run: run.wall)[len(runs) // 2]
+
+
+def measure(row: Row, binary: Path, media: Path, pairs: int) -> report.Result:
+    our_file, ffmpeg_file, melt_file = (media / f"{row.name}-{tool}.mp4" for tool in ("framelane", "ffmpeg", "melt"))
+    ours, ffmpeg, melt = [], [], []
+    # A server per row, so that its peak memory is this row's.
+    with serve(binary, media) as server:
+        for _ in range(pairs):
+            ours.append(server.render(row.composition, our_file))
+            boundaries = peers.gop_boundaries(our_file)
+            ffmpeg.append(peers.ffmpeg(row, boundaries, peers.tail_zones(our_file), ffmpeg_file))
+            if row.melt:
+                melt.append(peers.melt(row, boundaries, melt_file))
+    for file in [ffmpeg_file, melt_file] if melt else [ffmpeg_file]:
+        if (frames := peers.gop_boundaries(file)[-1]) != boundaries[-1]:
+            raise RuntimeError(f"{file} has {frames} frames instead of {boundaries[-1]}")
+    typical = median_run(ours)
+    typical.peak_rss = ours[-1].peak_rss
+    return report.Result(
+        row,
+        ratio=median(own.wall / peer.wall for own, peer in zip(ours, ffmpeg, strict=True)),
+        ours=typical,
+        ffmpeg=median_run(ffmpeg),
+        melt=median_run(melt) if melt else None,
+        size_ratio=our_file.stat().st_size / ffmpeg_file.stat().st_size,
+        ssim=peers.ssim(our_file, ffmpeg_file),
+    )
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--binary", type=Path, required=True)
+    parser.add_argument("--media", type=Path, required=True, help="directory for sources and outputs")
+    parser.add_argument("--only", default="", help="row names; without it, all rows run and the docs are updated")
+    parser.add_argument("--pairs", type=int, default=3, choices=range(1, 100), metavar="N")
+    parser.add_argument("--fields", action="store_true", help="measure the compositing cost of single fields instead")
+    arguments = parser.parse_args()
+    only = arguments.only.replace(",", " ").split()
+    known = {row.name: row for row in ROWS + EXTRA_ROWS}
+    if not arguments.fields and (unknown := set(only) - set(known)):
+        parser.error(f"unknown rows: {', '.join(sorted(unknown))}; known: {', '.join(known)}")
+    sources.derive(arguments.media)
+    if arguments.fields:
+        with serve(arguments.binary, arguments.media) as server:
+            fields.measure(server, only, arguments.media / "field.mp4")
+        return
+    print(report.HEADER)
+    results = []
+    for row in [known[name] for name in only] or ROWS:
+        results.append(measure(row, arguments.binary, arguments.media, arguments.pairs))
+        print(results[-1].line(), flush=True)
+    print(f"\n{report.summary(results)}")
+    if not only:
+        report.publish(results)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,82 @@
+"""Benchmark results as a Markdown table and an SVG chart."""
+
+import re
+from dataclasses import dataclass
+from html import escape
+from statistics import geometric_mean
+
+from rows import Row
+from server import Run
+from sources import ROOT
+
+# No row counts as faster than this in the mean, so that a few slow ffmpeg filters cannot carry it.
+MIN_RATIO = 0.7
+HEADER = (
+    "| Composition | × ffmpeg | Wall, s | CPU, s | Peak RSS, MiB | Size | SSIM "
+    "| Decode, composite, encode, rest: CPU s | melt, s |\n| --- |" + " --: |" * 8
+)
+
+
+@dataclass
+class Result:
+    row: Row
+    ratio: float
+    ours: Run
+    ffmpeg: Run
+    melt: Run | None
+    size_ratio: float
+    ssim: float
+
+    def line(self) -> str:
+        ours, peer = self.ours, self.ffmpeg
+        stages = [*ours.stages.values(), ours.cpu - sum(ours.stages.values())]
+        cells = [
+            f"{self.row.title} (`{self.row.name}`)",
+            f"**{self.ratio:.2f}**",
+            f"{ours.wall:.2f} / {peer.wall:.2f}",
+            f"{ours.cpu:.1f} / {peer.cpu:.1f}",
+            f"{ours.peak_rss:.0f} / {peer.peak_rss:.0f}",
+            f"{self.size_ratio - 1:+.1%}",
+            f"{self.ssim:.3f}" + ("" if self.row.is_same else " †"),
+            ", ".join(f"{seconds:.1f}" for seconds in stages),
+            f"{self.melt.wall:.2f}" if self.melt else "",
+        ]
+        return f"| {' | '.join(cells)} |"
+
+
+def summary(results: list[Result]) -> str:
+    ratios = [max(result.ratio, MIN_RATIO) for result in results if result.row.has_video]
+    if not ratios:
+        return ""
+    mean = f"**{geometric_mean(ratios):.2f} × ffmpeg**"
+    return f"Geometric mean of the {len(ratios)} rows with video, none counted below {MIN_RATIO}: {mean}."
+
+
+def chart(results: list[Result]) -> str:
+    left, height = 250, 24 * len(results) + 70
+    unit = 420 / max(1, *(result.ratio for result in results))
+    parts = [
+        f'<svg xmlns="http://www.w3.org/2000/svg" width="720" height="{height}" style="font:13px sans-serif">',
+        f'<rect width="720" height="{height}" fill="#fff"/>',
+        '<text x="12" y="22" font-weight="bold">Wall time relative to ffmpeg (shorter is faster)</text>',
+    ]
+    for index, result in enumerate(sorted(results, key=lambda result: result.ratio)):
+        y = 40 + 24 * index
+        parts += [
+            f'<text x="{left - 10}" y="{y + 14}" text-anchor="end">{escape(result.row.title)}</text>',
+            f'<rect x="{left}" y="{y}" width="{result.ratio * unit:.0f}" height="18" fill="#2563a8"/>',
+            f'<text x="{left + 6}" y="{y + 14}" fill="#fff">{result.ratio:.2f}</text>',
+        ]
+    parts += [
+        f'<path d="M{left + unit:.0f} 34V{height - 28}" stroke="#c2410c" stroke-width="2"/>',
+        f'<text x="{left + unit:.0f}" y="{height - 12}" text-anchor="middle" fill="#c2410c">ffmpeg</text>',
+    ]
+    return "\n".join([*parts, "</svg>\n"])
+
+
+def publish(results: list[Result]) -> None:
+    """Replaces the table and the chart of docs/performance.md."""
+    (ROOT / "docs/pictures/performance.svg").write_text(chart(results))
+    table = "\n".join(["", HEADER, *(result.line() for result in results), "", summary(results), ""])
+    page = ROOT / "docs/performance.md"
+    page.write_text(re.sub(r"(?s)(?<=<!-- bench -->).*(?=<!-- /bench -->)", table, page.read_text()))

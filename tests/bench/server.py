@@ -1,0 +1,112 @@
+"""A warm framelane server on loopback, and measurements of its renders."""
+
+import json
+import os
+import re
+import subprocess
+import tempfile
+import threading
+import time
+import urllib.error
+import urllib.request
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, field
+from functools import partial
+from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from typing import Any
+
+from rows import Json, canvas, text, video
+
+STAGES = ["decode", "composite", "encode"]
+
+
+@dataclass
+class Run:
+    wall: float
+    cpu: float
+    # Of the largest process, in MiB.
+    peak_rss: float
+    # CPU seconds.
+    stages: dict[str, float] = field(default_factory=dict)
+
+
+class Origin(SimpleHTTPRequestHandler):
+    def log_message(self, format: str, *args: Any) -> None:
+        """Requests are not logged."""
+
+
+@dataclass
+class Server:
+    pid: int
+    url: str
+    origin: str
+
+    def request(self, path: str, body: bytes | None = None) -> bytes:
+        request = urllib.request.Request(self.url + path, body, {"content-type": "application/json"})
+        try:
+            with urllib.request.urlopen(request, timeout=120) as response:
+                return bytes(response.read())
+        except urllib.error.HTTPError as error:
+            raise RuntimeError(f"{path}: {error.read().decode()}") from error
+
+    def processes(self) -> dict[Path, float]:
+        """The CPU seconds of the server and of each worker, by directory in /proc."""
+        found = {}
+        for stat in Path("/proc").glob("[0-9]*/stat"):
+            with suppress(OSError):
+                fields = stat.read_text().rpartition(")")[2].split()
+                if str(self.pid) in (stat.parent.name, fields[1]):
+                    found[stat.parent] = sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
+        return found
+
+    def stages(self) -> dict[str, float]:
+        sums = dict(re.findall(r'segment_cpu_seconds_sum\{stage="(\w+)"\} (\S+)', self.request("/metrics").decode()))
+        return {stage: float(sums.get(stage, 0)) for stage in STAGES}
+
+    def render(self, composition: Json, output: Path) -> Run:
+        """Measures from the POST to the end of the download."""
+        body = json.dumps(composition).replace('_url": "', f'_url": "{self.origin}/')
+        stages, cpu, start = self.stages(), sum(self.processes().values()), time.monotonic()
+        render = json.loads(self.request("/v1/renders", body.encode()))
+        while render["status"] not in ("completed", "failed", "cancelled"):
+            render = json.loads(self.request(f"/v1/renders/{render['id']}?wait=30"))
+        if render["status"] != "completed":
+            raise RuntimeError(f"the render failed: {render['error']}")
+        output.write_bytes(self.request(render["output"]["url"].removeprefix(self.url)))
+        wall, processes = time.monotonic() - start, self.processes()
+        status = "".join((process / "status").read_text() for process in processes)
+        peak = max(map(int, re.findall(r"VmHWM:\s+(\d+)", status))) / 1024
+        spent = {stage: total - stages[stage] for stage, total in self.stages().items()}
+        return Run(wall, sum(processes.values()) - cpu, peak, spent)
+
+
+@contextmanager
+def serve(binary: Path, media: Path) -> Iterator[Server]:
+    """Starts a server without caches. FRAMELANE__* variables apply to it."""
+    settings = {
+        "FRAMELANE__MEDIA__ALLOW_PRIVATE_NETWORKS": "true",
+        "FRAMELANE__CACHE__MAX_BYTES": "0 B",
+        "FRAMELANE__LOG__FILTER": "error",
+    }
+    with (
+        tempfile.TemporaryDirectory() as data,
+        ThreadingHTTPServer(("127.0.0.1", 0), partial(Origin, directory=str(media))) as origin,
+        subprocess.Popen(
+            [binary, "serve", "--listen", "127.0.0.1:0", "--data-dir", f"{data}/data"],
+            env={**settings, **os.environ},
+            stdout=subprocess.PIPE,
+        ) as process,
+    ):
+        threading.Thread(target=origin.serve_forever, daemon=True).start()
+        try:
+            assert process.stdout
+            url = json.loads(process.stdout.readline())["edge"]
+            server = Server(process.pid, url, f"http://127.0.0.1:{origin.server_port}")
+            clip = video("bigbuckbunny.mp4", speed=0.25)
+            server.render(canvas(clip, text("warm", 20), width=160, height=90), Path(data, "warm.mp4"))
+            yield server
+        finally:
+            process.terminate()
+            origin.shutdown()

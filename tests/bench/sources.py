@@ -1,0 +1,60 @@
+"""Benchmark media, derived from Big Buck Bunny: scaled, with light grain, 30 fps, GOP 60."""
+
+import shutil
+import subprocess
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+BT709 = "-colorspace bt709 -color_primaries bt709 -color_trc bt709 -color_range tv"
+BT601 = "-colorspace smpte170m -color_primaries bt709 -color_trc bt709 -color_range tv"
+H264 = "-c:v libx264 -preset veryfast -crf 20 -g 60 -sc_threshold 0 -pix_fmt yuv420p"
+HLG = (
+    "-c:v libx265 -preset ultrafast -crf 22 -x265-params keyint=60:scenecut=0:log-level=error -tag:v hvc1 "
+    "-colorspace bt2020nc -color_primaries bt2020 -color_trc arib-std-b67"
+)
+GRAIN = "noise=c0s=3:c0f=t"
+# File name: filter and encoder options.
+CLIPS = {
+    "1080.mp4": (f"scale=1920:1080,{GRAIN}", f"{H264} {BT709}"),
+    "1080b.mp4": (f"hflip,crop=1120:630,scale=1920:1080,{GRAIN}", f"{H264} {BT709}"),
+    "720.mp4": (GRAIN, f"{H264} {BT709}"),
+    "2160.mp4": (f"scale=3840:2160,{GRAIN}", f"{H264} {BT709}"),
+    "601.mp4": (f"colormatrix=bt709:bt601,scale=1920:1080,{GRAIN}", f"{H264} {BT601}"),
+    "green.mp4": (f"crop=640:720,hue=h=-80,pad=1920:1080:640:360:0x00d020,{GRAIN}", f"{H264} {BT709}"),
+    "phone.mp4": (
+        f"crop=404:720,transpose=1,scale=1920:1080,setsar=1,{GRAIN},"
+        "zscale=min=709:tin=709:pin=709:m=2020_ncl:t=arib-std-b67:p=2020:npl=203,format=yuv420p10le",
+        HLG,
+    ),
+}
+COPIES = ["tests/media/bigbuckbunny.mp4", "tests/media/framelane.png", "config/fonts/inter/Inter-Bold.otf"]
+
+
+def lut(side: int) -> str:
+    """A warm look with crosstalk, as a .cube file."""
+    axis = [n / (side - 1) for n in range(side)]
+    colors = ((0.9 * r**0.85 + 0.1 * g, g, 0.85 * b**1.1 + 0.1 * r) for b in axis for g in axis for r in axis)
+    return f"LUT_3D_SIZE {side}\n" + "".join(f"{r:.5f} {g:.5f} {b:.5f}\n" for r, g, b in colors)
+
+
+def derive(directory: Path) -> None:
+    """Writes the files that `directory` lacks."""
+
+    def ffmpeg(arguments: str, name: str) -> None:
+        partial = f"partial-{name}"
+        subprocess.run(["ffmpeg", "-v", "error", "-y", *arguments.split(), partial], cwd=directory, check=True)
+        (directory / partial).rename(directory / name)
+
+    directory.mkdir(parents=True, exist_ok=True)
+    for path in COPIES:
+        shutil.copyfile(ROOT / path, directory / Path(path).name)
+    (directory / "look.cube").write_text(lut(33))
+    if not (directory / "photo.jpg").exists():
+        ffmpeg(f"-ss 2 -i bigbuckbunny.mp4 -vf scale=3840:2160,{GRAIN} -frames:v 1 -q:v 2", "photo.jpg")
+    for name, (filters, options) in CLIPS.items():
+        if (directory / name).exists():
+            continue
+        print(f"deriving {name}", flush=True)
+        # Retimed, not resampled: repeated frames would be cheap.
+        ffmpeg(f"-stream_loop 1 -i bigbuckbunny.mp4 -vf setpts=N/30/TB,{filters} -r 30 -t 6 -ac 2 {options}", "new.mp4")
+        ffmpeg("-i new.mp4 -c copy" + (" -metadata:s:v rotate=90" if name == "phone.mp4" else ""), name)
