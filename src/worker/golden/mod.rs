@@ -3,7 +3,7 @@
 //! on another processor and that changes the output, the bytes differ.
 //!
 //! Eight frames of 320×180 in two segments. The first shows a clip in its own planes with text
-//! blended over it (decoder, text, software drawing, overlay), the second a smaller clip,
+//! blended over it (decoder, text, CPU drawing, overlay), the second a smaller clip,
 //! turned, with a picture over it (scaling, compositor, conversion). Both sound (resampling, mix,
 //! AAC), and both are encoded and joined.
 //!
