@@ -124,13 +124,14 @@ pub(super) fn prepare(tools: &mut Tools, order: PrepareOrder, run: &Run) -> Resu
     let segments = if composition.output_format.facts().holds == Holds::Sound {
         Vec::new()
     } else {
-        plan::cut(
+        let grid = plan::cut(
             timeline.frames,
             plan::frame_pixels(&timeline),
             composition.frame_rate,
             composition.encoding.keyframe_interval,
             order.cuts,
-        )
+        );
+        plan::split_by_passes(&timeline, grid, order.cuts)
     };
     let facts = PlanFacts {
         frames: timeline.frames,

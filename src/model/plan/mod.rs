@@ -3,6 +3,7 @@
 mod assets;
 mod content;
 mod findings;
+mod passes;
 mod preview;
 mod probe;
 mod request;
@@ -15,6 +16,7 @@ use serde::{Deserialize, Serialize};
 pub use assets::{asset_of, asset_url, assets_used, has_remote_sources};
 pub use content::{ContentDigest, ContentHasher};
 pub use findings::Findings;
+pub use passes::split_by_passes;
 pub use preview::{Placeholder, placeholders};
 pub use probe::{Probe, ProbeAudio, ProbeColor};
 pub use request::{RequestObject, RequestObjectError};

@@ -18,7 +18,7 @@ const GRID_SECONDS: u128 = 4;
 const PREFERRED_SEGMENTS: u64 = 200;
 /// No output has more segments than this, whatever their size: their state is kept by every
 /// coordinator.
-const MAX_SEGMENTS: u64 = 20_000;
+pub(super) const MAX_SEGMENTS: u64 = 20_000;
 /// A frame of a smaller canvas counts as one of 640×360: each has costs that no size lowers.
 const LEAST_PIXELS: u64 = 640 * 360;
 /// What a frame shows of sources and texts counts as this many eighths of its pixels. They take about
@@ -85,7 +85,7 @@ fn is_short(frames: u64, rate: FrameRate) -> bool {
 
 /// Cuts of at most `most` frames: whole intervals where one fits, else equal parts of each.
 /// A remainder is a segment of its own, not a longer one.
-fn shorten(frames: u64, interval: u64, most: u64) -> Vec<FrameRange> {
+pub(super) fn shorten(frames: u64, interval: u64, most: u64) -> Vec<FrameRange> {
     if interval <= most {
         // Rounded down to whole intervals, segments may be half as long as `most`, and too many.
         let least = frames.div_ceil(MAX_SEGMENTS).div_ceil(interval);
