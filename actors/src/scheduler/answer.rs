@@ -13,18 +13,29 @@ use super::facts::Ticket;
 use crate::poll::PollReply;
 use crate::ports::Assignment;
 
-/// Between two looks whether a poll that waits has an answer, for each one that waits.
+/// Between two looks whether a poll that waits has an answer, for each node.
 const LOOK_EACH: Duration = Duration::from_micros(250);
+/// The interval between scans of all nodes, per node. A scan for every poll would be quadratic in the cluster's size.
+const SCAN_EACH: Duration = Duration::from_micros(25);
 
 impl SchedulerCore {
     /// The polls that are answered now: with news at once, without when the poll interval
     /// is over. A poll whose reports are not committed yet waits for them.
     pub(super) fn answers(&mut self, state: &State, now: Instant) -> Vec<(Ticket, PollReply)> {
-        // What a node holds is compared with applied state, which takes its time where there are many.
-        let waiting = self.nodes.values().filter(|node| node.ticket.is_some());
-        let spacing = LOOK_EACH * u32::try_from(waiting.count()).unwrap_or(u32::MAX);
+        let count = u32::try_from(self.nodes.len()).unwrap_or(u32::MAX);
         let is_over = |since: Instant, time| now.saturating_duration_since(since) >= time;
-        let waiting = self.nodes.iter_mut().filter_map(|(&id, node)| {
+        let mut candidates = std::mem::take(&mut self.polled);
+        if self
+            .scanned_at
+            .is_none_or(|at| is_over(at, SCAN_EACH * count))
+        {
+            self.scanned_at = Some(now);
+            candidates = self.nodes.keys().copied().collect();
+        }
+        // What a node holds is compared with applied state, which takes its time where there are many.
+        let spacing = LOOK_EACH * count;
+        let waiting = candidates.into_iter().filter_map(|id| {
+            let node = self.nodes.get_mut(&id)?;
             let (ticket, since) = node.ticket?;
             let is_parked_long = is_over(since, self.timings.poll);
             let has_news = !node.to_send.is_empty() || !node.confirmed.is_empty();

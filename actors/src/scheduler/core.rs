@@ -65,6 +65,10 @@ pub(super) struct SchedulerCore {
     last_turn: Instant,
     /// When it last looked for nodes that are gone.
     pub(super) looked_for_gone: Instant,
+    /// Nodes whose poll arrived since the last answers.
+    pub(super) polled: BTreeSet<NodeId>,
+    /// When all nodes were last scanned for answers. `None`: a round has settled since.
+    pub(super) scanned_at: Option<Instant>,
     in_flight: Option<InFlight>,
     is_dirty: bool,
     last_round: Option<Instant>,
@@ -98,6 +102,8 @@ impl SchedulerCore {
             started: now,
             last_turn: now,
             looked_for_gone: now,
+            polled: BTreeSet::new(),
+            scanned_at: None,
             in_flight: None,
             is_dirty: true,
             last_round: None,
@@ -135,6 +141,7 @@ impl SchedulerCore {
         node.held.clone_from(&poll.held);
         node.reports.clone_from(&poll.reports);
         node.handed_back.clone_from(&poll.handed_back);
+        self.polled.insert(poll.node);
         self.renew(poll, now);
         self.is_dirty |= is_news;
         older
@@ -304,6 +311,7 @@ impl SchedulerCore {
         let Some(in_flight) = self.in_flight.take() else {
             return;
         };
+        self.scanned_at = None;
         let Ok(outcome) = outcome else {
             // Reports are still with their nodes' facts and go into the next round. Grants
             // that were committed after all show up in applied state and are sent once
@@ -358,14 +366,12 @@ impl SchedulerCore {
 
     /// The leader's facts for those who only look.
     pub(super) fn live(&self, now: Instant) -> LiveFacts {
+        let oldest = self.leases.oldest_renewals();
         let nodes = self
             .nodes
             .iter()
             .map(|(&id, facts)| {
-                let leases = self.leases.of_node(id);
-                let first_expiry = leases
-                    .map(|(_, lease)| lease.renewed + self.timings.lease)
-                    .min();
+                let first_expiry = oldest.get(&id).map(|&renewed| renewed + self.timings.lease);
                 let live = LiveNode {
                     incarnation: facts.incarnation,
                     last_poll: facts.last_poll,
@@ -452,8 +458,9 @@ impl SchedulerCore {
             .chain(&in_flight.handed_back)
             .map(|(_, lease)| *lease)
             .collect();
+        let cutoff = now.checked_sub(self.timings.lease);
         for (&lease, facts) in self.leases.all() {
-            let is_lost = now.saturating_duration_since(facts.renewed) > self.timings.lease;
+            let is_lost = cutoff.is_some_and(|cutoff| facts.renewed < cutoff);
             let is_over = is_lost || facts.misses >= MISSES_BEFORE_RELEASE;
             if is_over && !reported.contains(&lease) {
                 tracing::debug!(job = %lease.0.job, task = ?lease.0.kind, epoch = %lease.1,

@@ -41,6 +41,21 @@ impl Leases {
         own.filter_map(|lease| Some((*lease, self.all.get(lease)?)))
     }
 
+    /// For each node with leases, the earliest of their renewal times.
+    pub(super) fn oldest_renewals(&self) -> BTreeMap<NodeId, Instant> {
+        let mut oldest = BTreeMap::new();
+        let mut previous = None;
+        for facts in self.all.values() {
+            // The leases of a run are adjacent, and usually renewed together.
+            let renewal = Some((facts.node, facts.renewed));
+            if std::mem::replace(&mut previous, renewal) != renewal {
+                let earliest = oldest.entry(facts.node).or_insert(facts.renewed);
+                *earliest = facts.renewed.min(*earliest);
+            }
+        }
+        oldest
+    }
+
     /// Changes what is known of those of one node.
     pub(super) fn update_node(
         &mut self,
@@ -115,6 +130,23 @@ mod tests {
         let kind = TaskKind::Segment(segment);
         let job = JobId(job);
         (TaskRef { job, kind }, Epoch(epoch))
+    }
+
+    #[test]
+    fn the_oldest_renewal_of_each_node_is_found() {
+        let start = Instant::now();
+        let at = |seconds| start + std::time::Duration::from_secs(seconds);
+        let mut leases = Leases::default();
+        for (segment, (node, renewed)) in (0..).zip([(1, 5), (1, 5), (2, 5), (1, 3), (1, 4)]) {
+            leases.insert(
+                lease(1, segment, 1),
+                NodeId(node),
+                RunNumber(node),
+                at(renewed),
+            );
+        }
+        let expected = [(NodeId(1), at(3)), (NodeId(2), at(5))];
+        assert_eq!(leases.oldest_renewals(), expected.into());
     }
 
     #[test]

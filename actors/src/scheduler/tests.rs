@@ -5,6 +5,7 @@ mod locality;
 mod pauses;
 mod quarantine;
 mod retries;
+mod scans;
 mod sharing;
 mod stragglers;
 mod transfers;
