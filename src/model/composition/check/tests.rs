@@ -486,7 +486,8 @@ fn unknown_names_come_with_the_name_that_was_meant() {
         assert!(
             violations
                 .iter()
-                .any(|v| v.suggestion.as_deref() == Some(meant)),
+                .any(|v| v.suggestion.as_deref() == Some(meant)
+                    && v.message.ends_with(&format!("{meant}?"))),
             "{body}: {violations:?}"
         );
     }

@@ -82,10 +82,12 @@ fn choice<T: Named>(value: &Value) -> Result<T, Misfit> {
     } else {
         "must be one of the values listed in /openapi.json".to_owned()
     };
+    let suggestion = nearest(text, names());
+    let hint = suggestion.map_or_else(String::new, |meant| format!("; did you mean {meant}?"));
     Err(Misfit {
         code: ViolationCode::Enum,
-        message: format!("{listed}; got {}", type_name(value)),
-        suggestion: nearest(text, names()),
+        message: format!("{listed}; got {}{hint}", type_name(value)),
+        suggestion,
     })
 }
 
