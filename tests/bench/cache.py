@@ -1,12 +1,13 @@
 """What the segment cache saves on edits and personalised videos, and what it costs a first render."""
 
 import filecmp
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import peers
 import sources
 from rows import Json, Row, canvas, drawtext, text, video
-from server import serve
+from server import Server, serve
 
 CACHE_SIZE = "10 GiB"
 VIDEOS = 20
@@ -31,18 +32,19 @@ def edits(binary: Path, media: Path, clip: str, seconds: int) -> list[bool]:
     # Segments last 4 s; the title is inside the middle one.
     draft, final = (titled(clip, seconds, title, seconds // 8 * 4) for title in ("First title", "Final title"))
     cached_file, uncached_file = media / "cache-on.mp4", media / "cache-off.mp4"
-    with serve(binary, media) as server:
-        uncached = server.render(final, uncached_file)
+    # Side by side: a shared machine's speed drifts by far more than the bound.
+    with serve(binary, media) as off, serve(binary, media, CACHE_SIZE) as on, ThreadPoolExecutor() as pool:
+        uncached, cold = pool.map(Server.render, (off, on), (final, final), (uncached_file, cached_file))
     with serve(binary, media, CACHE_SIZE) as server:
         first, unchanged, edited = (server.render(composition, cached_file) for composition in (draft, draft, final))
-    if first.segments_from_cache or uncached.segments_from_cache:
+    if any(run.segments_from_cache for run in (first, cold, uncached)):
         raise RuntimeError("a baseline render had segment cache hits")
     if not filecmp.cmp(cached_file, uncached_file, shallow=False):
         raise RuntimeError(f"{cached_file} differs from {uncached_file}")
     return [
         figure("Title changed / first render", edited.wall, first.wall, 0.12, edited.segments_from_cache),
         figure("Unchanged / first render", unchanged.wall, first.wall, 0.06, unchanged.segments_from_cache),
-        figure("CPU time of a first render / caches off", first.cpu, uncached.cpu, 1.03, 0),
+        figure("CPU time of a first render / caches off", cold.cpu, uncached.cpu, 1.03, 0),
     ]
 
 
