@@ -47,16 +47,60 @@ primitives! {
 }
 
 /// An index out of range reads the last texel.
+///
+/// Lanes usually read neighbours within one row. Two loads and a permutation then replace the gather instruction, which is
+/// slow on AMD, and on Intel with the Downfall microcode.
 #[inline(always)]
 fn gather(texels: &[u32], index: V) -> V {
     let last = i32::try_from(texels.len().wrapping_sub(1)).expect("a texture has 1 to 2³¹ texels");
-    // SAFETY: AVX2 as above, and every index is within 0..=last.
+    // SAFETY: AVX2 as above. The gather's indices are within 0..=last; the other loads are checked.
     unsafe {
-        _mm256_i32gather_ps::<4>(
-            texels.as_ptr().cast(),
-            _mm256_min_epu32(int(index), _mm256_set1_epi32(last)),
-        )
+        let index = _mm256_min_epu32(int(index), _mm256_set1_epi32(last));
+        let last_lane = _mm256_permutevar8x32_epi32(index, _mm256_set1_epi32(7));
+        let start = _mm256_castsi256_si128(_mm256_min_epi32(index, last_lane));
+        let offsets = _mm256_sub_epi32(index, _mm256_broadcastd_epi32(start));
+        let start = _mm_cvtsi128_si32(start).cast_unsigned() as usize;
+        if _mm256_testz_si256(offsets, _mm256_set1_epi32(!15)) != 0
+            && let Some(window) = texels[start..].first_chunk::<16>()
+        {
+            let [low, high]: [V; 2] = cast(*window);
+            return select(
+                cast(_mm256_slli_epi32::<28>(offsets)),
+                _mm256_permutevar8x32_ps(high, offsets),
+                _mm256_permutevar8x32_ps(low, offsets),
+            );
+        }
+        _mm256_i32gather_ps::<4>(texels.as_ptr().cast(), index)
     }
 }
 
 super::lanes::kernels!("/avx2.rs");
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::{LANES, cast, gather};
+
+    proptest! {
+        #[test]
+        fn gather_reads_each_lanes_texel(
+            count in 1_u32..80,
+            start in 0_u32..90,
+            step in -3_i32..=3,
+            jitter in prop::array::uniform8(prop_oneof![20 => Just(0), 2 => -20..20, 1 => any::<i32>()]),
+        ) {
+            if !is_x86_feature_detected!("avx2") {
+                return Ok(());
+            }
+            let texels: Vec<u32> = (100..100 + count).collect();
+            let mut next = start;
+            let indices = jitter.map(|jitter| {
+                next = next.wrapping_add_signed(step);
+                next.wrapping_add_signed(jitter)
+            });
+            let read: [u32; LANES] = cast(gather(&texels, cast(indices)));
+            prop_assert_eq!(read, indices.map(|index| 100 + index.min(count - 1)));
+        }
+    }
+}
