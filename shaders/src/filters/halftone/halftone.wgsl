@@ -1,8 +1,8 @@
 // Halftone screens. `tones` is the image reduced by `scale`.
 
 struct ScreenCell {
-    // The straight colour at the cell's centre.
-    tone: vec3f,
+    // The sample at the cell's centre.
+    tone: vec4f,
     // Pixels from there, along the screen's axes.
     offset: vec2f,
 }
@@ -11,9 +11,11 @@ fn screen_cell(at: Site, tones: Image, scale: f32, pitch: f32, axis: vec2f) -> S
     let p = rotate(at.q, axis);
     let centre = (cell2(p, vec2f(pitch)) + 0.5) * pitch;
     let tone = bilinear(tones, rotate(centre, vec2f(axis.x, -axis.y)) * scale);
-    // Colour is unreliable where the image is nearly transparent; it tends to paper there.
-    return ScreenCell(1.0 - (tone.a - tone.rgb) / max(tone.a, 0.5), abs(p - centre));
+    return ScreenCell(tone, abs(p - centre));
 }
+
+// Straight colour. It is unreliable where the image is nearly transparent, and tends to paper there.
+fn on_paper(tone: vec4f) -> vec3f { return 1.0 - (tone.a - tone.rgb) / max(tone.a, 0.5); }
 
 // Coverage by a disc of `area` pixels. Anti-aliasing adds π/12 pixels, which would darken fine screens, so the radius
 // is reduced by that much.
@@ -34,26 +36,31 @@ fn ink_coverage(ink: f32, offset: vec2f, pitch: f32) -> f32 {
 fn kernel_single_ink(at: Site, color: vec4f, tones: Image, scale: f32, pitch: f32, ink: vec3f, amount: f32) -> vec4f {
     let own = screen_cell(at, tones, scale, pitch, vec2f(0.70710678));
     let paper = vec3f(250.0, 247.0, 240.0) / 255.0;
-    return paint(color, mix(paper, ink, ink_coverage(1.0 - luma(own.tone), own.offset, pitch)), amount);
+    return paint(color, mix(paper, ink, ink_coverage(1.0 - luma(on_paper(own.tone)), own.offset, pitch)), amount);
 }
 
-// The transmittance of one plate. `plate` selects C, M, Y or K.
-fn process_ink(own: ScreenCell, pitch: f32, plate: vec4f, ink: vec3f) -> vec3f {
-    let black = 0.8 * (1.0 - max3(own.tone));
-    let cmyk = vec4f((1.0 - black - own.tone) * (1.0 / (1.0 - black)), black);
-    return mix(vec3f(1.0), ink, ink_coverage(dot(cmyk, plate), own.offset, pitch));
+// The colour separation, at the resolution of the tones.
+fn black_ink(tone: vec4f) -> f32 { return 0.8 * (1.0 - max3(on_paper(tone))); }
+
+fn kernel_black_plate(at: Site, tone: vec4f) -> vec3f {
+    return vec3f(black_ink(tone));
 }
 
-// Screens at 15°, 75°, 0° and 45°.
-fn kernel_cmyk(at: Site, color: vec4f, tones: Image, scale: f32, pitch: f32, amount: f32) -> vec4f {
-    let cyan = screen_cell(at, tones, scale, pitch, vec2f(0.96592583, 0.25881905));
-    let magenta = screen_cell(at, tones, scale, pitch, vec2f(0.25881905, 0.96592583));
-    let yellow = screen_cell(at, tones, scale, pitch, vec2f(1.0, 0.0));
-    let black = screen_cell(at, tones, scale, pitch, vec2f(0.70710678));
+fn kernel_color_plates(at: Site, tone: vec4f) -> vec3f {
+    let white = 1.0 - black_ink(tone);
+    return (white - on_paper(tone)) * (1.0 / white);
+}
+
+// Screens at 15°, 75°, 0° and 45°. The transmittances of the plates multiply.
+fn kernel_cmyk(at: Site, color: vec4f, cmy: Image, k: Image, scale: f32, pitch: f32, amount: f32) -> vec4f {
+    let cyan = screen_cell(at, cmy, scale, pitch, vec2f(0.96592583, 0.25881905));
+    let magenta = screen_cell(at, cmy, scale, pitch, vec2f(0.25881905, 0.96592583));
+    let yellow = screen_cell(at, cmy, scale, pitch, vec2f(1.0, 0.0));
+    let black = screen_cell(at, k, scale, pitch, vec2f(0.70710678));
     let print = vec3f(253.0, 251.0, 245.0) / 255.0
-        * process_ink(cyan, pitch, vec4f(1.0, 0.0, 0.0, 0.0), vec3f(0.0, 0.66, 0.92))
-        * process_ink(magenta, pitch, vec4f(0.0, 1.0, 0.0, 0.0), vec3f(0.92, 0.05, 0.52))
-        * process_ink(yellow, pitch, vec4f(0.0, 0.0, 1.0, 0.0), vec3f(1.0, 0.93, 0.05))
-        * process_ink(black, pitch, vec4f(0.0, 0.0, 0.0, 1.0), vec3f(0.09, 0.09, 0.1));
+        * mix(vec3f(1.0), vec3f(0.0, 0.66, 0.92), ink_coverage(cyan.tone.r, cyan.offset, pitch))
+        * mix(vec3f(1.0), vec3f(0.92, 0.05, 0.52), ink_coverage(magenta.tone.g, magenta.offset, pitch))
+        * mix(vec3f(1.0), vec3f(1.0, 0.93, 0.05), ink_coverage(yellow.tone.b, yellow.offset, pitch))
+        * mix(vec3f(1.0), vec3f(0.09, 0.09, 0.1), ink_coverage(black.tone.r, black.offset, pitch));
     return paint(color, print, amount);
 }

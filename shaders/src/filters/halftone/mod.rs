@@ -20,7 +20,11 @@ pub(crate) fn print(look: &Look, ink: Option<[u8; 3]>) -> Filter {
         .finish(),
         None => kernels::Cmyk {
             color,
-            tones,
+            cmy: kernels::ColorPlates {
+                tone: tones.clone(),
+            }
+            .node(),
+            k: kernels::BlackPlate { tone: tones }.node(),
             scale,
             pitch,
             amount,

@@ -32,10 +32,14 @@ pub(crate) fn television(look: &Look) -> Filter {
 
 pub(crate) fn crt(look: &Look) -> Filter {
     let bloom = Node::source().reduce(4.0 * look.unit).blur(6.0 * look.unit);
-    kernels::Monitor {
-        image: Node::source().blur_xy([1.1 * look.unit * look.intensity, 0.0]),
+    let glow = kernels::MonitorGlow {
         bloom_scale: bloom.scale(),
         bloom,
+        amount: look.intensity,
+    };
+    kernels::Monitor {
+        image: Node::source().blur_xy([1.1 * look.unit * look.intensity, 0.0]),
+        glow: glow.node().every(4.0 * look.unit).enlarge(),
         amount: look.intensity,
     }
     .finish()

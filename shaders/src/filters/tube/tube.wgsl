@@ -38,16 +38,28 @@ fn beam(color: vec4f, offset: f32) -> vec3f {
     return light * (color.a * bell(offset, 1.4142136 * sigma) * (1.0 / 0.85));
 }
 
-fn kernel_monitor(at: Site, image: Image, bloom: Image, bloom_scale: f32, amount: f32) -> vec4f {
+// A scan line shows one row of the image, so only x is interpolated.
+fn scan_line(image: Image, position: vec2f) -> vec4f {
+    let x = position.x - 0.5;
+    let centre = vec2f(floor(x), cell(position.y, 1.0)) + 0.5;
+    return mix(nearest(image, centre), nearest(image, centre + vec2f(1.0, 0.0)), fract(x));
+}
+
+// The linear light of `bloom` on the curved screen. It is smooth, so it runs at the bloom's resolution.
+fn kernel_monitor_glow(at: Site, bloom: Image, bloom_scale: f32, amount: f32) -> vec3f {
+    return to_linear(straight(bilinear(bloom, curved(at, MONITOR_CURVATURE * amount) * bloom_scale)));
+}
+
+fn kernel_monitor(at: Site, image: Image, glow: vec4f, amount: f32) -> vec4f {
     let position = curved(at, MONITOR_CURVATURE * amount);
     let pitch = max(4.0, 4.5 * at.u);
     let offset = fract(position.y / pitch - 0.5);
     let above = position - vec2f(0.0, offset * pitch);
-    let upper = beam(bilinear(image, above), offset) * ss(1.0, 0.8, offset);
-    let lower = beam(bilinear(image, above + vec2f(0.0, pitch)), 1.0 - offset) * ss(0.0, 0.2, offset);
+    let upper = beam(scan_line(image, above), offset) * ss(1.0, 0.8, offset);
+    let lower = beam(scan_line(image, above + vec2f(0.0, pitch)), 1.0 - offset) * ss(0.0, 0.2, offset);
     let color = bilinear(image, position);
     var light = mix(to_linear(straight(color)), (upper + lower) * (1.0 / max(color.a, 1e-3)), 0.75 * amount);
-    light += 0.16 * amount * to_linear(straight(bilinear(bloom, position * bloom_scale)));
+    light += 0.16 * amount * glow.rgb;
     // Clipping comes first, so that the grille also shows on white.
     light = saturate(light);
     // An aperture grille of whole columns, which cannot beat with the pixel grid.
