@@ -52,7 +52,6 @@ pub fn split_by_passes(
 
 #[expect(
     clippy::cast_possible_truncation,
-    clippy::cast_precision_loss,
     clippy::cast_sign_loss,
     reason = "an estimate, never negative"
 )]
