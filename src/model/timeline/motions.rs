@@ -179,19 +179,21 @@ impl Moving<'_> {
     fn times(&self, motion: &Motion) -> (MediaTime, MediaTime) {
         let leaves = leaves(motion);
         let (from, to) = self.span;
-        let whole = to - from;
-        let duration = motion.duration.unwrap_or(if motion.kind.hides {
-            MediaTime::new(LENGTH, 1).min(whole)
-        } else if motion.kind.loops {
-            MediaTime::new(PERIOD, 1)
-        } else {
-            whole
-        });
+        let duration_until = |to: MediaTime| {
+            motion.duration.unwrap_or(if motion.kind.hides {
+                MediaTime::new(LENGTH, 1).min(to - from)
+            } else if motion.kind.loops {
+                MediaTime::new(PERIOD, 1)
+            } else {
+                to - from
+            })
+        };
         // An exit that would start after the output has ended ends with the output instead.
-        let cut = self
-            .output_end
-            .filter(|end| from + duration < *end && *end <= to - duration);
-        let to = cut.unwrap_or(to);
+        let is_cut = |end: &MediaTime| {
+            leaves && motion.time.is_none() && from < *end && *end <= to - duration_until(to)
+        };
+        let to = self.output_end.filter(is_cut).unwrap_or(to);
+        let duration = duration_until(to);
         let begin = motion
             .time
             .unwrap_or(if leaves { to - duration } else { from });

@@ -156,16 +156,24 @@ fn a_loop_has_the_length_of_the_video_track() {
 
 #[test]
 fn an_element_longer_than_the_output_exits_at_its_end() {
-    let body = json!({"duration": 2, "elements": [
-        {"type": "video", "source_url": URL, "motion": [{"type": "fade", "reversed": true, "easing": "linear"}]},
-    ]});
-    let cut = timeline(&body, vec![video(16, 9, frames(0, 30, 300))]);
-    let opacity = |frame| {
-        cut.evaluate(FrameIndex(frame))
-            .scene
-            .layers()
-            .next()
-            .map(|layer| layer.opacity)
-    };
-    assert_eq!([30, 45].map(opacity), [Some(1.0), Some(0.5)]);
+    // Output duration, exit duration, and the frame at which the exit is half done.
+    for (output, exit, middle) in [
+        (2.0, None, 45),
+        (1.0, None, 15),
+        (0.4, None, 6),
+        (0.4, Some(0.4), 6),
+        (0.8, Some(1.0), 9),
+    ] {
+        let mut motion = json!({"type": "fade", "reversed": true, "easing": "linear"});
+        if let Some(exit) = exit {
+            motion["duration"] = json!(exit);
+        }
+        let body = json!({"duration": output, "elements": [
+            {"type": "video", "source_url": URL, "motion": [motion]},
+        ]});
+        let cut = timeline(&body, vec![video(16, 9, frames(0, 30, 300))]);
+        let scene = cut.evaluate(FrameIndex(middle)).scene;
+        let opacity = scene.layers().next().map(|layer| layer.opacity);
+        assert_eq!(opacity, Some(0.5), "{body}");
+    }
 }
