@@ -39,9 +39,9 @@ pub async fn check(bench: &Bench, _scale: Scale) -> Result<Figures> {
     }
     let first = &kept[0].0;
     api.completed(first, LIMIT).await?;
-    let picture = std::fs::read(bench.repository_file("tests/golden/canvas_of_odd_size.png")?)?;
+    let picture = std::fs::read(bench.repository_file("docs/examples/media/photo-1.jpg")?)?;
     let upload = match Client::open(api.clone())
-        .upload("image/png", picture)
+        .upload("image/jpeg", picture)
         .await?
     {
         Sent::Arrived(upload) => upload,
