@@ -2,7 +2,12 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: deb clients pictures golden-diff help setup setup-test demo cluster test lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
+.PHONY: deb clients pictures golden-diff help setup setup-test demo cluster test test-browser test-schema lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
+
+# Every release build selects the whole workspace, so that all resolve the same features and share their artifacts.
+RELEASE := cargo build --release --locked --workspace --bin framelane
+TARGET := $(or $(CARGO_TARGET_DIR),target)
+BIN := $(TARGET)/release
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 14
@@ -17,31 +22,29 @@ CONSOLE_TOOLS := src/console/node_modules/.package-lock.json
 $(CONSOLE_TOOLS): src/console/package-lock.json | setup-test
 	cd src/console && npm ci --ignore-scripts --no-audit --no-fund
 
-deb test: export FRAMELANE_REQUIRE_CONSOLE := 1
+deb lint test: export FRAMELANE_REQUIRE_CONSOLE := 1
 
 demo: ## build, and render docs/examples/demo.json to demo.mp4
 	@begun=$$(date +%s) && .ci/setup && installed=$$(date +%s) && \
-	cargo build --release --locked -p framelane --bin framelane && \
+	$(RELEASE) && \
 	built=$$(date +%s) && \
-	bin="$${CARGO_TARGET_DIR:-target}/release" && \
-	"$$bin/framelane" render docs/examples/demo.json -o demo.mp4 && \
+	"$(BIN)/framelane" render docs/examples/demo.json -o demo.mp4 && \
 	ended=$$(date +%s) && \
 	echo "demo.mp4 is ready: packages $$((installed - begun)) s, build $$((built - installed)) s, render $$((ended - built)) s, all $$((ended - begun)) s"
 
 deb: ## build a Debian package in target/debian
 	@.ci/setup deb
-	cargo build --release --locked -p framelane --bin framelane
+	$(RELEASE)
 	@.ci/deb
 
 clients: setup-test ## generate TypeScript and Python clients from the OpenAPI document, and render with each
-	cargo build --release --locked -p framelane --bin framelane
-	@.ci/clients "$${CARGO_TARGET_DIR:-target}/release/framelane"
+	$(RELEASE)
+	@.ci/clients "$(BIN)/framelane"
 
 cluster: ## run a local cluster with S3 and show failover (KEEP=1: leave it running)
 	@.ci/setup
-	@cargo build --release --locked -p framelane -p chaos --bin framelane --bin cluster
-	@bin="$${CARGO_TARGET_DIR:-target}/release" && \
-	"$$bin/cluster" --binary "$$bin/framelane" --out demo.mp4 $(if $(KEEP),--keep)
+	@$(RELEASE) --bin cluster
+	@"$(BIN)/cluster" --binary "$(BIN)/framelane" --out demo.mp4 $(if $(KEEP),--keep)
 
 clean-demo: ## remove demo.mp4
 	@rm -f demo.mp4
@@ -50,19 +53,24 @@ test: $(CONSOLE_TOOLS) ## everything: units, properties, goldens, media, end to 
 	@begun=$$(date +%s) && .ci/setup test && installed=$$(date +%s) && \
 	cargo test --workspace --locked --no-run && built=$$(date +%s) && \
 	FRAMELANE_REQUIRE_GPU=1 FRAMELANE_REQUIRE_YTDLP=1 cargo test --workspace --locked --no-fail-fast -- $(SKIP:%=--skip %) && \
-	FRAMELANE_BINARY=$$(realpath "$${CARGO_TARGET_DIR:-target}/debug/framelane") npm --prefix src/console test && \
-	.ci/schema-check "$${CARGO_TARGET_DIR:-target}/debug/framelane" 10 && \
+	tested=$$(date +%s) && $(MAKE) --no-print-directory -j2 -O test-browser test-schema && \
 	ended=$$(date +%s) && \
-	echo "make test: ok; packages $$((installed - begun)) s, build $$((built - installed)) s, tests $$((ended - built)) s"
+	echo "make test: ok; packages $$((installed - begun)) s, build $$((built - installed)) s, Rust tests $$((tested - built)) s, browser and schema $$((ended - tested)) s"
 
-lint: setup-test $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, tsc, ESLint, layers, file sizes and links
+test-browser:
+	FRAMELANE_BINARY=$(abspath $(TARGET)/debug/framelane) npm --prefix src/console test
+
+test-schema:
+	.ci/schema-check $(TARGET)/debug/framelane 10
+
+lint: setup-test $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, tsc, ESLint, layers, file sizes, links and unreachable tests
 	cargo fmt --all --check
 	.ci/layers
 	.ci/sizes
 	.ci/links
 	.ci/lint-python
 	npm --prefix src/console run lint
-	cargo clippy --workspace --all-targets --features tools --locked -- -D warnings
+	.ci/clippy
 
 check: lint ## everything that can be checked without running the product
 	.ci/optional taplo taplo fmt --check
@@ -85,16 +93,18 @@ former: ## build an earlier commit, to upgrade from (COMMIT=abc); prints the bin
 	@.ci/former $(COMMIT)
 
 acceptance: setup-test ## check the acceptance claims at full size (CLAIMS="crash av-sync", FORMER=binary)
-	cargo build --release --locked -p framelane -p chaos --bins
-	@bin="$${CARGO_TARGET_DIR:-target}/release" && "$$bin/acceptance" --binary "$$bin/framelane" \
+	$(RELEASE) --bin acceptance
+	@"$(BIN)/acceptance" --binary "$(BIN)/framelane" \
 	$(if $(FORMER),--former $(FORMER)) $(or $(CLAIMS),all)
 	$(if $(CLAIMS),,cargo test --workspace --locked --lib --test catalogue -- --ignored)
-	$(if $(CLAIMS),,FULL=1 .ci/schema-check "$${CARGO_TARGET_DIR:-target}/release/framelane")
+	$(if $(CLAIMS),,FRAMELANE_CASES=500 cargo test --workspace --locked --test main random::)
+	$(if $(CLAIMS),,FULL=1 .ci/schema-check "$(BIN)/framelane")
 
 pictures: setup-test ## regenerate the contact sheets in docs/pictures
-	@DRAW_GOLDEN=1 cargo test --test main --locked -- golden:: motions:: transitions:: values:: && \
-	cargo run --locked --features tools --example sheets
-	cargo run --release --locked -- gallery docs/examples/media/clip.mp4 -o target/gallery
+	DRAW_GOLDEN=1 cargo test --workspace --test main --locked -- golden:: motions:: transitions:: values::
+	$(RELEASE) --bin sheets
+	"$(BIN)/sheets"
+	"$(BIN)/framelane" gallery docs/examples/media/clip.mp4 -o target/gallery
 	.ci/strips target/gallery
 
 golden-diff: setup-test ## render the previous version of changed goldens (NAMES="text_bold")
@@ -102,28 +112,28 @@ golden-diff: setup-test ## render the previous version of changed goldens (NAMES
 
 bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=cache; ONLY=graphics; FIELDS=1: the cost of single fields)
 	@.ci/setup bench
-	cargo build --release --locked -p framelane --bin framelane
-	@target="$${CARGO_TARGET_DIR:-target}" && python3 -B tests/bench/bench.py --binary "$$target/release/framelane" \
-	--media "$$target/bench" --only "$(ONLY)" $(if $(PAIRS),--pairs $(PAIRS)) $(if $(FIELDS),--fields)
+	$(RELEASE)
+	@python3 -B tests/bench/bench.py --binary "$(BIN)/framelane" \
+	--media "$(TARGET)/bench" --only "$(ONLY)" $(if $(PAIRS),--pairs $(PAIRS)) $(if $(FIELDS),--fields)
 
 chaos: setup-test ## inject faults into a loaded cluster (LINE=leader-killed RUNS=n SEED=s FORMER=binary)
-	cargo build --release --locked -p framelane -p chaos --bins
-	@bin="$${CARGO_TARGET_DIR:-target}/release" && \
-	"$$bin/chaos" --binary "$$bin/framelane" $(LINE) $(if $(RUNS),--runs $(RUNS)) $(if $(SEED),--seed $(SEED)) \
+	$(RELEASE) --bin chaos
+	@"$(BIN)/chaos" --binary "$(BIN)/framelane" $(LINE) $(if $(RUNS),--runs $(RUNS)) $(if $(SEED),--seed $(SEED)) \
 	$(if $(FORMER),--former $(FORMER))
 
 simulation: ## three members over a simulated network, disk and clock, with 5000 seeds (SEEDS=n)
-	FRAMELANE_SEEDS=$(or $(SEEDS),5000) cargo test -p cluster --lib --locked raft::simulation -- --nocapture
+	FRAMELANE_SEEDS=$(or $(SEEDS),5000) cargo test --release -p cluster --lib --locked raft::simulation -- --nocapture
 
 mutants: setup-test ## mutation-test the Raft simulation (SEEDS=n)
 	@.ci/mutants $(or $(SEEDS),300)
 
 fleet: setup ## a thousand simulated render nodes take work from three coordinators
-	cargo build --release --locked -p framelane --bin framelane --features tools --example fleet
-	@bin="$${CARGO_TARGET_DIR:-target}/release" && "$$bin/examples/fleet" --binary "$$bin/framelane"
+	$(RELEASE) --bin fleet
+	@"$(BIN)/fleet" --binary "$(BIN)/framelane"
 
 corpus: setup-test ## write the corpus of media files to target/corpus (OUT=dir, ONLY=text)
-	@cargo run --release --locked -p chaos --bin corpus -- --out $(or $(OUT),target/corpus) $(if $(ONLY),--only $(ONLY))
+	$(RELEASE) --bin corpus
+	@"$(BIN)/corpus" --out $(or $(OUT),target/corpus) $(if $(ONLY),--only $(ONLY))
 
 fuzz: ## fuzz the parsers, 20 minutes each (TARGETS="mp4 ogg", TIME=60s)
 	@.ci/fuzz $(or $(TIME),20m) $(TARGETS)

@@ -2,8 +2,8 @@
 //! [`cli::run`].
 //!
 //! # Layout
-//! Each module may use those above it, never those below. Those above [`worker`] are re-exported
-//! from the workspace crates in `src/types`, `src/model`, `src/media`, `src/render` and `src/store`.
+//! Each module may use those above it, never those below. This crate has [`settings`], [`roles`],
+//! [`app`] and [`cli`]; the others are re-exported from the workspace crates in `src`.
 //! - [`file_kind`]: what a file is, by its first bytes.
 //! - [`output`]: the kinds of files that renders become.
 //! - [`composition`]: what clients send: parsing, validation, identity.
@@ -20,16 +20,16 @@
 
 pub mod app;
 pub mod cli;
-pub mod edge;
-pub mod internal;
 pub mod roles;
 pub mod settings;
-pub mod telemetry;
-pub mod webhook;
-pub mod worker;
 
+pub use framelane_edge as edge;
+pub use framelane_internal as internal;
 pub use framelane_media as media;
 pub use framelane_model::{composition, output, plan, scene, timeline};
 pub use framelane_render as render;
 pub use framelane_store as store;
+pub use framelane_telemetry as telemetry;
 pub use framelane_types::file_kind;
+pub use framelane_webhook as webhook;
+pub use framelane_worker as worker;

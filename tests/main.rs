@@ -9,6 +9,7 @@ mod formulas;
 mod golden;
 #[cfg(feature = "gst")]
 mod graphics;
+mod measuring;
 mod media;
 mod motions;
 mod random;

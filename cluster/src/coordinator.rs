@@ -118,6 +118,15 @@ impl Coordinator {
     /// its log applied, when this returns. A new one founds a cluster, unless it has peers: then
     /// this waits until it belongs to one with them.
     pub async fn open(options: Options) -> Result<Self, Error> {
+        Self::open_boxed(options).await
+    }
+
+    /// An async function is compiled in each crate that polls it. Boxing compiles Raft once, in this one.
+    fn open_boxed(options: Options) -> futures::future::BoxFuture<'static, Result<Self, Error>> {
+        Box::pin(Self::open_member(options))
+    }
+
+    async fn open_member(options: Options) -> Result<Self, Error> {
         let directory = options.data_dir.join("raft");
         create(&directory)?;
         let lock = DirectoryLock::take(&directory).await?;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs, io};
 
-const SOURCE: &str = "src/console";
+const SOURCE: &str = "../console";
 const MANIFESTS: [&str; 2] = ["package.json", "package-lock.json"];
 const PAGES: [&str; 2] = ["admin", "play"];
 const REQUIRE: &str = "FRAMELANE_REQUIRE_CONSOLE";

@@ -137,7 +137,8 @@ impl Edge {
     }
 
     /// Like [`Self::new`], with installed fonts in addition to the bundled ones.
-    pub(crate) fn with_fonts(parts: Parts, fonts: &FontFiles) -> Result<Self, reqwest::Error> {
+    #[doc(hidden)]
+    pub fn with_fonts(parts: Parts, fonts: &FontFiles) -> Result<Self, reqwest::Error> {
         let signer = Signer::new(parts.config.signing_keys.clone(), parts.config.url_ttl);
         let sender = Sender::new(parts.guard.clone(), parts.sealer.clone())?;
         let limiter = Limiter::of(&parts);

@@ -225,7 +225,7 @@ impl Shared {
     ///
     /// # Errors
     /// 503 if the store did not answer.
-    pub(in crate::edge) async fn findings(&self, job: &Job) -> Result<Option<Findings>, ApiError> {
+    pub(crate) async fn findings(&self, job: &Job) -> Result<Option<Findings>, ApiError> {
         if !has_findings(job) {
             return Ok(None);
         }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::broadcast;
 use utoipa::ToSchema;
 
-use crate::worker::host::{Preview, PreviewError, PreviewRequest};
+use framelane_model::preview::{Preview, PreviewError, PreviewRequest};
 
 /// A view of the work going on, as fresh as the last polls.
 pub trait Observer: Send + Sync + 'static {

@@ -18,7 +18,7 @@ use crate::composition::time::MediaTime;
 use crate::composition::{Composition, Json, Violation, ViolationCode, Warning};
 use crate::output::{Container, Holds};
 use crate::plan::{Probe, asset_of, assets_used, placeholders};
-use crate::worker::host::{PreviewError, PreviewRequest};
+use framelane_model::preview::{PreviewError, PreviewRequest};
 
 /// Moments that one sheet can show.
 const MOST: usize = 36;

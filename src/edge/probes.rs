@@ -67,7 +67,7 @@ pub(crate) struct FileProbeBody {
         ("wait" = Option<u64>, Query, minimum = 0, maximum = 30,
             description = "Seconds to wait for the result; default 30"),
     ),
-    request_body(content = crate::edge::openapi::ProbeRequest, content_type = "application/json"),
+    request_body(content = crate::openapi::ProbeRequest, content_type = "application/json"),
     responses(
         (status = 200, body = FileProbeBody, description = "The probe, ready or failed"),
         (status = 202, body = FileProbeBody, description = "The probe, still processing"),

@@ -83,7 +83,7 @@ impl Client {
         limit: Duration,
     ) -> Result<Bytes, CallError> {
         let deadline = Instant::now() + limit;
-        let mut chunks = self.ask(address, path, body, deadline).await?;
+        let mut chunks = self.ask_boxed(address, path, body, deadline).await?;
         match timeout_at(deadline, chunks.whole(ANSWER)).await {
             Ok(collected) => collected,
             Err(_) => Err(CallError::Unknown(format!(
@@ -108,7 +108,19 @@ impl Client {
         body: Bytes,
         limit: Duration,
     ) -> Result<Chunks, CallError> {
-        self.ask(address, path, body, Instant::now() + limit).await
+        self.ask_boxed(address, path, body, Instant::now() + limit)
+            .await
+    }
+
+    /// An async function is compiled in the crate that polls it. Boxing keeps HTTP/2 in this optimised one.
+    fn ask_boxed<'a>(
+        &'a self,
+        address: &'a str,
+        path: &'a str,
+        body: Bytes,
+        deadline: Instant,
+    ) -> BoxFuture<'a, Result<Chunks, CallError>> {
+        Box::pin(self.ask(address, path, body, deadline))
     }
 
     /// Sends a request, and returns the body of a successful response.

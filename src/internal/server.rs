@@ -10,6 +10,7 @@ use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
 use axum::response::{IntoResponse, Response};
+use futures::future::BoxFuture;
 use hyper::body::Incoming;
 use hyper::server::conn::http2;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
@@ -93,7 +94,7 @@ pub async fn serve(
                     handshake: handshake.clone(),
                     stop: stop.clone(),
                 };
-                connections.spawn(connection.serve(stream, permit, credentials.clone()));
+                connections.spawn(connection.serve_boxed(stream, permit, credentials.clone()));
             }
             (_, Err(error)) => {
                 tracing::warn!(%error, "failed to accept an internal connection");
@@ -134,6 +135,16 @@ enum Caller {
 }
 
 impl Connection {
+    /// An async function is compiled in the crate that polls it. Boxing keeps HTTP/2 in this optimised one.
+    fn serve_boxed(
+        self,
+        stream: TcpStream,
+        permit: OwnedSemaphorePermit,
+        credentials: Credentials,
+    ) -> BoxFuture<'static, ()> {
+        Box::pin(self.serve(stream, permit, credentials))
+    }
+
     async fn serve(
         self,
         stream: TcpStream,

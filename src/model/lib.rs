@@ -5,10 +5,12 @@
 //! - [`scene`]: the content of one frame, as data.
 //! - [`timeline`]: a composition resolved against its sources, evaluated to scenes.
 //! - [`plan`]: a timeline cut into segments.
+//! - [`preview`]: a request for single frames, and its result.
 
 pub mod charset;
 pub mod composition;
 pub mod output;
 pub mod plan;
+pub mod preview;
 pub mod scene;
 pub mod timeline;

@@ -15,7 +15,6 @@ mod preview_relay;
 mod resealing;
 mod rounds;
 mod source_marks;
-mod webhooks;
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -36,6 +35,7 @@ use crate::store::ObjectStore;
 use crate::store::fetch::Fetcher;
 use crate::webhook::Sealer;
 
+pub use framelane_edge::HttpWebhooks;
 pub(crate) use internal_listener::{InternalListener, advertised};
 pub(crate) use job_log::report_jobs;
 pub(crate) use leader_view::{LeaderSight, NODE_DETAILS, ViewSource, follow as follow_leader};
@@ -48,7 +48,6 @@ pub(crate) use preview_relay::{
     RelayPlace, Relayed, TAKE as PREVIEW_TAKE, Taken, takes_work,
 };
 pub(crate) use rounds::{Rounds, leads};
-pub use webhooks::HttpWebhooks;
 
 /// Opens the member kept in `data_dir`, which others reach through `internal`. `api` is where this
 /// process serves its API.

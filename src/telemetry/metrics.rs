@@ -2,7 +2,8 @@
 //! what a client sends and never from an id.
 #![expect(clippy::disallowed_macros, reason = "the one file that names metrics")]
 
-pub(crate) mod operations;
+#[doc(hidden)]
+pub mod operations;
 
 use std::time::Duration;
 
@@ -303,30 +304,36 @@ pub fn frames_made(path: &'static str, count: u64) {
 }
 
 /// A finished segment took this CPU time in `stage`.
-pub(crate) fn stage_cpu(stage: &'static str, time: Duration) {
+#[doc(hidden)]
+pub fn stage_cpu(stage: &'static str, time: Duration) {
     histogram!(STAGE_CPU, "stage" => stage).record(time);
 }
 
 /// `cache` is `source`, `segment` or `audio`.
-pub(crate) fn cache_hit(cache: &'static str, bytes: u64) {
+#[doc(hidden)]
+pub fn cache_hit(cache: &'static str, bytes: u64) {
     counter!(CACHE_HITS, "cache" => cache).increment(1);
     counter!(CACHE_HIT_BYTES, "cache" => cache).increment(bytes);
 }
 
-pub(crate) fn cache_miss(cache: &'static str) {
+#[doc(hidden)]
+pub fn cache_miss(cache: &'static str) {
     counter!(CACHE_MISSES, "cache" => cache).increment(1);
 }
 
-pub(crate) fn cache_filled(cache: &'static str, bytes: u64) {
+#[doc(hidden)]
+pub fn cache_filled(cache: &'static str, bytes: u64) {
     counter!(CACHE_FILL_BYTES, "cache" => cache).increment(bytes);
 }
 
 #[expect(clippy::cast_precision_loss, reason = "gauges are doubles")]
-pub(crate) fn cache_size(cache: &'static str, bytes: u64) {
+#[doc(hidden)]
+pub fn cache_size(cache: &'static str, bytes: u64) {
     gauge!(CACHE_BYTES, "cache" => cache).set(bytes as f64);
 }
 
-pub(crate) fn preview_frame() {
+#[doc(hidden)]
+pub fn preview_frame() {
     counter!(PREVIEW_FRAMES).increment(1);
 }
 

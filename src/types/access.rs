@@ -46,3 +46,40 @@ impl Day {
         Self(u32::try_from(time.0 / 86_400_000).unwrap_or(u32::MAX))
     }
 }
+
+/// Whether a workspace may be called so: 1 to 63 of a-z, 0-9, _ and -, the first a letter or
+/// a digit.
+pub fn is_workspace_name(name: &str) -> bool {
+    let is_first = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit();
+    let is_later = |byte: u8| is_first(byte) || byte == b'_' || byte == b'-';
+    let bytes = name.as_bytes();
+    bytes.len() <= 63
+        && bytes.first().is_some_and(|first| is_first(*first))
+        && bytes.iter().all(|byte| is_later(*byte))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn workspaces_have_short_plain_names() {
+        let longest = "a".repeat(63);
+        for name in ["default", "a", "0", "films-2026_b", longest.as_str()] {
+            assert!(is_workspace_name(name), "{name}");
+        }
+        let too_long = "a".repeat(64);
+        for name in [
+            "",
+            "-a",
+            "_a",
+            "Films",
+            "a b",
+            "a/b",
+            "ä",
+            too_long.as_str(),
+        ] {
+            assert!(!is_workspace_name(name), "{name}");
+        }
+    }
+}

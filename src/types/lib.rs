@@ -18,7 +18,7 @@ mod task;
 mod ulids;
 mod webhook;
 
-pub use access::{ApiKey, Day, DayUsage};
+pub use access::{ApiKey, Day, DayUsage, is_workspace_name};
 pub use asset::{
     Arrival, Asset, AssetId, AssetKind, AssetStatus, AssetUse, Ingested, NewAsset, PartLayout,
 };

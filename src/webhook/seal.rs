@@ -53,13 +53,15 @@ impl Sealer {
     }
 
     /// The names of the secrets that only open.
-    pub(crate) fn former(&self) -> impl Iterator<Item = &str> {
+    #[doc(hidden)]
+    pub fn former(&self) -> impl Iterator<Item = &str> {
         self.former.iter().map(|(name, _)| name.as_str())
     }
 
     /// The name of the former secret that `sealed` was sealed with; `None`: it was the present one, or one
     /// that this process does not know.
-    pub(crate) fn former_of(&self, sealed: &Sealed) -> Option<&str> {
+    #[doc(hidden)]
+    pub fn former_of(&self, sealed: &Sealed) -> Option<&str> {
         if open(&self.cipher, sealed).is_some() {
             return None;
         }
@@ -69,7 +71,8 @@ impl Sealer {
     }
 
     /// Seals `secret`: a nonce, then the encrypted bytes.
-    pub(crate) fn seal(&self, secret: &[u8]) -> Sealed {
+    #[doc(hidden)]
+    pub fn seal(&self, secret: &[u8]) -> Sealed {
         let nonce: [u8; NONCE] = rand::random();
         let sealed = self
             .cipher
@@ -79,7 +82,8 @@ impl Sealer {
     }
 
     /// Opens what [`Sealer::seal`] made.
-    pub(crate) fn open(&self, sealed: &Sealed) -> Result<Vec<u8>, SealError> {
+    #[doc(hidden)]
+    pub fn open(&self, sealed: &Sealed) -> Result<Vec<u8>, SealError> {
         let former = self.former.iter().map(|(_, cipher)| cipher);
         let mut ciphers = [&self.cipher].into_iter().chain(former);
         let opened = ciphers.find_map(|cipher| open(cipher, sealed));
@@ -88,7 +92,7 @@ impl Sealer {
 }
 
 /// Every sealed secret of the state.
-pub(crate) fn stored_secrets(state: &State) -> impl Iterator<Item = &Sealed> {
+pub fn stored_secrets(state: &State) -> impl Iterator<Item = &Sealed> {
     let endpoints = state.endpoints.values().map(|endpoint| &endpoint.secret);
     let secrets = endpoints.chain(state.secrets.values());
     secrets.flat_map(Secret::sealed)

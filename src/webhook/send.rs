@@ -19,19 +19,20 @@ const ANSWER: usize = 16 << 10;
 
 /// Something to be sent once.
 #[derive(Debug)]
-pub(crate) struct Message<'a> {
+pub struct Message<'a> {
     /// The same at every try, so that receivers know repetitions.
-    pub(crate) id: String,
-    pub(crate) url: &'a str,
+    pub id: String,
+    /// The receiver.
+    pub url: &'a str,
     /// What signs it.
-    pub(crate) secret: &'a Secret,
+    pub secret: &'a Secret,
     /// JSON.
-    pub(crate) body: Bytes,
+    pub body: Bytes,
 }
 
 /// Posts to receivers, past the guard.
 #[derive(Debug, Clone)]
-pub(crate) struct Sender {
+pub struct Sender {
     guard: Guard,
     client: Client,
     sealer: Sealer,
@@ -42,7 +43,7 @@ impl Sender {
     ///
     /// # Errors
     /// When the TLS library or its trust roots cannot be set up.
-    pub(crate) fn new(guard: Guard, sealer: Sealer) -> Result<Self, reqwest::Error> {
+    pub fn new(guard: Guard, sealer: Sealer) -> Result<Self, reqwest::Error> {
         let client = guard
             .client()
             .connect_timeout(LIMIT)
@@ -59,7 +60,7 @@ impl Sender {
     ///
     /// # Errors
     /// Why there is none. The text discloses nothing about the internal network.
-    pub(crate) async fn send(
+    pub async fn send(
         &self,
         message: &Message<'_>,
         form: KeyForm,

@@ -12,18 +12,18 @@ const PREFIX: &str = "whsec_";
 const SECRET_BYTES: usize = 32;
 
 /// A secret that was given to no receiver.
-pub(crate) fn fresh_secret() -> [u8; SECRET_BYTES] {
+pub fn fresh_secret() -> [u8; SECRET_BYTES] {
     rand::random()
 }
 
 /// A secret as its owner gets it.
-pub(crate) fn text_of(secret: &[u8]) -> String {
+pub fn text_of(secret: &[u8]) -> String {
     format!("{PREFIX}{}", STANDARD.encode(secret))
 }
 
 /// The form of a secret that is the HMAC key of `Framelane-Signature`.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum KeyForm {
+pub enum KeyForm {
     /// The base64-decoded bytes after `whsec_`, as in Standard Webhooks.
     Decoded,
     /// The text as issued, including `whsec_`, as in the hosted API.

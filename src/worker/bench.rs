@@ -24,16 +24,16 @@ const MAX_COMPOSITE_TIME: Duration = Duration::from_secs(2);
 
 /// Seconds per frame.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-pub(crate) struct Cost {
-    pub(crate) wall: f64,
-    pub(crate) cpu: f64,
+pub struct Cost {
+    pub wall: f64,
+    pub cpu: f64,
 }
 
 /// Decode, composite and encode.
-pub(crate) type Stages = [Cost; 3];
+pub type Stages = [Cost; 3];
 
 /// Benchmarks a sandboxed worker at 1080p and 4K.
-pub(crate) fn run(settings: &WorkerSettings) -> anyhow::Result<[Stages; 2]> {
+pub fn run(settings: &WorkerSettings) -> anyhow::Result<[Stages; 2]> {
     trial::run(
         "--bench",
         &WorkerSettings {
@@ -46,7 +46,7 @@ pub(crate) fn run(settings: &WorkerSettings) -> anyhow::Result<[Stages; 2]> {
 }
 
 /// `framelane worker --bench`.
-pub(crate) fn print() -> anyhow::Result<()> {
+pub fn print() -> anyhow::Result<()> {
     trial::respond(|mut tools, directory| {
         CLIPS
             .iter()

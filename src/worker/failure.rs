@@ -11,7 +11,7 @@ use crate::store::StoreError;
 use crate::store::fetch::{FetchError, is_full};
 
 /// A failure that no retry mends.
-pub(crate) fn permanent(code: &str, message: impl Into<String>, path: Option<&str>) -> Failure {
+pub fn permanent(code: &str, message: impl Into<String>, path: Option<&str>) -> Failure {
     Failure {
         code: code.to_owned(),
         message: message.into(),
@@ -29,7 +29,7 @@ pub(super) fn passing(code: &str, message: impl Into<String>, path: Option<&str>
 }
 
 /// A failure of the engine itself, not of an element.
-pub(crate) fn engine(message: impl Into<String>) -> Failure {
+pub fn engine(message: impl Into<String>) -> Failure {
     passing("engine_error", message, None)
 }
 

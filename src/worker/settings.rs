@@ -178,7 +178,8 @@ impl WorkerSettings {
     }
 
     /// Whether a GPU decodes or encodes.
-    pub(crate) fn has_hardware_codecs(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_hardware_codecs(&self) -> bool {
         self.uses_cuda() || self.uses_va()
     }
 

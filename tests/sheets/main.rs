@@ -95,7 +95,7 @@ fn draw(names: &[&str], pictures: &Path, file: &Path) -> Result<()> {
 }
 
 fn main() -> Result<()> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let hashes = std::fs::read_to_string(root.join("tests/golden/hashes.txt"))?;
     let mut sheets: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for name in hashes.lines().filter_map(|line| line.split(' ').next()) {

@@ -13,13 +13,13 @@ use framelane::settings::{Sandbox, Settings};
 use serde_json::json;
 
 use super::sandbox::hostile;
-use crate::support::server::turn;
+use crate::support::server::shared_turn;
 
 const LIMIT: Duration = Duration::from_secs(240);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_worker_that_is_taken_over_costs_its_render_and_never_the_node() -> Result<()> {
-    let _turn = turn().await?;
+    let _turn = shared_turn().await?;
     let data = tempfile::tempdir()?;
     let sources = tempfile::tempdir()?;
     let listener = TcpListener::bind("127.0.0.1:0")?;

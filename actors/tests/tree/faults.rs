@@ -80,7 +80,8 @@ async fn a_worker_that_dies_or_stalls_is_replaced_and_the_job_completes() {
         ("hang", "worker stalled for 0 s"),
     ];
     for (trick, want) in cases {
-        let tree = Tree::start(2, 4, 10, false).await;
+        // With a second slot, the segment could be taken over before its trick has an effect.
+        let tree = Tree::start(1, 4, 10, false).await;
         tree.host.trick(TaskKind::Segment(2), trick);
         let job = tree.submit(1);
         let message = |tree: &Tree| failure(tree, TaskKind::Segment(2));
@@ -117,7 +118,7 @@ async fn a_cancelled_job_leaves_no_work_and_no_scratch() {
     let tree = Tree::start(2, 4, 1_000_000, false).await;
     let job = tree.submit(1);
     tree.until("two runs are held", |tree| {
-        tree.handle.nodes()[0].attempts == 4
+        tree.handle.nodes().iter().any(|node| node.attempts == 4)
     })
     .await;
     tree.coordinator.apply(Command::CancelJob {

@@ -12,8 +12,8 @@ use cluster::model::{ApiKey, KeyId};
 use super::open::{check_names, is_direct};
 use super::standing::Standing;
 use super::token::digest;
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, Code};
+use crate::context::Edge;
+use crate::error::{ApiError, Code};
 
 /// The workspace of those who need no key.
 const OPEN_WORKSPACE: &str = "default";

@@ -7,7 +7,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
 use super::caller::is_known;
-use crate::edge::context::Edge;
+use crate::context::Edge;
 
 /// The header with the last entry of the log that was applied here when the request came.
 pub(crate) const APPLIED_INDEX: HeaderName = HeaderName::from_static("framelane-applied-index");

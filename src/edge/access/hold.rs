@@ -7,7 +7,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
 use super::caller::client;
-use crate::edge::context::Edge;
+use crate::context::Edge;
 
 /// Why a workspace's request is refused for want of a connection.
 pub(crate) const NO_CONNECTION: &str = "The workspace has too many concurrent requests, including long polls, uploads and downloads. \

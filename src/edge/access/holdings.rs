@@ -9,9 +9,9 @@ use cluster::model::{Asset, AssetId, AssetKind, IdempotencyRow, NewAsset};
 use super::quota::stored;
 use super::reservations::Reserved;
 use super::reserve::queue_full;
-use crate::edge::context::Edge;
-use crate::edge::creation::is_replayable;
-use crate::edge::error::{ApiError, Code};
+use crate::context::Edge;
+use crate::creation::is_replayable;
+use crate::error::{ApiError, Code};
 
 /// Nobody knows the length of an import before it is there. Until then it counts as a tenth of the
 /// quota, and at most as this many bytes: so few can be begun just below the line, and a small quota

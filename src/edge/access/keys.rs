@@ -3,12 +3,12 @@
 use cluster::command::{Command, Outcome, Rejection};
 use cluster::model::{ApiKey, KeyId};
 
-use crate::edge::context::Edge;
-use crate::edge::error::ApiError;
+use crate::context::Edge;
+use crate::error::ApiError;
 
 impl Edge {
     /// Commits a new key, and returns it as stored.
-    pub(in crate::edge) async fn create_key(&self, key: ApiKey) -> Result<ApiKey, ApiError> {
+    pub(crate) async fn create_key(&self, key: ApiKey) -> Result<ApiKey, ApiError> {
         let (id, is_admin) = (key.id, key.is_admin);
         match self.propose(Command::CreateKey(key)).await? {
             Outcome::Accepted => {}
@@ -23,7 +23,7 @@ impl Edge {
     }
 
     /// Revokes a key, and waits until this server rejects it.
-    pub(in crate::edge) async fn revoke_key(&self, id: KeyId) -> Result<(), ApiError> {
+    pub(crate) async fn revoke_key(&self, id: KeyId) -> Result<(), ApiError> {
         match self.propose(Command::RevokeKey { key: id }).await? {
             Outcome::Accepted => {}
             Outcome::Rejected(Rejection::UnknownKey) => return Err(ApiError::not_found("key")),

@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use super::bucket::{Buckets, Holder, Level, Rate};
 use super::shared_buckets::{Act, RedisAddress, SharedBuckets};
-use crate::edge::context::Parts;
+use crate::context::Parts;
 use crate::telemetry::metrics;
 
 /// Holds clients to a rate.
@@ -33,7 +33,7 @@ impl fmt::Debug for Limiter {
 
 impl Limiter {
     /// As the operator decided; none for no limit.
-    pub(in crate::edge) fn of(parts: &Parts) -> Option<Self> {
+    pub(crate) fn of(parts: &Parts) -> Option<Self> {
         let limits = &parts.config.limits;
         let rate = Rate::new(limits.requests_per_minute, limits.burst)?;
         let Some(redis) = &parts.config.redis else {

@@ -12,10 +12,10 @@ use axum::response::{IntoResponse, Response};
 
 use super::bucket::{Holder, Level, Rate};
 use super::caller::Client;
-use crate::edge::context::Edge;
-use crate::edge::creation;
-use crate::edge::error::{ApiError, Code};
-use crate::edge::extract::idempotency_key;
+use crate::context::Edge;
+use crate::creation;
+use crate::error::{ApiError, Code};
+use crate::extract::idempotency_key;
 
 const RATE_LIMIT: HeaderName = HeaderName::from_static("ratelimit");
 const RATE_LIMIT_POLICY: HeaderName = HeaderName::from_static("ratelimit-policy");

@@ -7,8 +7,8 @@ use std::net::{IpAddr, SocketAddr};
 use axum::http::header::{self, HeaderName};
 use axum::http::{HeaderMap, Uri, uri};
 
-use crate::edge::config::{Access, EdgeConfig};
-use crate::edge::error::{ApiError, Code};
+use crate::config::{Access, EdgeConfig};
+use crate::error::{ApiError, Code};
 
 impl Access {
     /// Whether a server may begin to serve. A listener that others reach needs a key, or a

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use cluster::State;
 use cluster::model::{Day, LogTime};
 
-use crate::edge::context::Shared;
-use crate::edge::error::{ApiError, Code};
+use crate::context::Shared;
+use crate::error::{ApiError, Code};
 use crate::store::Purpose;
 
 /// Days that a quota is for, today included.

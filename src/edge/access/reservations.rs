@@ -6,7 +6,7 @@
 //! reserved between a look at the reservations and the next one. Who checks reads reservations
 //! first and applied state after that: what is no longer reserved by then is in the state.
 //!
-//! [`Edge::in_turn`]: crate::edge::context::Edge::in_turn
+//! [`Edge::in_turn`]: crate::context::Edge::in_turn
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

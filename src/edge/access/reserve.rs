@@ -15,9 +15,9 @@ use futures::{StreamExt, TryStreamExt};
 use super::holdings::within_bytes;
 use super::quota::{MILLIS_PER_MINUTE, exceeded, finished_millis, within_share};
 use super::reservations::Reserved;
-use crate::edge::context::Edge;
-use crate::edge::creation::is_replayable;
-use crate::edge::error::{ApiError, Code};
+use crate::context::Edge;
+use crate::creation::is_replayable;
+use crate::error::{ApiError, Code};
 
 /// Requests that are read from the store at one time, to find out how long their renders are.
 const READS: usize = 16;

@@ -4,7 +4,7 @@
 use cluster::model::KeyId;
 
 use super::caller::is_open;
-use crate::edge::context::Edge;
+use crate::context::Edge;
 
 /// By what a client or an operator was let in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -7,11 +7,11 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::quota::{MILLIS_PER_MINUTE, first_day, stored};
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, ErrorBody};
-use crate::edge::extract::Workspace;
-use crate::edge::params::Params;
-use crate::edge::timestamp::{calendar_month, rfc3339};
+use crate::context::Edge;
+use crate::error::{ApiError, ErrorBody};
+use crate::extract::Workspace;
+use crate::params::Params;
+use crate::timestamp::{calendar_month, rfc3339};
 
 const DEFAULT_DAYS: u32 = 30;
 

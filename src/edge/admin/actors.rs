@@ -3,10 +3,10 @@
 use axum::Json;
 use axum::extract::State;
 
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, ErrorBody};
-use crate::edge::params::Params;
-use crate::edge::ports::ActorBody;
+use crate::context::Edge;
+use crate::error::{ApiError, ErrorBody};
+use crate::params::Params;
+use crate::ports::ActorBody;
 
 /// Get the cluster's supervision trees.
 ///

@@ -6,10 +6,10 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::jobs::found;
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, ErrorBody};
-use crate::edge::extract::RenderId;
-use crate::edge::params::Params;
+use crate::context::Edge;
+use crate::error::{ApiError, ErrorBody};
+use crate::extract::RenderId;
+use crate::params::Params;
 
 /// Digests of the frames passed to the encoder.
 #[derive(Debug, Serialize, ToSchema)]

@@ -4,8 +4,8 @@ use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
-use crate::edge::access;
-use crate::edge::context::Edge;
+use crate::access;
+use crate::context::Edge;
 
 /// Passes operators on, answers others with 401 or 403. A request that changes something waits for
 /// the latest state first, so that a key that was revoked through another server does not work here.

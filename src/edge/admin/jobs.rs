@@ -17,19 +17,19 @@ use utoipa::ToSchema;
 use super::memory;
 use super::tasks::{TaskBody, tasks};
 use super::waiting;
+use crate::access::Standing;
+use crate::body::{RenderErrorBody, TimingBody};
 use crate::composition::{Json, Violation, ViolationCode};
-use crate::edge::access::Standing;
-use crate::edge::body::{RenderErrorBody, TimingBody};
-use crate::edge::context::Edge;
-use crate::edge::describe::timing;
-use crate::edge::error::{ApiError, Code, ErrorBody};
-use crate::edge::extract::{JsonBody, OPERATORS, RenderId};
-use crate::edge::high_water::Reached;
-use crate::edge::pages::PageRequest;
-use crate::edge::params::Params;
-use crate::edge::renders::{end, submit_again};
-use crate::edge::status;
-use crate::edge::timestamp::rfc3339;
+use crate::context::Edge;
+use crate::describe::timing;
+use crate::error::{ApiError, Code, ErrorBody};
+use crate::extract::{JsonBody, OPERATORS, RenderId};
+use crate::high_water::Reached;
+use crate::pages::PageRequest;
+use crate::params::Params;
+use crate::renders::{end, submit_again};
+use crate::status;
+use crate::timestamp::rfc3339;
 
 /// A job: the operator's view of a render, ingest or delivery.
 #[derive(Debug, Serialize, ToSchema)]

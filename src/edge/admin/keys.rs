@@ -11,14 +11,14 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
+use crate::access::draw_key;
 use crate::composition::{Json, Violation, ViolationCode};
-use crate::edge::access::draw_key;
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, ErrorBody};
-use crate::edge::extract::{JsonBody, OPERATORS};
-use crate::edge::params::Params;
-use crate::edge::timestamp::rfc3339;
-use crate::settings::is_workspace_name;
+use crate::context::Edge;
+use crate::error::{ApiError, ErrorBody};
+use crate::extract::{JsonBody, OPERATORS};
+use crate::params::Params;
+use crate::timestamp::rfc3339;
+use cluster::model::is_workspace_name;
 
 const DEFAULT_WORKSPACE: &str = "default";
 
@@ -241,7 +241,7 @@ fn is_key_name(name: &str) -> bool {
 }
 
 /// A violation in a request to create a key.
-pub(in crate::edge) fn violation(path: &str, code: ViolationCode, message: &str) -> Violation {
+pub(crate) fn violation(path: &str, code: ViolationCode, message: &str) -> Violation {
     Violation {
         path: path.to_owned(),
         code,

@@ -19,11 +19,11 @@ const BYTES: u64 = 16 << 20;
 const JOBS: usize = 1024;
 
 /// Jobs with their tasks, as last seen.
-pub(in crate::edge) type JobMemory = Cache<JobId, Seen, Bytes>;
+pub(crate) type JobMemory = Cache<JobId, Seen, Bytes>;
 
 /// A job as last seen, and about how many bytes of memory it takes.
 #[derive(Debug, Clone)]
-pub(in crate::edge) struct Seen {
+pub(crate) struct Seen {
     job: Arc<Job>,
     bytes: u64,
 }
@@ -42,7 +42,7 @@ impl Seen {
 
 /// Weighs jobs by the memory they take.
 #[derive(Debug, Clone)]
-pub(in crate::edge) struct Bytes;
+pub(crate) struct Bytes;
 
 impl Weighter<JobId, Seen> for Bytes {
     fn weight(&self, _: &JobId, seen: &Seen) -> u64 {
@@ -51,7 +51,7 @@ impl Weighter<JobId, Seen> for Bytes {
 }
 
 /// An empty memory.
-pub(in crate::edge) fn empty() -> JobMemory {
+pub(crate) fn empty() -> JobMemory {
     Cache::with_weighter(JOBS, BYTES, Bytes)
 }
 

@@ -8,10 +8,10 @@ use cluster::model::{NodeId, NodeInfo, NodeState};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, Code, ErrorBody};
-use crate::edge::params::Params;
-use crate::edge::ports::{NodeDetails, NodeHealth, NodeSight};
+use crate::context::Edge;
+use crate::error::{ApiError, Code, ErrorBody};
+use crate::params::Params;
+use crate::ports::{NodeDetails, NodeHealth, NodeSight};
 
 /// The nodes of the cluster.
 #[derive(Debug, Serialize, ToSchema)]

@@ -6,12 +6,12 @@ use cluster::model::{JobStatus, LogTime};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, ErrorBody};
-use crate::edge::extract::OPERATORS;
-use crate::edge::ops::longest_wait;
-use crate::edge::params::Params;
-use crate::edge::timestamp::rfc3339;
+use crate::context::Edge;
+use crate::error::{ApiError, ErrorBody};
+use crate::extract::OPERATORS;
+use crate::ops::longest_wait;
+use crate::params::Params;
+use crate::timestamp::rfc3339;
 
 const MINUTE: u64 = 60_000;
 /// A render ends within 24 hours, so none that is older has finished in the last one.

@@ -7,12 +7,12 @@ use axum::extract::{Path, State};
 use cluster::coordinator::ChangeError;
 use cluster::model::NodeId;
 
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, Code, ErrorBody};
-use crate::edge::params::Params;
-use crate::edge::ports::{FormerSecretBody, RaftBody};
-use crate::edge::timestamp::rfc3339;
-use crate::edge::uploads::UPLOAD_TTL;
+use crate::context::Edge;
+use crate::error::{ApiError, Code, ErrorBody};
+use crate::params::Params;
+use crate::ports::{FormerSecretBody, RaftBody};
+use crate::timestamp::rfc3339;
+use crate::uploads::UPLOAD_TTL;
 use crate::webhook::{SEALING_KEY_FILE, stored_secrets};
 
 /// Get the Raft group's state.

@@ -9,11 +9,11 @@ use cluster::state::Job;
 use serde_json::Value;
 
 use super::jobs::found;
-use crate::edge::body::RenderBody;
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, ErrorBody};
-use crate::edge::extract::{OPERATORS, RenderId};
-use crate::edge::params::Params;
+use crate::body::RenderBody;
+use crate::context::Edge;
+use crate::error::{ApiError, ErrorBody};
+use crate::extract::{OPERATORS, RenderId};
+use crate::params::Params;
 use crate::plan::RequestObject;
 use crate::store::StoreError;
 

@@ -5,7 +5,7 @@ use cluster::state::{Job, Task, TaskPhase};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::edge::timestamp::rfc3339;
+use crate::timestamp::rfc3339;
 
 /// A task: the unit of work leased to a node.
 #[derive(Debug, Serialize, ToSchema)]

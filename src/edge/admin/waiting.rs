@@ -7,7 +7,7 @@ use cluster::State;
 use cluster::model::{JobStatus, NodeId, NodeInfo, NodeState};
 use cluster::state::{Job, TaskPhase};
 
-use crate::edge::ports::{NodeHealth, NodeSight};
+use crate::ports::{NodeHealth, NodeSight};
 
 /// Why nothing of an active job runs, or `None` if something does. Of each workspace
 /// `concurrent` renders go on at once; 0: as many as there are slots for. `sights` are the nodes

@@ -4,9 +4,9 @@ use cluster::model::{Asset, AssetStatus};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::edge::assets::{AssetErrorBody, ProbeBody, status_name};
-use crate::edge::context::Shared;
-use crate::edge::timestamp::rfc3339;
+use crate::assets::{AssetErrorBody, ProbeBody, status_name};
+use crate::context::Shared;
+use crate::timestamp::rfc3339;
 
 /// An import.
 #[derive(Debug, Serialize, ToSchema)]
@@ -60,7 +60,7 @@ pub(crate) struct ImportListBody {
 
 impl Shared {
     /// The import as its client reads it.
-    pub(in crate::edge) fn describe_import(&self, asset: &Asset) -> ImportBody {
+    pub(crate) fn describe_import(&self, asset: &Asset) -> ImportBody {
         let taken = asset.ingested.as_ref();
         let progress = match asset.status {
             AssetStatus::Ready => Some(1.0),

@@ -6,13 +6,13 @@ use axum::response::Response;
 use cluster::model::{AssetKind, NewAsset};
 
 use super::body::ImportBody;
+use crate::assets::Created;
 use crate::composition::{Json, validate_import};
-use crate::edge::assets::Created;
-use crate::edge::context::Edge;
-use crate::edge::creation::{Creation, Prologue};
-use crate::edge::error::{ApiError, ErrorBody};
-use crate::edge::extract::{JsonBody, Workspace};
-use crate::edge::params::Params;
+use crate::context::Edge;
+use crate::creation::{Creation, Prologue};
+use crate::error::{ApiError, ErrorBody};
+use crate::extract::{JsonBody, Workspace};
+use crate::params::Params;
 
 const SCOPE: &str = "POST /v1/imports";
 
@@ -29,7 +29,7 @@ const SCOPE: &str = "POST /v1/imports";
         ("Idempotency-Key" = Option<String>, Header, nullable = false, min_length = 1, max_length = 255,
             description = "1 to 255 printable ASCII characters; valid for 24 hours"),
     ),
-    request_body(content = crate::edge::openapi::ImportRequest, content_type = "application/json"),
+    request_body(content = crate::openapi::ImportRequest, content_type = "application/json"),
     responses(
         (status = 202, body = ImportBody, description = "A new import, processing"),
         (status = 200, body = ImportBody, description = "Idempotent replay: the existing import",

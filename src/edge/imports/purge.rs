@@ -4,11 +4,11 @@ use axum::Json;
 use axum::extract::State;
 
 use super::body::ImportBody;
-use crate::edge::assets::ImportId;
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, ErrorBody};
-use crate::edge::extract::Workspace;
-use crate::edge::params::Params;
+use crate::assets::ImportId;
+use crate::context::Edge;
+use crate::error::{ApiError, ErrorBody};
+use crate::extract::Workspace;
+use crate::params::Params;
 
 /// Delete a ready or failed import, with its file.
 #[utoipa::path(

@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 
 use super::BEARER;
 use super::schemas::reference;
-use crate::edge::access::APPLIED_INDEX;
-use crate::edge::error::Code;
+use crate::access::APPLIED_INDEX;
+use crate::error::Code;
 
 /// Adds the response headers and one error response per HTTP status to `components`.
 pub(super) fn add_components(components: &mut Value) {

@@ -10,7 +10,7 @@ use axum::response::{Html, IntoResponse, Response};
 use utoipa_swagger_ui::Config;
 
 use super::Document;
-use crate::edge::error::{ApiError, ErrorBody};
+use crate::error::{ApiError, ErrorBody};
 
 /// Users type API keys into the viewer, so it may neither load from nor send to another origin.
 /// Swagger UI needs inline styles, `data:` icons and `blob:` URLs for image responses.

@@ -2,11 +2,11 @@
 
 use cluster::model::JobStatus;
 
-use crate::edge::body::RenderBody;
-use crate::edge::status::FIRST_STAGE;
+use crate::body::RenderBody;
+use crate::status::FIRST_STAGE;
 
 /// Takes back what came after `status`, one that is not final.
-pub(in crate::edge) fn as_of(body: &mut RenderBody, status: JobStatus) {
+pub(crate) fn as_of(body: &mut RenderBody, status: JobStatus) {
     body.status = status.name();
     body.finished_at = None;
     body.completed_at = None;

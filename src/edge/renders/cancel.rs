@@ -5,11 +5,11 @@ use axum::extract::State;
 use cluster::command::{Command, Outcome, Rejection};
 use cluster::model::JobId;
 
-use crate::edge::body::RenderBody;
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, Code, ErrorBody};
-use crate::edge::extract::{RenderId, Workspace};
-use crate::edge::params::Params;
+use crate::body::RenderBody;
+use crate::context::Edge;
+use crate::error::{ApiError, Code, ErrorBody};
+use crate::extract::{RenderId, Workspace};
+use crate::params::Params;
 
 /// Cancel a render.
 ///

@@ -6,13 +6,13 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use cluster::model::JobStatus;
 
-use crate::edge::body::DownloadBody;
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, Code, ErrorBody};
-use crate::edge::extract::{RenderId, Workspace};
-use crate::edge::params::Params;
-use crate::edge::signing::FilePart;
-use crate::edge::timestamp::rfc3339;
+use crate::body::DownloadBody;
+use crate::context::Edge;
+use crate::error::{ApiError, Code, ErrorBody};
+use crate::extract::{RenderId, Workspace};
+use crate::params::Params;
+use crate::signing::FilePart;
+use crate::timestamp::rfc3339;
 
 /// Download a render's output.
 ///

@@ -18,14 +18,14 @@ use futures::future::BoxFuture;
 use serde::Serialize;
 
 use super::log::{Logged, What, beginning, events_after, is_over};
-use crate::edge::access::Standing;
-use crate::edge::changes::Watch;
-use crate::edge::context::{Edge, Shared};
-use crate::edge::error::{ApiError, ErrorBody};
-use crate::edge::event_body::{RenderEventBody, SegmentEventBody, StatusEventBody};
-use crate::edge::extract::{Caller, RenderId};
-use crate::edge::params::Params;
-use crate::edge::places::Place;
+use crate::access::Standing;
+use crate::changes::Watch;
+use crate::context::{Edge, Shared};
+use crate::error::{ApiError, ErrorBody};
+use crate::event_body::{RenderEventBody, SegmentEventBody, StatusEventBody};
+use crate::extract::{Caller, RenderId};
+use crate::params::Params;
+use crate::places::Place;
 use crate::telemetry::metrics::Waiting;
 
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");

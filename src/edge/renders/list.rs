@@ -3,13 +3,13 @@
 use axum::extract::State;
 use axum::response::Response;
 
-use crate::edge::body::RenderListBody;
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, ErrorBody};
-use crate::edge::extract::Caller;
-use crate::edge::pages::PageRequest;
-use crate::edge::params::Params;
-use crate::edge::status;
+use crate::body::RenderListBody;
+use crate::context::Edge;
+use crate::error::{ApiError, ErrorBody};
+use crate::extract::Caller;
+use crate::pages::PageRequest;
+use crate::params::Params;
+use crate::status;
 
 /// List renders, newest first.
 ///

@@ -4,11 +4,11 @@ use axum::Json;
 use axum::extract::State;
 use cluster::command::{Command, Outcome, Rejection};
 
-use crate::edge::body::RenderBody;
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, Code, ErrorBody};
-use crate::edge::extract::{RenderId, Workspace};
-use crate::edge::params::Params;
+use crate::body::RenderBody;
+use crate::context::Edge;
+use crate::error::{ApiError, Code, ErrorBody};
+use crate::extract::{RenderId, Workspace};
+use crate::params::Params;
 use crate::store;
 
 /// Purge a finished render.

@@ -8,12 +8,12 @@ use axum::extract::State;
 use cluster::model::JobId;
 use cluster::state::Job;
 
-use crate::edge::access::Client;
-use crate::edge::body::RenderBody;
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, ErrorBody};
-use crate::edge::extract::{Caller, RenderId};
-use crate::edge::params::Params;
+use crate::access::Client;
+use crate::body::RenderBody;
+use crate::context::Edge;
+use crate::error::{ApiError, ErrorBody};
+use crate::extract::{Caller, RenderId};
+use crate::params::Params;
 use crate::telemetry::metrics::Waiting;
 
 /// Longest wait a request may ask for, in seconds.

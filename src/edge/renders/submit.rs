@@ -14,21 +14,21 @@ use cluster::model::{
 };
 use cluster::state::Job;
 
+use crate::accepted::AcceptedRequest;
+use crate::access::{ComingRender, reserve};
+use crate::body::RenderBody;
 use crate::composition::{Composition, Json, Warning, canonical_bytes};
-use crate::edge::accepted::AcceptedRequest;
-use crate::edge::access::{ComingRender, reserve};
-use crate::edge::body::RenderBody;
-use crate::edge::context::Edge;
-use crate::edge::creation::{Creation, Prologue, conflict, replayed};
-use crate::edge::error::{ApiError, Code, ErrorBody};
-use crate::edge::extract::{JsonBody, Workspace};
-use crate::edge::params::Params;
-use crate::edge::renders::as_of;
-use crate::edge::uploads::notice_arrival;
+use crate::context::Edge;
+use crate::creation::{Creation, Prologue, conflict, replayed};
+use crate::error::{ApiError, Code, ErrorBody};
+use crate::extract::{JsonBody, Workspace};
+use crate::params::Params;
 use crate::plan::RequestObject;
 use crate::plan::{assets_used, has_remote_sources};
+use crate::renders::as_of;
 use crate::store::{StoreError, keys};
 use crate::telemetry::metrics::{self, Submission as Submitted};
+use crate::uploads::notice_arrival;
 
 /// What a key's scope is called: it counts for this method and path only.
 const SCOPE: &str = "POST /v1/renders";
@@ -46,7 +46,7 @@ const SCOPE: &str = "POST /v1/renders";
         ("Idempotency-Key" = Option<String>, Header, nullable = false, min_length = 1, max_length = 255,
             description = "1 to 255 printable ASCII characters; valid for 24 hours"),
     ),
-    request_body(content = crate::edge::openapi::Composition, content_type = "application/json"),
+    request_body(content = crate::openapi::Composition, content_type = "application/json"),
     responses(
         (status = 202, body = RenderBody, description = "A new render, queued"),
         (status = 200, body = RenderBody, description = "Idempotent replay: the existing render",

@@ -10,8 +10,8 @@ use futures::FutureExt;
 use tokio::net::TcpStream;
 
 use super::peers::Refused;
-use crate::edge::envelope::{MAX_URI, REQUEST_ID, fresh_request_id};
-use crate::edge::error::{ApiError, Code};
+use crate::envelope::{MAX_URI, REQUEST_ID, fresh_request_id};
+use crate::error::{ApiError, Code};
 use crate::telemetry::metrics;
 
 /// Why a request cannot be read, known from the status that hyper would answer with.

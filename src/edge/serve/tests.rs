@@ -5,7 +5,7 @@ use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use super::*;
-use crate::edge::envelope;
+use crate::envelope;
 
 /// Nothing a test waits for takes longer.
 const LIMIT: Duration = Duration::from_secs(60);

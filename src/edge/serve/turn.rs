@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU8, Ordering};
 
 use axum::body::Body;
 
-use crate::edge::held_body::HeldBody;
+use crate::held_body::HeldBody;
 
 /// No request is being answered.
 const IDLE: u8 = 0;

@@ -8,10 +8,10 @@ use utoipa::ToSchema;
 
 use super::arrival::{part_length, parts_there};
 use super::links::Piece;
-use crate::edge::assets::{AssetErrorBody, ProbeBody, status_name};
-use crate::edge::context::Shared;
-use crate::edge::error::ApiError;
-use crate::edge::timestamp::rfc3339;
+use crate::assets::{AssetErrorBody, ProbeBody, status_name};
+use crate::context::Shared;
+use crate::error::ApiError;
+use crate::timestamp::rfc3339;
 
 /// An upload.
 #[derive(Debug, Serialize, ToSchema)]
@@ -85,10 +85,7 @@ pub(crate) struct UploadListBody {
 
 impl Shared {
     /// The upload as its client reads it, with fresh links.
-    pub(in crate::edge) async fn describe_upload(
-        &self,
-        asset: &Asset,
-    ) -> Result<UploadBody, ApiError> {
+    pub(crate) async fn describe_upload(&self, asset: &Asset) -> Result<UploadBody, ApiError> {
         let mut body = self.describe_upload_item(asset).await?;
         if let (AssetStatus::Pending, Some(layout)) = (asset.status, asset.new.parts) {
             body.parts = Some(self.describe_parts(asset, layout.count).await?);

@@ -16,12 +16,12 @@ use super::body::UploadBody;
 use super::links::Piece;
 use super::read::{is_pending, settled, unexpected};
 use super::receive::{BodyLength, announced, receive};
+use crate::access::reserve_body;
 use crate::composition::ContentType;
-use crate::edge::access::reserve_body;
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, Code, ErrorBody};
-use crate::edge::params::Params;
-use crate::edge::signing::Claim;
+use crate::context::Edge;
+use crate::error::{ApiError, Code, ErrorBody};
+use crate::params::Params;
+use crate::signing::Claim;
 use crate::store::keys;
 
 /// Why a body is refused while others of its workspace arrive.

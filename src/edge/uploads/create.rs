@@ -8,13 +8,13 @@ use axum::response::{IntoResponse, Response};
 use cluster::model::{AssetKind, NewAsset, PartLayout};
 
 use super::body::UploadBody;
+use crate::assets::Created;
 use crate::composition::{Json, Named, UploadRequest, Violation, ViolationCode, validate_upload};
-use crate::edge::assets::Created;
-use crate::edge::context::Edge;
-use crate::edge::creation::{Creation, Prologue};
-use crate::edge::error::{ApiError, ErrorBody};
-use crate::edge::extract::{JsonBody, Workspace};
-use crate::edge::params::Params;
+use crate::context::Edge;
+use crate::creation::{Creation, Prologue};
+use crate::error::{ApiError, ErrorBody};
+use crate::extract::{JsonBody, Workspace};
+use crate::params::Params;
 
 const SCOPE: &str = "POST /v1/uploads";
 
@@ -44,7 +44,7 @@ const MOST_PARTS: u64 = 1000;
         ("Idempotency-Key" = Option<String>, Header, nullable = false, min_length = 1, max_length = 255,
             description = "1 to 255 printable ASCII characters; valid for 24 hours"),
     ),
-    request_body(content = crate::edge::openapi::UploadRequest, content_type = "application/json"),
+    request_body(content = crate::openapi::UploadRequest, content_type = "application/json"),
     responses(
         (status = 201, body = UploadBody, description = "A new upload, pending"),
         (status = 200, body = UploadBody, description = "Idempotent replay: the existing upload",

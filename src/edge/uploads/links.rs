@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use cluster::model::{Asset, AssetId};
 
-use crate::edge::context::Shared;
-use crate::edge::error::ApiError;
-use crate::edge::signing::{Claim, signed_query};
+use crate::context::Shared;
+use crate::error::ApiError;
+use crate::signing::{Claim, signed_query};
 use crate::store::{Presign, keys};
 
 /// What is put: the whole file, or one of its parts, counted from 1.

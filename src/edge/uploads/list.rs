@@ -5,11 +5,11 @@ use axum::response::Response;
 use cluster::model::{Asset, AssetKind, AssetStatus};
 
 use super::body::UploadListBody;
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, ErrorBody};
-use crate::edge::extract::Caller;
-use crate::edge::pages::PageRequest;
-use crate::edge::params::Params;
+use crate::context::Edge;
+use crate::error::{ApiError, ErrorBody};
+use crate::extract::Caller;
+use crate::pages::PageRequest;
+use crate::params::Params;
 
 const STATUSES: [(&str, AssetStatus); 4] = [
     ("pending", AssetStatus::Pending),

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use futures::StreamExt;
 use tokio::time::Instant;
 
-use crate::edge::error::{ApiError, Code};
+use crate::error::{ApiError, Code};
 
 /// Time spent waiting in which enough must come.
 const WINDOW: Duration = Duration::from_secs(30);

@@ -4,11 +4,11 @@ use axum::Json;
 use axum::extract::State;
 
 use super::body::UploadBody;
-use crate::edge::assets::UploadId;
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, ErrorBody};
-use crate::edge::extract::Workspace;
-use crate::edge::params::Params;
+use crate::assets::UploadId;
+use crate::context::Edge;
+use crate::error::{ApiError, ErrorBody};
+use crate::extract::Workspace;
+use crate::params::Params;
 
 /// Delete a ready or failed upload, with its file.
 #[utoipa::path(

@@ -7,11 +7,11 @@ use cluster::model::{Arrival, Asset, AssetStatus};
 
 use super::arrival::{notice_arrival, part_length, parts_there};
 use super::body::UploadBody;
-use crate::edge::assets::{UploadId, status_name};
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, Code, ErrorBody};
-use crate::edge::extract::Workspace;
-use crate::edge::params::Params;
+use crate::assets::{UploadId, status_name};
+use crate::context::Edge;
+use crate::error::{ApiError, Code, ErrorBody};
+use crate::extract::Workspace;
+use crate::params::Params;
 use crate::store::keys;
 
 /// Get an upload.

@@ -13,8 +13,8 @@ use futures::stream::{self, BoxStream};
 use super::pace::Pace;
 use super::read::{is_pending, settled};
 use crate::composition::{Violation, ViolationCode};
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, Code};
+use crate::context::Edge;
+use crate::error::{ApiError, Code};
 use crate::store::StoreError;
 
 /// The length that a body must have.

@@ -10,12 +10,12 @@ use utoipa::ToSchema;
 
 use super::body::{STATUSES, goes_to, next_attempt, status_name};
 use super::{WebhookId, endpoint};
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, ErrorBody};
-use crate::edge::extract::Caller;
-use crate::edge::pages::PageRequest;
-use crate::edge::params::Params;
-use crate::edge::timestamp::rfc3339;
+use crate::context::Edge;
+use crate::error::{ApiError, ErrorBody};
+use crate::extract::Caller;
+use crate::pages::PageRequest;
+use crate::params::Params;
+use crate::timestamp::rfc3339;
 
 const DEFAULT_LIMIT: usize = 50;
 

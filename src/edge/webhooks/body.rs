@@ -5,7 +5,7 @@ use cluster::model::{Delivery, DeliveryStatus, Endpoint, LogTime, Subject, Targe
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::edge::timestamp::rfc3339;
+use crate::timestamp::rfc3339;
 
 /// The statuses of deliveries with their names.
 pub(super) const STATUSES: [(&str, DeliveryStatus); 4] = [

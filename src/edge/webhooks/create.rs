@@ -8,10 +8,10 @@ use cluster::model::{Endpoint, EndpointId, EventKind, LogTime, Secret};
 
 use super::body::WebhookBody;
 use crate::composition::{Chosen, Named, validate_webhook};
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, Code, ErrorBody};
-use crate::edge::extract::{JsonBody, Workspace};
-use crate::edge::params::Params;
+use crate::context::Edge;
+use crate::error::{ApiError, Code, ErrorBody};
+use crate::extract::{JsonBody, Workspace};
+use crate::params::Params;
 use crate::webhook::{fresh_secret, text_of};
 
 /// Create a webhook endpoint.
@@ -23,7 +23,7 @@ use crate::webhook::{fresh_secret, text_of};
     path = "/v1/webhooks",
     tag = "webhooks",
     operation_id = "create_webhook",
-    request_body(content = crate::edge::openapi::WebhookRequestBody, content_type = "application/json"),
+    request_body(content = crate::openapi::WebhookRequestBody, content_type = "application/json"),
     responses(
         (status = 201, body = WebhookBody, description = "The endpoint, with its secret"),
         (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`"),

@@ -12,12 +12,12 @@ use cluster::model::{Delivery, DeliveryId, DeliveryStatus};
 
 use super::body::{DeliveryBody, DeliveryListBody, STATUSES, goes_to};
 use super::{DeliveryOf, WebhookId, endpoint};
-use crate::edge::access::Standing;
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, Code, ErrorBody};
-use crate::edge::extract::{Caller, Workspace};
-use crate::edge::pages::PageRequest;
-use crate::edge::params::Params;
+use crate::access::Standing;
+use crate::context::Edge;
+use crate::error::{ApiError, Code, ErrorBody};
+use crate::extract::{Caller, Workspace};
+use crate::pages::PageRequest;
+use crate::params::Params;
 
 /// List an endpoint's deliveries, newest first.
 #[utoipa::path(

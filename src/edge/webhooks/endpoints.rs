@@ -11,10 +11,10 @@ use cluster::model::{Endpoint, EndpointId, LogTime, Target};
 
 use super::body::{TestBody, WebhookBody, WebhookListBody};
 use super::{WebhookId, endpoint};
-use crate::edge::context::Edge;
-use crate::edge::error::{ApiError, ErrorBody};
-use crate::edge::extract::Workspace;
-use crate::edge::params::Params;
+use crate::context::Edge;
+use crate::error::{ApiError, ErrorBody};
+use crate::extract::Workspace;
+use crate::params::Params;
 
 /// List the workspace's webhook endpoints.
 #[utoipa::path(

@@ -8,12 +8,12 @@ use cluster::state::Job;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::edge::body::RenderBody;
-use crate::edge::context::{Edge, Shared};
-use crate::edge::error::ApiError;
-use crate::edge::renders::as_of;
-use crate::edge::timestamp::rfc3339;
+use crate::body::RenderBody;
+use crate::context::{Edge, Shared};
+use crate::error::ApiError;
+use crate::renders::as_of;
 use crate::store::{StoreError, keys};
+use crate::timestamp::rfc3339;
 use crate::webhook::Message;
 
 #[derive(Serialize)]

@@ -7,6 +7,7 @@ mod deliveries;
 mod endpoints;
 mod event;
 mod secret;
+mod sender;
 
 use axum::extract::{FromRequestParts, RawPathParams};
 use axum::http::request::Parts;
@@ -26,6 +27,7 @@ pub(super) use endpoints::{
     __path_delete, __path_list, __path_read, __path_test, delete, list, read, test,
 };
 pub(super) use secret::{__path_rotate, __path_secret, rotate, secret};
+pub use sender::HttpWebhooks;
 
 /// The endpoint id of a path. Text that is not an id is a 404.
 #[derive(Debug, Clone, Copy)]

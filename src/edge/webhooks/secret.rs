@@ -8,10 +8,10 @@ use cluster::model::{Endpoint, Sealed, Secret};
 use super::body::{SecretBody, WebhookBody};
 use super::endpoints::describe;
 use super::{WebhookId, endpoint};
-use crate::edge::context::{Edge, Shared};
-use crate::edge::error::{ApiError, Code, ErrorBody};
-use crate::edge::extract::Workspace;
-use crate::edge::params::Params;
+use crate::context::{Edge, Shared};
+use crate::error::{ApiError, Code, ErrorBody};
+use crate::extract::Workspace;
+use crate::params::Params;
 use crate::webhook::{fresh_secret, text_of};
 
 /// How long the former secret signs beside the new one (API.md §7).

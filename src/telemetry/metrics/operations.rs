@@ -86,7 +86,7 @@ pub(super) fn register() {
 }
 
 /// `duration` is `None` for a render that never started.
-pub(crate) fn render_finished(
+pub fn render_finished(
     status: &'static str,
     code: Option<&str>,
     queued: Duration,
@@ -105,33 +105,33 @@ pub(crate) fn render_finished(
     }
 }
 
-pub(crate) fn attempt_ended(kind: &'static str, outcome: &'static str) {
+pub fn attempt_ended(kind: &'static str, outcome: &'static str) {
     counter!(ATTEMPTS, "kind" => kind, "outcome" => outcome).increment(1);
 }
 
-pub(crate) fn task_duration(kind: &'static str, duration: Duration) {
+pub fn task_duration(kind: &'static str, duration: Duration) {
     histogram!(TASK_SECONDS, "kind" => kind).record(duration);
 }
 
-pub(crate) fn lease_expired() {
+pub fn lease_expired() {
     counter!(LEASE_EXPIRIES).increment(1);
 }
 
-pub(crate) fn worker_died(cause: &'static str) {
+pub fn worker_died(cause: &'static str) {
     counter!(WORKER_DEATHS, "cause" => cause).increment(1);
 }
 
-pub(crate) fn leader_changed() {
+pub fn leader_changed() {
     counter!(LEADER_CHANGES).increment(1);
 }
 
 /// `None` becomes NaN, which no alert matches: the recorder cannot drop the series of a removed member.
-pub(crate) fn member(address: &str, is_up: Option<bool>, lag: Option<u64>) {
+pub fn member(address: &str, is_up: Option<bool>, lag: Option<u64>) {
     gauge!(MEMBER_UP, "member" => address.to_owned()).set(is_up.map_or(f64::NAN, f64::from));
     gauge!(MEMBER_LAG, "member" => address.to_owned()).set(lag.map_or(f64::NAN, |lag| lag as f64));
 }
 
-pub(crate) fn quorum(has_quorum: bool, failure_tolerance: usize) {
+pub fn quorum(has_quorum: bool, failure_tolerance: usize) {
     gauge!(QUORUM).set(f64::from(has_quorum));
     gauge!(TOLERANCE).set(failure_tolerance as f64);
 }

@@ -20,9 +20,9 @@ use rustix::process::{Signal, getpid, getppid, kill_process, set_parent_process_
 pub use run::{Meter, Run};
 pub use serve::{ServeError, serve};
 
-use crate::worker::sandbox;
-use crate::worker::settings::WorkerSettings;
-use crate::worker::tools::Tools;
+use crate::sandbox;
+use crate::settings::WorkerSettings;
+use crate::tools::Tools;
 
 /// Runs `framelane worker` to its end: 0 when the parent closed the pipe.
 pub fn run() -> ExitCode {

@@ -8,8 +8,8 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use actors::protocol::{FromWorker, ProtocolError, write_message};
 use cluster::model::Failure;
 
-use crate::worker::failure;
-use crate::worker::order::{self, Made};
+use crate::failure;
+use crate::order::{self, Made};
 
 /// The way to the parent, shared by the work and the ticker.
 pub(super) struct Wire<W> {
@@ -160,7 +160,7 @@ impl Run {
     }
 
     /// A run without a parent: what it sends is added to `into`.
-    pub(in crate::worker) fn collecting(into: Arc<Mutex<Vec<FromWorker>>>) -> Self {
+    pub(crate) fn collecting(into: Arc<Mutex<Vec<FromWorker>>>) -> Self {
         let send = move |message: &FromWorker| {
             into.lock()
                 .unwrap_or_else(PoisonError::into_inner)

@@ -13,7 +13,7 @@ use actors::protocol::{FromWorker, ProtocolError, ToWorker, VERSION, read_messag
 use cluster::model::Failure;
 
 use super::run::{Position, Run, Wire};
-use crate::worker::failure;
+use crate::failure;
 
 /// Time between two progress messages.
 const TICK: Duration = Duration::from_millis(200);

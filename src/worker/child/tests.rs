@@ -10,8 +10,8 @@ use actors::protocol::{FromWorker, ToWorker, VERSION, read_message, write_messag
 use cluster::model::Failure;
 
 use super::{Run, ServeError, serve};
-use crate::worker::failure;
-use crate::worker::order::{self, Made};
+use crate::failure;
+use crate::order::{self, Made};
 
 /// A child in a thread, with its parent's ends in hand.
 struct Parent {

@@ -18,7 +18,7 @@ use object::read::elf::{FileHeader, ProgramHeader};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use crate::worker::program::OWN;
+use crate::program::OWN;
 
 /// Notes lie behind the program headers, at the beginning of a file.
 const START: u64 = 64 << 10;

@@ -7,8 +7,8 @@ use anyhow::{Context as _, anyhow, ensure};
 
 use super::{RenderFacts, cards};
 use crate::render::{Adapter, Backend};
-use crate::worker::settings::WorkerSettings;
-use crate::worker::{tools, trial};
+use crate::settings::WorkerSettings;
+use crate::{tools, trial};
 
 const TRIAL_TIMEOUT: Duration = Duration::from_secs(60);
 

@@ -8,9 +8,9 @@ use cluster::model::{Failure, PlanFacts};
 use serde::de::DeserializeOwned;
 
 use crate::composition::{SourceKind, Warning};
+use crate::order::PrepareOrder;
 use crate::plan::{self, Findings, Plan};
-use crate::worker::order::PrepareOrder;
-use crate::worker::{damage, failure, loudness};
+use crate::{damage, failure, loudness};
 
 /// Largest file of a worker that is read into memory.
 const LARGEST: u64 = plan::MAX_BYTES as u64;

@@ -9,9 +9,9 @@ use cluster::model::{Artifact, Failure, JobId, ObjectRef};
 use futures::future::BoxFuture;
 
 use super::{Shared, goes_on};
+use crate::failure;
 use crate::plan::RequestObject;
 use crate::store::{ObjectAbout, StoreError, moving_file};
-use crate::worker::failure;
 
 /// A bucket that renders may be delivered to.
 pub trait Bucket: Send + Sync + 'static {

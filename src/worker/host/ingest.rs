@@ -13,11 +13,11 @@ use serde::{Deserialize, Serialize};
 
 use super::{Shared, goes_on, sources};
 use crate::composition::{ContentType, Named as _};
+use crate::failure;
 use crate::media::Report;
 use crate::plan::Probe;
 use crate::store::fetch::{LOOK, Sniffed, sniff};
 use crate::store::{BulkFile, Purpose, StoreError, keys, moving_file};
-use crate::worker::failure;
 use framelane_types::file_kind::mistaken;
 
 /// Time between two looks at how far an import is.

@@ -32,9 +32,12 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 
 pub use deliver::Bucket;
-pub use previews::{FetchedPreview, Preview, PreviewError, PreviewRequest, Previews};
-pub(crate) use segment_cache::SegmentCache;
-pub(crate) use stage::composition as stored_composition;
+pub use framelane_model::preview::{Preview, PreviewError, PreviewRequest};
+pub use previews::{FetchedPreview, Previews};
+#[doc(hidden)]
+pub use segment_cache::SegmentCache;
+#[doc(hidden)]
+pub use stage::composition as stored_composition;
 pub use transfer::{SOURCES_AT_ONCE, fetched_sources};
 pub use transfers::Transfers;
 
@@ -113,11 +116,8 @@ impl Host {
     }
 
     /// Sets what depends on the node's workers, before the host is cloned.
-    pub(crate) fn for_workers(
-        mut self,
-        segments: Option<SegmentCache>,
-        inventory: Inventory,
-    ) -> Self {
+    #[doc(hidden)]
+    pub fn for_workers(mut self, segments: Option<SegmentCache>, inventory: Inventory) -> Self {
         let shared = Arc::get_mut(&mut self.shared).expect("a new host has no clones");
         (shared.segments, shared.inventory) = (segments, inventory);
         self

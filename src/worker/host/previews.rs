@@ -8,21 +8,20 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use actors::WorkerCommand;
-use cluster::model::{AssetId, Failure, ObjectRef};
-use serde::{Deserialize, Serialize};
+use cluster::model::{Failure, ObjectRef};
+use framelane_model::preview::{Preview, PreviewError, PreviewRequest};
 
 use super::single::SingleWorker;
 use super::stage::{Files, Unfinished, asset_object};
 use super::take::take;
-use super::turns::{MAX_PER_WORKSPACE, MAX_TOTAL, Ticket, Turns};
+use super::turns::{Ticket, Turns};
 use super::{Host, Shared, accept, transfer};
-use crate::composition::time::MediaTime;
-use crate::composition::{Composition, SourceUse, Warning};
-use crate::plan::{Placeholder, asset_of};
+use crate::composition::SourceUse;
+use crate::failure;
+use crate::order::{self, FetchedSource, Made, Order, PreviewOrder};
+use crate::plan::asset_of;
+use crate::scratch::RunDirs;
 use crate::store::Purpose;
-use crate::worker::failure;
-use crate::worker::order::{self, FetchedSource, Made, Order, PreviewOrder};
-use crate::worker::scratch::RunDirs;
 
 /// Longest that drawing may take. A frame of a long film may lie far behind a keyframe.
 pub(super) const LIMIT: Duration = Duration::from_secs(60);
@@ -30,72 +29,6 @@ pub(super) const LIMIT: Duration = Duration::from_secs(60);
 const FRESH: Duration = Duration::from_secs(60);
 /// URLs that are remembered.
 const REMEMBERED: usize = 1_000;
-
-/// What is to be drawn.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct PreviewRequest {
-    /// Whose composition it is.
-    pub workspace: String,
-    /// The composition.
-    pub composition: Composition,
-    /// The uploads and imports that it uses.
-    pub assets: Vec<(AssetId, ObjectRef)>,
-    /// The moments, at least one.
-    pub at: Vec<MediaTime>,
-    /// A JPEG instead of a PNG.
-    pub as_jpeg: bool,
-    /// The sources that none of the frames shows. They are not read.
-    #[serde(default)]
-    pub placeholders: Vec<Placeholder>,
-}
-
-impl PreviewRequest {
-    /// The sources that have to be read.
-    pub(crate) fn shown_sources(&self) -> Vec<SourceUse> {
-        let uses = self.composition.source_urls().into_iter().enumerate();
-        let shown = uses.filter(|(index, _)| {
-            self.placeholders
-                .iter()
-                .all(|skipped| skipped.index != *index)
-        });
-        shown.map(|(_, used)| used).collect()
-    }
-}
-
-/// A drawn picture.
-#[derive(Debug, Clone)]
-pub struct Preview {
-    /// The file.
-    pub bytes: Vec<u8>,
-    /// SHA-256 of each frame as it would go to the encoder, in hexadecimal digits.
-    pub digests: Vec<String>,
-    /// Beyond those that validation gave.
-    pub warnings: Vec<Warning>,
-}
-
-/// Why nothing was drawn.
-#[derive(Debug, thiserror::Error)]
-pub enum PreviewError {
-    /// Others wait already.
-    #[error(
-        "the preview queue is full ({} per workspace and {} in all on each render node)",
-        MAX_PER_WORKSPACE,
-        MAX_TOTAL
-    )]
-    Busy,
-    /// No render node answers.
-    #[error("no render node is responding")]
-    Unavailable,
-    /// It cannot be drawn.
-    #[error("{}", .0.message)]
-    Failed(Failure),
-}
-
-impl From<Failure> for PreviewError {
-    fn from(failure: Failure) -> Self {
-        Self::Failed(failure)
-    }
-}
 
 /// A request whose sources are on this node. Its files are removed with it.
 pub struct FetchedPreview {

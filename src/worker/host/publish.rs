@@ -9,12 +9,12 @@ use super::ingest::Taken;
 use super::take::{TakeError, take};
 use super::{Shared, accept, segment_cache, stage};
 use crate::composition::Warning;
+use crate::failure;
+use crate::order::{self, Made, PrepareOrder};
 use crate::plan::{Findings, Plan};
+use crate::scratch::RunDirs;
 use crate::store::{ObjectAbout, keys};
 use crate::telemetry::metrics;
-use crate::worker::failure;
-use crate::worker::order::{self, Made, PrepareOrder};
-use crate::worker::scratch::RunDirs;
 
 /// Longest that joining can have taken: beyond this it is not the truth.
 const LONGEST_JOIN: u64 = 24 * 3600 * 1000;

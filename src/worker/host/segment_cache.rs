@@ -8,20 +8,20 @@ use cluster::model::{Digest, Fingerprint, ObjectRef, TaskKind, TaskOutput};
 use quick_cache::sync::Cache;
 
 use super::Shared;
+use crate::damage::Damage;
 use crate::plan::{ContentDigest, ContentHasher, Plan};
+use crate::segment::encode_settings;
+use crate::settings::WorkerSettings;
 use crate::store::segment_cache::Entry;
 use crate::store::{digest, keys};
 use crate::telemetry::metrics;
-use crate::worker::damage::Damage;
-use crate::worker::segment::encode_settings;
-use crate::worker::settings::WorkerSettings;
 
 /// Parsed plans that stay in memory.
 const PLANS: usize = 16;
 
 /// The segment cache as one node uses it.
 #[derive(Debug)]
-pub(crate) struct SegmentCache {
+pub struct SegmentCache {
     max_bytes: u64,
     /// What this node contributes to the bytes: its fingerprint, `render.frame_digests` and `limits.pixels`.
     salt: (Fingerprint, bool, u64),
@@ -29,11 +29,7 @@ pub(crate) struct SegmentCache {
 
 impl SegmentCache {
     /// `None`: it is turned off.
-    pub(crate) fn new(
-        max_bytes: u64,
-        fingerprint: Fingerprint,
-        workers: &WorkerSettings,
-    ) -> Option<Self> {
+    pub fn new(max_bytes: u64, fingerprint: Fingerprint, workers: &WorkerSettings) -> Option<Self> {
         (max_bytes > 0).then_some(Self {
             max_bytes,
             salt: (fingerprint, workers.frame_digests, workers.pixels),

@@ -17,7 +17,7 @@ use cluster::model::Failure;
 use tokio::sync::oneshot;
 
 use super::turns::Contention;
-use crate::worker::{failure, program};
+use crate::{failure, program};
 
 /// How long it is kept without an order.
 const IDLE: Duration = Duration::from_secs(300);

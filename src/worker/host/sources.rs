@@ -11,10 +11,10 @@ use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _};
 
 use super::transfer::{self, SOURCES_AT_ONCE};
 use super::{Shared, goes_on, segment_cache};
+use crate::failure;
 use crate::store::source_cache::Pinned;
 use crate::store::{StoreError, keys, moving_file};
 use crate::telemetry::metrics;
-use crate::worker::failure;
 
 /// Sources that the leader is told about.
 const MAX_ANNOUNCED: usize = 512;

@@ -18,13 +18,13 @@ use super::ingest::Taken;
 use super::transfer::{self, FetchedSources, SOURCES_AT_ONCE};
 use super::{Shared, sources};
 use crate::composition::{Composition, Json, Limits, SourceUse, validate};
-use crate::plan::{Plan, RequestObject, asset_of};
-use crate::store::{ObjectStore, Purpose, StoreError};
-use crate::worker::failure;
-use crate::worker::order::{
+use crate::failure;
+use crate::order::{
     self, AudioOrder, FetchedSource, IngestOrder, JoinOrder, Order, PrepareOrder, SegmentsOrder,
 };
-use crate::worker::scratch::RunDirs;
+use crate::plan::{Plan, RequestObject, asset_of};
+use crate::scratch::RunDirs;
+use crate::store::{ObjectStore, Purpose, StoreError};
 
 /// Bytes copied between two signs of progress.
 const COPY: u64 = 64 << 20;
@@ -234,7 +234,7 @@ async fn prepare(
 /// The composition of a request that the edge accepted. Validated again, because only validation makes
 /// the type, but under no limits: those of this node may be older ones. What an earlier build does not
 /// know may render on another node.
-pub(crate) async fn composition(
+pub async fn composition(
     store: &dyn ObjectStore,
     request: &ObjectRef,
 ) -> Result<Composition, Failure> {

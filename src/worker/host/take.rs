@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 
 use rustix::fs::{CWD, FileType, Mode, OFlags, fstat, openat, renameat};
 
-use crate::worker::scratch::RunDirs;
+use crate::scratch::RunDirs;
 
 /// Why an output was not taken.
 #[derive(Debug, thiserror::Error)]
@@ -95,7 +95,7 @@ mod tests {
     use std::os::unix::fs::symlink;
 
     use super::*;
-    use crate::worker::scratch::Scratch;
+    use crate::scratch::Scratch;
     use cluster::model::Incarnation;
 
     fn run() -> (tempfile::TempDir, RunDirs) {

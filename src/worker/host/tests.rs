@@ -11,10 +11,10 @@ mod transfers;
 
 use super::accept;
 use crate::composition::{Composition, Json, Limits, validate};
+use crate::order::PrepareOrder;
 use crate::plan::{self, CutSettings, Findings, Plan};
 use crate::render::text::TextEngine;
 use crate::timeline::Timeline;
-use crate::worker::order::PrepareOrder;
 
 fn composition(text: &str) -> Composition {
     let json = json!({

@@ -15,7 +15,7 @@ use super::{Shared, deliver, ingest, stage};
 use crate::composition::{SourceKind, SourceUse};
 use crate::plan::asset_of;
 use crate::store::{ObjectStore, StoreError, keys};
-use crate::worker::{failure, order};
+use crate::{failure, order};
 
 /// Sources of one composition that are fetched at once.
 pub const SOURCES_AT_ONCE: usize = 4;

@@ -3,11 +3,8 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
+use framelane_model::preview::{PREVIEWS_PER_NODE, PREVIEWS_PER_WORKSPACE};
 use tokio::sync::{Mutex as Queue, MutexGuard as Head};
-
-/// Previews in progress on one node, downloads included: per workspace, and in all.
-pub(super) const MAX_PER_WORKSPACE: usize = 16;
-pub(super) const MAX_TOTAL: usize = 256;
 
 /// Both levels of queues are FIFO, and only the head of a workspace's queue waits for the worker: a round robin.
 #[derive(Debug, Default)]
@@ -36,7 +33,7 @@ impl Turns {
         workspaces.retain(|_, queue| queue.strong_count() > 0);
         let total: usize = workspaces.values().map(Weak::strong_count).sum();
         let known = workspaces.entry(workspace.to_owned()).or_default();
-        if known.strong_count() >= MAX_PER_WORKSPACE || total >= MAX_TOTAL {
+        if known.strong_count() >= PREVIEWS_PER_WORKSPACE || total >= PREVIEWS_PER_NODE {
             return None;
         }
         let queue = known.upgrade().unwrap_or_default();

@@ -9,17 +9,17 @@ use cluster::model::{Failure, FrameIndex};
 
 use super::decoders::{Decoders, Use};
 use crate::composition::time::MediaTime;
+use crate::damage::Damage;
+use crate::failure;
 use crate::media::{Frame, MediaError, cpu_time};
+use crate::memory::Budget;
 use crate::render::path::{Path, PathCounts};
 use crate::render::planar::{DrawOnGpu, PlanarCompositor};
 use crate::render::{Backend, Graph, Picture, RenderError, Stage, Unfinished, occlusion};
 use crate::scene::{Content, Layer, Node, Scene};
+use crate::stages::StageTimes;
 use crate::timeline::{Evaluated, Timeline};
-use crate::worker::damage::Damage;
-use crate::worker::failure;
-use crate::worker::memory::Budget;
-use crate::worker::stages::StageTimes;
-use crate::worker::tools::Tools;
+use crate::tools::Tools;
 
 /// Draws the frames of one run.
 pub(super) struct Painter<'a> {

@@ -12,9 +12,9 @@ use crate::media::synthetic::{SyntheticEngine, SyntheticSource, index_of};
 use crate::media::{Frame, MediaEngine, PixelFormat, stills};
 use crate::render::Stage;
 use crate::render::path::PathCounts;
+use crate::settings::WorkerSettings;
 use crate::timeline::{Source, Timeline};
-use crate::worker::settings::WorkerSettings;
-use crate::worker::tools::Tools;
+use crate::tools::Tools;
 
 /// How many frames went each way.
 type Ways = Vec<(&'static str, u64)>;

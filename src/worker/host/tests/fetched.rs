@@ -13,9 +13,9 @@ use cluster::model::{
 use serde_json::json;
 
 use super::transfers::{World, picture};
+use crate::order::{self, Order};
 use crate::plan::RequestObject;
 use crate::store::{digest, keys};
-use crate::worker::order::{self, Order};
 
 const JOB: JobId = JobId(9);
 const EPOCH: Epoch = Epoch(3);

@@ -19,12 +19,12 @@ use serde_json::json;
 
 use super::by_length;
 use crate::composition::Limits;
+use crate::host::ingest::take_in;
+use crate::host::{Bucket, Host, HostSettings, deliver};
 use crate::plan::{Probe, RequestObject};
+use crate::scratch::{RunDirs, Scratch};
 use crate::store::fetch::{FetchLimits, Fetcher, Guard};
 use crate::store::{LocalStore, Marks, ObjectAbout, ObjectStore, StoreError, digest, keys};
-use crate::worker::host::ingest::take_in;
-use crate::worker::host::{Bucket, Host, HostSettings, deliver};
-use crate::worker::scratch::{RunDirs, Scratch};
 
 const ID: AssetId = AssetId {
     kind: AssetKind::Upload,

@@ -10,12 +10,14 @@
 //! - [`program`]: which file worker processes are started from.
 //! - [`fingerprint`]: what the output of a node depends on; `golden`: the render that shows it.
 
-pub(crate) mod bench;
+#[doc(hidden)]
+pub mod bench;
 mod carried;
 pub mod child;
 mod codec_check;
 mod damage;
-pub(crate) mod failure;
+#[doc(hidden)]
+pub mod failure;
 pub mod fingerprint;
 mod finish;
 mod frames;
@@ -39,6 +41,12 @@ mod tests;
 mod tools;
 mod trial;
 mod wrong_kind;
+
+use framelane_media as media;
+use framelane_model::{composition, output, plan, scene, timeline};
+use framelane_render as render;
+use framelane_store as store;
+use framelane_telemetry as telemetry;
 
 pub use host::{Bucket, Host, HostSettings, Transfers};
 pub use settings::WorkerSettings;

@@ -72,11 +72,13 @@ pub fn start_logging(format: LogFormat, filter: &str) -> Result<(), TelemetryErr
 
 /// Maps the public paths of re-exported crates, such as `framelane::store`, to their log targets.
 fn crate_targets(filter: &str) -> String {
-    ["media", "render", "store"]
-        .iter()
-        .fold(filter.to_owned(), |filter, name| {
-            filter.replace(&format!("framelane::{name}"), &format!("framelane_{name}"))
-        })
+    [
+        "edge", "internal", "media", "render", "store", "webhook", "worker",
+    ]
+    .iter()
+    .fold(filter.to_owned(), |filter, name| {
+        filter.replace(&format!("framelane::{name}"), &format!("framelane_{name}"))
+    })
 }
 
 #[cfg(test)]
@@ -84,8 +86,8 @@ mod tests {
     #[test]
     fn filters_may_name_re_exported_crates_by_their_public_path() {
         assert_eq!(
-            super::crate_targets("warn,framelane::store::s3=debug,framelane::edge=info"),
-            "warn,framelane_store::s3=debug,framelane::edge=info"
+            super::crate_targets("warn,framelane::store::s3=debug,framelane::roles=info"),
+            "warn,framelane_store::s3=debug,framelane::roles=info"
         );
     }
 }

@@ -53,6 +53,13 @@ mod webhooks;
 mod workspace;
 mod write_probe;
 
+use framelane_media as media;
+use framelane_model::{composition, output, plan, timeline};
+use framelane_render as render;
+use framelane_store as store;
+use framelane_telemetry as telemetry;
+use framelane_webhook as webhook;
+
 pub use access::{DrawnKey, Quota, RedisAddress, RedisError, WorkspaceQuota, draw_key};
 pub use admin::{key_description, remember_jobs};
 pub use changes::publish_changes;
@@ -67,3 +74,4 @@ pub use ports::{
 pub use router::{admin_router, router};
 pub use serve::{ServeLimits, serve};
 pub use uploads::{ArrivalError, notice_arrival};
+pub use webhooks::HttpWebhooks;

@@ -6,7 +6,12 @@ mod seal;
 mod send;
 mod sign;
 
-pub(crate) use seal::stored_secrets;
+use framelane_store as store;
+
+#[doc(hidden)]
+pub use seal::stored_secrets;
 pub use seal::{SEALING_KEY_FILE, SealError, Sealer};
-pub(crate) use send::{Message, Sender};
-pub(crate) use sign::{KeyForm, fresh_secret, text_of};
+#[doc(hidden)]
+pub use send::{Message, Sender};
+#[doc(hidden)]
+pub use sign::{KeyForm, fresh_secret, text_of};

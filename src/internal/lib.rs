@@ -19,6 +19,7 @@ mod identity;
 mod roles;
 mod secret;
 mod server;
+mod settings;
 mod tls;
 
 pub use client::{Chunks, Client};
@@ -28,6 +29,7 @@ pub use handshake::{Handshake, OtherCluster};
 pub use identity::{Peer, node_name, role_called};
 pub use roles::require;
 pub use server::serve;
+pub use settings::{Cluster, Role};
 
 use std::net::IpAddr;
 

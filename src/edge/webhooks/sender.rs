@@ -9,7 +9,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use tokio::sync::watch;
 
-use crate::edge::Edge;
+use crate::Edge;
 use crate::telemetry::metrics;
 use crate::webhook::Message;
 

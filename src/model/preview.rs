@@ -1,0 +1,79 @@
+//! What an edge asks of a render node for a preview, and the response.
+
+use framelane_types::{AssetId, Failure, ObjectRef};
+use serde::{Deserialize, Serialize};
+
+use crate::composition::time::MediaTime;
+use crate::composition::{Composition, SourceUse, Warning};
+use crate::plan::Placeholder;
+
+/// Previews of one workspace in progress on a node, downloads included.
+pub const PREVIEWS_PER_WORKSPACE: usize = 16;
+/// Previews of all workspaces in progress on a node.
+pub const PREVIEWS_PER_NODE: usize = 256;
+
+/// What is to be drawn.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct PreviewRequest {
+    /// Whose composition it is.
+    pub workspace: String,
+    /// The composition.
+    pub composition: Composition,
+    /// The uploads and imports that it uses.
+    pub assets: Vec<(AssetId, ObjectRef)>,
+    /// The moments, at least one.
+    pub at: Vec<MediaTime>,
+    /// A JPEG instead of a PNG.
+    pub as_jpeg: bool,
+    /// The sources that none of the frames shows. They are not read.
+    #[serde(default)]
+    pub placeholders: Vec<Placeholder>,
+}
+
+impl PreviewRequest {
+    /// The sources that have to be read.
+    pub fn shown_sources(&self) -> Vec<SourceUse> {
+        let uses = self.composition.source_urls().into_iter().enumerate();
+        let shown = uses.filter(|(index, _)| {
+            self.placeholders
+                .iter()
+                .all(|skipped| skipped.index != *index)
+        });
+        shown.map(|(_, used)| used).collect()
+    }
+}
+
+/// A drawn picture.
+#[derive(Debug, Clone)]
+pub struct Preview {
+    /// The file.
+    pub bytes: Vec<u8>,
+    /// SHA-256 of each frame as it would go to the encoder, in hexadecimal digits.
+    pub digests: Vec<String>,
+    /// Beyond those that validation gave.
+    pub warnings: Vec<Warning>,
+}
+
+/// Why nothing was drawn.
+#[derive(Debug, thiserror::Error)]
+pub enum PreviewError {
+    /// Others wait already.
+    #[error(
+        "the preview queue is full ({} per workspace and {} in all on each render node)",
+        PREVIEWS_PER_WORKSPACE,
+        PREVIEWS_PER_NODE
+    )]
+    Busy,
+    /// No render node answers.
+    #[error("no render node is responding")]
+    Unavailable,
+    /// It cannot be drawn.
+    #[error("{}", .0.message)]
+    Failed(Failure),
+}
+
+impl From<Failure> for PreviewError {
+    fn from(failure: Failure) -> Self {
+        Self::Failed(failure)
+    }
+}
