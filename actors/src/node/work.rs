@@ -182,6 +182,7 @@ async fn stored(
     result.unwrap_or_else(|_| {
         Err(Failure {
             code: "storage_unavailable".to_owned(),
+            path: Some(Failure::STORE.to_owned()),
             ..engine_error("timed out storing an output".to_owned())
         })
     })
