@@ -17,6 +17,7 @@ jobs:
       - uses: actions/checkout@v4
       - run: rustup toolchain install 1.95 --profile minimal --component clippy,rustfmt && rustup default 1.95
       - run: .ci/setup
+      - run: sudo apt-get install -y --no-install-recommends prometheus # for promtool
       - run: cargo install --locked cargo-deny cargo-machete typos-cli taplo-cli
       - run: make check
         env:

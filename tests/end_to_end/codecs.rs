@@ -10,11 +10,11 @@ use chaos::measure::pictures::{Region, each_luma};
 use chaos::measure::{probe, run, sound};
 use tokio::process::Command;
 
-use crate::support::server::{node, turn};
+use crate::support::server::{node, shared_turn};
 
 #[tokio::test]
 async fn the_minimal_example_renders_through_openh264_in_four_segments() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     let bench = &turn.bench;
     let [video, audio, source] =
         ["numbered.mp4", "clicks.mp4", "source.mp4"].map(|name| bench.file(name));
@@ -86,7 +86,7 @@ async fn the_minimal_example_renders_through_openh264_in_four_segments() -> Resu
 async fn doctor_and_serve_name_a_missing_hardware_element() -> Result<()> {
     // Hide the cards of a machine that has some.
     let (variable, no_gpu) = ("CUDA_VISIBLE_DEVICES", "-1");
-    let _turn = turn().await?;
+    let _turn = shared_turn().await?;
     let directory = tempfile::tempdir()?;
     for (setting, value, element) in [
         ("ENCODER", "nvenc", "`nvh264enc`"),

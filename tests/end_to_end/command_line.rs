@@ -11,7 +11,7 @@ use rustix::process::Signal;
 use tokio::net::TcpListener;
 use tokio::process::Command;
 
-use crate::support::server::{node, turn};
+use crate::support::server::{node, shared_turn};
 
 fn framelane() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_framelane"));
@@ -21,7 +21,7 @@ fn framelane() -> Command {
 
 #[tokio::test]
 async fn render_makes_a_file_without_a_server() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     let (file, out) = (turn.bench.file("c.json"), turn.bench.file("out.mp4"));
     tokio::fs::write(&file, plain("one shot").to_string()).await?;
     let done = framelane()
@@ -45,7 +45,7 @@ async fn render_makes_a_file_without_a_server() -> Result<()> {
 
 #[tokio::test]
 async fn media_fields_take_paths_relative_to_the_composition() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     let (file, out) = (turn.bench.file("c.json"), turn.bench.file("out.png"));
     image::RgbImage::from_pixel(8, 8, image::Rgb([255, 0, 0]))
         .save(turn.bench.file("red:a #1.png"))?;
@@ -95,7 +95,7 @@ async fn media_fields_take_paths_relative_to_the_composition() -> Result<()> {
 
 #[tokio::test]
 async fn a_reader_that_is_gone_ends_the_output_and_not_the_command() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     let file = turn.bench.file("c.json");
     tokio::fs::write(&file, plain("fine").to_string()).await?;
     let mut command = framelane();
@@ -115,7 +115,7 @@ async fn a_reader_that_is_gone_ends_the_output_and_not_the_command() -> Result<(
 
 #[tokio::test]
 async fn validate_names_what_is_wrong_and_exits_with_failure() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     let file = turn.bench.file("c.json");
     tokio::fs::write(&file, plain("fine").to_string()).await?;
     let good = framelane().arg("validate").arg(&file).output().await?;
@@ -138,7 +138,7 @@ async fn validate_names_what_is_wrong_and_exits_with_failure() -> Result<()> {
 
 #[tokio::test]
 async fn doctor_finds_this_machine_fit() -> Result<()> {
-    let _turn = turn().await?;
+    let _turn = shared_turn().await?;
     let directory = tempfile::tempdir()?;
     let mut doctor = framelane();
     doctor.current_dir(directory.path());
@@ -156,7 +156,7 @@ async fn doctor_finds_this_machine_fit() -> Result<()> {
 
 #[tokio::test]
 async fn serve_stops_on_sigterm_while_it_starts() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     // A store that takes connections and never answers: the start waits for it for half a minute.
     let store = TcpListener::bind("127.0.0.1:0").await?;
     let endpoint = format!("http://{}", store.local_addr()?);
@@ -181,7 +181,7 @@ async fn serve_stops_on_sigterm_while_it_starts() -> Result<()> {
 
 #[tokio::test]
 async fn serve_stops_on_sigterm_and_leaves_no_process() -> Result<()> {
-    let _turn = turn().await?;
+    let _turn = shared_turn().await?;
     let mut node = node().start().await?;
     let family = chaos::process::descendants(node.process()?.pid);
     ensure!(!family.is_empty(), "it has no worker");

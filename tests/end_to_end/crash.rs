@@ -3,11 +3,11 @@
 use anyhow::Result;
 use chaos::claim::{Scale, crash};
 
-use crate::support::server::turn;
+use crate::support::server::shared_turn;
 
 #[tokio::test]
 async fn killed_workers_and_killed_servers_lose_nothing() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     crash::check(&turn.bench, Scale::Small).await?;
     Ok(())
 }

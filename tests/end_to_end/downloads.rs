@@ -9,7 +9,7 @@ use chaos::compositions::plain;
 use chaos::node::Node;
 use tokio::process::Command;
 
-use crate::support::server::{node, turn};
+use crate::support::server::{node, shared_turn};
 
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -19,7 +19,7 @@ const PART: &str = "bytes=100-";
 #[tokio::test]
 async fn links_outlive_a_restart_and_a_rotation_and_end_when_their_key_is_forgotten() -> Result<()>
 {
-    let _turn = turn().await?;
+    let _turn = shared_turn().await?;
     let mut node = node().start().await?;
     let api = node.api()?;
     let id = api.submit(&plain("rotated")).await?;
@@ -55,7 +55,7 @@ async fn links_outlive_a_restart_and_a_rotation_and_end_when_their_key_is_forgot
 
 #[tokio::test]
 async fn a_file_beyond_its_time_is_removed_and_its_render_stays() -> Result<()> {
-    let _turn = turn().await?;
+    let _turn = shared_turn().await?;
     let options = node().with("RETENTION__ARTIFACTS", &"4s");
     let mut node = options.start().await?;
     let api = node.api()?;

@@ -10,7 +10,7 @@ use serde_json::Value;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 
-use crate::support::server::{node, turn};
+use crate::support::server::{node, shared_turn};
 
 const LIMIT: Duration = Duration::from_secs(60);
 
@@ -53,7 +53,7 @@ async fn status(url: &str, key: Option<&str>) -> Result<u16> {
 
 #[tokio::test]
 async fn the_first_key_closes_a_running_server_before_the_next_request() -> Result<()> {
-    let _turn = turn().await?;
+    let _turn = shared_turn().await?;
     let node = node().start().await?;
     let base = node.api()?.edge().to_owned();
     let renders = format!("{base}/v1/renders");
@@ -139,7 +139,7 @@ async fn public(data_dir: &str) -> Result<(Child, String)> {
 #[tokio::test]
 async fn a_public_listener_without_a_key_refuses_to_start_and_one_made_before_lets_it() -> Result<()>
 {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     let data = turn.bench.file("keys-data");
     let data = Path::new(&data).to_str().context("a path in UTF-8")?;
     let serve = ["serve", "--listen", "0.0.0.0:0", "--data-dir", data];

@@ -6,13 +6,13 @@ use anyhow::{Result, ensure};
 use chaos::compositions::plain_for;
 use rustix::process::Signal;
 
-use crate::support::server::{node, turn};
+use crate::support::server::{node, shared_turn};
 
 const LIMIT: Duration = Duration::from_secs(60);
 
 #[tokio::test]
 async fn a_stop_of_all_processes_at_once_is_charged_to_no_render() -> Result<()> {
-    let _turn = turn().await?;
+    let _turn = shared_turn().await?;
     let mut node = node().slots(1).segment_frames(60).start().await?;
     let id = node.api()?.submit(&plain_for("stopped", 60)).await?;
     node.api()?.progressed(&id, 0.1, LIMIT).await?;

@@ -12,7 +12,7 @@ use chaos::node::{Node, NodeOptions};
 use serde_json::Value;
 use tokio::process::Command;
 
-use crate::support::server::turn;
+use crate::support::server::shared_turn;
 
 const LIMIT: Duration = Duration::from_secs(60);
 
@@ -57,7 +57,7 @@ async fn registered(node: &Node) -> Result<Value> {
 
 #[tokio::test]
 async fn a_package_upgrade_changes_no_worker_of_a_running_server() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     let program = turn.bench.file("framelane");
     tokio::fs::copy(env!("CARGO_BIN_EXE_framelane"), &program).await?;
     let node = NodeOptions::new(&program).slots(1).start().await?;
@@ -82,7 +82,7 @@ async fn a_package_upgrade_changes_no_worker_of_a_running_server() -> Result<()>
 
 #[tokio::test]
 async fn a_library_that_is_replaced_is_noted_until_the_server_is_restarted() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     let built = Path::new(env!("CARGO_BIN_EXE_framelane"));
     let facts = facts(built).await?;
     let mut paths = facts["paths"].as_array().into_iter().flatten();
@@ -119,7 +119,7 @@ async fn notes(node: &Node) -> Result<Value> {
 
 #[tokio::test]
 async fn a_program_has_one_fingerprint_whatever_its_path_and_the_machines_load() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     let built = Path::new(env!("CARGO_BIN_EXE_framelane"));
     let copy = turn.bench.file("framelane-of-another-name");
     tokio::fs::copy(built, &copy).await?;

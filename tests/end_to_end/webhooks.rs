@@ -3,11 +3,11 @@
 use anyhow::Result;
 use chaos::claim::{Scale, webhooks};
 
-use crate::support::server::turn;
+use crate::support::server::shared_turn;
 
 #[tokio::test]
 async fn every_change_reaches_the_registered_receivers_whatever_is_killed() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     webhooks::check(&turn.bench, Scale::Small).await?;
     Ok(())
 }

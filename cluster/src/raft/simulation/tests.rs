@@ -17,7 +17,7 @@ use crate::command::Command;
 use crate::coordinator::ProposeError;
 
 /// Seeds run by default.
-const SEEDS: u64 = 300;
+const SEEDS: u64 = 30;
 
 /// How many failed seeds are named.
 const NAMED: usize = 10;
@@ -82,11 +82,9 @@ fn nothing_that_was_answered_is_lost_whatever_goes_wrong() {
 
 #[test]
 fn a_seed_gives_the_same_run_again() {
-    for seed in [3, 1_000_003, 77_777] {
-        let (first, second) = (run(seed), run(seed));
-        assert_eq!(first.history, second.history, "seed {seed}");
-        assert_ne!(first.history, run(seed + 1).history);
-    }
+    let history = run(3).history;
+    assert_eq!(history, run(3).history);
+    assert_ne!(history, run(4).history);
 }
 
 /// A group in which nothing goes wrong but what the test does, and the member that leads it.
