@@ -163,7 +163,11 @@ fn add(files: &[PathBuf], flags: &ConfigFlags) -> anyhow::Result<ExitCode> {
     for (file, families) in added {
         let name = file.file_name().unwrap_or_default();
         let to = directory.join(name);
-        fs::copy(file, &to).with_context(|| format!("failed to write `{}`", to.display()))?;
+        // Copying a file onto itself would truncate it.
+        if !super::render::is_same_file(file, &to) {
+            super::render::check_place(&to, files)?;
+            fs::copy(file, &to).with_context(|| format!("failed to write `{}`", to.display()))?;
+        }
         outln!("{}: {}", families.join(", "), to.display());
     }
     outln!("restart running servers to load the new fonts");

@@ -67,6 +67,15 @@ pub(super) async fn upload(
     Ok(serde_json::to_vec(&tree)?)
 }
 
+/// The file `composition`, whose content is `body`, and the local files that it names.
+pub(super) fn inputs(composition: &Path, body: &[u8]) -> Vec<PathBuf> {
+    let mut tree = serde_json::from_slice(body).unwrap_or_default();
+    let named = local_fields(&mut tree, composition)
+        .into_iter()
+        .map(|field| field.file);
+    named.chain([composition.to_owned()]).collect()
+}
+
 /// Has the server validate the composition before anything is uploaded for it.
 async fn validate(api: &Api, composition: &Path, json: &Json) -> anyhow::Result<()> {
     let (json, unreadable) = check(composition, json)?;

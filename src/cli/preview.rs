@@ -14,8 +14,8 @@ pub(super) fn run(
     output: &Path,
     flags: &ApiFlags,
 ) -> anyhow::Result<ExitCode> {
-    super::render::check_place(output)?;
     let body = super::read(file)?;
+    super::render::check_place(output, &super::local_files::inputs(file, &body))?;
     let mut body: Value =
         serde_json::from_slice(&body).context("the composition is not valid JSON")?;
     if let Some(composition) = body.as_object_mut() {
@@ -47,6 +47,13 @@ pub(super) fn run(
             .and_then(|value| value.to_str().ok())
         {
             errln!("warnings: {warnings}");
+        }
+        if let Some(Ok(count)) = answer
+            .headers()
+            .get("x-warnings-omitted")
+            .map(|value| value.to_str())
+        {
+            errln!("and {count} more warnings");
         }
         std::fs::write(output, answer.bytes().await?)
             .with_context(|| format!("failed to write `{}`", output.display()))?;

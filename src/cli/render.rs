@@ -2,8 +2,8 @@
 
 use std::fs::{File, Permissions};
 use std::io::Write as _;
-use std::os::unix::fs::PermissionsExt as _;
-use std::path::Path;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::{Context, bail, ensure};
@@ -20,7 +20,7 @@ pub(super) fn run(
     flags: &ApiFlags,
 ) -> anyhow::Result<ExitCode> {
     let body = with_format(super::read(file)?, output)?;
-    check_place(output)?;
+    check_place(output, &super::local_files::inputs(file, &body))?;
     let outcome = flags.run(async |api| {
         let body = super::local_files::upload(api, file, body, json).await?;
         render(api, body, output, json).await
@@ -35,14 +35,29 @@ pub(super) fn run(
     outcome
 }
 
-/// Refuses a place where no file can be, before anything is rendered for it.
-pub(super) fn check_place(output: &Path) -> anyhow::Result<()> {
+/// Refuses a place where no file can be, before anything is rendered for it, and one that is among the `inputs`.
+pub(super) fn check_place(output: &Path, inputs: &[PathBuf]) -> anyhow::Result<()> {
     let name = output.display();
+    if let Some(input) = inputs.iter().find(|input| is_same_file(input, output)) {
+        bail!(
+            "the output `{name}` would overwrite the input `{}`; choose another name",
+            input.display()
+        );
+    }
     ensure!(!output.is_dir(), "`{name}` is a directory");
     let directory = output.parent().filter(|path| !path.as_os_str().is_empty());
     let is_there = directory.is_none_or(Path::is_dir);
     ensure!(is_there, "`{name}`: no such directory");
     Ok(())
+}
+
+/// Whether both paths lead to one regular file, through any link.
+pub(super) fn is_same_file(one: &Path, other: &Path) -> bool {
+    let identity = |path: &Path| {
+        let about = path.metadata().ok().filter(std::fs::Metadata::is_file)?;
+        Some((about.dev(), about.ino()))
+    };
+    identity(one).is_some_and(|one| identity(other) == Some(one))
 }
 
 /// `body` with the format that the name of `output` ends with, where it has none itself.

@@ -192,3 +192,40 @@ async fn serve_stops_on_sigterm_and_leaves_no_process() -> Result<()> {
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn no_command_overwrites_its_input() -> Result<()> {
+    let dir = tempfile::tempdir()?;
+    let file = |name: &str| dir.path().join(name);
+    let composition =
+        r#"{"elements": [{"type": "video", "source_url": "clip.mp4", "lut_url": "lut.png"}]}"#;
+    for (name, text) in [
+        ("film", composition),
+        ("clip.mp4", "footage"),
+        ("lut.png", "footage"),
+    ] {
+        std::fs::write(file(name), text)?;
+    }
+    std::os::unix::fs::symlink("clip.mp4", file("link.mp4"))?;
+    std::fs::hard_link(file("clip.mp4"), file("effects-vhs.mp4"))?;
+    for arguments in [
+        "render film -o ./clip.mp4",
+        "render film -o link.mp4",
+        "render film -o effects-vhs.mp4",
+        "render film -o film",
+        "preview film --at 0 -o lut.png",
+        "gallery clip.mp4 -o .",
+    ] {
+        let done = framelane()
+            .args(arguments.split(' '))
+            .current_dir(dir.path())
+            .output()
+            .await?;
+        let message = String::from_utf8_lossy(&done.stderr);
+        ensure!(
+            !done.status.success() && message.contains("would overwrite"),
+            "{arguments}: {message}"
+        );
+    }
+    Ok(())
+}

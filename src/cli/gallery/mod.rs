@@ -33,6 +33,15 @@ pub(super) fn run(
         );
     }
     items.retain(|item| only.is_empty() || only.iter().any(|name| item.matches(name)));
+    if directory.is_dir() {
+        for name in items
+            .iter()
+            .map(Item::file)
+            .chain(["index.html".to_owned()])
+        {
+            super::render::check_place(&directory.join(name), &[clip.to_owned()])?;
+        }
+    }
     flags.run(async |api| {
         let proxy = proxy(api, clip)
             .await
