@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use num_rational::Ratio;
 
-use super::super::sound::automation::{Ducker, apply_volume, audible_windows};
+use super::super::sound::automation::{Ducker, apply_volume, audible_clips};
 use super::super::sound::{Limiter, Part, SoundStream, Stereo, Stretch, amplitude};
 use super::super::{Course, DamagedClip, MediaError, MixClip, MixPlan};
 use super::audio_decode::AudioReader;
@@ -74,7 +74,7 @@ impl<'a> Mixer<'a> {
         }
         if self.plan.clips.iter().any(|clip| clip.duck.is_some()) {
             // Triggers are measured before any ducking, so neither order nor cycles matter.
-            let audible: Vec<_> = inputs.iter().map(|input| audible_windows(input)).collect();
+            let audible = audible_clips(&inputs);
             for (voice, input) in self.voices.iter_mut().zip(&mut inputs) {
                 if let Some(duck) = &voice.clip.duck {
                     voice.ducker.process(duck, &audible, length, input);

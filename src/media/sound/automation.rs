@@ -52,8 +52,16 @@ pub(crate) fn apply_volume(keyframes: &[Keyframe<f64>], mut position: u64, sampl
     }
 }
 
-/// For each window of a block, whether either channel is above the ducking threshold.
-pub(crate) fn audible_windows(block: &[Stereo]) -> Vec<bool> {
+/// The clips that are above the ducking threshold somewhere in a block of up to 64 windows, each with a bit per window.
+pub(crate) fn audible_clips(blocks: &[Vec<Stereo>]) -> Vec<(usize, u64)> {
+    let clips = blocks
+        .iter()
+        .map(|block| audible_windows(block))
+        .enumerate();
+    clips.filter(|(_, windows)| *windows != 0).collect()
+}
+
+fn audible_windows(block: &[Stereo]) -> u64 {
     let is_audible = |window: &[Stereo]| {
         let energy = |channel: usize| {
             window
@@ -63,7 +71,10 @@ pub(crate) fn audible_windows(block: &[Stereo]) -> Vec<bool> {
         };
         energy(0).max(energy(1)) > THRESHOLD * window.len() as f32
     };
-    block.chunks(WINDOW).map(is_audible).collect()
+    block
+        .chunks(WINDOW)
+        .rev()
+        .fold(0, |bits, window| bits << 1 | u64::from(is_audible(window)))
 }
 
 /// The state of one clip's ducking. Its ramps are linear in dB.
@@ -73,23 +84,34 @@ pub(crate) struct Ducker {
     depth: f64,
     /// Windows until the release starts.
     hold: u32,
+    /// For each clip, whether it is a trigger. Filled on first use.
+    triggers: Vec<bool>,
 }
 
 impl Ducker {
     /// Advances by `length` samples and attenuates `block`. That is empty while the clip does not play, so a clip that
-    /// starts during speech is already ducked. `audible` holds the [`audible_windows`] of each clip.
+    /// starts during speech is already ducked. `audible` is from [`audible_clips`].
     pub(crate) fn process(
         &mut self,
         duck: &MixDuck,
-        audible: &[Vec<bool>],
+        audible: &[(usize, u64)],
         length: usize,
         block: &mut [Stereo],
     ) {
+        if self.triggers.is_empty() {
+            self.triggers = vec![false; duck.under.iter().max().map_or(1, |last| last + 1)];
+            for &clip in &duck.under {
+                self.triggers[clip] = true;
+            }
+        }
+        let triggers = audible
+            .iter()
+            .filter(|(clip, _)| self.triggers.get(*clip) == Some(&true));
+        let triggered = triggers.fold(0, |all, (_, windows)| all | windows);
         let seconds = WINDOW as f64 / f64::from(SAMPLE_RATE);
         let mut windows = block.chunks_mut(WINDOW);
         for index in 0..length.div_ceil(WINDOW) {
-            let mut triggers = duck.under.iter().filter_map(|&clip| audible.get(clip));
-            self.hold = if triggers.any(|trigger| trigger.get(index) == Some(&true)) {
+            self.hold = if triggered >> index & 1 == 1 {
                 HOLD + 1
             } else {
                 self.hold.saturating_sub(1)
@@ -107,6 +129,33 @@ impl Ducker {
                     from_db(-duck.db * self.depth),
                 );
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ducking_looks_only_at_the_clips_that_are_audible() {
+        let mut blocks = vec![Vec::new(); 250];
+        blocks[7] = [vec![[0.0; 2]; WINDOW], vec![[0.5; 2]; WINDOW]].concat();
+        let audible = audible_clips(&blocks);
+        assert_eq!(audible, [(7, 0b10)]);
+        for (under, is_ducked) in [((0..250).collect(), true), (vec![6, 8], false)] {
+            let duck = MixDuck {
+                under,
+                db: 12.0,
+                attack: 0.0,
+                release: 0.0,
+            };
+            let mut block = vec![[1.0; 2]; 2 * WINDOW];
+            Ducker::default().process(&duck, &audible, block.len(), &mut block);
+            assert_eq!(
+                (block[WINDOW - 1][0] < 1.0, block[2 * WINDOW - 1][0] < 0.3),
+                (false, is_ducked)
+            );
         }
     }
 }

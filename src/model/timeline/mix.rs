@@ -1,5 +1,7 @@
 //! The timeline's sound as placements on a 48 kHz grid.
 
+use std::collections::HashMap;
+
 use framelane_types::FrameIndex;
 use serde::{Deserialize, Serialize};
 
@@ -96,8 +98,11 @@ impl Timeline {
             .iter()
             .filter_map(|element| Some((element, self.mix_clip(element, samples)?)))
             .unzip();
+        let ids = elements.iter().enumerate().rev();
+        let ids = ids.filter_map(|(clip, element)| Some((element.common().id.as_deref()?, clip)));
+        let ids: HashMap<&str, usize> = ids.collect();
         for (element, clip) in elements.iter().zip(&mut clips) {
-            clip.duck = resolve_duck(element, &elements);
+            clip.duck = resolve_duck(element, &ids);
         }
         let is_heard = !clips.is_empty() || facts.holds == Holds::Sound;
         is_heard.then_some(MixPlan {
@@ -164,14 +169,13 @@ impl Timeline {
     }
 }
 
-/// `mixed` holds the element of each clip. Other elements are silent, and trigger nothing.
-fn resolve_duck(element: &Element, mixed: &[&Element]) -> Option<MixDuck> {
+/// `clips` has the clip of each element ID. Other elements are silent, and trigger nothing.
+fn resolve_duck(element: &Element, clips: &HashMap<&str, usize>) -> Option<MixDuck> {
     let duck = element.clip()?.duck.as_ref()?;
-    let under = duck.under.iter().filter_map(|id| {
-        mixed
-            .iter()
-            .position(|other| other.common().id.as_ref() == Some(id))
-    });
+    let under = duck
+        .under
+        .iter()
+        .filter_map(|id| clips.get(id.as_str()).copied());
     Some(MixDuck {
         under: under.collect(),
         db: duck.db,
