@@ -1,6 +1,6 @@
 //! What the nodes have room for, as their last polls show it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Instant;
 
 use cluster::State;
@@ -167,28 +167,13 @@ impl SchedulerCore {
     /// Slots each workspace keeps busy, or transfers of it that go on: runs, not attempts, or
     /// long runs would look greedy.
     pub(super) fn busy(&self, state: &State, transfers: bool) -> BTreeMap<String, u32> {
-        let mut runs: BTreeMap<&str, BTreeSet<RunNumber>> = BTreeMap::new();
-        if transfers && !self.leases.has_transfers() {
-            return BTreeMap::new();
-        }
-        let mut before = None;
-        for ((task, _), facts) in self.leases.all() {
-            // Those of a run follow one another.
-            let is_same = before.replace((task.job, facts.run)) == Some((task.job, facts.run));
-            if is_same || task.kind.is_transfer() != transfers {
-                continue;
-            }
-            if let Some(job) = state.jobs.get(&task.job) {
-                runs.entry(&job.workspace).or_default().insert(facts.run);
-            }
+        let mut runs: BTreeMap<&str, u32> = BTreeMap::new();
+        let jobs = self.leases.jobs_of_runs(transfers);
+        for job in jobs.filter_map(|id| state.jobs.get(&id)) {
+            *runs.entry(&job.workspace).or_default() += 1;
         }
         runs.into_iter()
-            .map(|(workspace, runs)| {
-                (
-                    workspace.to_owned(),
-                    u32::try_from(runs.len()).unwrap_or(u32::MAX),
-                )
-            })
+            .map(|(workspace, runs)| (workspace.to_owned(), runs))
             .collect()
     }
 }

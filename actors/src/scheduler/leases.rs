@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::time::Instant;
 
-use cluster::model::{Attempt, Epoch, NodeId, RunNumber, TaskRef};
+use cluster::model::{Attempt, Epoch, JobId, NodeId, RunNumber, TaskRef};
 
 use super::facts::{Lease, LeaseFacts};
 
@@ -14,8 +14,12 @@ use super::facts::{Lease, LeaseFacts};
 pub(super) struct Leases {
     all: BTreeMap<Lease, LeaseFacts>,
     of_nodes: BTreeMap<NodeId, BTreeSet<Lease>>,
-    transfers: usize,
+    /// The number of leases in each run.
+    runs: BTreeMap<RunKey, usize>,
 }
+
+/// Whether a run is a transfer, its job and its number.
+type RunKey = (bool, JobId, RunNumber);
 
 impl Leases {
     /// All of them, in order of job, task and attempt.
@@ -25,14 +29,23 @@ impl Leases {
 
     /// Watches a lease from now on.
     pub(super) fn insert(&mut self, lease: Lease, node: NodeId, run: RunNumber, now: Instant) {
-        let before = self.all.insert(lease, LeaseFacts::new(node, run, now));
-        self.transfers += usize::from(before.is_none() && lease.0.kind.is_transfer());
+        self.remove(lease);
+        self.all.insert(lease, LeaseFacts::new(node, run, now));
+        let key = (lease.0.kind.is_transfer(), lease.0.job, run);
+        *self.runs.entry(key).or_default() += 1;
         self.of_nodes.entry(node).or_default().insert(lease);
     }
 
     /// Whether any of them is a transfer.
     pub(super) fn has_transfers(&self) -> bool {
-        self.transfers > 0
+        let last = self.runs.last_key_value();
+        last.is_some_and(|((is_transfer, ..), _)| *is_transfer)
+    }
+
+    /// The job of each transfer, or of each other run.
+    pub(super) fn jobs_of_runs(&self, transfers: bool) -> impl Iterator<Item = JobId> {
+        let runs = self.runs.keys().filter(move |key| key.0 == transfers);
+        runs.map(|key| key.1)
     }
 
     /// Those of one node.
@@ -109,7 +122,13 @@ impl Leases {
         let Some(facts) = self.all.remove(&lease) else {
             return;
         };
-        self.transfers -= usize::from(lease.0.kind.is_transfer());
+        let key = (lease.0.kind.is_transfer(), lease.0.job, facts.run);
+        if let Some(count) = self.runs.get_mut(&key) {
+            *count -= 1;
+            if *count == 0 {
+                self.runs.remove(&key);
+            }
+        }
         let node = facts.node;
         if let Some(own) = self.of_nodes.get_mut(&node) {
             own.remove(&lease);
@@ -122,7 +141,7 @@ impl Leases {
 
 #[cfg(test)]
 mod tests {
-    use cluster::model::{Generation, Incarnation, JobId, LogTime, TaskKind};
+    use cluster::model::{Generation, Incarnation, LogTime, TaskKind};
 
     use super::*;
 

@@ -138,10 +138,19 @@ pub(super) fn runs_of<'a>(
     ended: &BTreeSet<Lease>,
 ) -> Vec<LeasedRun<'a>> {
     // Leases are in order of task, so those of a run are in order of frames.
-    let mut by_run: BTreeMap<RunNumber, Vec<(Lease, LeaseFacts)>> = BTreeMap::new();
-    for (&lease, &facts) in leases {
-        if !lease.0.kind.is_transfer() && facts.is_listed && !ended.contains(&lease) {
-            by_run.entry(facts.run).or_default().push((lease, facts));
+    let listed: Vec<(&Lease, &LeaseFacts)> = leases
+        .iter()
+        .filter(|(lease, facts)| facts.is_listed && !lease.0.kind.is_transfer())
+        .collect();
+    let mut by_run: BTreeMap<RunNumber, Vec<(&Lease, &LeaseFacts)>> = BTreeMap::new();
+    for adjacent in listed.chunk_by(|(_, one), (_, next)| one.run == next.run) {
+        let run = adjacent[0].1.run;
+        by_run.entry(run).or_default().extend(adjacent);
+    }
+    for lease in ended {
+        let run = leases.get(lease).map(|facts| facts.run);
+        if let Some(members) = run.and_then(|run| by_run.get_mut(&run)) {
+            members.retain(|(member, _)| *member != lease);
         }
     }
     by_run
@@ -156,7 +165,7 @@ pub(super) fn runs_of<'a>(
             let job = state.jobs.get(&lease.0.job)?;
             let waiting: Vec<Lease> = members[current + 1..]
                 .iter()
-                .map(|(lease, _)| *lease)
+                .map(|(lease, _)| **lease)
                 .collect();
             (!job.status.is_terminal()).then(|| LeasedRun {
                 number,
