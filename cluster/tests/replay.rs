@@ -4,6 +4,8 @@
 
 #[path = "support/history.rs"]
 mod history;
+#[path = "support/level_9.rs"]
+mod level_9;
 
 use std::fs;
 use std::path::PathBuf;
@@ -46,6 +48,14 @@ fn write(path: &PathBuf, level: Level) {
             if index == 1 + 4 * kept.len() as u64 {
                 stamped.command = Command::RaiseLevel(level);
             }
+            if level == Level(9) && state.level == level && index % 8 == 0 {
+                let [(_, create), (_, rotate)] = level_9::commands();
+                stamped.command = match state.keys.len() {
+                    0 => Command::CreateKey(level_9::key(1)),
+                    1 => create,
+                    _ => rotate,
+                };
+            }
             // The commands that came later are rare in these histories.
             is_typical |= *stamped.command.levels().start() == level.min(Level(2));
             entries.push(stamped.encode().expect("a command encodes"));
@@ -58,6 +68,9 @@ fn write(path: &PathBuf, level: Level) {
                 Deletion::Render { .. } => kept.len() < 4,
                 Deletion::Asset { source, .. } => kept.len() >= 4 && source.is_some(),
             });
+        }
+        if level == Level(9) {
+            is_typical = !state.secrets.is_empty();
         }
         if is_typical && state.level == level {
             let snapshot = cluster::state::encode(&state).expect("a state encodes");
@@ -83,7 +96,7 @@ fn read(level: Level) -> Vec<Kept> {
 
 #[test]
 fn a_log_of_an_earlier_level_replays_to_the_snapshot_of_its_time() {
-    for level in (0..=5).chain([8]).map(Level) {
+    for level in (0..=5).chain([8, 9]).map(Level) {
         let kept = read(level);
         assert_eq!(kept.len(), count(level));
         for (number, (entries, snapshot)) in kept.into_iter().enumerate() {

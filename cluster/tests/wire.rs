@@ -5,6 +5,9 @@
 #[path = "support/fixture_names.rs"]
 mod fixture_names;
 
+#[path = "support/level_9.rs"]
+mod level_9;
+
 use std::fs;
 use std::path::PathBuf;
 
@@ -555,6 +558,7 @@ fn old_bytes_of_every_command_decode_and_are_what_we_still_write() {
     for (fixture, command) in all
         .chain(commands_of_level_1())
         .chain(commands_of_level_8())
+        .chain(level_9::commands())
     {
         // One command may have several files, one for each of its shapes.
         assert!(fixture.starts_with(name(&command)), "{fixture}");

@@ -4,6 +4,7 @@ use axum::Json;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use cluster::model::{ApiKey, KeyId};
+use cluster::state::MAX_WORKSPACE_KEYS;
 use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;
@@ -16,9 +17,6 @@ use super::extract::{Caller, JsonBody, Workspace};
 use super::params::Params;
 use super::timestamp::rfc3339;
 use crate::composition::{Violation, ViolationCode};
-
-/// A workspace with this many keys cannot create another.
-const MAX_KEYS: usize = 100;
 
 /// Maximum length of a key's name in characters.
 const MAX_NAME: usize = 255;
@@ -94,6 +92,7 @@ pub(super) async fn list(
 /// Create an API key for the workspace.
 ///
 /// Only this response contains the secret. The request needs a key even on a server that requires none.
+/// The new key shares that key's rate limit.
 #[utoipa::path(post, path = "/v1/api-keys", tag = "workspace",
     operation_id = "create_workspace_key",
     request_body = NewKeyBody,
@@ -124,18 +123,16 @@ pub(super) async fn create(
         validate(json.value()).map_err(ApiError::validation)
     });
     let request = judged.await?;
-    if keys_of(&edge, &client.workspace).await?.len() >= MAX_KEYS {
-        let message = format!(
-            "The workspace has reached its limit of {MAX_KEYS} API keys; revoke one first."
-        );
-        return Err(ApiError::new(Code::InvalidState, message));
+    // Spares the Raft log, and is the only check below level 9.
+    if keys_of(&edge, &client.workspace).await?.len() >= MAX_WORKSPACE_KEYS {
+        return Err(too_many_keys());
     }
     // A key that was revoked while the body arrived must not create its own replacement.
     if !client.standing().holds(&edge) {
         return Err(ApiError::revoked());
     }
     let new = draw_key(Some(client.workspace), request.name);
-    let stored = edge.create_key(new.kept).await?;
+    let stored = edge.create_key(new.kept, client.key).await?;
     let body = KeyBody {
         key: Some(new.text),
         ..describe(&stored)
@@ -179,6 +176,13 @@ pub(super) async fn revoke(
     }
     edge.revoke_key(id).await?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+pub(super) fn too_many_keys() -> ApiError {
+    let message = format!(
+        "The workspace has reached its limit of {MAX_WORKSPACE_KEYS} API keys; revoke one first."
+    );
+    ApiError::new(Code::InvalidState, message)
 }
 
 fn belongs_to(key: &ApiKey, workspace: &str) -> bool {

@@ -66,6 +66,7 @@ fn client_routes(edge: &Edge) -> OpenApiRouter<Edge> {
         .routes(routes!(sources::source))
         .routes(routes!(webhooks::create, webhooks::list))
         .routes(routes!(webhooks::secret))
+        .routes(routes!(webhooks::rotate_workspace))
         .routes(routes!(webhooks::read, webhooks::delete))
         .routes(routes!(webhooks::rotate))
         .routes(routes!(webhooks::test))

@@ -88,3 +88,19 @@ async fn key_names_and_counts_are_limited() {
     assert_eq!(create(&world, &key, &body).await.status, 201);
     assert_eq!(create(&world, &key, &body).await.code(), "conflict");
 }
+
+#[tokio::test]
+async fn new_keys_bring_no_new_rate_limit() {
+    let world = World::with(|config| {
+        config.dialect = framelane::composition::Dialect::Hosted;
+        (config.limits.requests_per_minute, config.limits.burst) = (5, 5);
+    });
+    let mut key = world.key(Some("ours"));
+    for _ in 0..5 {
+        let created = create(&world, &key, &json!({"name": "next"})).await;
+        key = created.json()["key"].as_str().unwrap().to_owned();
+    }
+    assert_eq!(world.ask("GET", KEYS, Some(&key)).await.status, 429);
+    let of_operator = world.key(Some("ours"));
+    assert_eq!(world.ask("GET", KEYS, Some(&of_operator)).await.status, 200);
+}

@@ -503,3 +503,18 @@ async fn the_workspaces_log_has_what_went_to_a_requests_own_url() {
         (StatusCode::CONFLICT, "invalid_state")
     );
 }
+
+#[tokio::test]
+async fn the_workspace_secret_is_rotated_with_an_overlap() {
+    for (world, overlaps) in [(World::new(), true), (World::hosted(), false)] {
+        let before = world.get("/v1/webhooks/secret").await.json();
+        let rotated = world
+            .ask("POST", "/v1/webhooks/secret/rotate", None)
+            .await
+            .json();
+        assert_ne!(rotated["secret"], before["secret"]);
+        assert_eq!(world.get("/v1/webhooks/secret").await.json(), rotated);
+        let secret = &actors::ports::Coordinator::state(&*world.coordinator).secrets["default"];
+        assert_eq!(secret.previous.is_some(), overlaps);
+    }
+}

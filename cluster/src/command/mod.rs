@@ -197,6 +197,22 @@ pub enum Command {
     },
     /// Removes queued deletions that have been carried out.
     FinishDeletions(Vec<LogIndex>),
+    /// Creates a key on behalf of another key of its workspace, whose rate limit it shares.
+    CreateWorkspaceKey {
+        /// The new key.
+        key: ApiKey,
+        /// The key that authorised the request.
+        creator: KeyId,
+    },
+    /// Replaces the secret that signs a workspace's per-request webhooks.
+    RotateWorkspaceSecret {
+        /// The workspace.
+        workspace: String,
+        /// The new secret.
+        secret: Sealed,
+        /// How long the previous secret also signs, from the commit.
+        overlap_millis: u64,
+    },
 }
 
 impl Command {
@@ -211,6 +227,8 @@ impl Command {
                 | Self::CreateAsset(_)
                 | Self::AssetArrived { .. }
                 | Self::CreateKey(_)
+                | Self::CreateWorkspaceKey { .. }
+                | Self::RotateWorkspaceSecret { .. }
                 | Self::CreateEndpoint(_)
                 | Self::RotateSecret { .. }
                 | Self::KeepSecret { .. }
@@ -256,6 +274,9 @@ impl Command {
             Self::ForgetNodes(_) => Level(6)..=Level::NEWEST,
             Self::PurgeRender { .. } | Self::DeleteAsset { .. } | Self::FinishDeletions(_) => {
                 Level(8)..=Level::NEWEST
+            }
+            Self::CreateWorkspaceKey { .. } | Self::RotateWorkspaceSecret { .. } => {
+                Level(9)..=Level::NEWEST
             }
             _ => Level(0)..=Level::NEWEST,
         }

@@ -134,4 +134,7 @@ pub enum Rejection {
     /// This unfinished render uses the asset.
     #[error("asset is used by {0}")]
     AssetInUse(JobId),
+    /// The workspace has as many keys as it may create.
+    #[error("workspace has reached its API key limit")]
+    EnoughKeys,
 }

@@ -20,6 +20,7 @@ pub(super) fn may_use_reserve(command: &Command) -> bool {
         | Command::FinishDeletions(_)
         | Command::ExpireUploads
         | Command::CreateKey(_)
+        | Command::CreateWorkspaceKey { .. }
         | Command::RevokeKey { .. }
         | Command::DeleteEndpoint { .. }
         | Command::Trim(_)

@@ -31,7 +31,7 @@ pub enum Deletion {
     Asset {
         /// The asset.
         asset: AssetId,
-        /// Its ingested copy, which is shared by all sources with the same content.
+        /// Its ingested copy. That of an older asset is shared by all sources with the same content.
         source: Option<ObjectRef>,
     },
 }

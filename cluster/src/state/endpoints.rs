@@ -2,7 +2,7 @@
 
 use super::State;
 use crate::command::{Outcome, Rejection, Resealed};
-use crate::model::{Disabled, Endpoint, EndpointId, Sealed, Secret};
+use crate::model::{Disabled, Endpoint, EndpointId, LogTime, Sealed, Secret};
 
 /// Endpoints a workspace may have.
 pub const MAX_ENDPOINTS: usize = 50;
@@ -53,11 +53,21 @@ impl State {
         else {
             return Outcome::Rejected(Rejection::UnknownEndpoint);
         };
-        // The proposal sent twice must not push out the secret that receivers still check.
-        if endpoint.secret.current != secret {
-            let former = std::mem::replace(&mut endpoint.secret.current, secret);
-            endpoint.secret.previous = Some((former, until));
-        }
+        rotate(&mut endpoint.secret, secret, until);
+        Outcome::Accepted
+    }
+
+    pub(super) fn rotate_workspace_secret(
+        &mut self,
+        workspace: String,
+        new: Sealed,
+        overlap_millis: u64,
+    ) -> Outcome {
+        let until = self.now.plus_millis(overlap_millis);
+        let Some(secret) = self.secrets.get_mut(&workspace) else {
+            return self.keep_secret(workspace, new);
+        };
+        rotate(secret, new, until);
         Outcome::Accepted
     }
 
@@ -110,5 +120,12 @@ impl State {
         self.endpoints
             .get(&id)
             .filter(|endpoint| endpoint.workspace == workspace)
+    }
+}
+
+fn rotate(secret: &mut Secret, new: Sealed, until: LogTime) {
+    // The proposal sent twice must not push out the secret that receivers still check.
+    if secret.current != new {
+        secret.previous = Some((std::mem::replace(&mut secret.current, new), until));
     }
 }

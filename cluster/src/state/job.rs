@@ -96,6 +96,15 @@ pub struct Job {
 }
 
 impl Job {
+    /// [`Self::frames_done`], but 0 for audio-only output, where that counts samples.
+    pub fn video_frames_done(&self) -> u64 {
+        let is_audio = self
+            .artifact
+            .as_ref()
+            .is_some_and(|artifact| artifact.width == 0);
+        if is_audio { 0 } else { self.frames_done }
+    }
+
     /// A job as it is at its submission, with the tasks it begins with.
     pub(super) fn new(
         id: JobId,

@@ -50,6 +50,7 @@ pub use deletions::{Deletion, Deletions};
 pub use endpoints::MAX_ENDPOINTS;
 pub use fail::{MAX_FAILURES, MAX_LOSSES};
 pub use job::{HISTORY_LEN, Job, PlanState, Task, TaskPhase, Tasks};
+pub use keys::MAX_WORKSPACE_KEYS;
 pub use queues::Queues;
 pub use stored_bytes::ARRIVED_KEPT_MILLIS;
 pub use submit::IDEMPOTENCY_WINDOW_MILLIS;
@@ -119,6 +120,9 @@ pub struct State {
     /// What clients have deleted. Snapshots append it from level 8 on.
     #[serde(skip)]
     pub deletions: Deletions,
+    /// For each key that a key created, the operator's key that it descends from. Snapshots append it from level 9 on.
+    #[serde(skip)]
+    pub(crate) key_roots: OrdMap<KeyId, KeyId>,
     /// Recent events, for observers.
     #[serde(skip)]
     pub(crate) journal: Journal,
@@ -188,6 +192,12 @@ impl State {
             Command::AbandonAsset { asset, workspace } => self.abandon_asset(asset, &workspace),
             Command::ExpireUploads => self.expire_uploads(),
             Command::CreateKey(key) => self.create_key(key),
+            Command::CreateWorkspaceKey { key, creator } => self.create_workspace_key(key, creator),
+            Command::RotateWorkspaceSecret {
+                workspace,
+                secret,
+                overlap_millis,
+            } => self.rotate_workspace_secret(workspace, secret, overlap_millis),
             Command::RevokeKey { key } => self.revoke_key(key),
             Command::CreateEndpoint(endpoint) => self.create_endpoint(endpoint),
             Command::DeleteEndpoint {

@@ -42,5 +42,7 @@ pub(crate) fn name(command: &Command) -> &'static str {
         Command::PurgeRender { .. } => "purge_render",
         Command::DeleteAsset { .. } => "delete_asset",
         Command::FinishDeletions(_) => "finish_deletions",
+        Command::CreateWorkspaceKey { .. } => "create_workspace_key",
+        Command::RotateWorkspaceSecret { .. } => "rotate_workspace_secret",
     }
 }

@@ -1,17 +1,28 @@
 //! Commits the creation and revocation of API keys.
 
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::{ApiKey, KeyId};
+use cluster::model::{ApiKey, KeyId, Level};
 
+use crate::api_keys::too_many_keys;
 use crate::context::Edge;
 use crate::error::ApiError;
 
 impl Edge {
-    /// Commits a new key, and returns it as stored.
-    pub(crate) async fn create_key(&self, key: ApiKey) -> Result<ApiKey, ApiError> {
+    /// Commits a new key, and returns it as stored. `creator` is the workspace key that asked for it, if one did.
+    pub(crate) async fn create_key(
+        &self,
+        key: ApiKey,
+        creator: Option<KeyId>,
+    ) -> Result<ApiKey, ApiError> {
         let (id, is_admin) = (key.id, key.is_admin);
-        match self.propose(Command::CreateKey(key)).await? {
+        let command = match creator.filter(|_| self.state().level >= Level(9)) {
+            Some(creator) => Command::CreateWorkspaceKey { key, creator },
+            None => Command::CreateKey(key),
+        };
+        match self.propose(command).await? {
             Outcome::Accepted => {}
+            Outcome::Rejected(Rejection::UnknownKey) => return Err(ApiError::revoked()),
+            Outcome::Rejected(Rejection::EnoughKeys) => return Err(too_many_keys()),
             other => {
                 tracing::error!(key = %id, outcome = ?other, "unexpected outcome of an API key creation");
                 return Err(ApiError::internal());
@@ -19,6 +30,9 @@ impl Edge {
         }
         let kept = self.once(|state| state.keys.get(&id).cloned()).await?;
         tracing::info!(key = %id, workspace = kept.workspace, is_admin, "API key created");
+        if creator.is_none() {
+            self.warn_of_shared_destinations();
+        }
         Ok(kept)
     }
 

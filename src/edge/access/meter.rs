@@ -40,6 +40,7 @@ pub(crate) async fn charge(edge: &Edge, parts: &Parts, client: &Client) -> Resul
     };
     let holder = client
         .key
+        .map(|key| edge.state().rate_limit_key(key))
         .map_or_else(|| Holder::Workspace(client.workspace.clone()), Holder::Key);
     let is_paid = !is_repeated(edge, parts, &client.workspace);
     if is_paid && let Err(level) = limiter.take(&holder, edge.parts.clock.now()).await {

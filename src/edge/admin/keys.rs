@@ -129,7 +129,7 @@ pub(crate) async fn create_key(
     let workspace = wanted.workspace;
     let workspace = (!is_admin).then(|| workspace.unwrap_or_else(|| DEFAULT_WORKSPACE.to_owned()));
     let drawn = draw_key(workspace, wanted.name.unwrap_or_default());
-    let kept = edge.create_key(drawn.kept).await?;
+    let kept = edge.create_key(drawn.kept, None).await?;
     let body = KeyBody {
         key: Some(drawn.text),
         ..describe(&kept)

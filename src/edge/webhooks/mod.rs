@@ -26,7 +26,9 @@ pub(super) use deliveries::{
 pub(super) use endpoints::{
     __path_delete, __path_list, __path_read, __path_test, delete, list, read, test,
 };
-pub(super) use secret::{__path_rotate, __path_secret, rotate, secret};
+pub(super) use secret::{
+    __path_rotate, __path_rotate_workspace, __path_secret, rotate, rotate_workspace, secret,
+};
 pub use sender::HttpWebhooks;
 
 /// The endpoint id of a path. Text that is not an id is a 404.

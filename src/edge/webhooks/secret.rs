@@ -76,6 +76,54 @@ pub(crate) async fn rotate(
     Ok(Json(body.with_secret(text_of(&secret))))
 }
 
+/// Rotate the signing secret for `webhook_url` deliveries.
+///
+/// For 24 hours, deliveries are also signed with the previous secret. In the hosted dialect, there is no overlap.
+#[utoipa::path(
+    post,
+    path = "/v1/webhooks/secret/rotate",
+    tag = "webhooks",
+    operation_id = "rotate_workspace_secret",
+    responses(
+        (status = 200, body = SecretBody, description = "The new secret"),
+        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        (status = 409, body = ErrorBody, description = "`invalid_state`: the secret was changed concurrently"),
+        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `storage_full`, `not_ready`"),
+    )
+)]
+pub(crate) async fn rotate_workspace(
+    State(edge): State<Edge>,
+    Workspace(workspace): Workspace,
+    params: Params,
+) -> Result<Json<SecretBody>, ApiError> {
+    params.only(&[])?;
+    let secret = fresh_secret();
+    let sealed = edge.parts.sealer.seal(&secret);
+    if edge.config().is_hosted() {
+        replace_workspace_secret(&edge, &workspace, sealed).await?;
+    } else {
+        let command = Command::RotateWorkspaceSecret {
+            workspace: workspace.clone(),
+            secret: sealed.clone(),
+            overlap_millis: OVERLAP_MILLIS,
+        };
+        edge.propose_if_supported("rotate the secret", command)
+            .await?;
+        edge.once(|state| {
+            state
+                .secrets
+                .get(&workspace)?
+                .sealed()
+                .any(|one| *one == sealed)
+                .then_some(())
+        })
+        .await?;
+    }
+    Ok(Json(SecretBody {
+        secret: text_of(&secret),
+    }))
+}
+
 /// Rotates with `Reseal`, which is a compare-and-swap of stored secrets.
 async fn replace_workspace_secret(
     edge: &Edge,

@@ -59,3 +59,32 @@ fn completed_renders_are_counted_on_their_day_for_their_workspace() {
         DayUsage::default()
     );
 }
+
+#[test]
+fn keys_that_keys_create_share_one_rate_limit_and_are_capped() {
+    let mut world = World::new();
+    world.apply(Command::CreateKey(key(1)));
+    let create = |id, creator| Command::CreateWorkspaceKey {
+        key: key(id),
+        creator: KeyId(creator),
+    };
+    for id in 2..=100 {
+        assert_eq!(world.apply(create(id, id - 1)), Outcome::Accepted);
+    }
+    assert_eq!(
+        world.apply(create(100, 99)),
+        Outcome::Accepted,
+        "a repeated proposal"
+    );
+    assert_eq!(
+        world.apply(create(101, 1)),
+        Outcome::Rejected(Rejection::EnoughKeys)
+    );
+    world.apply(Command::RevokeKey { key: KeyId(1) });
+    assert_eq!(
+        world.apply(create(101, 1)),
+        Outcome::Rejected(Rejection::UnknownKey)
+    );
+    let restored = crate::state::decode(&crate::state::encode(&world.state).unwrap()).unwrap();
+    assert_eq!(restored.rate_limit_key(KeyId(100)), KeyId(1));
+}

@@ -91,7 +91,12 @@ fn a_state_is_written_in_the_shape_of_its_level() {
     old.apply(Command::SubmitJob(submission(JOB)));
     let new = World::rendered();
     let released = World::of_level(Level(7));
-    for (state, version) in [(&old.state, 2), (&released.state, 3), (&new.state, 4)] {
+    for (state, version) in [
+        (&old.state, 2),
+        (&released.state, 3),
+        (&World::of_level(Level(8)).state, 4),
+        (&new.state, 5),
+    ] {
         let bytes = encode(state).unwrap();
         assert_eq!(bytes[1], version);
         assert_eq!(decode(&bytes).unwrap(), *state);

@@ -22,8 +22,11 @@ const SECOND: u8 = 2;
 /// begin with the level, so that a build that does not know it reports that.
 const WITH_LEVEL: u8 = 3;
 
-/// Encoding version from level 8 on: the same, followed by [`State::deletions`].
+/// Encoding version of level 8: the same, followed by [`State::deletions`].
 const WITH_DELETIONS: u8 = 4;
+
+/// Encoding version from level 9 on: the same, followed by [`State::key_roots`].
+const WITH_KEY_ROOTS: u8 = 5;
 
 /// Encodes a state for a snapshot.
 ///
@@ -52,7 +55,12 @@ pub(crate) fn encode_into(state: &State, writer: &mut impl Write) -> Result<(), 
     match state.level {
         Level(0) => codec::encode_version_into(&Second::from(state), SECOND, writer),
         Level(1..=7) => codec::encode_version_into(state, WITH_LEVEL, writer),
-        _ => codec::encode_version_into(&(state, &state.deletions), WITH_DELETIONS, writer),
+        Level(8) => codec::encode_version_into(&(state, &state.deletions), WITH_DELETIONS, writer),
+        _ => codec::encode_version_into(
+            &(state, &state.deletions, &state.key_roots),
+            WITH_KEY_ROOTS,
+            writer,
+        ),
     }
 }
 
@@ -77,6 +85,13 @@ pub(crate) fn decode_from(
                 WITH_LEVEL => codec::decode_payload_from(reader, length),
                 WITH_DELETIONS => codec::decode_payload_from(reader, length)
                     .map(|(state, deletions)| State { deletions, ..state }),
+                WITH_KEY_ROOTS => codec::decode_payload_from(reader, length).map(
+                    |(state, deletions, key_roots)| State {
+                        deletions,
+                        key_roots,
+                        ..state
+                    },
+                ),
                 _ => Err(CodecError::UnknownVersion(version)),
             }
         }

@@ -124,6 +124,7 @@ impl From<Second> for State {
             next_ulid: second.next_ulid,
             usage: second.usage,
             deletions: Deletions::default(),
+            key_roots: OrdMap::new(),
             journal: Journal::default(),
             side_effects: Vec::new(),
             queues: Queues::default(),
