@@ -141,6 +141,8 @@ pub struct Render {
     /// Files of uploads and imports looked at, at once: beside `slots`.
     #[serde(alias = "transfer_slots")]
     pub probe_slots: u32,
+    /// One more worker, started on demand, for a workspace that holds no slot.
+    pub overflow_slot: bool,
     /// A segment without a new frame for this long is killed.
     #[serde(with = "humantime_serde")]
     pub stall_timeout: Duration,
@@ -199,6 +201,19 @@ pub struct DestinationSettings {
     pub secret_access_key_env: String,
     /// Checksum sent with uploads, as Object Lock requires: `sha256` or `crc64nvme`; empty: none.
     pub checksum: String,
+    /// The workspaces that may deliver to it; empty: all.
+    pub workspaces: Vec<String>,
+    /// Put before every object key. `{workspace}` stands for the workspace's name.
+    pub prefix: String,
+}
+
+impl DestinationSettings {
+    pub(crate) fn access(&self) -> crate::edge::DestinationAccess {
+        crate::edge::DestinationAccess {
+            workspaces: self.workspaces.clone(),
+            prefix: self.prefix.clone(),
+        }
+    }
 }
 
 /// The optional cache server.
@@ -406,6 +421,7 @@ impl Default for Render {
             segment_frames: 0,
             segment_pixels: 375_000_000,
             probe_slots: 2,
+            overflow_slot: true,
             stall_timeout: Duration::from_secs(60),
             sandbox: Sandbox::Auto,
             worker_memory: "auto".into(),

@@ -6,6 +6,7 @@ mod admin;
 mod connections;
 mod contract;
 mod deleting;
+mod destinations;
 mod errors;
 mod events;
 mod hosted;

@@ -293,7 +293,13 @@ impl Observer {
                     slots_free: polled.map_or(0, |node| node.free_slots),
                     attempts: polled.map_or(0, |node| node.held),
                     state: state_name(info.state, polled).to_owned(),
-                    health: health(self.timings, polled, now),
+                    health: match health(self.timings, polled, now) {
+                        // Its workers do not start.
+                        Health::Live if polled.is_some_and(|node| !node.can_render) => {
+                            Health::Suspect
+                        }
+                        health => health,
+                    },
                     last_poll_age_millis: polled.map(|node| millis(node.last_poll, now)),
                     lease_expires_in_millis: polled
                         .and_then(|node| node.first_expiry)

@@ -25,6 +25,8 @@ pub struct Inventory {
     pub fonts: BTreeSet<String>,
     /// Problems found at startup, such as an unusable GPU.
     pub warnings: Vec<String>,
+    /// It takes one task beyond its slots, of a workspace that holds none.
+    pub has_overflow_slot: bool,
 }
 
 impl Inventory {

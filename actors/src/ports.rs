@@ -218,6 +218,11 @@ pub trait TaskHost: Send + Sync + 'static {
         false
     }
 
+    /// Whether the node has an overflow slot. [`Self::inventory`] must say the same.
+    fn has_overflow_slot(&self) -> bool {
+        false
+    }
+
     /// The task's output from the cache, as durable as one from [`Self::publish`].
     fn cached_output(&self, _assignment: Assignment) -> BoxFuture<'static, Option<TaskOutput>> {
         async { None }.boxed()

@@ -242,7 +242,11 @@ fn check_storage(settings: &Settings) -> anyhow::Result<Vec<Finding>> {
             Ok(()) => found("storage", place),
             Err(error) => missing("storage", format!("{error:#}"), STORAGE_ADVICE),
         }];
-        for name in settings.destinations.keys() {
+        for (name, destination) in &settings.destinations {
+            if destination.access().is_shared() {
+                let detail = format!("if several workspaces use `{name}`, they can overwrite each other's files: put `{{workspace}}/` in its `prefix`, or list one workspace");
+                findings.push(warning("destination", detail));
+            }
             findings.push(match storage::check_destination(settings, name).await {
                 Ok(()) => found("destination", name.clone()),
                 Err(error) => missing("destination", format!("{error:#}"), DESTINATION_ADVICE),

@@ -18,8 +18,12 @@ pub(super) struct AcceptedRequest {
 impl AcceptedRequest {
     /// `request` in short; `None` if it is not one that any build accepts.
     pub(super) fn of(request: RequestObject) -> Option<Self> {
+        let mut composition = Outline::of(&request.composition)?;
+        if let Some((_, key)) = &mut composition.destination {
+            key.insert_str(0, &request.destination_prefix);
+        }
         Some(Self {
-            composition: Outline::of(&request.composition)?,
+            composition,
             warnings: request.warnings,
             public_url: request.public_url,
         })
@@ -69,6 +73,7 @@ mod tests {
             composition,
             warnings: Vec::new(),
             public_url: String::new(),
+            destination_prefix: String::new(),
         };
         AcceptedRequest::of(request).expect("a composition")
     }

@@ -164,7 +164,8 @@ impl Shared {
                 fraction: observed.fraction,
             },
         );
-        let body = ProgressEventBody::new(job, reached, &observed);
+        let request = self.details.cached_request(id);
+        let body = ProgressEventBody::new(job, reached, &observed, request.as_deref());
         serde_json::to_string(&body).ok()
     }
 }

@@ -42,6 +42,8 @@ pub struct EdgeConfig {
     pub artifacts: Duration,
     /// Whose behaviour applies where framelane and the hosted API differ.
     pub dialect: composition::Dialect,
+    /// Access rules by destination name. One without an entry is open to all workspaces.
+    pub destinations: std::collections::BTreeMap<String, super::DestinationAccess>,
 }
 
 impl EdgeConfig {

@@ -145,7 +145,7 @@ impl Edge {
         let longest = parts.config.limits.body_bytes;
         let places = ConnectionPlaces::of(parts.config.connections);
         let write_probe = WriteProbe::new(parts.config.data_dir.clone());
-        Ok(Self(Arc::new(Shared {
+        let edge = Self(Arc::new(Shared {
             parts,
             begun: Instant::now(),
             write_probe,
@@ -166,15 +166,18 @@ impl Edge {
             places,
             text: TextEngine::with(fonts),
             ids: Mutex::new(ulid::Generator::new()),
-        })))
+        }));
+        edge.warn_of_shared_destinations();
+        Ok(edge)
     }
 
     /// Validates a composition under this server's limits, with every warning that needs no probe.
     pub(super) fn validate(
         &self,
+        workspace: &str,
         json: &Json,
     ) -> Result<(Composition, Vec<Warning>), Vec<Violation>> {
-        let (composition, mut warnings) = validate(json, &self.config().limits.composition)?;
+        let (composition, mut warnings) = validate(json, &self.limits_of(workspace))?;
         warnings.extend(layout_warnings(&composition, &self.text));
         Ok((composition, warnings))
     }

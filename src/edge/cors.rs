@@ -61,6 +61,8 @@ pub(super) fn of(origins: &[String]) -> Option<CorsLayer> {
                 APPLIED_INDEX,
                 RATE_LIMIT,
                 RATE_LIMIT_POLICY,
+                crate::preview::WARNINGS,
+                crate::preview::WARNINGS_OMITTED,
             ])
             .max_age(MAX_AGE),
     )

@@ -4,9 +4,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use cluster::model::{Artifact, DestinationStatus, Failure, JobError, JobStatus, LogTime};
+use cluster::model::{
+    Artifact, DestinationStatus, Failure, FrameIndex, FrameRate, JobError, JobStatus, LogTime,
+};
 use cluster::state::Job;
 
+use super::accepted::AcceptedRequest;
 use super::body::{
     CompositionBody, DestinationBody, FramesBody, OutputBody, RenderBody, RenderErrorBody,
     TimingBody, WarningBody,
@@ -80,10 +83,7 @@ impl Shared {
             finished_at: job.finished_at.map(rfc3339),
             progress: reached.fraction,
             eta_seconds: observed.and_then(|observed| observed.eta_seconds),
-            frames: FramesBody {
-                total: job.frames,
-                done: reached.frames,
-            },
+            frames: frames(job, reached.frames, request),
             composition: request.map(|request| summary(&request.composition, job)),
             output,
             error: job.error.as_ref().map(RenderErrorBody::from),
@@ -255,14 +255,29 @@ fn committed_fraction(job: &Job) -> f64 {
     }
 }
 
+/// A render's progress in frames. The plan of audio-only output counts samples, which are converted.
+pub(super) fn frames(job: &Job, done: u64, request: Option<&AcceptedRequest>) -> FramesBody {
+    let rates = planned_rate(job).zip(request.map(|request| request.composition.frame_rate));
+    let convert = |count| match rates {
+        Some((planned, own)) if planned != own && count > 0 => {
+            MediaTime::of_frame(FrameIndex(count), planned).frame_count(own)
+        }
+        _ => count,
+    };
+    FramesBody {
+        total: job.frames.map(convert),
+        done: convert(done),
+    }
+}
+
+fn planned_rate(job: &Job) -> Option<FrameRate> {
+    let planned = job.plan.as_ref().map(|plan| plan.facts.rate);
+    planned.or_else(|| job.artifact.as_ref().map(|artifact| artifact.rate))
+}
+
 /// The composition in short, with the length that its sources gave it.
 fn summary(composition: &Outline, job: &Job) -> CompositionBody {
-    let rate = job
-        .plan
-        .as_ref()
-        .map(|plan| plan.facts.rate)
-        .or_else(|| job.artifact.as_ref().map(|artifact| artifact.rate));
-    let probed = job.frames.zip(rate);
+    let probed = job.frames.zip(planned_rate(job));
     CompositionBody {
         width: u64::from(composition.width),
         height: u64::from(composition.height),

@@ -129,6 +129,11 @@ impl DetailCache {
         *failed = Some(Instant::now());
     }
 
+    /// The request of `job`, if it is cached.
+    pub(super) fn cached_request(&self, job: JobId) -> Option<Arc<AcceptedRequest>> {
+        self.requests.peek(&job)
+    }
+
     /// Length of the output of a cached request, in milliseconds.
     pub(super) fn planned_millis(&self, job: JobId) -> Option<u64> {
         Some(self.requests.peek(&job)?.planned_millis())
@@ -185,7 +190,7 @@ impl Shared {
         let Some(bytes) = present(self.parts.store.get(&job.request.key).await, job.id)? else {
             return Ok(None);
         };
-        let read = move || RequestObject::from_bytes(&bytes).map(AcceptedRequest::of);
+        let read = move || RequestObject::from_bytes_or_purged(&bytes).map(AcceptedRequest::of);
         let size = usize::try_from(job.request.size).unwrap_or(usize::MAX);
         // An error here is a panic, which the log has.
         let Ok(read) = self.pool.read(&job.workspace, size, read).await else {
@@ -290,6 +295,7 @@ mod tests {
             composition: serde_json::json!({}),
             warnings: vec![Warning::new("", "clamped", "x".repeat(bytes))],
             public_url: String::new(),
+            destination_prefix: String::new(),
         });
         Arc::new(request.expect("a composition"))
     }

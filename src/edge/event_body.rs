@@ -5,6 +5,7 @@ use cluster::state::Job;
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use super::accepted::AcceptedRequest;
 use super::body::{FramesBody, OutputBody, RenderBody, RenderErrorBody, status_schema};
 use super::high_water::Reached;
 use super::ports::ObservedProgress;
@@ -136,14 +137,16 @@ impl SegmentEventBody {
 
 impl ProgressEventBody {
     /// `job` has got as far as `reached`, at the pace that was `observed`.
-    pub(crate) fn new(job: &Job, reached: Reached, observed: &ObservedProgress) -> Self {
+    pub(crate) fn new(
+        job: &Job,
+        reached: Reached,
+        observed: &ObservedProgress,
+        request: Option<&AcceptedRequest>,
+    ) -> Self {
         Self {
             id: job.id.to_string(),
             progress: reached.fraction,
-            frames: FramesBody {
-                total: job.frames,
-                done: reached.frames,
-            },
+            frames: super::describe::frames(job, reached.frames, request),
             fps: observed.fps,
             eta_seconds: observed.eta_seconds,
         }

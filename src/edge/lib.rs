@@ -20,6 +20,7 @@ mod creation;
 mod cursor;
 mod deleting;
 mod describe;
+mod destinations;
 mod details;
 mod envelope;
 mod error;
@@ -65,12 +66,15 @@ pub use admin::{key_description, remember_jobs};
 pub use changes::publish_changes;
 pub use config::{Access, EdgeConfig, EdgeLimits, SigningKey};
 pub use context::{Edge, Parts};
+pub use destinations::DestinationAccess;
 pub use forgetting::forget_jobs;
 pub use ops::node_router;
 pub use ports::{
     ActorBody, FormerSecretBody, MemberBody, NodeDetails, NodeHealth, NodeSight, ObservedProgress,
     Observer, Previewer, RaftBody,
 };
+#[doc(hidden)]
+pub use renders::purge_render;
 pub use router::{admin_router, router};
 pub use serve::{ServeLimits, serve};
 pub use uploads::{ArrivalError, notice_arrival};

@@ -25,7 +25,10 @@ const MOST: usize = 36;
 /// SHA-256 of each frame as the encoder of a render would get it.
 const DIGESTS: HeaderName = HeaderName::from_static("x-frame-digest");
 /// Codes and places of warnings beyond those that a dry run gives.
-const WARNINGS: HeaderName = HeaderName::from_static("x-warnings");
+pub(super) const WARNINGS: HeaderName = HeaderName::from_static("x-warnings");
+pub(super) const WARNINGS_OMITTED: HeaderName = HeaderName::from_static("x-warnings-omitted");
+/// With 36 frame digests, the response's headers still fit nginx's 4 KiB buffer.
+const WARNINGS_BYTES: usize = 1024;
 
 /// Validation result.
 #[derive(Debug, Serialize, ToSchema)]
@@ -75,7 +78,8 @@ struct JudgedBody {
             ),
             headers(
                 ("X-Frame-Digest" = String, description = "SHA-256 of each frame before encoding"),
-                ("X-Warnings" = String, description = "Warning codes and field paths"),
+                ("X-Warnings" = String, description = "Warning codes and field paths, up to 1 KiB"),
+                ("X-Warnings-Omitted" = u32, description = "Number of warnings that did not fit into `X-Warnings`"),
             )),
         (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`"),
         (status = 404, body = ErrorBody, description = "`not_found`: the composition uses an unknown upload or import"),
@@ -97,8 +101,8 @@ pub(crate) async fn preview(
     body: JsonBody,
 ) -> Result<Response, ApiError> {
     params.only(&[])?;
-    let shared = edge.clone();
-    let judged = body.judge(&edge, &workspace, move |json| judge(json, &shared));
+    let (shared, owner) = (edge.clone(), workspace.clone());
+    let judged = body.judge(&edge, &workspace, move |json| judge(json, &owner, &shared));
     let (composition, at) = match judged.await? {
         Judged::Findings(findings) => return Ok(JsonResponse(findings).into_response()),
         Judged::Frames(composition, at) => (composition, at),
@@ -132,9 +136,20 @@ pub(crate) async fn preview(
         HeaderValue::from_static("private, no-store"),
     );
     let warnings = drawn.warnings.iter();
+    let mut bytes = 0;
     let warnings: Vec<_> = warnings
         .map(|one| format!("{} {}", one.code, one.path))
+        .take_while(|entry| {
+            bytes += entry.len() + ", ".len();
+            bytes <= WARNINGS_BYTES
+        })
         .collect();
+    if warnings.len() < drawn.warnings.len() {
+        headers.insert(
+            WARNINGS_OMITTED,
+            (drawn.warnings.len() - warnings.len()).into(),
+        );
+    }
     for (name, values) in [(DIGESTS, drawn.digests), (WARNINGS, warnings)] {
         if let Ok(value) = HeaderValue::from_str(&values.join(", "))
             && !values.is_empty()
@@ -222,7 +237,7 @@ enum Judged {
     Frames(Box<Composition>, Vec<MediaTime>),
 }
 
-fn judge(mut json: Json, edge: &Edge) -> Result<Judged, ApiError> {
+fn judge(mut json: Json, workspace: &str, edge: &Edge) -> Result<Judged, ApiError> {
     // Both belong to preview, not to the composition.
     let at = json.take("at");
     let is_dry = match json.take("dry_run") {
@@ -236,7 +251,7 @@ fn judge(mut json: Json, edge: &Edge) -> Result<Judged, ApiError> {
             ));
         }
     };
-    let judged = edge.validate(&json.with_default_dialect(edge.config().dialect));
+    let judged = edge.validate(workspace, &json.with_default_dialect(edge.config().dialect));
     if is_dry {
         let judged = match judged {
             Ok((_, warnings)) => Ok(warnings.into_iter().map(JudgedBody::from).collect()),

@@ -183,6 +183,11 @@ pub(crate) fn config(
         connections: listener::limits(&settings.edge).connections,
         admin_on_edge: addresses.edge == Some(addresses.admin),
         dialect: settings.api.dialect,
+        destinations: settings
+            .destinations
+            .iter()
+            .map(|(name, one)| (name.clone(), one.access()))
+            .collect(),
         cors_origins: settings.edge.cors_origins.clone(),
         limits: edge::EdgeLimits {
             body_bytes: usize::try_from(limits.body_bytes.as_u64()).unwrap_or(usize::MAX),

@@ -33,6 +33,7 @@ pub fn composition_limits(settings: &Settings) -> composition::Limits {
         render_pixels: limits.render_pixels,
         text_chars: usize::try_from(limits.text_chars).unwrap_or(usize::MAX),
         destinations: Some(settings.destinations.keys().cloned().collect()),
+        ..composition::Limits::default()
     }
 }
 

@@ -155,6 +155,7 @@ impl Workers {
                     .into_iter()
                     .collect(),
                 warnings: self.facts.warnings,
+                has_overflow_slot: settings.render.overflow_slot,
                 ..actors::Inventory::default()
             },
         );
@@ -200,11 +201,12 @@ impl Workers {
     }
 }
 
-/// Slots that have directories: those that render, those that probe, and one for previews.
+/// Slots that have directories: those that render, those that probe, the overflow slot, and one for previews.
 fn slot_dirs(settings: &Settings) -> usize {
     let slots = settings
         .slot_count()
-        .saturating_add(settings.render.probe_slots);
+        .saturating_add(settings.render.probe_slots)
+        .saturating_add(settings.render.overflow_slot.into());
     usize::try_from(slots).unwrap_or(usize::MAX - 1) + 1
 }
 

@@ -187,6 +187,12 @@ impl Settings {
             }
         }
         for (name, bucket) in &self.destinations {
+            if let Some(problem) = bucket.access().problem() {
+                return refuse(
+                    "destinations",
+                    format!("has an invalid entry `{name}`: {problem}"),
+                );
+            }
             if bucket.access_key_id_env.is_empty() != bucket.secret_access_key_env.is_empty() {
                 return refuse(
                     "destinations",

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use cluster::coordinator::Timing;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use super::{DestinationSettings, Limits, Quota, Role, Settings, SettingsError};
 
@@ -14,11 +14,27 @@ use super::{DestinationSettings, Limits, Quota, Role, Settings, SettingsError};
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct SharedSettings {
     limits: Limits,
-    destinations: BTreeMap<String, DestinationSettings>,
+    /// Endpoint, region, the two credential variables and checksum.
+    destinations: BTreeMap<String, [String; 5]>,
     segment_frames: u32,
     segment_pixels: u64,
     quota: Quota,
     artifacts: Duration,
+    /// Workspaces and prefix of the destinations that have any. Left out if there are none, so older builds can join
+    /// exactly while there is nothing that they would fail to enforce.
+    #[serde(
+        default,
+        skip_serializing_if = "BTreeMap::is_empty",
+        deserialize_with = "empty_if_absent"
+    )]
+    access: BTreeMap<String, (Vec<String>, String)>,
+}
+
+/// bincode has no optional fields: an absent last one is an error.
+fn empty_if_absent<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
+    from: D,
+) -> Result<T, D::Error> {
+    Ok(T::deserialize(from).unwrap_or_default())
 }
 
 impl Settings {
@@ -34,9 +50,24 @@ impl Settings {
 
     /// What a coordinator sends edges and render nodes.
     pub fn shared(&self) -> SharedSettings {
+        let (mut destinations, mut access) = (BTreeMap::new(), BTreeMap::new());
+        for (name, one) in self.destinations.clone() {
+            if !one.workspaces.is_empty() || !one.prefix.is_empty() {
+                access.insert(name.clone(), (one.workspaces, one.prefix));
+            }
+            let connection = [
+                one.endpoint,
+                one.region,
+                one.access_key_id_env,
+                one.secret_access_key_env,
+                one.checksum,
+            ];
+            destinations.insert(name, connection);
+        }
         SharedSettings {
             limits: self.limits.clone(),
-            destinations: self.destinations.clone(),
+            destinations,
+            access,
             segment_frames: self.render.segment_frames,
             segment_pixels: self.render.segment_pixels,
             quota: self.quota.clone(),
@@ -47,7 +78,30 @@ impl Settings {
     /// Takes over what the coordinator sent.
     pub fn adopt(&mut self, shared: SharedSettings) {
         self.limits = shared.limits;
-        self.destinations = shared.destinations;
+        self.destinations.clear();
+        for (
+            name,
+            [
+                endpoint,
+                region,
+                access_key_id_env,
+                secret_access_key_env,
+                checksum,
+            ],
+        ) in shared.destinations
+        {
+            let (workspaces, prefix) = shared.access.get(&name).cloned().unwrap_or_default();
+            let one = DestinationSettings {
+                endpoint,
+                region,
+                access_key_id_env,
+                secret_access_key_env,
+                checksum,
+                workspaces,
+                prefix,
+            };
+            self.destinations.insert(name, one);
+        }
         self.render.segment_frames = shared.segment_frames;
         self.render.segment_pixels = shared.segment_pixels;
         self.quota = shared.quota;
@@ -218,5 +272,32 @@ mod tests {
         node.adopt(cluster::codec::decode(&sent).unwrap());
         assert_eq!(node.shared(), coordinator.shared());
         assert_eq!(node.render.slots, 0, "its slots are its own");
+    }
+
+    #[test]
+    fn older_builds_read_the_shared_settings_unless_a_destination_has_rules() {
+        type Older = (
+            Limits,
+            BTreeMap<String, [String; 5]>,
+            u32,
+            u64,
+            Quota,
+            Duration,
+        );
+        for prefix in ["", "{workspace}/"] {
+            let (mut coordinator, mut node) = (Settings::default(), Settings::default());
+            let films = DestinationSettings {
+                prefix: prefix.into(),
+                ..DestinationSettings::default()
+            };
+            coordinator.destinations.insert("films".into(), films);
+            let bytes = cluster::codec::encode(&coordinator.shared()).unwrap();
+            assert_eq!(
+                cluster::codec::decode::<Older>(&bytes).is_ok(),
+                prefix.is_empty()
+            );
+            node.adopt(cluster::codec::decode(&bytes).unwrap());
+            assert_eq!(node.destinations, coordinator.destinations);
+        }
     }
 }

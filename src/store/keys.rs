@@ -92,15 +92,56 @@ pub fn attempt(job: JobId, kind: TaskKind, epoch: Epoch, extension: &str) -> Obj
     ))
 }
 
-/// A source file, named by what is in it.
+/// A download, shared by everything with the same content. Older uploads and imports are also stored here.
 pub fn source(digest: Digest) -> ObjectKey {
     ObjectKey(format!("sources/{digest}"))
+}
+
+/// The file of one upload or import. Nothing else shares it, so deleting it cannot affect another asset.
+pub fn asset_source(asset: AssetId, digest: Digest) -> ObjectKey {
+    ObjectKey(format!("{SOURCES}{digest}.{asset}"))
+}
+
+/// The asset whose [`asset_source`] `key` is.
+pub fn owner_of(key: &ObjectKey) -> Option<AssetId> {
+    key.0.strip_prefix(SOURCES)?.split_once('.')?.1.parse().ok()
+}
+
+/// The content digest in the key of a [`source`] or an [`asset_source`].
+pub(crate) fn digest_of(key: &ObjectKey) -> Option<Digest> {
+    parse_digest(key.0.strip_prefix(SOURCES)?.split('.').next()?)
+}
+
+fn parse_digest(text: &str) -> Option<Digest> {
+    let mut digest = Digest([0; 32]);
+    hex::decode_to_slice(text, &mut digest.0).ok()?;
+    Some(digest)
+}
+
+/// The prefix of a job's [`source_use`] markers.
+pub(crate) fn source_uses(job: JobId) -> String {
+    format!("jobs/{job}/source-v1-")
+}
+
+/// An empty object that records a job's download of a URL, for a purge. It lasts as long as the job.
+pub fn source_use(job: JobId, digest: Digest) -> ObjectKey {
+    ObjectKey(format!("{}{digest}", source_uses(job)))
+}
+
+/// The digest in a [`source_use`] marker of `job`.
+pub fn source_used(job: JobId, marker: &ObjectKey) -> Option<Digest> {
+    parse_digest(marker.0.strip_prefix(&source_uses(job))?)
+}
+
+/// An object whose content changes after sources were purged. Render nodes then check their caches.
+pub fn purges() -> ObjectKey {
+    ObjectKey(format!("{MARKERS}purges"))
 }
 
 /// Where the markers of [`ingest`] are.
 pub const INGESTS: &str = "markers/ingests-v1/";
 
-/// An empty object that says which source an asset was ingested as. The Raft log names only the sources of ready assets.
+/// An empty object that says which shared [`source`] an older render node ingested an asset as. The Raft log names only the sources of ready assets.
 pub fn ingest(asset: AssetId, source: &ObjectRef) -> ObjectKey {
     ObjectKey(format!(
         "{INGESTS}{asset}.{}.{}",
@@ -112,8 +153,7 @@ pub fn ingest(asset: AssetId, source: &ObjectRef) -> ObjectKey {
 pub fn ingest_of(key: &ObjectKey) -> Option<(AssetId, ObjectRef)> {
     let (asset, rest) = key.0.strip_prefix(INGESTS)?.split_once('.')?;
     let (digest, size) = rest.split_once('.')?;
-    let mut sha256 = Digest([0; 32]);
-    hex::decode_to_slice(digest, &mut sha256.0).ok()?;
+    let sha256 = parse_digest(digest)?;
     let object = ObjectRef {
         key: source(sha256),
         sha256,

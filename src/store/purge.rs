@@ -24,6 +24,8 @@ pub async fn render(
         keys::findings_of_level_0(job).0,
         // A cancelled attempt may have cached a segment just now. The next call needs its record.
         keys::cache_uses(job),
+        // The leader deletes these downloads once nothing else uses them.
+        keys::source_uses(job),
     ];
     let mut objects = store.list(&keys::job_prefix(job)).await?;
     objects.retain(|object| !kept.iter().any(|prefix| object.key.0.starts_with(prefix)));

@@ -7,7 +7,7 @@
 #[cfg(test)]
 mod tests;
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::fs::{self, File, FileTimes};
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
@@ -15,13 +15,14 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
+use bytes::Bytes;
 use framelane_types::{Digest, ObjectRef};
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, WeakShared};
 use tokio::sync::Notify;
 
 use crate::landing::blocking;
-use crate::{Marks, ObjectStore, Purpose, StoreError, hash_file};
+use crate::{Marks, ObjectStore, Purpose, StoreError, hash_file, keys};
 
 /// The subdirectory of downloads in progress.
 const INCOMING: &str = "incoming";
@@ -48,6 +49,8 @@ pub struct SourceCache {
     added: Notify,
     /// Called with the size of each file that is downloaded or adopted.
     on_download: fn(u64),
+    /// The content of [`keys::purges`] when every purged file had been deleted.
+    purges_seen: Mutex<Option<Bytes>>,
 }
 
 #[derive(Debug, Default)]
@@ -131,6 +134,7 @@ impl SourceCache {
             index: Mutex::new(index),
             added: Notify::new(),
             on_download,
+            purges_seen: Mutex::default(),
         }))
     }
 
@@ -223,6 +227,48 @@ impl SourceCache {
                 is_disk_short = is_disk_short && !marks.has_room(Purpose::Source, incoming);
             }
         }
+    }
+
+    /// Deletes the files whose content is no longer in `store`, if anything was purged since the last call.
+    ///
+    /// # Errors
+    /// When the store fails.
+    pub async fn follow_purges(
+        self: &Arc<Self>,
+        store: &dyn ObjectStore,
+    ) -> Result<(), StoreError> {
+        let seen = || {
+            self.purges_seen
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+        };
+        let mut unwanted: HashSet<Digest> = self.index().files.keys().copied().collect();
+        if unwanted.is_empty() {
+            return Ok(());
+        }
+        let purges = match store.get(&keys::purges()).await {
+            Err(StoreError::NotFound(_)) => return Ok(()),
+            purges => Some(purges?),
+        };
+        if *seen() == purges {
+            return Ok(());
+        }
+        for source in store.list(keys::SOURCES).await? {
+            if let Some(digest) = keys::digest_of(&source.key) {
+                unwanted.remove(&digest);
+            }
+        }
+        let cache = Arc::clone(self);
+        let in_use = move || {
+            Ok(unwanted
+                .into_iter()
+                .filter(|digest| !cache.evict(*digest))
+                .count())
+        };
+        if blocking(in_use).await? == 0 {
+            *seen() = purges;
+        }
+        Ok(())
     }
 
     fn evict(&self, digest: Digest) -> bool {

@@ -12,14 +12,14 @@ use super::memory::Budget;
 use super::order::{FetchedSource, Made, PrepareOrder};
 use super::tools::{Font, Tools, text_warnings};
 use crate::composition::time::MediaTime;
-use crate::composition::{Composition, Limits, SourceKind, Warning};
+use crate::composition::{Composition, Limits, SourceKind, TextStyle, Warning};
 use crate::media::{MediaInfo, VideoInfo};
 use crate::output::Holds;
 use crate::plan::{self, Findings, Placeholder, Plan, PlannedFont};
 use crate::render::lut;
 use crate::render::occlusion::is_opaque_source;
 use crate::render::text::TextEngine;
-use crate::timeline::{Source, Timeline, subtitles};
+use crate::timeline::{Source, TextBlock, TextMeasure, Timeline, subtitles};
 
 /// A composition whose sources are known.
 pub(super) struct Known {
@@ -32,6 +32,16 @@ pub(super) struct Known {
     pub(super) text: Arc<TextEngine>,
     /// Beyond those that validation gave.
     pub(super) warnings: Vec<Warning>,
+}
+
+/// Reports each layout as progress, so that fitting many cues is not taken for a stall.
+pub(super) struct Counted<'a>(pub(super) &'a TextEngine, pub(super) &'a Run);
+
+impl TextMeasure for Counted<'_> {
+    fn measure(&self, style: &TextStyle, width: f64) -> TextBlock {
+        self.1.advance(1);
+        TextMeasure::measure(self.0, style, width)
+    }
 }
 
 /// Probes the sources of a composition and resolves it. `limits`: of its length, and of frames times pixels.
@@ -78,9 +88,10 @@ pub(super) fn resolve(
         render_pixels: limits.1,
         ..Limits::default()
     };
-    let (timeline, mut warnings) = Timeline::resolve(composition, infos, text.as_ref(), &limits)
-        .map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))?;
-    warnings.extend(text_warnings(&text, &timeline)?);
+    let (timeline, mut warnings) =
+        Timeline::resolve(composition, infos, &Counted(&text, run), &limits)
+            .map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))?;
+    warnings.extend(text_warnings(&text, &timeline, run)?);
     warnings.extend(timeline.layout_warnings(|element| {
         let source = timeline.source_of(element.index);
         source.is_some_and(|(index, info)| is_opaque_source(info, &files[index]))

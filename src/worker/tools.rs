@@ -196,6 +196,7 @@ pub(super) struct Font<'a> {
 pub(super) fn text_warnings(
     text: &TextEngine,
     timeline: &Timeline,
+    run: &Run,
 ) -> Result<Vec<Warning>, Failure> {
     let mut warnings = Vec::new();
     let elements = timeline.composition.elements.iter();
@@ -208,6 +209,7 @@ pub(super) fn text_warnings(
     let mut incomplete = BTreeSet::new();
     let mut seen = BTreeSet::new();
     for (element, style, written) in texts.chain(captions) {
+        run.advance(1);
         for notice in text.notices(style) {
             let (field, code, message) = match notice {
                 TextNotice::FontSubstituted { wanted, used } => (

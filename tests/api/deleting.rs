@@ -6,7 +6,7 @@ use std::sync::Arc;
 use actors::ports::Coordinator as _;
 use cluster::command::Command;
 use cluster::model::{Digest, Endpoint, EndpointId, EventKind, Level, LogTime, Sealed, Secret};
-use framelane::store::{keys, segment_cache};
+use framelane::store::{ObjectStore as _, keys, segment_cache};
 use serde_json::{Value, json};
 
 use super::world::{Answer, World, id_of, post};
@@ -184,5 +184,27 @@ async fn uploads_are_listed_newest_first_and_a_cursor_survives_a_deletion() {
     assert_eq!(
         world.get(&next).await.json(),
         json!({"data": [older], "has_more": false, "next_cursor": null})
+    );
+}
+
+#[tokio::test]
+async fn a_purge_leaves_nothing_of_the_composition_but_its_outline() {
+    let world = World::new();
+    let job = world.submit().await;
+    let path = format!("/v1/renders/{job}");
+    let before = world.delete(&path).await.json();
+    assert_eq!(purge(&world, &path).await.status, 200);
+    let stored = world.store.get(&keys::composition(job)).await.unwrap();
+    assert!(!String::from_utf8_lossy(&stored).contains("Hello"));
+    let after = world.beside(|_| {}).get(&path).await.json();
+    for field in ["composition", "metadata", "warnings"] {
+        assert_eq!(after[field], before[field], "{field}");
+    }
+    let admin = format!("/admin/v1/jobs/{job}");
+    assert_eq!(world.get(&format!("{admin}/composition")).await.status, 404);
+    assert_error(
+        &world.ask("POST", &format!("{admin}/retry"), None).await,
+        409,
+        "purged",
     );
 }

@@ -134,6 +134,7 @@ impl World {
             data_dir: None,
             artifacts: Duration::from_secs(30 * 86_400),
             dialect: Dialect::Native,
+            destinations: BTreeMap::new(),
         };
         adjust(&mut config);
         let clock = Arc::new(StillClock(AtomicU64::new(START)));

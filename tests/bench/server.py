@@ -37,6 +37,11 @@ class Origin(SimpleHTTPRequestHandler):
     def log_message(self, format: str, *args: Any) -> None:
         """Requests are not logged."""
 
+    def handle(self) -> None:
+        """A client that revalidates a file may hang up after the headers."""
+        with suppress(ConnectionError):
+            super().handle()
+
 
 @dataclass
 class Server:

@@ -39,6 +39,7 @@ mod pictures;
 mod probe;
 mod remote_cli;
 mod render_nodes;
+mod responses;
 mod slow_sources;
 mod source_kinds;
 mod stops;

@@ -68,3 +68,26 @@ fn a_worker_that_is_sent_garbage_ends_with_an_error() {
         .expect("it reads");
     assert!(!ended_well(child));
 }
+
+#[cfg(feature = "gst")]
+#[test]
+fn a_worker_without_its_encoder_exits_instead_of_reporting_ready() {
+    let mut settings = framelane::worker::WorkerSettings::from_environment().expect("the defaults");
+    settings.codecs.encoder =
+        framelane::media::VideoEncoder::from_setting("nvenc").expect("an encoder");
+    let ended = Command::new(env!("CARGO_BIN_EXE_framelane"))
+        .arg("worker")
+        .envs(settings.environment())
+        .env("CUDA_VISIBLE_DEVICES", "-1")
+        .stdin(Stdio::null())
+        .output()
+        .expect("the worker starts");
+    assert!(
+        !ended.status.success() && ended.stdout.is_empty(),
+        "{ended:?}"
+    );
+    assert!(
+        String::from_utf8_lossy(&ended.stderr).contains("nvh264enc"),
+        "{ended:?}"
+    );
+}

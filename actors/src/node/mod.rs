@@ -139,13 +139,18 @@ impl Actor for NodeActor {
         let render = usize::try_from(args.info.slots).unwrap_or(usize::MAX);
         let probe = usize::try_from(args.probe_slots).unwrap_or(usize::MAX);
         let transfers = usize::try_from(args.transfers).unwrap_or(usize::MAX);
-        let count = render.saturating_add(probe);
+        let eager = render.saturating_add(probe);
+        let count = eager.saturating_add(args.host.has_overflow_slot().into());
         let (command, timings) = (args.worker.clone(), args.timings);
         // Starting threads blocks for a moment.
         let (system, slots) =
             tokio::task::spawn_blocking(move || start_slots(count, &command, timings, &myself))
                 .await??;
+        slots.iter().take(eager).for_each(SlotHandle::start_worker);
         let mut book = Book::new(args.timings, render, probe, transfers);
+        if count > eager {
+            book.slots.add_overflow();
+        }
         book.caches_outputs = args.host.caches_outputs();
         Ok(NodeActorState {
             mailbox: Mailbox::default(),

@@ -27,13 +27,16 @@ pub(crate) enum SlotClass {
     Render,
     /// Looking at the files of uploads and imports.
     Probe,
+    /// One render task of a workspace that holds no slot. Its worker starts on first use.
+    Overflow,
 }
 
-/// All slots of a node: those for rendering first.
+/// All slots of a node: those for rendering, those for probing, then the overflow slot.
 #[derive(Debug)]
 pub(crate) struct Slots {
     states: Vec<SlotState>,
     render: usize,
+    probe: usize,
 }
 
 impl Slots {
@@ -41,14 +44,25 @@ impl Slots {
         Self {
             states: vec![SlotState::Down; render + probe],
             render,
+            probe,
         }
+    }
+
+    pub(crate) fn add_overflow(&mut self) {
+        self.states.push(SlotState::Free);
+    }
+
+    pub(crate) fn has_overflow(&self) -> bool {
+        self.states.len() > self.render + self.probe
     }
 
     fn class(&self, slot: SlotIndex) -> SlotClass {
         if slot < self.render {
             SlotClass::Render
-        } else {
+        } else if slot < self.render + self.probe {
             SlotClass::Probe
+        } else {
+            SlotClass::Overflow
         }
     }
 
@@ -86,9 +100,9 @@ impl Slots {
         Some(slot)
     }
 
-    /// Whether `run` still has a slot.
+    /// Whether `run` still has a render slot.
     pub(crate) fn holds(&self, run: RunId) -> bool {
-        self.states.contains(&SlotState::Busy(run))
+        self.states[..self.render].contains(&SlotState::Busy(run))
     }
 
     /// `run` has left its slot. The child reports when it is ready again, unless the

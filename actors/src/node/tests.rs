@@ -1,6 +1,7 @@
 //! Tables for the node's book: what it holds, reports, hands back and does.
 
 mod caches;
+mod overflow;
 mod transfers;
 
 use std::path::PathBuf;

@@ -264,6 +264,7 @@ impl SchedulerCore {
             &backlogged,
             &slots,
         );
+        let mut served = std::mem::take(&mut self.served);
         let selection = select::select(
             &ahead,
             &self.seen,
@@ -274,10 +275,17 @@ impl SchedulerCore {
                 busy,
                 transferring,
                 capacity,
-                served: &mut self.served,
+                served: &mut served,
+                overflow: &|slots| self.overflow_slots(&ahead, slots),
                 concurrent_per_workspace: self.concurrent_per_workspace,
             },
         );
+        self.served = served;
+        for (node, task) in selection.overflow {
+            self.nodes
+                .entry(node)
+                .and_modify(|facts| facts.overflow = Some(task));
+        }
         round.grants = selection.grants;
         let leases = self.leases.all();
         self.wanted_back = fair::wanted_back(&ahead, &selection.waiting, leases, &ended);

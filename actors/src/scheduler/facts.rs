@@ -26,6 +26,8 @@ pub(super) struct NodeFacts {
     pub(super) free_transfers: u32,
     pub(super) is_draining: bool,
     pub(super) held: Vec<Held>,
+    /// The last task that was granted for its overflow slot.
+    pub(super) overflow: Option<TaskRef>,
     /// When a worker of it last rendered or could have begun to.
     pub(super) had_worker: Instant,
     /// The poll that waits, and since when.
@@ -52,6 +54,7 @@ impl NodeFacts {
             free_transfers: 0,
             is_draining: false,
             held: Vec::new(),
+            overflow: None,
             had_worker: now,
             ticket: None,
             looked_at: None,

@@ -16,6 +16,7 @@ mod leases;
 mod load;
 mod locality;
 mod open_job;
+mod overflow;
 mod quarantine;
 mod seen_jobs;
 mod select;

@@ -19,7 +19,7 @@ use super::seen_jobs::SeenTasks;
 
 /// Longest run, in segments. Each is an attempt in the state, in the leader's memory and in
 /// answers to polls; beyond this, positioned decoders save nothing any more.
-const LONGEST_RUN: usize = 64;
+pub(super) const LONGEST_RUN: usize = 64;
 
 /// A job's open tasks, and what it got in this round.
 pub(super) struct OpenJob<'a> {
@@ -70,11 +70,12 @@ impl<'a> OpenJob<'a> {
         self.single.retain(|kind| loads.admits(self.job, *kind));
     }
 
-    /// The next run of this job and the slot it takes; `None` if there is none that `loads`
-    /// admits and a free slot suits.
+    /// The next run of this job, of at most `longest` segments, and the slot it takes; `None` if
+    /// there is none that `loads` admits and a free slot suits.
     pub(super) fn take_run(
         &mut self,
         slots: &mut [FreeSlots],
+        longest: usize,
         loads: &Loads<'_>,
         locality: &Locality<'_>,
     ) -> Option<Grant> {
@@ -102,7 +103,7 @@ impl<'a> OpenJob<'a> {
             .segments
             .len()
             .div_ceil(usize::try_from(sharing.max(1)).unwrap_or(1))
-            .min(LONGEST_RUN);
+            .min(longest);
         slots[node].free -= 1;
         self.fingerprint = Some(fingerprint);
         let mut tasks = Vec::new();

@@ -8,13 +8,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::State;
 use cluster::command::Grant;
-use cluster::model::{JobId, RanTime};
+use cluster::model::{JobId, NodeId, RanTime, TaskRef};
 
 use super::capacity::{Capacity, FreeSlots};
 use super::fair::Waiting;
 use super::load::Loads;
 use super::locality::Locality;
-use super::open_job::OpenJob;
+use super::open_job::{LONGEST_RUN, OpenJob};
 use super::seen_jobs::SeenJobs;
 use super::transfers;
 use crate::served::Served;
@@ -27,6 +27,8 @@ pub(super) struct Shares<'a> {
     pub(super) transferring: BTreeMap<String, u32>,
     pub(super) capacity: Capacity,
     pub(super) served: &'a mut Served,
+    /// The same nodes with their free overflow slots.
+    pub(super) overflow: &'a dyn Fn(&[FreeSlots]) -> Vec<FreeSlots>,
     /// Renders of one workspace that go on at once; 0: as many as there are slots for.
     pub(super) concurrent_per_workspace: u32,
 }
@@ -35,6 +37,8 @@ pub(super) struct Shares<'a> {
 #[derive(Debug, Default)]
 pub(super) struct Selection {
     pub(super) grants: Vec<Grant>,
+    /// The grants that are for overflow slots.
+    pub(super) overflow: Vec<(NodeId, TaskRef)>,
     /// Work that found no slot, by workspace, in order of service.
     pub(super) waiting: Vec<Waiting>,
 }
@@ -65,6 +69,7 @@ pub(super) fn select(
         transferring,
         capacity,
         served,
+        overflow,
         concurrent_per_workspace,
     } = shares;
     let mut loads = Loads::new(state, capacity, concurrent_per_workspace);
@@ -84,7 +89,7 @@ pub(super) fn select(
         && let Some(queue) = queues.get_mut(workspace)
         && let Some(open) = queue.jobs.get_mut(queue.next)
     {
-        let run = open.take_run(slots, &loads, locality);
+        let run = open.take_run(slots, LONGEST_RUN, &loads, locality);
         queue.next += usize::from(run.is_none() || open.is_empty());
         if let Some(run) = run {
             room -= 1;
@@ -97,6 +102,35 @@ pub(super) fn select(
         }
         let next = queue.jobs.get(queue.next);
         order.extend(next.map(|open| place(open, &busy, served)));
+    }
+    let mut starved: Vec<_> = queues
+        .iter_mut()
+        .filter(|(workspace, _)| !busy.contains_key(**workspace))
+        .collect();
+    starved.sort_by_key(|(workspace, _)| served.rank(workspace));
+    let mut spare = if starved.is_empty() {
+        Vec::new()
+    } else {
+        overflow(slots)
+    };
+    let mut overflow = Vec::new();
+    for (workspace, queue) in starved {
+        if spare.iter().all(|node| node.free == 0) {
+            break;
+        }
+        let taken = queue
+            .jobs
+            .iter_mut()
+            .find_map(|open| Some((open.job, open.take_run(&mut spare, 1, &loads, locality)?)));
+        if let Some((job, run)) = taken
+            && let [kind] = run.tasks[..]
+        {
+            busy.insert((*workspace).to_owned(), 1);
+            served.note(workspace);
+            loads.add(job, kind);
+            overflow.push((run.node, TaskRef { job: job.id, kind }));
+            grants.push(run);
+        }
     }
     let mut waiting: Vec<(Place<'_>, Waiting)> = queues
         .into_values()
@@ -114,6 +148,7 @@ pub(super) fn select(
     waiting.sort_unstable_by_key(|(place, _)| *place);
     Selection {
         grants,
+        overflow,
         waiting: waiting.into_iter().map(|(_, need)| need).collect(),
     }
 }

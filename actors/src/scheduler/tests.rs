@@ -2,6 +2,7 @@
 
 mod gone;
 mod locality;
+mod overflow;
 mod pauses;
 mod quarantine;
 mod retries;

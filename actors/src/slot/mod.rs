@@ -159,7 +159,7 @@ pub(crate) struct SlotHandle {
 }
 
 impl SlotHandle {
-    /// Starts slot `index` and its child.
+    /// Starts slot `index`. Its child starts with the first run, or by [`Self::start_worker`].
     pub(crate) fn start(
         system: &SlotSystem,
         index: SlotIndex,
@@ -184,13 +184,16 @@ impl SlotHandle {
         let address = system.start_arbiter(&name, move || SlotActor {
             slot: Slot::new(parts.clone()),
         })?;
-        address.do_send(Keep);
         Ok(Self {
             address,
             sender,
             kill,
             generations,
         })
+    }
+
+    pub(crate) fn start_worker(&self) {
+        self.address.do_send(Keep);
     }
 
     /// Gives the slot a run; only while it is ready.

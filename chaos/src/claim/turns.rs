@@ -1,5 +1,5 @@
-//! A short render that is submitted while a long one has all slots begins soon after the long one
-//! ends its next segment.
+//! A short render that is submitted while a long one has all slots completes soon, however costly
+//! the long one's frames are.
 
 use std::time::{Duration, Instant};
 
@@ -17,13 +17,15 @@ use crate::latencies::Latencies;
 const P95: Duration = Duration::from_secs(6);
 /// The same where the long video is rotated and colour-adjusted.
 const P95_WITH_EFFECTS: Duration = Duration::from_secs(8);
+/// The same where its frames take seconds each.
+const P95_WITH_SHAPES: Duration = Duration::from_secs(5);
 /// From the end of a segment of the long render to the beginning of the short one.
 const AFTER_SEGMENT: Duration = Duration::from_secs(2);
 /// Meanwhile the long render takes all slots again.
 const PAUSE: Duration = Duration::from_secs(3);
 const POLL: Duration = Duration::from_millis(25);
 
-/// Renders one long video and, beside it, short ones of another workspace: once plain, once with effects.
+/// Renders one long video and, beside it, short ones of another workspace: plain, with effects, and of costly shapes.
 ///
 /// # Errors
 /// When a short render fails, begins too late, or takes too long.
@@ -31,15 +33,37 @@ pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
     let (size, count) = scale.pick(((640, 360), 4), ((1920, 1080), 20));
     let clip = bench.repository_file("tests/media/bigbuckbunny.mp4")?;
     clips::remade(&clip, &bench.file("long.mp4"), size, 10).await?;
+    let origin = bench.origin().await?;
+    let video = |fields: Value| {
+        let mut composition = long_clip(&origin.url("long.mp4"), size, 600);
+        let elements = composition["elements"].as_array_mut().into_iter().flatten();
+        for clip in elements.filter(|element| element["type"] == "video") {
+            for (name, value) in fields.as_object().into_iter().flatten() {
+                clip[name] = value.clone();
+            }
+        }
+        composition
+    };
+    let graded = video(json!({"z_rotation": 1, "contrast": 20, "saturation": 20}));
+    let dashes = json!({"width": 640, "height": 360, "elements": [{
+        "type": "shape", "duration": 60, "path": "M0 0L100 100", "stroke": "white", "stroke_width": 20,
+        "stroke_linecap": "round", "stroke_dash": [0.008, 0.008], "trim_keyframes": [{"time": 0, "end": 0.9}, {"time": 60, "end": 1}],
+    }]});
+    let gradient = json!({
+        "type": "shape", "duration": 60, "path": "M0 0H100V100H0Z", "fill": "linear-gradient(#f008, #00f8)", "height": 1080,
+        "keyframes": {"width": [{"time": 0, "value": 1800}, {"time": 60, "value": 1920}]},
+    });
+    let gradients = json!({"width": 1920, "height": 1080, "elements": vec![gradient; 60]});
     let mut figures = Vec::new();
-    let effects = json!({"z_rotation": 1, "contrast": 20, "saturation": 20});
-    for (name, fields, bound) in [
-        ("plain", json!({}), P95),
-        ("rotated and graded", effects, P95_WITH_EFFECTS),
+    for (name, composition, count, bound) in [
+        ("plain", video(json!({})), count, P95),
+        ("rotated and graded", graded, count, P95_WITH_EFFECTS),
+        ("9,000 dashes", dashes, count / 2, P95_WITH_SHAPES),
+        ("60 gradients", gradients, count / 2, P95_WITH_SHAPES),
     ] {
         figures.push(Figure::new("long video", name.to_owned()));
         figures.extend(
-            measure(bench, (size, count), &fields, bound)
+            measure(bench, &composition, count, bound)
                 .await
                 .context(name)?,
         );
@@ -47,29 +71,18 @@ pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
     Ok(figures)
 }
 
-/// `count` short renders beside a long one whose clips have `fields`.
+/// `count` short renders beside the long `composition`.
 async fn measure(
     bench: &Bench,
-    (size, count): ((u32, u32), usize),
-    fields: &Value,
+    composition: &Value,
+    count: usize,
     bound: Duration,
 ) -> Result<Figures> {
-    let origin = bench.origin().await?;
     let node = bench.node().slots(2).start().await?;
     let keys = Keys::new(&node.api()?).await?;
     let (slow, quick) = (keys.client("slow").await?, keys.client("quick").await?);
     quick.rendered(&plain("first"), RENDER_LIMIT).await?;
-    let mut composition = long_clip(&origin.url("long.mp4"), size, 600);
-    let elements = composition["elements"].as_array_mut().into_iter().flatten();
-    for clip in elements.filter(|element| element["type"] == "video") {
-        for (name, value) in fields.as_object().into_iter().flatten() {
-            clip[name] = value.clone();
-        }
-    }
-    let long = slow.make("/v1/renders", &composition).await?;
-    while done_segments(&keys, &long).await? == 0 {
-        tokio::time::sleep(POLL).await;
-    }
+    let long = slow.make("/v1/renders", composition).await?;
     let mut seen = Vec::new();
     for _ in 0..count {
         tokio::time::sleep(PAUSE).await;
@@ -107,7 +120,8 @@ struct Turn {
 async fn beside(keys: &Keys, long: &str, client: &Client) -> Result<Turn> {
     let before = done_segments(keys, long).await?;
     let begun = Instant::now();
-    let id = client.make("/v1/renders", &plain("short")).await?;
+    let title = json!({"elements": [{"type": "text", "text": "Short", "duration": 1}]});
+    let id = client.make("/v1/renders", &title).await?;
     let path = format!("/v1/renders/{id}");
     let mut segment = None;
     loop {

@@ -98,7 +98,14 @@ fn alter(sound: &mut [u8]) -> Result<()> {
 
 /// Fails unless the store has these bytes under their digest.
 fn ensure_stored(objects: &Path, sound: &[u8]) -> Result<()> {
-    let source = objects.join("sources").join(digest::of(sound));
+    let mut sources = std::fs::read_dir(objects.join("sources"))?.flatten();
+    let source = sources.find(|entry| {
+        entry
+            .file_name()
+            .to_string_lossy()
+            .starts_with(&digest::of(sound))
+    });
+    let source = source.context("no source has the upload's digest")?.path();
     let stored = std::fs::read(&source)?;
     ensure!(stored == sound, "{} has other bytes", source.display());
     Ok(())

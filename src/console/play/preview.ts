@@ -85,6 +85,8 @@ async function draw(validation: Validation | undefined, at: number): Promise<Fra
       const [code = "", path] = warning.split(" ");
       return { severity: "warning", code, path, message: code };
     });
+    const omitted = response.headers.get("x-warnings-omitted");
+    if (omitted) violations.push({ severity: "warning", code: "omitted", message: `${omitted} more warnings` });
     return { validation, violations, url: URL.createObjectURL(await response.blob()) };
   } catch (error) {
     const { status, details } = asApiError(error);

@@ -41,7 +41,7 @@ struct MinuteBody {
     completed: u64,
     /// Failed renders.
     failed: u64,
-    /// Frames of the completed renders.
+    /// Video frames of the completed renders.
     frames: u64,
 }
 
@@ -89,7 +89,7 @@ fn throughput(state: &cluster::State, now: LogTime) -> Vec<MinuteBody> {
         match (minute, job.status) {
             (Some(minute), JobStatus::Completed) => {
                 minute.completed += 1;
-                minute.frames += job.frames_done;
+                minute.frames += job.video_frames_done();
             }
             (Some(minute), JobStatus::Failed) => minute.failed += 1,
             _ => {}

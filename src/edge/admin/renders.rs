@@ -53,6 +53,9 @@ pub(crate) async fn composition(
 ) -> Result<Json<Value>, ApiError> {
     params.only(&[])?;
     let job = find_render(&edge, id)?;
+    if edge.state().is_purged(id) {
+        return Err(ApiError::not_found("composition"));
+    }
     let bytes = match edge.parts.store.get(&job.request.key).await {
         Err(StoreError::NotFound(_)) => return Err(ApiError::not_found("composition")),
         result => result?,

@@ -15,6 +15,7 @@ pub(super) use cancel::{__path_cancel, cancel, end};
 pub(super) use download::{__path_download, download, expired};
 pub(super) use events::{__path_events, events};
 pub(super) use list::{__path_list, list};
+pub use purge::purge_render;
 pub(super) use purge::{__path_purge, purge};
 pub(super) use read::{__path_read, read};
 pub(super) use submit::{__path_submit, submit, submit_again};

@@ -3,18 +3,20 @@
 use axum::Json;
 use axum::extract::State;
 use cluster::command::{Command, Outcome, Rejection};
+use cluster::model::{JobId, Level};
 
 use crate::body::RenderBody;
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{RenderId, Workspace};
 use crate::params::Params;
-use crate::store;
+use crate::plan::RequestObject;
+use crate::store::{self, ObjectStore, StoreError, keys};
 
 /// Purge a finished render.
 ///
-/// Deletes its output, thumbnail and working files, and the cached segments that it wrote or used.
-/// The render record and its composition remain. Idempotent.
+/// Deletes its composition, output, thumbnail, working files and downloads, and the cached segments that it wrote or used.
+/// The render record remains. Idempotent.
 #[utoipa::path(
     post,
     path = "/v1/renders/{id}/purge",
@@ -64,7 +66,54 @@ pub(crate) async fn purge(
         }
     }
     // If this fails or is interrupted, the leader completes the queued deletion.
-    store::purge::render(edge.parts.store.as_ref(), &workspace, id).await?;
+    match purge_render(
+        edge.parts.store.as_ref(),
+        edge.state().level,
+        &workspace,
+        id,
+    )
+    .await
+    {
+        // The files are gone, and the outline is stored once there is space.
+        Ok(()) | Err(StoreError::Full) => {}
+        Err(error) => return Err(error.into()),
+    }
     edge.once(|state| state.is_purged(id).then_some(())).await?;
     Ok(Json(edge.describe(&edge.job(&workspace, id)?).await?))
+}
+
+/// Deletes a render's files, and replaces its request with an outline if every server at `level` can read one. Safe to
+/// repeat.
+///
+/// # Errors
+/// When the store fails.
+pub async fn purge_render(
+    store: &dyn ObjectStore,
+    level: Level,
+    workspace: &str,
+    job: JobId,
+) -> Result<(), StoreError> {
+    store::purge::render(store, workspace, job).await?;
+    if level < Level(9) {
+        return Ok(());
+    }
+    let key = keys::composition(job);
+    let bytes = match store.get(&key).await {
+        Err(StoreError::NotFound(_)) => return Ok(()),
+        Err(StoreError::Damaged(_)) => return store.delete(&key).await,
+        bytes => bytes?,
+    };
+    let outline = move || {
+        let request = RequestObject::from_bytes_or_purged(&bytes).ok()?;
+        let is_purged = request.version == RequestObject::PURGED;
+        Some((!is_purged).then(|| request.purged().to_bytes()))
+    };
+    match tokio::task::spawn_blocking(outline)
+        .await
+        .map_err(std::io::Error::from)?
+    {
+        Some(Some(purged)) => store.put(key, purged).await.map(drop),
+        Some(None) => Ok(()),
+        None => store.delete(&key).await,
+    }
 }

@@ -78,10 +78,11 @@ pub(crate) async fn submit(
         body,
     };
     let (shared, base) = (edge.clone(), edge.lasting_url(&headers, &uri));
+    let owner = workspace.clone();
     // The stored request has the dialect, so that a later change of the setting cannot affect it.
     let check = move |json: &Json| {
         let json = json.with_default_dialect(shared.config().dialect);
-        checked(&json, base, &shared)
+        checked(&json, &owner, base, &shared)
     };
     let begun = creation.begin(&edge, check).await;
     match begun.inspect_err(count_refusal)? {
@@ -98,6 +99,10 @@ pub(crate) async fn submit(
 /// # Errors
 /// 409 if the request is not kept any more; else those of a submission.
 pub(crate) async fn submit_again(edge: &Edge, job: &Job) -> Result<Arc<Job>, ApiError> {
+    if edge.state().is_purged(job.id) {
+        let message = "Cannot retry the render: it was purged. Submit the composition again.";
+        return Err(ApiError::new(Code::InvalidState, message));
+    }
     let kept = edge.parts.store.get(&job.request.key).await;
     let kept = kept.map_err(|error| match error {
         StoreError::NotFound(_) => ApiError::new(
@@ -114,11 +119,11 @@ pub(crate) async fn submit_again(edge: &Edge, job: &Job) -> Result<Arc<Job>, Api
     };
     let request = RequestObject::from_bytes(&kept).map_err(|error| unreadable(&error))?;
     edge.refuse_if_draining()?;
-    let shared = edge.clone();
+    let (shared, owner) = (edge.clone(), job.workspace.clone());
     let check = move || {
         let composition = request.composition.to_string();
         let json = Json::parse(composition.as_bytes()).map_err(|error| unreadable(&error))?;
-        checked(&json, request.public_url, &shared)
+        checked(&json, &owner, request.public_url, &shared)
     };
     let request = edge.pool.run(&job.workspace, check).await??;
     match admit(edge, &job.workspace, request, None).await? {
@@ -145,9 +150,15 @@ struct Checked {
     accepted: AcceptedRequest,
 }
 
-fn checked(json: &Json, base: String, edge: &Edge) -> Result<Checked, ApiError> {
-    let (composition, warnings) = edge.validate(json).map_err(ApiError::validation)?;
-    let request = request_object(json, warnings, base)?;
+fn checked(json: &Json, workspace: &str, base: String, edge: &Edge) -> Result<Checked, ApiError> {
+    let (composition, warnings) = edge
+        .validate(workspace, json)
+        .map_err(ApiError::validation)?;
+    let prefix = edge.destination_prefix(workspace, &composition);
+    let request = RequestObject {
+        destination_prefix: prefix.map_err(|violation| ApiError::validation(vec![violation]))?,
+        ..request_object(json, warnings, base)?
+    };
     let bytes = request.to_bytes();
     Ok(Checked {
         composition,
@@ -181,6 +192,7 @@ fn request_object(
         composition,
         warnings,
         public_url,
+        destination_prefix: String::new(),
     })
 }
 

@@ -16,6 +16,8 @@ pub struct Limits {
     pub render_pixels: u64,
     /// Characters in one text.
     pub text_chars: usize,
+    /// Entries in one `motion` or `effects` list.
+    pub stacked: usize,
     /// Names of the buckets that a `destination` may name; `None`: any.
     pub destinations: Option<Vec<String>>,
 }
@@ -28,6 +30,7 @@ impl Default for Limits {
             pixels: 33_177_600,
             render_pixels: 6_000_000_000_000,
             text_chars: 10_000,
+            stacked: 100,
             destinations: Some(Vec::new()),
         }
     }
@@ -42,6 +45,7 @@ impl Limits {
             pixels: u64::MAX,
             render_pixels: u64::MAX,
             text_chars: usize::MAX,
+            stacked: usize::MAX,
             destinations: None,
         }
     }
@@ -55,5 +59,30 @@ impl Limits {
                 self.render_pixels
             )
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::composition::{Json, validate};
+
+    #[test]
+    fn lists_are_limited_except_in_stored_requests() {
+        let clip = |field: &str, kind| json!({"elements": [{"type": "video", "source_url": "http://a/", field: vec![json!({"type": kind}); 101]}]});
+        let transitions = json!({"duration": 1, "transitions": vec![json!({"type": "fade", "duration": 1}); 2001]});
+        for (body, path, limit) in [
+            (clip("motion", "fade"), "elements[0].motion", "100"),
+            (clip("effects", "vhs"), "elements[0].effects", "100"),
+            (transitions, "transitions", "2000"),
+        ] {
+            let json = Json::parse(body.to_string().as_bytes()).unwrap();
+            let violations = validate(&json, &Limits::default()).unwrap_err();
+            assert_eq!(violations[0].path, path);
+            assert!(violations[0].message.ends_with(limit), "{violations:?}");
+            assert!(validate(&json, &Limits::none()).is_ok(), "{path}");
+        }
     }
 }

@@ -122,8 +122,7 @@ fn names(rows: impl Iterator<Item = (&'static str, &'static str)>) -> String {
 
 /// A table of items with their description, parameters, measured cost and strip.
 fn items(kind: &str, rows: impl Iterator<Item = (&'static str, &'static str, String)>) -> String {
-    let costs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/elements/costs.tsv");
-    let costs = std::fs::read_to_string(costs).expect("written by `make bench FIELDS=1`");
+    let costs = include_str!("../plan/costs.tsv");
     let rows = rows.map(|(name, about, parameters)| {
         let key = format!("{kind}:{name}\t");
         let cost = costs.lines().find_map(|line| line.strip_prefix(&key));

@@ -15,6 +15,10 @@ use crate::composition::{ElementKind, TextStyle};
 use crate::scene::{Change, Content, Node};
 use crate::timeline::{Evaluated, MixClip, MixPlan};
 
+/// Most character poses that are evaluated for one segment's digest, about 0.4 s of CPU time. Servers compute digests, so
+/// a costlier segment is not cached.
+const MAX_CHARACTER_POSES: u64 = 250_000;
+
 /// The identity of a segment or a mix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ContentDigest {
@@ -77,11 +81,27 @@ impl ContentHasher {
 
     /// The identity of `frames`. `settings` is whatever else decides their bytes.
     pub fn segment(&self, frames: FrameRange, settings: &impl Serialize) -> Option<ContentDigest> {
+        self.segment_while(frames, settings, || true)
+    }
+
+    /// Like [`Self::segment`], but gives up as soon as `is_wanted` returns false.
+    pub fn segment_while(
+        &self,
+        frames: FrameRange,
+        settings: &impl Serialize,
+        is_wanted: impl Fn() -> bool,
+    ) -> Option<ContentDigest> {
         let timeline = &self.plan.timeline;
+        if timeline.character_poses(frames) > MAX_CHARACTER_POSES {
+            return None;
+        }
         let mut content = Sha256::new_with_prefix(encoded(&("segment", settings))?);
         let mut context = Sha256::new_with_prefix(encoded(&frames)?);
         let mut inputs = BTreeSet::new();
         for frame in frames.iter() {
+            if !is_wanted() {
+                return None;
+            }
             let Evaluated {
                 mut scene,
                 elements,
@@ -302,5 +322,28 @@ mod tests {
         let mut forged = plan(&body("https://example.com/a", "cross_dissolve"));
         forged.timeline.sources[0].digest = Digest([9; 32]);
         assert!(ContentHasher::new(forged).is_none());
+    }
+
+    #[test]
+    fn hashing_is_bounded_and_stops_on_request() {
+        let mut body = body("https://example.com/a", "cross_dissolve");
+        body["elements"][0]["motion"] =
+            json!(vec![json!({"type": "fade", "scope": "character"}); 30]);
+        let mut plan = plan(&body);
+        plan.timeline.texts[0].as_mut().unwrap().units = 10_000;
+        let hasher = ContentHasher {
+            plan,
+            ..ContentHasher::new(self::plan(&body)).unwrap()
+        };
+        let frames_hashed = |start, limit| {
+            let asked = std::cell::Cell::new(0);
+            let frames = FrameRange::new(start, start + 30).unwrap();
+            let digest =
+                hasher.segment_while(frames, &(), || asked.replace(asked.get() + 1) < limit);
+            (digest.is_some(), asked.get().min(limit))
+        };
+        assert_eq!(frames_hashed(0, 30), (false, 0), "300,000 poses a frame");
+        assert_eq!(frames_hashed(60, 30), (true, 30));
+        assert_eq!(frames_hashed(60, 5), (false, 5));
     }
 }

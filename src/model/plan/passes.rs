@@ -1,20 +1,30 @@
-//! Splits segments whose compositing passes would occupy a slot for long.
+//! Splits segments whose effects, shapes or text would occupy a slot for long.
 //!
 //! Each segment is judged alone, so adding an effect to one clip moves no other boundary, and the segment cache still
 //! hits for the rest of the video.
 
 use framelane_types::{FrameIndex, FrameRange};
+use kurbo::Shape as _;
 
 use super::segments::{CutSettings, MAX_SEGMENTS, frame_pixels, shorten};
-use crate::scene::{Layer, Scene};
-use crate::timeline::Timeline;
+use crate::composition::Fill;
+use crate::scene::{Content, Graphic, Layer, Node, Scene};
+use crate::timeline::{Evaluated, Timeline};
 
 /// Frames of a segment whose scenes are evaluated.
 const SAMPLES: u64 = 4;
 /// Segments are not split below this length: keyframes and decoder pre-roll would dominate.
 const MIN_FRAMES: u64 = 15;
-/// The cost of a typical pass over that of decoding and encoding the same pixels (`make bench FIELDS=1`).
+/// Costs are multiples of decoding and encoding the same pixels (`make bench FIELDS=1`, which writes this table).
+const CATALOGUE_COSTS: &str = include_str!("costs.tsv");
+/// A blur, LUT, rotation or run of colour adjustments.
 const PASS_COST: f64 = 0.5;
+/// Rasterising and blending a gradient, and any other shape or a text.
+const GRADIENT_COST: f64 = 0.3;
+const RASTER_COST: f64 = 0.1;
+/// Stroking one dash, and drawing one moving character, in pixels.
+const DASH_PIXELS: f64 = 3000.0;
+const CHARACTER_PIXELS: f64 = 500.0;
 
 /// Splits each of `segments` into two, four or more parts where its passes take it over `segment_pixels`, unless the
 /// render would have too many segments.
@@ -56,27 +66,68 @@ pub fn split_by_passes(
     reason = "an estimate, never negative"
 )]
 fn mean_pass_pixels(timeline: &Timeline, segment: FrameRange) -> u64 {
-    let scene = |offset| timeline.evaluate(FrameIndex(segment.start + offset)).scene;
-    let first = scene(0);
+    let evaluate = |offset| timeline.evaluate(FrameIndex(segment.start + offset));
+    let first = evaluate(0).scene;
     let middles = (0..SAMPLES).map(|part| segment.count() * (2 * part + 1) / (2 * SAMPLES));
-    let pixels: f64 = middles.map(|at| pass_pixels(&scene(at), &first)).sum();
-    (pixels * PASS_COST) as u64 / SAMPLES
+    let pixels: f64 = middles
+        .map(|at| pass_pixels(timeline, &evaluate(at), &first))
+        .sum();
+    pixels as u64 / SAMPLES
 }
 
-/// The pixels that the passes of `scene` process. Layers that are the same in `earlier` are drawn once, and do not count.
-fn pass_pixels(scene: &Scene, earlier: &Scene) -> f64 {
+/// The cost of drawing a frame, in pixels. Layers that are the same in `earlier` are drawn once, and do not count.
+fn pass_pixels(
+    timeline: &Timeline,
+    Evaluated { scene, elements }: &Evaluated,
+    earlier: &Scene,
+) -> f64 {
     let canvas = f64::from(scene.width) * f64::from(scene.height);
     let mut earlier = earlier.layers();
-    let changed = scene
+    let layers = scene
         .layers()
-        .filter(|&layer| earlier.next() != Some(layer));
-    changed
-        .map(|layer| {
-            let area = layer.size.0 * layer.size.1 * layer.detail.powi(2);
-            let passes = layer.passes.len() + usize::from(is_rotated(layer));
-            area.min(canvas) * f64::from(u32::try_from(passes).unwrap_or(u32::MAX))
-        })
-        .sum()
+        .zip(elements)
+        .filter(|&(layer, _)| earlier.next() != Some(layer));
+    let layers = layers.map(|(layer, element)| {
+        let look = element.and_then(|index| timeline.composition.elements.get(index)?.look());
+        let effects = look.map_or(&[][..], |look| &look.effects);
+        let others =
+            layer.passes.len().saturating_sub(effects.len()) + usize::from(is_rotated(layer));
+        let raster = match (&layer.graphic, layer.content) {
+            (Some(graphic), _) if matches!(graphic.fill, Fill::Gradient(_)) => GRADIENT_COST,
+            (_, Content::Shape | Content::Text { .. }) => RASTER_COST,
+            _ => 0.0,
+        };
+        let effects: f64 = effects
+            .iter()
+            .map(|effect| measured("effect", effect.kind.name))
+            .sum();
+        let area = layer.size.0 * layer.size.1 * layer.detail.powi(2);
+        area.min(canvas) * (effects + others as f64 * PASS_COST + raster)
+            + layer.graphic.as_deref().and_then(dashes).unwrap_or(0.0) * DASH_PIXELS
+            + layer.units.len() as f64 * CHARACTER_PIXELS
+    });
+    let transitions = scene.nodes.iter().filter_map(|node| match node {
+        Node::Change(change) => Some(
+            change.part.width * change.part.height * measured("transition", change.transition.name),
+        ),
+        Node::Layer(_) => None,
+    });
+    layers.chain(transitions).sum()
+}
+
+fn measured(kind: &str, name: &str) -> f64 {
+    let key = format!("{kind}:{name}\t");
+    let cost = CATALOGUE_COSTS
+        .lines()
+        .find_map(|line| line.strip_prefix(&key)?.parse().ok());
+    cost.unwrap_or(PASS_COST)
+}
+
+fn dashes(graphic: &Graphic) -> Option<f64> {
+    let pattern = &graphic.stroke.as_ref()?.dashes;
+    let period = Some(pattern.iter().sum::<f64>()).filter(|period| *period > 0.0)?;
+    let length = graphic.path.as_ref()?.curves().perimeter(period);
+    Some(length / period * pattern.len() as f64 / 2.0)
 }
 
 fn is_rotated(layer: &Layer) -> bool {
@@ -91,7 +142,7 @@ mod tests {
     use super::*;
     use crate::plan::cut;
     use crate::timeline::FrameTable;
-    use crate::timeline::testing::{picture, timeline, video};
+    use crate::timeline::testing::{picture, timeline, try_resolve, video};
 
     const SETTINGS: CutSettings = CutSettings {
         segment_frames: 0,
@@ -143,7 +194,7 @@ mod tests {
                 json!({"type": "video", "contrast": 20, "y_rotation": 5}),
                 &[60; 2],
             ),
-            (json!({"type": "video", "effects": effects(5)}), &[30; 4]),
+            (json!({"type": "video", "effects": effects(5)}), &[15; 8]),
             (
                 json!({"type": "video", "effects": effects(5), "width": "25%", "height": "25%"}),
                 &[120],
@@ -155,6 +206,38 @@ mod tests {
         ];
         for (element, parts) in cases {
             assert_eq!(lengths(element.clone(), None), around(parts), "{element}");
+        }
+    }
+
+    #[test]
+    fn animated_shapes_and_text_shorten_segments() {
+        let width = json!([{"time": 0, "value": 1000}, {"time": 2, "value": 1920}]);
+        let gradient = json!({"type": "shape", "path": "M0 0H9V9H0Z", "fill": "linear-gradient(#f008, #00f8)", "height": 1080, "duration": 2});
+        let mut growing = gradient.clone();
+        growing["keyframes"] = json!({"width": width});
+        let dashed = json!({"type": "shape", "path": "M0 0L100 100", "stroke": "red", "stroke_dash": [0.008, 0.008], "duration": 2,
+            "trim_keyframes": [{"time": 0, "end": 0}, {"time": 2, "end": 1}]});
+        let text = json!({"type": "text", "text": "a".repeat(10_000), "font_size": 8, "duration": 2,
+            "motion": [{"type": "fade", "scope": "character", "duration": 2}]});
+        for (element, count, longest) in [
+            (gradient, 60, 60),
+            (growing, 60, 15),
+            (dashed, 1, 15),
+            (text, 1, 30),
+        ] {
+            let body = json!({"width": 1920, "height": 1080, "elements": vec![element; count]});
+            let whole = vec![FrameRange::new(0, 60).unwrap()];
+            let (mut timeline, _) = try_resolve(&body, Vec::new()).unwrap();
+            for lines in timeline.texts.iter_mut().flatten() {
+                lines.units = 10_000;
+            }
+            let segments = split_by_passes(&timeline, whole, SETTINGS);
+            assert_eq!(
+                segments[0].count(),
+                longest,
+                "{}",
+                body["elements"][0]["type"]
+            );
         }
     }
 

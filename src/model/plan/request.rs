@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use crate::composition::Warning;
+use crate::composition::{Outline, Warning};
 
 /// An accepted request. Stored as JSON.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -18,6 +18,9 @@ pub struct RequestObject {
     /// Base of the links this render's answers hold, without a slash at the end; empty:
     /// wherever the server that answers listens.
     pub public_url: String,
+    /// What the server puts before the composition's `destination.s3.key`.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub destination_prefix: String,
 }
 
 /// Why stored bytes are not a request object.
@@ -34,6 +37,48 @@ pub enum RequestObjectError {
 impl RequestObject {
     /// The format this build writes.
     pub const VERSION: u32 = 1;
+    /// The format of a purged request, whose composition has only what an [`Outline`] needs. It cannot be rendered.
+    pub const PURGED: u32 = 2;
+
+    /// This request without its elements' content and its URLs. Its outline stays the same, but for `planned_seconds`.
+    #[must_use]
+    pub fn purged(mut self) -> Self {
+        const KEPT: [&str; 7] = [
+            "width",
+            "height",
+            "duration",
+            "frame_rate",
+            "output_format",
+            "metadata",
+            "destination",
+        ];
+        let elements = Outline::of(&self.composition).map_or(0, |outline| outline.element_count);
+        if let Some(fields) = self.composition.as_object_mut() {
+            // A relative duration names an element.
+            fields.retain(|name, value| {
+                KEPT.contains(&name.as_str()) && !(name == "duration" && value.is_object())
+            });
+            fields.insert(
+                "elements".to_owned(),
+                vec![serde_json::json!({"type": "text"}); elements].into(),
+            );
+        }
+        Self {
+            version: Self::PURGED,
+            ..self
+        }
+    }
+
+    /// Like [`Self::from_bytes`], but also reads a purged request.
+    ///
+    /// # Errors
+    /// [`RequestObjectError`] when the bytes are damaged or of another version.
+    pub fn from_bytes_or_purged(bytes: &[u8]) -> Result<Self, RequestObjectError> {
+        match Self::from_bytes(bytes) {
+            Err(RequestObjectError::Version(Self::PURGED)) => Ok(serde_json::from_slice(bytes)?),
+            read => read,
+        }
+    }
 
     /// The bytes to store.
     pub fn to_bytes(&self) -> Bytes {
@@ -64,6 +109,7 @@ mod tests {
             composition: serde_json::json!({"elements": []}),
             warnings: Vec::new(),
             public_url: "http://127.0.0.1:8080".to_owned(),
+            destination_prefix: String::new(),
         };
         let read = RequestObject::from_bytes(&object.to_bytes()).expect("its own bytes");
         assert_eq!(read, object);
@@ -72,5 +118,20 @@ mod tests {
             RequestObject::from_bytes(&object.to_bytes()),
             Err(RequestObjectError::Version(2))
         ));
+    }
+
+    #[test]
+    fn a_purged_request_keeps_its_outline_and_nothing_else() {
+        const VERSION_1: &str = r#"{"version":1,"composition":{"width":64,"height":36,"duration":{"until":"secret"},
+            "frame_rate":"30000/1001","metadata":{"order":"7"},"webhook_url":"https://a.example/?secret",
+            "elements":[{"type":"video","id":"secret","source_url":"https://a.example/?secret"}]},"warnings":[],"public_url":""}"#;
+        const VERSION_2: &str = r#"{"version":2,"composition":{"width":64,"height":36,"frame_rate":"30000/1001","metadata":{"order":"7"},"elements":[{"type":"text"}]},"warnings":[],"public_url":""}"#;
+        let request = RequestObject::from_bytes(VERSION_1.as_bytes()).unwrap();
+        assert_eq!(request.clone().purged().to_bytes(), VERSION_2);
+        let purged = RequestObject::from_bytes_or_purged(VERSION_2.as_bytes()).unwrap();
+        assert_eq!(
+            Outline::of(&purged.composition),
+            Outline::of(&request.composition)
+        );
     }
 }

@@ -1,5 +1,6 @@
 //! What texts show when that take their captions from a file.
 
+use framelane_types::{FrameIndex, FrameRange};
 use icu_segmenter::WordSegmenter;
 use icu_segmenter::options::WordBreakInvariantOptions;
 use serde::{Deserialize, Serialize};
@@ -10,7 +11,7 @@ use super::subtitles::Cue;
 use super::{TextBlock, TextMeasure, Timeline, layout, paging};
 use crate::composition::time::MediaTime;
 use crate::composition::{
-    Element, ElementKind, Limits, SourceKind, Text, TextStyle, Warning, Word,
+    Element, ElementKind, Limits, MotionScope, SourceKind, Text, TextStyle, Warning, Word,
 };
 
 /// Captions of a file that a text shows at once, one below the other.
@@ -115,6 +116,53 @@ impl Timeline {
         lines.map(|lines| lines.height).fold(0.0, f64::max)
     }
 
+    /// An upper estimate of the character poses that evaluating `frames` computes: characters × motions × frames.
+    pub(crate) fn character_poses(&self, frames: FrameRange) -> u64 {
+        let rate = self.composition.frame_rate;
+        let [first_frame, end_frame] =
+            [frames.start, frames.end].map(|frame| frame.saturating_add(self.first));
+        let [from, to] =
+            [first_frame, end_frame].map(|frame| MediaTime::of_frame(FrameIndex(frame), rate));
+        let of_element = |element: &Element| {
+            let ElementKind::Text(text) = &element.kind else {
+                return None;
+            };
+            let by_character =
+                text.visual.motion.iter().filter(|motion| {
+                    motion.scope == MotionScope::Character || motion.preset.is_some()
+                });
+            let motions = by_character.count() + usize::from(text.style.preset().is_some());
+            // A transition may show it beyond its span.
+            let is_held = self.passages.iter().any(|passage| {
+                passage.touches(element.index)
+                    && passage.frames.start < end_frame
+                    && passage.frames.end > first_frame
+            });
+            let (begin, end) = self.span(element).filter(|_| motions > 0)?;
+            let captions = self.captions_of(element.index).iter();
+            let captions = captions.filter(|one| is_held || (one.span.0 < to && one.span.1 > from));
+            let own = self
+                .texts
+                .get(element.index)?
+                .filter(|_| is_held || (begin < to && end > from));
+            let units = captions
+                .map(|one| one.lines)
+                .chain(own)
+                .map(|lines| lines.units)
+                .max()?;
+            Some(
+                (units as u64)
+                    .saturating_mul(motions as u64)
+                    .saturating_mul(frames.count()),
+            )
+        };
+        self.composition
+            .elements
+            .iter()
+            .filter_map(of_element)
+            .fold(0, u64::saturating_add)
+    }
+
     /// Those of one element, in order.
     pub(super) fn captions_of(&self, element: usize) -> &[Caption] {
         let first = self.captions.partition_point(|one| one.element < element);
@@ -123,13 +171,14 @@ impl Timeline {
         rest.get(..count).unwrap_or_default()
     }
 
-    /// Lays out all captions of visible elements. The sources need not keep theirs then.
+    /// Lays out the captions that the output shows. The sources need not keep theirs then.
     pub(super) fn lay_out_captions(
         &mut self,
         measure: &dyn TextMeasure,
         limits: &Limits,
     ) -> Result<Vec<Warning>, ResolveError> {
         let uses = self.composition.source_urls();
+        let output_end = MediaTime::of_frame(FrameIndex(self.frames), self.composition.frame_rate);
         let (mut captions, mut warnings) = (Vec::new(), Vec::new());
         for element in self
             .composition
@@ -176,7 +225,7 @@ impl Timeline {
             let width = layout::text_width(&text.visual, self.composition.width);
             let seen = shown
                 .into_iter()
-                .filter(|one| one.span.0 < end && one.span.1 > begin);
+                .filter(|one| one.span.0 < end.min(output_end) && one.span.1 > begin);
             captions.extend(seen.map(|one| Caption {
                 element: element.index,
                 span: (one.span.0, one.span.1.min(end)),
@@ -414,5 +463,23 @@ mod tests {
         );
         let crowd = "00:00:00,0 --> 00:00:04,0\na\n\n".repeat(9);
         assert_eq!(shown(&crowd).unwrap_err().0, "invalid_source");
+    }
+
+    #[test]
+    fn only_the_cues_before_the_outputs_end_are_laid_out() {
+        let cue = |n: u32| {
+            format!(
+                "00:{:02}:{:02},0 --> 00:{0:02}:{1:02},900\ncue\n\n",
+                n / 60,
+                n % 60
+            )
+        };
+        let file: String = (0..1000).map(cue).collect();
+        let body = json!({"duration": 2, "elements": [
+            {"type": "text", "captions_url": "https://a.example/a.srt", "text_fit": "shrink"},
+        ]});
+        let source = subtitles::probe(file.as_bytes()).unwrap();
+        let (timeline, _) = super::super::testing::try_resolve(&body, vec![source]).unwrap();
+        assert_eq!(timeline.captions.len(), 2);
     }
 }

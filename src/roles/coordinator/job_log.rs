@@ -74,7 +74,7 @@ fn render_finished(render: &Job) {
     if let Some(cause) = render.error.as_ref().map(|error| &error.message) {
         tracing::warn!(%job, workspace, status, queued_ms, duration_ms, code, cause, "render finished");
     } else {
-        let frames = render.frames_done;
+        let frames = render.video_frames_done();
         tracing::info!(%job, workspace, status, queued_ms, duration_ms, frames, "render finished");
     }
 }

@@ -13,6 +13,8 @@ pub(super) struct Answer {
     pub(super) url: Url,
     pub(super) etag: Option<String>,
     pub(super) last_modified: Option<String>,
+    /// Whether its validators may stand for its bytes in later requests.
+    pub(super) is_reusable: bool,
     pub(super) content_type: Option<String>,
     pub(super) disposition: Option<String>,
     /// `name=value` of each cookie set.
@@ -27,6 +29,7 @@ impl Answer {
             url,
             etag: one(header::ETAG),
             last_modified: one(header::LAST_MODIFIED),
+            is_reusable: is_reusable(headers),
             content_type: one(header::CONTENT_TYPE),
             disposition: disposition(headers),
             cookies: cookies
@@ -44,6 +47,29 @@ impl Answer {
             .or_else(|| last_step(asked))
             .or_else(|| last_step(&self.url))
     }
+}
+
+fn is_reusable(headers: &HeaderMap) -> bool {
+    let lists = |name: HeaderName, item: &str| {
+        let values = headers
+            .get_all(name)
+            .iter()
+            .filter_map(|value| value.to_str().ok());
+        values
+            .flat_map(|value| value.split(','))
+            .any(|one| one.trim().eq_ignore_ascii_case(item))
+    };
+    // Many servers derive the tag from the date, so a weak date makes the tag unreliable too.
+    has_strong_date(headers).unwrap_or(headers.contains_key(header::ETAG))
+        && !lists(header::CACHE_CONTROL, "no-store")
+        && !lists(header::VARY, "*")
+}
+
+/// Whether `Last-Modified` is at least a second before `Date` (RFC 9110 §8.8.2.2): a newer file may change again within
+/// its second. `None` if either is missing.
+pub(super) fn has_strong_date(headers: &HeaderMap) -> Option<bool> {
+    let date = |name| httpdate::parse_http_date(text(headers, &name)?).ok();
+    Some(date(header::LAST_MODIFIED)? < date(header::DATE)?)
 }
 
 pub(super) fn text<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Option<&'a str> {
@@ -131,6 +157,7 @@ mod tests {
             url: Url::parse(url).unwrap(),
             etag: None,
             last_modified: None,
+            is_reusable: false,
             content_type: None,
             disposition: disposition.map(str::to_owned),
             cookies: Vec::new(),

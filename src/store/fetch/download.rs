@@ -121,14 +121,29 @@ impl Download<'_> {
         let mut url = self.url.clone();
         for _ in 0..=self.limits.redirects {
             self.guard.admit_url(&url)?;
-            let request = self.request(&url, partial, known);
-            let patience = self.limits.connect + self.limits.idle;
-            let response = timeout(patience, request.send())
-                .await
-                .map_err(|_| FetchError::Idle(self.limits.idle))?
-                .map_err(|error| connection(&error))?;
+            let known = known.filter(|known| known.is_from(url.as_str()) && partial.length() == 0);
+            let mut response = self.send(&url, partial, known).await?;
+            if let Some(known) = known
+                && response.status() == StatusCode::NOT_MODIFIED
+            {
+                let is_confirmed = |response: &Response| {
+                    known.is_confirmed_by(&Answer::of(url.clone(), response.headers()))
+                };
+                if is_confirmed(&response) {
+                    return Ok(Downloaded::Unchanged);
+                }
+                // Some servers send a 304 without the date. The headers of a plain response settle it.
+                response = self.send(&url, partial, None).await?;
+                if known.etag.is_none()
+                    && response.status() == StatusCode::OK
+                    && response.content_length() == Some(known.object.size)
+                    && is_confirmed(&response)
+                {
+                    return Ok(Downloaded::Unchanged);
+                }
+            }
             if !is_redirect(response.status()) {
-                return self.receive(url, response, partial, known.is_some()).await;
+                return self.receive(url, response, partial).await;
             }
             // Some servers write names as they are, not as ASCII.
             let location = response.headers().get(header::LOCATION);
@@ -140,6 +155,19 @@ impl Download<'_> {
                 ))?;
         }
         Err(FetchError::Redirects(self.limits.redirects))
+    }
+
+    async fn send(
+        &self,
+        url: &Url,
+        partial: &Partial,
+        known: Option<&Known>,
+    ) -> Result<Response, FetchError> {
+        let patience = self.limits.connect + self.limits.idle;
+        timeout(patience, self.request(url, partial, known).send())
+            .await
+            .map_err(|_| FetchError::Idle(self.limits.idle))?
+            .map_err(|error| connection(&error))
     }
 
     fn request(&self, url: &Url, partial: &Partial, known: Option<&Known>) -> RequestBuilder {
@@ -154,7 +182,7 @@ impl Download<'_> {
             request = request.header(header::COOKIE, cookies);
         }
         if partial.length() > 0 {
-            return partial.ask_for_rest(request);
+            return partial.ask_for_rest(url, request);
         }
         match known.map(|known| (&known.etag, &known.last_modified)) {
             Some((Some(etag), _)) => request.header(header::IF_NONE_MATCH, etag),
@@ -168,13 +196,9 @@ impl Download<'_> {
         url: Url,
         mut response: Response,
         partial: &mut Partial,
-        asked_conditionally: bool,
     ) -> Result<Downloaded, FetchError> {
         let status = response.status();
         match status.as_u16() {
-            304 if asked_conditionally && partial.length() == 0 => {
-                return Ok(Downloaded::Unchanged);
-            }
             206 if partial.is_continued_by(response.headers()) => {}
             // The rest was asked for and something else came: begin again.
             206 | 416 if partial.length() > 0 => {
@@ -195,6 +219,7 @@ impl Download<'_> {
         let decoded_length = declared.filter(|_| !is_gzip(response.headers()));
         // Counts encoded bytes, as `declared` does.
         let mut got = partial.length();
+        partial.url = Some(url.clone());
         let answer = Answer::of(url, response.headers());
         let mut pace = Pace::begin(self.limits, partial.length());
         loop {

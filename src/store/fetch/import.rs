@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use framelane_types::ObjectRef;
 use framelane_types::file_kind::mistaken;
+use framelane_types::{AssetId, ObjectRef};
 use url::Url;
 
 use super::answer::clean;
@@ -39,6 +39,22 @@ impl Fetcher {
         scratch: &Path,
         progress: &Progress,
     ) -> Result<Imported, FetchError> {
+        self.import_for(None, workspace, url, scratch, progress)
+            .await
+    }
+
+    /// Like [`Self::import`]. With an `owner`, the object is that asset's alone, and is never evicted.
+    ///
+    /// # Errors
+    /// [`FetchError`], after all retries.
+    pub async fn import_for(
+        &self,
+        owner: Option<AssetId>,
+        workspace: &str,
+        url: &str,
+        scratch: &Path,
+        progress: &Progress,
+    ) -> Result<Imported, FetchError> {
         let given = self.guard.admit(url)?;
         let _turn = self.turn(workspace, &given, progress).await?;
         {
@@ -53,7 +69,9 @@ impl Fetcher {
             match sniff(&head, declared, filename.as_deref().unwrap_or_default()) {
                 Sniffed::Media(content_type) => {
                     return Ok(Imported {
-                        object: self.keep(url, &body, &file, progress).await?,
+                        object: self
+                            .put(owner, (body.sha256, body.size), &file.0, progress)
+                            .await?,
                         content_type: content_type.to_owned(),
                         filename,
                     });
@@ -64,11 +82,12 @@ impl Fetcher {
                 Sniffed::Html => {}
             }
         }
-        self.import_page(&given, scratch, progress).await
+        self.import_page(owner, &given, scratch, progress).await
     }
 
     async fn import_page(
         &self,
+        owner: Option<AssetId>,
         url: &Url,
         scratch: &Path,
         progress: &Progress,
@@ -103,7 +122,9 @@ impl Fetcher {
             ))
         });
         Ok(Imported {
-            object: self.put(sha256, size, &found.file, progress).await?,
+            object: self
+                .put(owner, (sha256, size), &found.file, progress)
+                .await?,
             content_type: content_type.to_owned(),
             filename,
         })

@@ -29,7 +29,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use framelane_types::{Digest, ObjectKey, ObjectRef, SizeLimit};
+use framelane_types::{AssetId, Digest, ObjectKey, ObjectRef, SizeLimit};
 use reqwest::Client;
 use tokio::io::AsyncReadExt;
 use tokio::sync::{Mutex, Semaphore};
@@ -353,23 +353,26 @@ impl Fetcher {
         file: &Scratch,
         meter: &dyn Meter,
     ) -> Result<ObjectRef, FetchError> {
-        let object = self.put(body.sha256, body.size, &file.0, meter).await?;
-        let (etag, modified) = (&body.answer.etag, &body.answer.last_modified);
-        self.validators
-            .store(url, etag.clone(), modified.clone(), object.clone());
+        let object = self
+            .put(None, (body.sha256, body.size), &file.0, meter)
+            .await?;
+        self.validators.store(url, &body.answer, &object);
         Ok(object)
     }
 
-    /// Stores a file under its digest, unless it is there. Two that put the same bytes at one time do no harm, and
-    /// what is new is not trimmed while its task goes on.
+    /// Stores a file as that of `owner`, or else under its digest, unless it is there. Two that put the same bytes at
+    /// one time do no harm, and what is new is not trimmed while its task goes on.
     async fn put(
         &self,
-        sha256: Digest,
-        size: u64,
+        owner: Option<AssetId>,
+        (sha256, size): (Digest, u64),
         file: &Path,
         meter: &dyn Meter,
     ) -> Result<ObjectRef, FetchError> {
-        let key = keys::source(sha256);
+        let key = match owner {
+            Some(asset) => keys::asset_source(asset, sha256),
+            None => keys::source(sha256),
+        };
         let object = ObjectRef { key, sha256, size };
         if let Some(cache) = &self.cache {
             cache.adopt(&object, file);

@@ -1,20 +1,17 @@
 //! What has arrived of a download, and whether a broken one may go on where it stopped.
 
 use std::path::Path;
-use std::time::Duration;
 
 use framelane_types::{Digest, SizeLimit};
 use reqwest::RequestBuilder;
 use reqwest::header::{self, HeaderMap};
+use url::Url;
 
-use super::answer::text;
+use super::answer::{has_strong_date, text};
 use super::error::FetchError;
 use super::gzip::is_gzip;
 use super::sniff::{LOOK, Sniffed, sniff};
 use crate::BulkFile;
-
-/// A file is dated to the second: one that is younger may change again within it.
-const SETTLED: Duration = Duration::from_secs(1);
 
 /// What has arrived so far. Kept over retries, so that a resumed download goes on hashing.
 pub(super) struct Partial {
@@ -25,6 +22,8 @@ pub(super) struct Partial {
     head: Vec<u8>,
     /// The size limit of the kind of file that `head` shows.
     pub(super) size_limit: Option<SizeLimit>,
+    /// Where the bytes so far came from, after redirects.
+    pub(super) url: Option<Url>,
 }
 
 /// How a server identifies the version of a file it sends.
@@ -33,6 +32,7 @@ struct Version {
     /// For `If-Range`: equal only if every byte is.
     validator: Option<String>,
     etag: Option<String>,
+    last_modified: Option<String>,
     /// Of the whole file.
     length: Option<u64>,
 }
@@ -44,6 +44,7 @@ impl Partial {
             version: Version::default(),
             head: Vec::new(),
             size_limit: None,
+            url: None,
         })
     }
 
@@ -61,9 +62,11 @@ impl Partial {
     }
 
     /// Asks for the rest only, where something has arrived of a version that can be named.
-    pub(super) fn ask_for_rest(&self, request: RequestBuilder) -> RequestBuilder {
+    pub(super) fn ask_for_rest(&self, url: &Url, request: RequestBuilder) -> RequestBuilder {
+        // A date says nothing about another URL. A strong tag is trusted, because signed redirects differ every time.
+        let applies = self.url.as_ref() == Some(url) || self.version.validator == self.version.etag;
         match &self.version.validator {
-            Some(validator) if self.length() > 0 => request
+            Some(validator) if applies && self.length() > 0 => request
                 .header(header::RANGE, format!("bytes={}-", self.length()))
                 .header(header::IF_RANGE, validator),
             _ => request,
@@ -84,6 +87,10 @@ impl Partial {
                     && (total == "*" || same(whole.as_deref(), Some(total)))
             })
             && same(self.version.etag.as_deref(), text(headers, &header::ETAG))
+            && same(
+                self.version.last_modified.as_deref(),
+                text(headers, &header::LAST_MODIFIED),
+            )
     }
 
     /// Notes the version of the body that begins now. It has `rest` bytes; returns
@@ -100,6 +107,7 @@ impl Partial {
         self.version = Version {
             validator: validator(headers),
             etag: text(headers, &header::ETAG).map(str::to_owned),
+            last_modified: text(headers, &header::LAST_MODIFIED).map(str::to_owned),
             length,
         };
         length
@@ -146,12 +154,7 @@ fn validator(headers: &HeaderMap) -> Option<String> {
         return None;
     }
     let strong = text(headers, &header::ETAG).filter(|tag| !tag.starts_with("W/"));
-    let dated = || {
-        let date = |name| httpdate::parse_http_date(text(headers, &name)?).ok();
-        let (changed, now) = (date(header::LAST_MODIFIED)?, date(header::DATE)?);
-        let settled = now.duration_since(changed).is_ok_and(|age| age >= SETTLED);
-        settled.then(|| text(headers, &header::LAST_MODIFIED))?
-    };
+    let dated = || has_strong_date(headers)?.then(|| text(headers, &header::LAST_MODIFIED))?;
     strong.or_else(dated).map(str::to_owned)
 }
 

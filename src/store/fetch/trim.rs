@@ -33,7 +33,6 @@ impl Needs {
 
 impl Fetcher {
     /// Has [`Fetcher::trim`] remove what was not used for `unused`, however much room there is.
-    /// The bytes of an upload or import are among that once its record is dropped.
     #[must_use]
     pub fn keeping_for(mut self, unused: Duration) -> Self {
         self.kept_unused = unused;
@@ -76,7 +75,7 @@ impl Fetcher {
 
     /// Removes the sources that were not used for long. Of the others those go that were used
     /// longest ago, until `max_bytes` hold the rest and the disk has room for more. Those of
-    /// `needs()` stay and do not count; it is asked once nothing can be taken into use.
+    /// `needs()` and the files that assets own stay and do not count; `needs` is called once nothing can be taken into use.
     ///
     /// # Errors
     /// When the store fails.
@@ -88,7 +87,9 @@ impl Fetcher {
         let _alone = self.storing.lock().await;
         let needs = needs();
         let mut sources = self.store.list(keys::SOURCES).await?;
-        sources.retain(|source| !needs.named.contains(&source.key));
+        sources.retain(|source| {
+            keys::owner_of(&source.key).is_none() && !needs.named.contains(&source.key)
+        });
         sources.sort_by_key(|source| source.used_at);
         let total: u64 = sources.iter().map(|source| source.size).sum();
         let shortage = self.marks.as_ref().map_or(0, |marks| marks.shortage());

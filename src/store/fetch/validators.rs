@@ -1,5 +1,5 @@
-//! `ETag` and `Last-Modified` of URLs fetched before, so that an unchanged source is not
-//! downloaded twice: they make the next request conditional, and only a 304 reuses the object.
+//! `ETag` and `Last-Modified` of URLs fetched before, so that an unchanged source is not downloaded twice (RFC 9110 §8.8,
+//! RFC 9111 §4.3). URLs may hold tokens, so only their digests are stored.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -9,18 +9,52 @@ use framelane_types::ObjectRef;
 use quick_cache::unsync::Cache;
 use serde::{Deserialize, Serialize};
 
+use super::answer::Answer;
+
 /// URLs kept; of more, those that are seldom fetched are dropped.
 const CAPACITY: usize = 2000;
+
+/// Format of the file. Version 1 was a bare map with plain URLs as keys.
+const VERSION: u32 = 2;
 
 /// One URL's last download.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Known {
+    /// Digest of the URL after redirects. The validators are valid for that URL alone.
+    #[serde(default)]
+    target: String,
     /// The server's `ETag`, as sent.
     pub(super) etag: Option<String>,
     /// The server's `Last-Modified`, as sent.
     pub(super) last_modified: Option<String>,
     /// What the bytes became.
     pub(super) object: ObjectRef,
+}
+
+impl Known {
+    /// Whether the validators came from `url`.
+    pub(super) fn is_from(&self, url: &str) -> bool {
+        self.target == url_digest(url)
+    }
+
+    /// Whether a 304 is about this version. Servers also send one for a file with an older date, so the date must match.
+    pub(super) fn is_confirmed_by(&self, answer: &Answer) -> bool {
+        // A server that compresses may weaken the tag of a 200 but not that of a 304.
+        let opaque = |tag: &String| tag.trim_start_matches("W/").to_owned();
+        match &self.etag {
+            Some(etag) => answer
+                .etag
+                .as_ref()
+                .is_none_or(|other| opaque(other) == opaque(etag)),
+            None => answer.last_modified == self.last_modified,
+        }
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+struct Stored<K: Ord, V> {
+    version: u32,
+    urls: BTreeMap<K, V>,
 }
 
 /// Validators by URL, in memory and in one small file.
@@ -33,13 +67,23 @@ pub(super) struct Validators {
 impl Validators {
     /// Reads the file; one that is missing or unreadable counts as empty.
     pub(super) fn open(file: &Path) -> Self {
-        let written: BTreeMap<String, Known> = std::fs::read(file)
-            .ok()
-            .and_then(|bytes| serde_json::from_slice(&bytes).ok())
-            .unwrap_or_default();
+        let bytes = std::fs::read(file).unwrap_or_default();
         let mut known = Cache::new(CAPACITY);
-        for (url, entry) in written {
-            known.insert(url, entry);
+        if let Ok(Stored {
+            version: VERSION,
+            urls,
+        }) = serde_json::from_slice(&bytes)
+        {
+            for (url, entry) in urls {
+                known.insert(url, entry);
+            }
+        } else if let Ok(urls) = serde_json::from_slice::<BTreeMap<String, Known>>(&bytes) {
+            // Version 1 recorded neither redirects nor whether a date was weak, so only tags carry over.
+            for (url, entry) in urls.into_iter().filter(|(_, entry)| entry.etag.is_some()) {
+                let target = url_digest(&url);
+                known.insert(target.clone(), Known { target, ..entry });
+            }
+            write(file, &known);
         }
         Self {
             file: file.to_owned(),
@@ -48,38 +92,28 @@ impl Validators {
     }
 
     pub(super) fn get(&self, url: &str) -> Option<Known> {
-        self.lock().get(url).cloned()
+        self.lock().get(&url_digest(url)).cloned()
     }
 
-    /// Keeps the validators of a download, if the server sent any.
-    pub(super) fn store(
-        &self,
-        url: &str,
-        etag: Option<String>,
-        last_modified: Option<String>,
-        object: ObjectRef,
-    ) {
+    /// Stores the validators of a download, if it may be reused.
+    pub(super) fn store(&self, url: &str, answer: &Answer, object: &ObjectRef) {
         let mut known = self.lock();
-        if etag.is_none() && last_modified.is_none() {
-            known.remove(url);
+        if answer.is_reusable {
+            let entry = Known {
+                target: url_digest(answer.url.as_str()),
+                etag: answer.etag.clone(),
+                last_modified: answer.last_modified.clone(),
+                object: object.clone(),
+            };
+            known.insert(url_digest(url), entry);
+        } else if known.remove(&url_digest(url)).is_none() {
             return;
         }
-        known.insert(
-            url.to_owned(),
-            Known {
-                etag,
-                last_modified,
-                object,
-            },
-        );
-        // The file only saves downloads after a restart: failing to write it loses nothing.
-        if let Err(error) = write(&self.file, &known) {
-            tracing::debug!(%error, "failed to store HTTP cache validators");
-        }
+        write(&self.file, &known);
     }
 
     pub(super) fn forget(&self, url: &str) {
-        self.lock().remove(url);
+        self.lock().remove(&url_digest(url));
     }
 
     fn lock(&self) -> std::sync::MutexGuard<'_, Cache<String, Known>> {
@@ -87,43 +121,61 @@ impl Validators {
     }
 }
 
-fn write(file: &Path, known: &Cache<String, Known>) -> std::io::Result<()> {
-    if let Some(directory) = file.parent() {
-        std::fs::create_dir_all(directory)?;
+fn url_digest(url: &str) -> String {
+    crate::digest(url.as_bytes()).to_string()
+}
+
+/// The file only saves downloads after a restart: failing to write it loses nothing.
+fn write(file: &Path, known: &Cache<String, Known>) {
+    let written = || {
+        if let Some(directory) = file.parent() {
+            std::fs::create_dir_all(directory)?;
+        }
+        let stored = Stored {
+            version: VERSION,
+            urls: known.iter().collect(),
+        };
+        let fresh = file.with_extension("new");
+        std::fs::write(&fresh, serde_json::to_vec(&stored)?)?;
+        std::fs::rename(&fresh, file)
+    };
+    if let Err(error) = written() {
+        tracing::debug!(%error, "failed to store HTTP cache validators");
     }
-    let fresh = file.with_extension("new");
-    let known: BTreeMap<&String, &Known> = known.iter().collect();
-    std::fs::write(&fresh, serde_json::to_vec(&known)?)?;
-    std::fs::rename(&fresh, file)
 }
 
 #[cfg(test)]
 mod tests {
-    use framelane_types::{Digest, ObjectKey};
+    use serde_json::json;
 
     use super::*;
 
     #[test]
-    fn validators_are_kept_in_the_file_and_files_with_an_order_are_read() {
+    fn version_1_is_rewritten_without_its_urls() {
         let directory = tempfile::tempdir().unwrap();
-        let file = directory.path().join("validators.json");
-        let object = ObjectRef {
-            key: ObjectKey("sources/a".to_owned()),
-            sha256: Digest([7; 32]),
-            size: 3,
-        };
-        let validators = Validators::open(&file);
-        validators.store("http://a/", Some("\"1\"".to_owned()), None, object.clone());
-        validators.store("http://b/", None, None, object);
-        let known = Validators::open(&file).get("http://a/").unwrap();
-        assert_eq!(known.etag.as_deref(), Some("\"1\""));
-        assert_eq!(Validators::open(&file).get("http://b/"), None);
-
-        // Files of earlier versions number their entries.
-        let mut written: serde_json::Value =
-            serde_json::from_slice(&std::fs::read(&file).unwrap()).unwrap();
-        written["http://a/"]["stored"] = 5.into();
-        std::fs::write(&file, written.to_string()).unwrap();
-        assert_eq!(Validators::open(&file).get("http://a/"), Some(known));
+        let file = directory.path().join("sources.json");
+        let object = json!({"key": "sources/a", "sha256": vec![7; 32], "size": 3});
+        let version_1 = json!({
+            "http://a/?token": {"etag": "1", "last_modified": null, "object": object, "stored": 5},
+            "http://b/?token": {"etag": null, "last_modified": "Tue, 01 Jul 2025 10:00:00 GMT", "object": object},
+        });
+        std::fs::write(&file, version_1.to_string()).unwrap();
+        for validators in [Validators::open(&file), Validators::open(&file)] {
+            assert!(
+                validators
+                    .get("http://a/?token")
+                    .unwrap()
+                    .is_from("http://a/?token")
+            );
+            assert_eq!(validators.get("http://b/?token"), None);
+        }
+        let url = url_digest("http://a/?token");
+        let version_2 = json!({"version": 2, "urls": {
+            &url: {"target": url, "etag": "1", "last_modified": null, "object": object},
+        }});
+        assert_eq!(
+            std::fs::read_to_string(&file).unwrap(),
+            version_2.to_string()
+        );
     }
 }

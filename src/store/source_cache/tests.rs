@@ -152,3 +152,23 @@ async fn damaged_files_are_replaced_and_damaged_downloads_rejected() {
     ));
     assert_eq!(sizes_after_trim(&cache), [10]);
 }
+
+#[tokio::test]
+async fn purged_files_are_deleted_once_unused_and_after_a_restart() {
+    let node = Node::new();
+    let cache = node.start(1000, |_| {});
+    let (_kept, pinned) = (node.get(&cache, 1).await, node.get(&cache, 2).await);
+    drop(node.get(&cache, 3).await);
+    let sizes = |cache: &SourceCache| cache.contents().iter().map(|(_, size)| *size).sum::<u64>();
+    node.store.delete(&node.source(2).await.key).await.unwrap();
+    node.store.put(keys::purges(), "1".into()).await.unwrap();
+    cache.follow_purges(&*node.store).await.unwrap();
+    assert_eq!(sizes(&cache), 1 + 2 + 3);
+    drop(pinned);
+    cache.follow_purges(&*node.store).await.unwrap();
+    assert_eq!(sizes(&cache), 1 + 3);
+    node.store.delete(&node.source(3).await.key).await.unwrap();
+    let restarted = node.start(1000, |_| {});
+    restarted.follow_purges(&*node.store).await.unwrap();
+    assert_eq!(sizes(&restarted), 1);
+}

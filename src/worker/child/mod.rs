@@ -61,6 +61,12 @@ fn try_run(mut before: impl FnMut(&[u8])) -> anyhow::Result<()> {
     let output = take_stdout()?;
     let input = io::stdin();
     let mut tools = Tools::new(&settings);
+    // The cause may pass, such as all NVENC sessions being taken. The slot starts another worker.
+    if cfg!(feature = "gst")
+        && let Err(failure) = tools.engine()
+    {
+        anyhow::bail!(failure.message);
+    }
     confined.seal()?;
     serve(
         input,

@@ -41,6 +41,7 @@ pub(super) async fn deliver(
     let (Some(name), Some(key)) = (wanted["bucket"].as_str(), wanted["key"].as_str()) else {
         return Err(failure::engine(format!("{render} has no destination")));
     };
+    let key = &format!("{}{key}", request.destination_prefix);
     let Some(bucket) = shared.buckets.get(name) else {
         let message = format!("bucket `{name}` is not configured on this node");
         return Err(failure::passing("storage_unavailable", message, None));

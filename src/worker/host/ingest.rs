@@ -1,5 +1,5 @@
 //! The node's side of taking in an asset: the bytes of an upload, or of the URL of an import,
-//! to one immutable object named by its digest. Renders use that object and never what a
+//! to one immutable object of its own. Renders use that object and never what a
 //! client can still write to.
 
 use std::path::Path;
@@ -54,21 +54,14 @@ pub(super) async fn take_in(
     scratch: &Path,
     progress: &Arc<AtomicU64>,
 ) -> Result<Taken, Failure> {
-    let taken = match (&asset.arrival, &asset.new.url) {
+    match (&asset.arrival, &asset.new.url) {
         (Some(arrival), _) => upload(shared, asset, arrival, scratch, progress).await,
         (None, Some(url)) if asset.id().kind == AssetKind::Probe => {
             fetched(shared, asset, url, scratch, progress).await
         }
         (None, Some(url)) => import(shared, asset, url, scratch, progress).await,
         (None, None) => Err(failure::engine("the asset has neither an upload nor a URL")),
-    }?;
-    // The probe may yet reject the file. The leader then deletes it by this marker.
-    if asset.id().kind != AssetKind::Probe {
-        let marker = keys::ingest(asset.id(), &taken.object);
-        let put = shared.store.put(marker, bytes::Bytes::new()).await;
-        put.map_err(|error| failure::of_store(&error))?;
     }
-    Ok(taken)
 }
 
 async fn import(
@@ -80,9 +73,10 @@ async fn import(
 ) -> Result<Taken, Failure> {
     let seen = shared.transfers.begin(asset.id());
     let workspace = &asset.new.workspace;
-    let importing = shared
-        .fetcher
-        .import(workspace, url, scratch, seen.progress());
+    let importing =
+        shared
+            .fetcher
+            .import_for(Some(asset.id()), workspace, url, scratch, seen.progress());
     tokio::pin!(importing);
     let mut ticks = tokio::time::interval(LOOK_EVERY);
     let mut last = (0, 0);
@@ -190,12 +184,12 @@ async fn upload(
             let (sha256, written) = gather(shared, &pieces, size, &file, progress).await?;
             arrived.check(written)?;
             let content_type = judge(&file, asset).await?;
-            let key = keys::source(sha256);
+            let key = key_of(asset, sha256);
             let object = ObjectRef { key, sha256, size };
             if let Some(cache) = shared.fetcher.cache() {
                 cache.adopt(&object, &file);
             }
-            if !is_stored(shared, &object).await? {
+            if !pieces.contains(&object.key) {
                 let putting = shared.store.put_file(object.key.clone(), &file, None);
                 let put = moving_file(size, goes_on(progress), putting).await;
                 put.map_err(|error| failure::of_store(&error))?;
@@ -233,8 +227,8 @@ impl Arrived {
     }
 }
 
-/// Takes in a whole upload that lies in the store unchangeably, by giving it the name of its
-/// digest: its bytes are neither read nor written again.
+/// Takes in a whole upload that lies in the store unchangeably, by giving it a second
+/// name: its bytes are neither read nor written again.
 async fn link(
     shared: &Shared,
     asset: &Asset,
@@ -248,38 +242,25 @@ async fn link(
     let file = moving_file(upload.size, goes_on(progress), bringing).await;
     let content_type = judge(&file.map_err(|error| gone(&error))?, asset).await?;
     let object = ObjectRef {
-        key: keys::source(upload.sha256),
+        key: key_of(asset, upload.sha256),
         ..upload
     };
-    if !is_stored(shared, &object).await? {
+    if object.key != upload.key {
         let copying = shared.store.copy(&upload.key, &object.key);
         let copied = moving_file(upload.size, goes_on(progress), copying).await;
         copied.map_err(|error| gone(&error))?;
-        // Its time of use is that of the upload, which may have waited for long.
+        // During an upgrade, an older leader evicts by time of use.
         let touched = shared.store.touch(&object.key).await;
         touched.map_err(|error| failure::of_store(&error))?;
     }
     Ok((object, content_type))
 }
 
-/// Whether the object is in the store. It is touched then, so that it is not trimmed before
-/// the log names it.
-async fn is_stored(shared: &Shared, object: &ObjectRef) -> Result<bool, Failure> {
-    let of_store = |error: StoreError| failure::of_store(&error);
-    let known = shared.store.head(&object.key).await.map_err(of_store)?;
-    if known != Some(object.size) {
-        return Ok(false);
-    }
-    match shared.store.touch(&object.key).await {
-        Ok(()) => Ok(true),
-        // Trimmed in between.
-        Err(StoreError::NotFound(_)) => Ok(false),
-        // Storing it again protects it from eviction just as well.
-        Err(error) if error.is_outage() => {
-            tracing::debug!(%error, key = %object.key, "failed to record a source's use");
-            Ok(false)
-        }
-        Err(error) => Err(of_store(error)),
+/// The key of an asset's file. A probe of another asset reads that asset's file in place.
+fn key_of(asset: &Asset, digest: Digest) -> ObjectKey {
+    match (&asset.arrival, asset.id().kind) {
+        (Some(Arrival::Whole { key, .. }), AssetKind::Probe) => key.clone(),
+        _ => keys::asset_source(asset.id(), digest),
     }
 }
 

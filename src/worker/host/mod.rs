@@ -77,6 +77,8 @@ struct Shared {
     libraries: Arc<InstalledLibraries>,
     segments: Option<SegmentCache>,
     plans: segment_cache::Plans,
+    /// Locked from one check for purged sources until the next is due.
+    purge_check: Arc<tokio::sync::Mutex<()>>,
     /// The constant part of its inventory.
     inventory: Inventory,
 }
@@ -110,6 +112,7 @@ impl Host {
                 libraries,
                 segments: None,
                 plans: segment_cache::Plans::default(),
+                purge_check: Arc::default(),
                 inventory: Inventory::default(),
             }),
         }
@@ -179,6 +182,10 @@ impl TaskHost for Host {
         self.shared.segments.is_some()
     }
 
+    fn has_overflow_slot(&self) -> bool {
+        self.shared.inventory.has_overflow_slot
+    }
+
     fn cached_output(&self, assignment: Assignment) -> BoxFuture<'static, Option<TaskOutput>> {
         let shared = Arc::clone(&self.shared);
         async move { segment_cache::restore(&shared, &assignment).await }.boxed()
@@ -194,7 +201,12 @@ impl TaskHost for Host {
 
     fn inventory(&self) -> BoxFuture<'static, Inventory> {
         let shared = Arc::clone(&self.shared);
-        tokio::task::spawn_blocking(move || sources::inventory(&shared))
+        sources::follow_purges(&shared);
+        let inventory = move || {
+            shared.plans.evict_idle(std::time::Instant::now());
+            sources::inventory(&shared)
+        };
+        tokio::task::spawn_blocking(inventory)
             .map(Result::unwrap_or_default)
             .boxed()
     }

@@ -1,7 +1,8 @@
 //! The node's side of the segment cache. The node computes every key from the plan; workers never see one.
 
 use std::path::Path;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::{Duration, Instant};
 
 use actors::ports::Assignment;
 use cluster::model::{Digest, Fingerprint, ObjectRef, TaskKind, TaskOutput};
@@ -18,6 +19,8 @@ use crate::telemetry::metrics;
 
 /// Parsed plans that stay in memory.
 const PLANS: usize = 16;
+/// How long one stays after its last use. A plan with many cues takes tens of MiB.
+const PLAN_IDLE: Duration = Duration::from_secs(15);
 
 /// The segment cache as one node uses it.
 #[derive(Debug)]
@@ -44,7 +47,8 @@ pub(super) struct Plans(Cache<Digest, Arc<KnownPlan>>);
 #[derive(Debug)]
 pub(super) struct KnownPlan {
     pub(super) hasher: ContentHasher,
-    segments: Vec<OnceLock<Option<ContentDigest>>>,
+    segments: Vec<OnceLock<ContentDigest>>,
+    used: Mutex<Instant>,
 }
 
 impl Default for Plans {
@@ -53,9 +57,21 @@ impl Default for Plans {
     }
 }
 
+impl Plans {
+    pub(super) fn evict_idle(&self, now: Instant) {
+        self.0
+            .retain(|_, known| now.saturating_duration_since(*known.used()) < PLAN_IDLE);
+    }
+}
+
+impl KnownPlan {
+    fn used(&self) -> MutexGuard<'_, Instant> {
+        self.used.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
 /// The task's plan. `None` if it cannot be read, which staging then reports.
-pub(super) async fn plan(shared: &Shared, assignment: &Assignment) -> Option<Arc<KnownPlan>> {
-    let object = assignment.plan.as_ref()?;
+pub(super) async fn plan(shared: &Shared, object: &ObjectRef) -> Option<Arc<KnownPlan>> {
     let read = async {
         let bytes = shared.store.get(&object.key).await.ok()?;
         let expected = object.sha256;
@@ -66,6 +82,7 @@ pub(super) async fn plan(shared: &Shared, assignment: &Assignment) -> Option<Arc
             Some(Arc::new(KnownPlan {
                 segments: vec![OnceLock::new(); plan.segments.len()],
                 hasher: ContentHasher::new(plan)?,
+                used: Mutex::new(Instant::now()),
             }))
         };
         tokio::task::spawn_blocking(parse).await.ok()?
@@ -76,6 +93,7 @@ pub(super) async fn plan(shared: &Shared, assignment: &Assignment) -> Option<Arc
         .get_or_insert_async(&object.sha256, async { read.await.ok_or(()) })
         .await
         .ok()
+        .inspect(|known| *known.used() = Instant::now())
 }
 
 async fn entry<'a>(shared: &Shared, assignment: &'a Assignment) -> Option<Entry<'a>> {
@@ -85,15 +103,26 @@ async fn entry<'a>(shared: &Shared, assignment: &'a Assignment) -> Option<Entry<
         .as_ref()
         .filter(|_| shared.libraries.replaced().is_none())?
         .salt;
-    let (known, task) = (plan(shared, assignment).await?, assignment.granted.task);
+    let (known, task) = (
+        plan(shared, assignment.plan.as_ref()?).await?,
+        assignment.granted.task,
+    );
+    // Dropped with this future, which stops the hashing of a cancelled task.
+    let waiter = Arc::new(());
+    let is_wanted = {
+        let waiter = Arc::downgrade(&waiter);
+        move || waiter.strong_count() > 0
+    };
     let hash = move || match task.kind {
-        TaskKind::Segment(index) => *known.segments.get(index as usize)?.get_or_init(|| {
-            let plan = known.hasher.plan();
+        TaskKind::Segment(index) => {
+            let (plan, digest) = (known.hasher.plan(), known.segments.get(index as usize)?);
             let frames = *plan.segments.get(index as usize)?;
-            known
-                .hasher
-                .segment(frames, &(salt, encode_settings(plan, frames)))
-        }),
+            digest.get().copied().or_else(|| {
+                let settings = (salt, encode_settings(plan, frames));
+                let computed = known.hasher.segment_while(frames, &settings, is_wanted)?;
+                Some(*digest.get_or_init(|| computed))
+            })
+        }
         TaskKind::Audio => known.hasher.audio(&salt),
         _ => None,
     };

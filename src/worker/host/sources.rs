@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
+use std::time::Duration;
 
 use actors::Inventory;
 use actors::ports::{Assignment, SourceDownload, SourcePins};
@@ -18,6 +19,27 @@ use crate::telemetry::metrics;
 
 /// Sources that the leader is told about.
 const MAX_ANNOUNCED: usize = 512;
+
+/// Interval at which the node deletes purged sources from its cache.
+const PURGE_CHECK: Duration = Duration::from_secs(30);
+
+/// Starts deleting purged sources from the cache, if that is due.
+pub(super) fn follow_purges(shared: &Shared) {
+    let Some(cache) = shared.fetcher.cache().cloned() else {
+        return;
+    };
+    let Ok(turn) = Arc::clone(&shared.purge_check).try_lock_owned() else {
+        return;
+    };
+    let store = Arc::clone(&shared.store);
+    tokio::spawn(async move {
+        if let Err(error) = cache.follow_purges(&*store).await {
+            tracing::warn!(%error, "failed to check the source cache for purged files");
+        }
+        tokio::time::sleep(PURGE_CHECK).await;
+        drop(turn);
+    });
+}
 
 /// A verified file with the object's bytes, which lasts as long as the pin and `scratch`.
 pub(super) async fn local_file(
@@ -101,7 +123,7 @@ async fn of_task(shared: &Shared, assignment: &Assignment) -> Option<Vec<ObjectR
             Some(sources)
         }
         TaskKind::Audio | TaskKind::Segment(_) => {
-            let known = segment_cache::plan(shared, assignment).await?;
+            let known = segment_cache::plan(shared, assignment.plan.as_ref()?).await?;
             let plan = known.hasher.plan();
             Some(
                 plan.sources

@@ -90,6 +90,37 @@ impl Made {
     }
 }
 
+#[tokio::test]
+async fn a_parsed_plan_is_dropped_when_it_is_idle() {
+    let world = transfers::World::new(std::collections::BTreeMap::new());
+    let shared = &world.host.shared;
+    let bytes = Made::honestly().plan.to_bytes().unwrap();
+    let object = world
+        .store
+        .put(ObjectKey("plan".into()), bytes.into())
+        .await
+        .unwrap();
+    let plan =
+        std::sync::Arc::downgrade(&super::segment_cache::plan(shared, &object).await.unwrap());
+    for (seconds, is_kept) in [(1, true), (20, false)] {
+        shared
+            .plans
+            .evict_idle(std::time::Instant::now() + std::time::Duration::from_secs(seconds));
+        assert_eq!(plan.strong_count() > 0, is_kept);
+    }
+}
+
+#[test]
+fn laying_out_text_counts_as_progress() {
+    let (run, engine) = (
+        crate::child::Run::collecting(std::sync::Arc::default()),
+        TextEngine::new(),
+    );
+    let counted = crate::prepare::Counted(&engine, &run);
+    Timeline::resolve(composition("one"), Vec::new(), &counted, &Limits::default()).unwrap();
+    assert!(format!("{run:?}").contains("units: 1"), "{run:?}");
+}
+
 #[test]
 fn a_plan_is_taken_only_if_it_is_of_the_order_and_described_as_it_is() {
     assert!(Made::honestly().is_accepted());

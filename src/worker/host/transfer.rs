@@ -76,6 +76,9 @@ async fn fetch(
         .map(|used| async move {
             let workspace = &assignment.workspace;
             let fetched = fetch_one(shared, workspace, &used, scratch, progress).await?;
+            let marker = keys::source_use(assignment.granted.task.job, fetched.sha256);
+            let recorded = shared.store.put(marker, bytes::Bytes::new()).await;
+            recorded.map_err(|error| failure::of_store(&error))?;
             Ok::<_, Failure>((used.url, fetched))
         })
         .buffered(SOURCES_AT_ONCE)

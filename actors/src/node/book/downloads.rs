@@ -7,7 +7,7 @@ use cluster::model::Failure;
 
 use super::{Book, Effect, Phase, PieceState, Run};
 use crate::node::slots::{RunId, SlotClass, SlotIndex};
-use crate::ports::SourcePins;
+use crate::ports::{Assignment, SourcePins};
 
 /// Runs per slot that may wait for sources. Further ones keep their slot, or a node with a slow network would collect the
 /// whole queue.
@@ -67,15 +67,21 @@ impl Book {
     pub(crate) fn resume(&mut self, now: Instant) -> Vec<Effect> {
         let awaiting = self
             .runs
-            .iter_mut()
+            .iter()
             .filter(|(_, run)| run.phase == Phase::AwaitingSlot);
-        let resumed = awaiting.filter_map(|(&id, run)| {
-            let slot = run
-                .slot
-                .or_else(|| self.slots.take(id, SlotClass::Render))?;
-            Some([run.stage(id, slot, now), Effect::Poll])
-        });
-        resumed.flatten().collect()
+        let awaiting: Vec<_> = awaiting
+            .map(|(&id, run)| (id, run.slot, run.waiting()))
+            .collect();
+        let mut effects = Vec::new();
+        for (id, slot, tasks) in awaiting {
+            let slot = slot
+                .or_else(|| self.slots.take(id, SlotClass::Render))
+                .or_else(|| self.take_overflow(id, &tasks));
+            if let Some((slot, run)) = slot.zip(self.runs.get_mut(&id)) {
+                effects.extend([run.stage(id, slot, now), Effect::Poll]);
+            }
+        }
+        effects
     }
 
     pub(super) fn awaiting_slots(&self) -> usize {
@@ -87,6 +93,14 @@ impl Book {
 }
 
 impl Run {
+    fn waiting(&self) -> Vec<Assignment> {
+        let waiting = self
+            .pieces
+            .iter()
+            .filter(|piece| piece.state == PieceState::Waiting);
+        waiting.map(|piece| piece.assignment.clone()).collect()
+    }
+
     /// Starts staging the outputs that are still wanted.
     pub(super) fn stage(&mut self, id: RunId, slot: SlotIndex, now: Instant) -> Effect {
         self.pieces
@@ -97,11 +111,7 @@ impl Run {
         Effect::Stage {
             run: id,
             slot,
-            assignments: self
-                .pieces
-                .iter()
-                .map(|piece| piece.assignment.clone())
-                .collect(),
+            assignments: self.waiting(),
             to_probe: self.to_probe.take(),
             fetched: Arc::clone(&self.fetched),
         }

@@ -15,6 +15,7 @@
 mod downloads;
 mod ending;
 mod lookups;
+mod overflow;
 mod room;
 mod transfers;
 
@@ -345,8 +346,8 @@ impl Book {
             let ending = self.ending().next()?;
             self.slots.take_over(ending, id)
         });
-        let Some(slot) = slot else {
-            return Some(self.refuse(&run));
+        let Some(slot) = slot.or_else(|| self.take_overflow(id, &run)) else {
+            return Some(self.await_overflow_or_refuse(&run, now));
         };
         self.next_run += 1;
         let mut known = Run::new(&run, Some(slot), Phase::LookingUp, now);

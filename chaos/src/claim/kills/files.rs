@@ -23,7 +23,7 @@ pub(super) async fn swept_clean(node: &Node, receiver: &Receiver) -> Result<Stri
     loop {
         let mut stray = of_jobs(&objects, &renders)?;
         stray.extend(of_uploads(&api, &objects).await?);
-        stray.extend(of_sources(&objects)?);
+        stray.extend(of_sources(&objects, &api).await?);
         stray.extend(of_events(&objects, &events)?);
         stray.extend(half_written(&objects)?);
         if stray.is_empty() {
@@ -87,10 +87,19 @@ async fn of_uploads(api: &Api, objects: &Path) -> Result<Vec<String>> {
     Ok(stray)
 }
 
-/// Sources are named by what is in them, and every source of the traffic is the same clip.
-fn of_sources(objects: &Path) -> Result<Vec<String>> {
-    let sources = children(&objects.join("sources"))?.into_iter().skip(1);
-    Ok(sources.map(|source| format!("sources/{source}")).collect())
+/// Every download of the traffic is the same clip, and an upload's file goes with the upload.
+async fn of_sources(objects: &Path, api: &Api) -> Result<Vec<String>> {
+    let (mut stray, mut downloads) = (Vec::new(), 0);
+    for source in children(&objects.join("sources"))? {
+        let is_stray = match source.split_once('.') {
+            Some((_, upload)) => api.get(&format!("/v1/uploads/{upload}")).await?.status == 404,
+            None => std::mem::replace(&mut downloads, 1) > 0,
+        };
+        if is_stray {
+            stray.push(format!("sources/{source}"));
+        }
+    }
+    Ok(stray)
 }
 
 /// Bodies of events that were never sent.

@@ -12,7 +12,7 @@ use crate::composition::fields::adapters::{Anything, Array, Synonym};
 use crate::composition::fields::animated::{Relative, SecondsOr};
 use crate::composition::fields::graphics::Gradients;
 use crate::composition::fields::names::Choice;
-use crate::composition::fields::nested::{Labels, List, Nested};
+use crate::composition::fields::nested::{Labels, Limited, List, Nested};
 use crate::composition::fields::numbers::{Bool, Integer, Number, Seconds};
 use crate::composition::fields::object::object;
 use crate::composition::fields::spelled::{
@@ -49,7 +49,7 @@ object! {
         /// Video, image, text, shape and audio elements. At equal `z_index`, the earlier element is drawn on top.
         elements: Vec<Element>, or "[]" = Elements;
         /// Transitions between visual elements.
-        transitions: Vec<Transition>, or "[]" = List::<Transition>::NEW;
+        transitions: Vec<Transition>, or "[]" = Limited(List::<Transition>::NEW, |limits| limits.elements.saturating_mul(4));
         /// Custom strings returned with the render: up to 50 keys of up to 40 characters, values of up to 500.
         metadata: BTreeMap<String, String>, or "{}" = Labels;
         /// HTTP(S) URL that receives this render's events instead of the registered webhook endpoints.

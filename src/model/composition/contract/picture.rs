@@ -4,7 +4,7 @@ use shaders::catalogue;
 
 use crate::composition::fields::adapters::Computed;
 use crate::composition::fields::names::Choice;
-use crate::composition::fields::nested::{List, Nested};
+use crate::composition::fields::nested::{Limited, List, Nested};
 use crate::composition::fields::numbers::{Clamped, Number, Percent};
 use crate::composition::fields::object::object;
 use crate::composition::fields::spelled::{ANGLE, URL};
@@ -32,7 +32,7 @@ object! {
         /// LUT strength in percent, 0 to 100.
         lut_intensity: f64, or "100" = Percent::FROM_ZERO;
         /// Effects, applied in order after the colour adjustments and the LUT.
-        effects: Vec<Effect>, or "[]" = List::<Effect>::NEW;
+        effects: Vec<Effect>, or "[]" = Limited(List::<Effect>::NEW, |limits| limits.stacked);
         /// Exposure in hundredths of a stop, -100 to 100.
         exposure: f64, or "0" = Clamped::BOTH_WAYS;
         /// Brightness offset, -100 to 100. 100 adds half of the full range to each channel.

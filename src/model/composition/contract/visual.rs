@@ -7,7 +7,7 @@ use super::Z_INDEX;
 use super::names::{Easing, MotionScope};
 use crate::composition::fields::adapters::{Anything, Computed, Replaceable};
 use crate::composition::fields::names::Choice;
-use crate::composition::fields::nested::List;
+use crate::composition::fields::nested::{Limited, List};
 use crate::composition::fields::numbers::{Bool, Number, Percent, Seconds};
 use crate::composition::fields::object::object;
 use crate::composition::fields::spelled::{ANGLE, COLOR, DISTANCE, EXTENT, FACTOR, NAME, POSITION};
@@ -73,7 +73,7 @@ object! {
         /// Shadow offset downwards, in pixels or percent of the box's shorter side.
         shadow_y: Length, or "0" = POSITION;
         /// Entrance, exit, loop and Ken Burns animations. Multiple motions are combined.
-        motion: Vec<Motion>, or "[]" = List::<Motion>::NEW;
+        motion: Vec<Motion>, or "[]" = Limited(List::<Motion>::NEW, |limits| limits.stacked);
         /// Not supported.
         motion_blur: bool, optional = Anything, unsupported;
         /// Hosted dialect: `x` and `y` place the box's centre, and the anchor is only the pivot.

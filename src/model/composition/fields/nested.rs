@@ -9,6 +9,7 @@ use super::misfit::{Misfit, keep, type_name};
 use super::object::{self, Described, Kind, Object, Part};
 use super::report::{Report, item, member};
 use super::schema::{define, reference};
+use crate::composition::Limits;
 use crate::composition::ViolationCode;
 
 /// Keys of a composition's metadata.
@@ -80,6 +81,34 @@ impl<T: Object + 'static> Kind for List<T> {
 
     fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<Self::Given> {
         each(value, path, report, object::read::<T>)
+    }
+}
+
+/// A [`List`] whose length is limited for new requests.
+pub(crate) struct Limited<T>(pub(crate) List<T>, pub(crate) fn(&Limits) -> usize);
+
+impl<T: Object + 'static> Described for Limited<T> {
+    fn schema(&self, definitions: &mut Map<String, Value>) -> Value {
+        self.0.schema(definitions)
+    }
+
+    #[cfg(test)]
+    fn another(&self) -> Value {
+        self.0.another()
+    }
+}
+
+impl<T: Object + 'static> Kind for Limited<T> {
+    type Given = Items<T::Given>;
+
+    fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<Self::Given> {
+        let limit = self.1(report.limits);
+        if let Some(items) = value.as_array().filter(|items| items.len() > limit) {
+            let message = format!("{} entries exceed the limit of {limit}", items.len());
+            report.violation(path, ViolationCode::LimitExceeded, message);
+            return None;
+        }
+        self.0.read(value, path, report)
     }
 }
 

@@ -1,17 +1,18 @@
 //! Carries out queued deletions. The edge deletes most files within the request; this covers a crash or a store failure
-//! there, and ingested sources, which may be shared. Also deletes the sources of failed uploads and imports.
+//! there, and the sources. Also deletes the sources of failed uploads and imports.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::State;
 use cluster::command::Command;
-use cluster::model::{Arrival, AssetKind, ObjectKey, ObjectRef};
+use cluster::model::{Arrival, AssetKind, JobId, ObjectKey, ObjectRef};
 use cluster::state::Deletion;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 
 use super::sources::{Sources, needs};
+use crate::edge::purge_render;
 use crate::roles::coordinator::source_marks::Mark;
-use crate::store::{StoreError, keys, purge};
+use crate::store::{Listed, StoreError, keys};
 
 const CONCURRENT_DELETIONS: usize = 8;
 
@@ -28,15 +29,22 @@ impl Sources {
         if queued.is_empty() {
             return Ok(());
         }
-        let sources: Vec<_> = deleted_sources(state).collect();
+        let downloads = self.downloads_of_purged(state).await?;
+        let of_renders = downloads.values().flatten();
+        let sources: Vec<_> = deleted_sources(state).chain(of_renders).collect();
         let in_use = self.delete_sources(&sources, state, mark).await?;
-        let (store, in_use) = (&*self.store, &in_use);
+        let (store, in_use, downloads) = (&*self.store, &in_use, &downloads);
         let results: Vec<Result<_, StoreError>> = stream::iter(queued.clone())
             .map(|(index, deletion)| async move {
                 let is_complete = match deletion {
                     Deletion::Render { job, workspace } => {
-                        purge::render(store, &workspace, job).await?;
-                        index <= previous_round
+                        purge_render(store, state.level, &workspace, job).await?;
+                        let downloads = downloads.get(&job).map_or(&[][..], Vec::as_slice);
+                        let is_used = |source: &ObjectRef| in_use.contains(&source.key);
+                        for source in downloads.iter().filter(|source| !is_used(source)) {
+                            store.delete(&keys::source_use(job, source.sha256)).await?;
+                        }
+                        index <= previous_round && !downloads.iter().any(is_used)
                     }
                     Deletion::Asset { asset, source } => {
                         store.delete_prefix(&keys::upload_prefix(asset)).await?;
@@ -48,6 +56,12 @@ impl Sources {
             .buffer_unordered(CONCURRENT_DELETIONS)
             .collect()
             .await;
+        // A failed upload has no source in its deletion, but nodes may have cached it.
+        let is_asset = |deletion: &Deletion| matches!(deletion, Deletion::Asset { .. });
+        if !sources.is_empty() || queued.values().any(is_asset) {
+            let nonce = rand::random::<u64>().to_string();
+            self.store.put(keys::purges(), nonce.into()).await?;
+        }
         let finished: Vec<_> = results.iter().flatten().flatten().copied().collect();
         if !finished.is_empty()
             && let Err(error) = self
@@ -60,7 +74,69 @@ impl Sources {
         results.into_iter().try_for_each(|result| result.map(drop))
     }
 
-    /// Deletes the sources of assets that did not become ready, and the markers of all finished ingests. `markers` were
+    /// The downloads that each render in the queue made. Their sizes are not recorded.
+    async fn downloads_of_purged(
+        &self,
+        state: &State,
+    ) -> Result<BTreeMap<JobId, Vec<ObjectRef>>, StoreError> {
+        let queued = state.deletions.queued.values();
+        let jobs: Vec<_> = queued
+            .filter_map(|deletion| match deletion {
+                Deletion::Render { job, .. } => Some(*job),
+                Deletion::Asset { .. } => None,
+            })
+            .collect();
+        stream::iter(jobs)
+            .map(|job| async move {
+                let objects = self.store.list(&keys::job_prefix(job)).await?;
+                let digests = objects
+                    .iter()
+                    .filter_map(|object| keys::source_used(job, &object.key));
+                let source = |sha256| ObjectRef {
+                    key: keys::source(sha256),
+                    sha256,
+                    size: 0,
+                };
+                Ok((job, digests.map(source).collect()))
+            })
+            .buffer_unordered(CONCURRENT_DELETIONS)
+            .try_collect()
+            .await
+    }
+
+    /// Deletes the files of uploads and imports that failed, expired or were purged, and those of superseded attempts.
+    /// `stored` was listed before `state` was read, and a settled or deleted asset never changes again, so no such file
+    /// can come back into use.
+    pub(super) async fn delete_unowned(
+        &self,
+        stored: &[Listed],
+        state: &State,
+    ) -> Result<(), StoreError> {
+        let is_unowned = |key: &&ObjectKey| {
+            keys::owner_of(key).is_some_and(|owner| {
+                let ingested = state
+                    .assets
+                    .get(&owner)
+                    .and_then(|asset| asset.ingested.as_ref());
+                !state.open_assets.contains_key(&owner)
+                    && ingested.is_none_or(|ingested| ingested.object.key != **key)
+            })
+        };
+        let unowned: Vec<_> = stored
+            .iter()
+            .map(|source| &source.key)
+            .filter(is_unowned)
+            .cloned()
+            .collect();
+        stream::iter(unowned)
+            .map(Ok)
+            .try_for_each_concurrent(CONCURRENT_DELETIONS, |key| async move {
+                self.store.delete(&key).await
+            })
+            .await
+    }
+
+    /// Deletes the shared sources of assets that did not become ready, and the markers of all finished ingests. `markers` were
     /// listed before `state` was read, so an asset that it lacks has been deleted.
     pub(super) async fn finish_ingests(
         &mut self,
@@ -134,181 +210,6 @@ fn deleted_sources(state: &State) -> impl Iterator<Item = &ObjectRef> {
 }
 
 #[cfg(test)]
-mod tests {
-    use std::sync::Arc;
-    use std::time::Duration;
-
-    use cluster::command::Outcome;
-    use cluster::model::{
-        Admission, AssetId, Epoch, JobId, LogIndex, NewRender, TaskKind, TaskOutput,
-    };
-
-    use super::super::sources::Lists;
-    use super::super::sources::tests::{source, take_in};
-    use super::super::tests::{Counted, Log, apply, done, new_asset, submission, world};
-    use super::*;
-    use crate::roles::coordinator::source_marks::SourceMarks;
-    use crate::store::LocalStore;
-    use crate::store::fetch::{FetchLimits, Fetcher, Guard};
-
-    const JOB: JobId = JobId(7);
-
-    fn janitor(state: State) -> (tempfile::TempDir, Sources) {
-        let dir = tempfile::tempdir().unwrap();
-        let store = Arc::new(LocalStore::open(dir.path().join("objects")).unwrap());
-        let log = Arc::new(Log::new(state));
-        let memory = dir.path().join("sources.json");
-        let fetcher = Fetcher::new(
-            store.clone(),
-            Guard::new(true),
-            FetchLimits::default(),
-            &memory,
-        );
-        let sources = Sources {
-            coordinator: log.clone(),
-            store,
-            fetcher: Arc::new(fetcher.unwrap()),
-            barrier: Arc::new(Counted::new(log)),
-            most: u64::MAX,
-            marks: SourceMarks::default(),
-            lists: Lists::new(),
-            deletions_seen: LogIndex(0),
-        };
-        (dir, sources)
-    }
-
-    /// Commits `command` and runs a round. Returns whether `key` exists, and the length of the queue.
-    async fn after(janitor: &mut Sources, command: Command, key: &ObjectKey) -> (bool, usize) {
-        assert_eq!(
-            janitor.coordinator.propose(command).await,
-            Ok(Outcome::Accepted)
-        );
-        // Longer than a tick of the file system's clock.
-        tokio::time::sleep(Duration::from_millis(20)).await;
-        janitor.trim().await.unwrap();
-        let exists = janitor.store.head(key).await.unwrap().is_some();
-        (exists, janitor.coordinator.state().deletions.queued.len())
-    }
-
-    fn cancel() -> Command {
-        Command::CancelJob {
-            job: JOB,
-            workspace: "w".into(),
-        }
-    }
-
-    fn delete(kind: AssetKind) -> Command {
-        Command::DeleteAsset {
-            asset: AssetId { kind, ulid: 1 },
-            workspace: "w".into(),
-        }
-    }
-
-    #[tokio::test]
-    async fn a_source_is_deleted_once_no_asset_or_render_shares_it() {
-        let mut state = world();
-        take_in(&mut state, AssetKind::Upload, source(1));
-        take_in(&mut state, AssetKind::Import, source(1));
-        let admission = Admission {
-            submission: submission(JOB, "w"),
-            assets: Vec::new(),
-            webhook_url: None,
-            has_destination: false,
-        };
-        apply(
-            &mut state,
-            Command::AdmitRender(NewRender {
-                admission,
-                has_remote_sources: true,
-            }),
-        );
-        let fetch = done(&mut state, JOB, TaskKind::Fetch, TaskOutput::Fetched);
-        let (_dir, mut janitor) = janitor(state);
-        janitor.lists.insert(JOB, (fetch, vec![source(1)]));
-        let key = source(1).key;
-        janitor.store.put(key.clone(), "x".into()).await.unwrap();
-        for (command, expected) in [
-            (delete(AssetKind::Upload), (true, 0)),
-            (delete(AssetKind::Import), (true, 1)),
-            (cancel(), (false, 0)),
-        ] {
-            assert_eq!(after(&mut janitor, command, &key).await, expected);
-        }
-    }
-
-    #[tokio::test]
-    async fn a_source_stays_while_the_same_file_may_be_ingested_again() {
-        let mut state = world();
-        let kind = AssetKind::Upload;
-        take_in(&mut state, kind, source(1));
-        let (asset, arrival) = (AssetId { kind, ulid: 2 }, Arrival::Parts { size: 1 });
-        apply(&mut state, Command::CreateAsset(new_asset(asset, "w")));
-        apply(&mut state, Command::AssetArrived { asset, arrival });
-        let (_dir, mut janitor) = janitor(state);
-        let key = source(1).key;
-        janitor.store.put(key.clone(), "x".into()).await.unwrap();
-        assert_eq!(after(&mut janitor, delete(kind), &key).await, (true, 1));
-        let abandon = Command::AbandonAsset {
-            asset,
-            workspace: "w".into(),
-        };
-        assert_eq!(after(&mut janitor, abandon, &key).await, (false, 0));
-    }
-
-    #[tokio::test]
-    async fn the_source_of_an_unsuccessful_ingest_is_deleted() {
-        let mut state = world();
-        let kind = AssetKind::Upload;
-        take_in(&mut state, kind, source(1));
-        let (asset, arrival) = (AssetId { kind, ulid: 2 }, Arrival::Parts { size: 7 });
-        apply(&mut state, Command::CreateAsset(new_asset(asset, "w")));
-        let (_dir, mut janitor) = janitor(state);
-        let store = Arc::clone(&janitor.store);
-        // Upload 1 is ready, 2 is being ingested, and 3 has failed and been purged.
-        for number in 1..=3 {
-            let marker = format!(
-                "markers/ingests-v1/{}.{}.1",
-                AssetId {
-                    kind,
-                    ulid: number.into()
-                },
-                format!("0{number}").repeat(32)
-            );
-            store.put(ObjectKey(marker), "".into()).await.unwrap();
-            store.put(source(number).key, "x".into()).await.unwrap();
-        }
-        let arrived = Command::AssetArrived { asset, arrival };
-        assert_eq!(
-            after(&mut janitor, arrived, &source(3).key).await,
-            (false, 0)
-        );
-        assert!(store.head(&source(2).key).await.unwrap().is_some());
-        let abandon = Command::AbandonAsset {
-            asset,
-            workspace: "w".into(),
-        };
-        assert_eq!(
-            after(&mut janitor, abandon, &source(2).key).await,
-            (false, 0)
-        );
-        assert!(store.head(&source(1).key).await.unwrap().is_some());
-        assert!(store.list(keys::INGESTS).await.unwrap().is_empty());
-    }
-
-    #[tokio::test]
-    async fn a_committed_purge_is_completed_including_late_files() {
-        let mut state = world();
-        apply(&mut state, Command::SubmitJob(submission(JOB, "w")));
-        apply(&mut state, cancel());
-        let (_dir, mut janitor) = janitor(state);
-        for queued in [1, 0] {
-            let key = keys::attempt(JOB, TaskKind::Join, Epoch(1), "mp4");
-            janitor.store.put(key.clone(), "x".into()).await.unwrap();
-            let purge = Command::PurgeRender {
-                job: JOB,
-                workspace: "w".into(),
-            };
-            assert_eq!(after(&mut janitor, purge, &key).await, (false, queued));
-        }
-    }
-}
+mod races;
+#[cfg(test)]
+mod tests;

@@ -46,6 +46,7 @@ impl Sources {
     pub(super) async fn trim(&mut self) -> Result<(), StoreError> {
         let mark = self.marks.take(&*self.store).await;
         let ingests = self.store.list(keys::INGESTS).await;
+        let stored = self.store.list(keys::SOURCES).await;
         // So that every job of another leader's time is seen.
         let state = match self.barrier.read().await {
             Ok(state) => state,
@@ -58,10 +59,11 @@ impl Sources {
         let (coordinator, marks, lists) = (&self.coordinator, &mut self.marks, &self.lists);
         let needs = || needs(&coordinator.state(), lists, marks, mark);
         let trimmed = self.fetcher.trim(self.most, needs).await;
+        let unowned = self.delete_unowned(&stored?, &state).await;
         let deleted = self.finish_deletions(&state, mark).await;
         let markers: Vec<_> = ingests?.into_iter().map(|marker| marker.key).collect();
         let finished = self.finish_ingests(&markers, &state, mark).await;
-        finished.and(deleted).and(trimmed)
+        finished.and(deleted).and(unowned).and(trimmed)
     }
 
     /// The fetched sources that a render under way uses, as far as they are known.

@@ -3,6 +3,7 @@
 mod import;
 mod pace;
 mod resume;
+mod revalidate;
 mod share;
 mod trim;
 

@@ -10,7 +10,7 @@ const DATED: &str =
 const REST: &str = "206 Partial Content";
 
 /// Gives one answer a connection, breaks each off at its end, and returns the requests.
-async fn scripted(answers: Vec<Vec<u8>>) -> (String, JoinHandle<Vec<String>>) {
+pub(super) async fn scripted(answers: Vec<Vec<u8>>) -> (String, JoinHandle<Vec<String>>) {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/file", listener.local_addr().unwrap());
     let server = tokio::spawn(async move {
@@ -29,7 +29,7 @@ async fn scripted(answers: Vec<Vec<u8>>) -> (String, JoinHandle<Vec<String>>) {
     (url, server)
 }
 
-fn answer(status: &str, fields: &str, length: usize, body: impl AsRef<[u8]>) -> Vec<u8> {
+pub(super) fn answer(status: &str, fields: &str, length: usize, body: impl AsRef<[u8]>) -> Vec<u8> {
     let mut answer =
         format!("HTTP/1.1 {status}\r\n{fields}Content-Length: {length}\r\n\r\n").into_bytes();
     answer.extend_from_slice(body.as_ref());

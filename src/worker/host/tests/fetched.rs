@@ -62,6 +62,7 @@ async fn request(world: &World, url: &str) -> ObjectRef {
         }),
         warnings: Vec::new(),
         public_url: String::new(),
+        destination_prefix: String::new(),
     };
     world.put(keys::composition(JOB), &request.to_bytes()).await
 }

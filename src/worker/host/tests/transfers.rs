@@ -140,10 +140,8 @@ async fn an_upload_becomes_an_object_named_by_its_bytes_that_its_client_cannot_w
         .take_in(&upload("image/png", whole(300)))
         .await
         .unwrap();
-    assert_eq!(object.key, keys::source(digest(&picture())));
+    assert_eq!(object.key, keys::asset_source(ID, digest(&picture())));
     assert_eq!(content_type, "image/png");
-    let marker = keys::ingest(ID, &object);
-    assert_eq!(world.store.head(&marker).await.unwrap(), Some(0));
     // A client that still has the link writes something else.
     world.put(keys::upload_raw(ID), b"changed").await;
     assert_eq!(world.store.get(&object.key).await.unwrap(), picture());
@@ -165,7 +163,7 @@ async fn an_upload_that_came_through_this_server_is_not_written_a_second_time() 
         .unwrap();
     File::open(&raw).unwrap().set_modified(long_ago).unwrap();
     let (object, content_type) = world.take_in(&upload("image/png", arrival)).await.unwrap();
-    assert_eq!(object.key, keys::source(digest(&picture())));
+    assert_eq!(object.key, keys::asset_source(ID, digest(&picture())));
     assert_eq!(content_type, "image/png");
     let source = world.store.local_file(&object, &world.dirs.own).await;
     let about = std::fs::metadata(source.unwrap()).unwrap();
@@ -325,6 +323,7 @@ async fn delivered(bucket: Arc<FakeBucket>, name: &str) -> Result<(), Failure> {
         composition: json!({"destination": {"s3": {"bucket": name, "key": "a/film.mp4"}}}),
         warnings: Vec::new(),
         public_url: String::new(),
+        destination_prefix: String::new(),
     };
     let request = world
         .put(keys::composition(render), &request.to_bytes())
