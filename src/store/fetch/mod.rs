@@ -360,8 +360,8 @@ impl Fetcher {
         Ok(object)
     }
 
-    /// Stores a file as that of `owner`, or else under its digest, unless it is there. Two that put the same bytes at
-    /// one time do no harm, and what is new is not trimmed while its task goes on.
+    /// Stores a file under `owner`'s key, or else under its digest, unless the object exists. Concurrent writes of the
+    /// same bytes are idempotent, and a new object is not evicted while its task runs.
     async fn put(
         &self,
         owner: Option<AssetId>,

@@ -227,8 +227,8 @@ impl Arrived {
     }
 }
 
-/// Takes in a whole upload that lies in the store unchangeably, by giving it a second
-/// name: its bytes are neither read nor written again.
+/// Ingests a complete, immutable upload by linking it to a second object key, without
+/// copying its bytes.
 async fn link(
     shared: &Shared,
     asset: &Asset,
