@@ -141,11 +141,31 @@ impl MediaTime {
         (whole.to_integer(), self.0 - whole)
     }
 
-    /// The frame of `rate` that is shown at this time; at its end less than a microsecond, the next.
+    /// The frame of `rate` that is shown at this time. A time that was rounded down to milliseconds means its frame.
     pub fn frame_at(self, rate: FrameRate) -> u64 {
-        let frames = (self.snapped(rate).0 * rational(rate)).floor();
-        let frames = frames.to_integer();
-        u64::try_from(frames).unwrap_or(0)
+        let frames = ((self.0 + Self::new(501, 1_000_000).0) * rational(rate)).floor();
+        u64::try_from(frames.to_integer()).unwrap_or(0)
+    }
+
+    /// The largest difference from a frame's time that is taken for a rounding error: that of a start, an in point and
+    /// an out point in milliseconds, but at most a quarter of a frame.
+    pub(crate) fn rounding(rate: FrameRate) -> Self {
+        Self::new(2, 1000).min(Self(rational(rate).recip() / 4))
+    }
+
+    /// The time of the first frame that is not before this time, rounding errors aside.
+    pub(crate) fn next_frame(self, rate: FrameRate) -> Self {
+        Self(((self - Self::rounding(rate)).0 * rational(rate)).ceil() / rational(rate))
+    }
+
+    /// The time of the frame that this time misses by a rounding error, or this time.
+    pub(crate) fn on_frame(self, rate: FrameRate) -> Self {
+        let frame = self.next_frame(rate);
+        if frame <= self + Self::rounding(rate) {
+            frame
+        } else {
+            self
+        }
     }
 
     /// The number of frames of `rate` in this time, halves up, at least one.

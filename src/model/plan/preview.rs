@@ -5,7 +5,7 @@ use framelane_types::{Digest, FrameIndex};
 use serde::{Deserialize, Serialize};
 
 use crate::composition::time::MediaTime;
-use crate::composition::{Composition, Element, ElementKind, SourceKind, SourceUse};
+use crate::composition::{Clip, Composition, Element, ElementKind, SourceKind, SourceUse};
 use crate::timeline::{AudioInfo, FrameTable, MediaInfo, Source, VideoInfo, YuvColor};
 
 /// Stands in for a source that none of a preview's frames shows.
@@ -112,9 +112,13 @@ fn end_bounds(element: &Element, length: Option<f64>) -> (f64, f64) {
     };
     let trimmed =
         |out_point: f64| end.min(start + (out_point - clip.in_point.as_f64()) / clip.speed);
+    let held = |trimmed: f64| match element.common().duration {
+        Some(_) => end.min(trimmed + Clip::max_hold().as_f64()),
+        None => trimmed,
+    };
     match clip.out_point.map(|out_point| trimmed(out_point.as_f64())) {
-        Some(end) => (end, end),
-        None => (start, length.map_or(end, trimmed)),
+        Some(end) => (end, held(end)),
+        None => (start, length.map_or(end, |length| held(trimmed(length)))),
     }
 }
 

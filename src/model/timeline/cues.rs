@@ -91,7 +91,8 @@ impl Timeline {
                 span: self.span(element)?,
             });
         }
-        let at = self.nearest_moment(element, at)?;
+        // Cue times are rounded to milliseconds.
+        let at = self.nearest_moment(element, at)? + MediaTime::new(1, 2000);
         let own = self.captions_of(element.index);
         let next = own.partition_point(|caption| caption.span.0 <= at);
         let caption = own.get(next.checked_sub(1)?)?;

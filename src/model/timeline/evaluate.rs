@@ -282,13 +282,10 @@ impl Timeline {
 
     /// `at`, or the first or last moment at which a frame shows the element if it is not there then.
     pub(super) fn nearest_moment(&self, element: &Element, at: MediaTime) -> Option<MediaTime> {
-        let (start, end) = self.span(element)?;
-        if at < end {
-            return Some(at.max(start));
-        }
-        let frame = MediaTime::of_frame(FrameIndex(1), self.composition.frame_rate).ratio();
-        let last = ((end.ratio() / frame).ceil() - 1) * frame;
-        Some(MediaTime::from(last).max(start))
+        let ((start, end), rate) = (self.span(element)?, self.composition.frame_rate);
+        let after = end.next_frame(rate);
+        let last = after - MediaTime::of_frame(FrameIndex(1), rate);
+        Some(if at < end.min(after) { at } else { last }.max(start))
     }
 
     fn content(&self, element: &Element, at: MediaTime) -> Option<Content> {

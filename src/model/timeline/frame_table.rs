@@ -265,13 +265,35 @@ impl FrameTable {
         (!is_blank).then_some(frame)
     }
 
+    /// The largest error of a trim point that is taken for rounding, in nanoseconds: 2 ms, or a quarter of a frame.
+    fn rounding(&self) -> i64 {
+        (self.mean_length() / 4).min(2_000_000)
+    }
+
+    /// `time`, or the start of the frame that it misses by a rounding error.
+    pub(super) fn on_frame(&self, time: MediaTime) -> MediaTime {
+        let latest = i64::try_from(time.floor_nanos()).unwrap_or(i64::MAX);
+        let latest = latest.saturating_add(self.rounding().saturating_sub(self.tolerance()));
+        let start = self
+            .last_not_after(latest)
+            .and_then(|frame| self.time(frame));
+        start.map_or(time, |start| time.max(MediaTime::from_nanos(start)))
+    }
+
+    /// The latest time that shows no frame from `out_point` on, even if that was rounded up.
+    pub(super) fn before(&self, out_point: MediaTime) -> MediaTime {
+        out_point - MediaTime::from_nanos(self.rounding().saturating_add(self.tolerance()))
+    }
+
+    fn mean_length(&self) -> i64 {
+        let count = i64::try_from(self.count).unwrap_or(i64::MAX).max(1);
+        self.end().saturating_sub(self.first().unwrap_or(0)) / count
+    }
+
     /// How much the source may fall short for its edge frame to be held: two frames of its
     /// mean length, at least 100 ms.
     pub(super) fn hold(&self) -> i64 {
-        let first = self.first().unwrap_or(0);
-        let count = i64::try_from(self.count).unwrap_or(i64::MAX).max(1);
-        let two_frames = self.end().saturating_sub(first) / count * 2;
-        two_frames.max(HOLD_NANOS)
+        self.mean_length().saturating_mul(2).max(HOLD_NANOS)
     }
 
     /// Frames a second on the average, to a thousandth; `None` where they last no time.

@@ -132,7 +132,8 @@ impl Timeline {
             return None;
         }
         let sound = info.sound(clip.audio_track.as_ref())?;
-        let (from, to) = self.span(element)?;
+        let from = element.common().time;
+        let to = from + self.played_length(element, clip)?;
         // Each edge is rounded once; lengths are differences of edges.
         let (start, end) = (sample(from), sample(to));
         if start >= end || start >= samples {

@@ -4,6 +4,8 @@
 mod animation_tests;
 mod captions;
 mod cues;
+#[cfg(test)]
+mod cut_tests;
 mod drawn;
 mod evaluate;
 mod frame_table;

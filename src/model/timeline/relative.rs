@@ -114,11 +114,18 @@ impl Timeline {
                     .common()
                     .relative_time
                     .as_ref()?;
+                let other = composition.element(time.with.as_ref().or(time.after.as_ref())?)?;
                 let base = match &time.with {
-                    Some(id) => composition.element(id)?.common().time,
-                    None => span(time.after.as_ref()?)?.1,
+                    Some(_) => other.common().time,
+                    None => self.span(other)?.1,
                 };
-                base + nanoseconds(time.offset)
+                let start = base + nanoseconds(time.offset);
+                // The rounding errors of a cut list would add up along the chain.
+                let is_cut = time.after.is_some() && other.visual().is_some();
+                match composition.elements[index].visual() {
+                    Some(_) if is_cut => start.on_frame(composition.frame_rate),
+                    _ => start,
+                }
             }
             Unknown::Duration(index) => {
                 let common = composition.elements[index].common();

@@ -133,6 +133,7 @@ impl Timeline {
             element.common_mut().identity = Some(looks::identity(element));
         }
         timeline.default_caption_durations()?;
+        let leading_audio = timeline.leading_audio();
         let clamped = timeline.resolve_relative_times()?;
         let duration = timeline.derived_duration();
         if duration > limits.duration {
@@ -184,6 +185,8 @@ impl Timeline {
         let (passages, ignored) = timeline.find_passages();
         timeline.passages = passages;
         let mut warnings = timeline.warnings(duration);
+        let cut_off = |index| timeline.cut_off(index, duration);
+        warnings.extend(leading_audio.into_iter().filter_map(cut_off));
         warnings.extend(ignored);
         warnings.extend(clamped);
         warnings.extend(outside);

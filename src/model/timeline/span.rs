@@ -14,33 +14,43 @@ pub(super) fn rounding_gap() -> MediaTime {
 }
 
 impl Timeline {
-    /// `start`, or the time of the frame just before it, if that frame falls into a rounding gap after another visual
-    /// element or at the start of the output.
-    pub(super) fn gapless_start(&self, start: MediaTime) -> MediaTime {
+    /// The span in which frames show the element. A frame that misses an edge by a rounding error counts as on it.
+    pub(super) fn frame_span(&self, element: &Element) -> Option<(MediaTime, MediaTime)> {
+        let (start, end) = self.span(element)?;
         let rate = self.composition.frame_rate;
-        let frame = MediaTime::of_frame(FrameIndex(start.frame_at(rate)), rate);
-        let gap = start - rounding_gap()..=frame;
-        if frame >= start || gap.is_empty() {
-            return start;
-        }
+        let (first, last) = (self.gapless_start(start), end.next_frame(rate).min(end));
+        Some((first, if last > first { last } else { end }))
+    }
+
+    /// `start`, or the frame just before it if that would otherwise fall into a rounding gap.
+    fn gapless_start(&self, start: MediaTime) -> MediaTime {
+        let rate = self.composition.frame_rate;
+        let next = start.next_frame(rate);
+        let previous = next - MediaTime::of_frame(FrameIndex(1), rate);
+        let gap = start - rounding_gap()..=previous + MediaTime::rounding(rate);
         let visuals = self.composition.elements.iter();
         let mut ends = visuals
             .filter(|element| element.is_visible() && element.visual().is_some())
-            .filter_map(|element| Some(self.span(element)?.1))
-            .chain([MediaTime::ZERO]);
-        if ends.any(|end| gap.contains(&end)) {
-            frame
+            .filter_map(|element| Some(self.span(element)?.1));
+        if next > start && !gap.is_empty() && ends.any(|end| gap.contains(&end)) {
+            previous
         } else {
-            start
+            next.min(start)
         }
     }
 
     /// The time at which `element` is drawn in the frame at `at`, if it is in that frame.
     pub(super) fn drawn_at(&self, element: &Element, at: MediaTime) -> Option<MediaTime> {
         let start = element.common().time;
-        let is_early =
-            at < start && (at + rounding_gap() < start || at < self.gapless_start(start));
-        (!is_early && self.shows(element, at.max(start))).then_some(at.max(start))
+        // Most elements are ruled out without the costlier frame arithmetic.
+        if !element.is_visible()
+            || at + rounding_gap() + rounding_gap() < start
+            || at >= self.span(element)?.1
+        {
+            return None;
+        }
+        let (first, end) = self.frame_span(element)?;
+        (first..end).contains(&at).then_some(at.max(start))
     }
 
     /// When the element is there: from its `time` to its end, which may lie after the
@@ -49,21 +59,26 @@ impl Timeline {
         let common = element.common();
         let length = match element.clip() {
             Some(clip) if !is_endless(element, clip) => {
-                let trimmed = self.out_point(element, clip)? - clip.in_point;
-                let length = MediaTime::from(trimmed.ratio() / speed(clip));
-                common.duration.map_or(length, |d| d.min(length))
+                Clip::length(self.trimmed_length(element, clip)?, common.duration)
             }
             _ => common.duration?,
         };
         Some((common.time, common.time + length.max(MediaTime::ZERO)))
     }
 
-    /// Whether the element is there at `at`.
-    pub(super) fn shows(&self, element: &Element, at: MediaTime) -> bool {
-        element.is_visible()
-            && self
-                .span(element)
-                .is_some_and(|(start, end)| start <= at && at < end)
+    /// The part of the span in which the source advances: all but the hold at its end.
+    pub(super) fn played_length(&self, element: &Element, clip: &Clip) -> Option<MediaTime> {
+        let (start, end) = self.span(element)?;
+        if is_endless(element, clip) {
+            return Some(end - start);
+        }
+        Some((end - start).min(self.trimmed_length(element, clip)?))
+    }
+
+    /// The output time that the trimmed source takes to play once.
+    fn trimmed_length(&self, element: &Element, clip: &Clip) -> Option<MediaTime> {
+        let trimmed = self.out_point(element, clip)? - clip.in_point;
+        Some(MediaTime::from(trimmed.ratio() / speed(clip)))
     }
 
     /// The frame of a video's source that is shown at `at`; `None` where the source has none near enough. Before and after
@@ -75,45 +90,63 @@ impl Timeline {
         at: MediaTime,
     ) -> Option<u64> {
         let (_, info) = self.source_of(element.index)?;
-        let frames = &info.video.as_ref()?.frames;
-        let clip = &video.clip;
-        let out_point = self.out_point(element, clip).unwrap_or(MediaTime::ZERO);
-        if let Some(moment) = video.freeze_at {
+        let (frames, clip) = (&info.video.as_ref()?.frames, &video.clip);
+        // As in a player, the last frame holds while the audio continues.
+        let video_end = MediaTime::from_nanos(frames.end());
+        let audio_end = info
+            .sound(clip.audio_track.as_ref())
+            .map_or(0, |audio| audio.end);
+        let tail = (MediaTime::from_nanos(audio_end) - video_end).max(MediaTime::ZERO);
+        let held = |time: MediaTime| time.min(video_end.max(time - tail));
+        if let Some(moment) = video.freeze_at.map(held) {
             return frames.at(moment, (moment, moment));
         }
-        let gone = (at - element.common().time).ratio() * speed(clip);
+        let (start, (first, end)) = (element.common().time, self.frame_span(element)?);
+        let (in_point, out_point) = (
+            frames.on_frame(clip.in_point),
+            self.out_point(element, clip)?,
+        );
+        // Time counts from the first frame, or a clip that starts a rounding error after it would repeat a frame.
+        let elapsed = if at == start {
+            MediaTime::ZERO
+        } else {
+            at - first
+        };
+        let mut played = elapsed.ratio() * speed(clip);
         let length = (out_point - clip.in_point).ratio();
-        // A clip that closes a rounding gap is early throughout, or it would repeat its first frame.
-        let start = element.common().time;
-        let early = gone + (start - self.gapless_start(start)).ratio() * speed(clip);
-        let gone = if early < length || clip.repeats {
-            early
-        } else {
-            gone
-        };
-        let gone = if clip.repeats && length > Ratio::ZERO {
-            gone - (gone / length).floor() * length
-        } else {
-            gone
-        };
-        let moment = clip.in_point + MediaTime::from(gone);
-        if self.shows(element, at) {
-            frames.at(moment, (clip.in_point, out_point))
-        } else {
-            frames.nearest(moment)
+        if clip.repeats && length > Ratio::ZERO {
+            played -= (played / length).floor() * length;
         }
+        let moment = in_point + MediaTime::from(played);
+        if !(first..end.max(start + MediaTime::from_nanos(1))).contains(&at) {
+            return frames.nearest(moment);
+        }
+        let moment = moment.min(frames.before(out_point).max(in_point));
+        if (video_end..video_end + tail).contains(&moment) {
+            return frames.nearest(moment);
+        }
+        frames.at(moment, (in_point, held(out_point)))
     }
 
     /// Where in its source an element's media ends.
     pub(super) fn out_point(&self, element: &Element, clip: &Clip) -> Option<MediaTime> {
         let end = || source_end(element, self);
-        match clip.out_point {
-            // A loop has no use for the empty frames after the video track.
-            Some(out_point) if clip.repeats && element.visual().is_some() => end()
-                .filter(|end| clip.in_point < *end && *end < out_point)
-                .or(Some(out_point)),
-            out_point => out_point.or_else(end),
+        if !clip.repeats || element.visual().is_none() {
+            return clip.out_point.or_else(end);
         }
+        // A loop has no use for the empty frames after the video track.
+        let end = end().filter(|end| clip.in_point < *end || clip.out_point.is_none());
+        let out_point = end.into_iter().chain(clip.out_point).min()?;
+        if clip.out_point.is_none() && clip.in_point == MediaTime::ZERO {
+            return Some(out_point);
+        }
+        // The rounding error of a trim would add up over the rounds.
+        let length = MediaTime::from((out_point - clip.in_point).ratio() / speed(clip));
+        let whole = Some(length.on_frame(self.composition.frame_rate));
+        let whole = whole
+            .filter(|whole| *whole > MediaTime::ZERO)
+            .unwrap_or(length);
+        Some(clip.in_point + MediaTime::from(whole.ratio() * speed(clip)))
     }
 }
 
@@ -140,17 +173,18 @@ fn is_endless(element: &Element, clip: &Clip) -> bool {
     clip.repeats || is_frozen
 }
 
-/// Where the element's source ends: for pictures with the last frame, unless the sound that is heard
-/// with them lasts longer by more than what a frame is held for; for sound with its last sample.
-/// A looped video always ends with its last frame.
+/// Where the element's source ends. Audio ends with its last sample. Video ends with its last frame, unless its audio
+/// is longer by more than the hold, and is either audible or reached by a `duration`. A looped video always ends with
+/// its last frame.
 pub(super) fn source_end(element: &Element, timeline: &Timeline) -> Option<MediaTime> {
     let (_, info) = timeline.source_of(element.index)?;
     let nanos = match &element.kind {
         ElementKind::Video(Video { clip, .. }) => {
             let frames = &info.video.as_ref()?.frames;
             let sound = info.sound(clip.audio_track.as_ref());
+            let counts = element.gain() > 0.0 || element.common().duration.is_some();
             let sound = sound
-                .filter(|_| element.gain() > 0.0 && !clip.repeats)
+                .filter(|_| counts && !clip.repeats)
                 .map(|sound| sound.end);
             let longer = |&end: &i64| end.saturating_sub(frames.end()) > frames.hold();
             sound.filter(longer).unwrap_or(frames.end())

@@ -70,13 +70,10 @@ impl Timeline {
         let at = |frame| MediaTime::of_frame(FrameIndex(frame), rate);
         let passages = self.passages.iter();
         let own = passages.filter(|passage| passage.touches(element.index));
-        let (start, end) = self.span(element)?;
-        Some(
-            own.fold((self.gapless_start(start), end), |(from, to), passage| {
-                let FrameRange { start, end } = passage.frames;
-                (from.min(at(start)), to.max(at(end)))
-            }),
-        )
+        Some(own.fold(self.frame_span(element)?, |(from, to), passage| {
+            let FrameRange { start, end } = passage.frames;
+            (from.min(at(start)), to.max(at(end)))
+        }))
     }
 
     /// Both elements of a change at `frame`. `None`: nothing of them is seen.
@@ -274,7 +271,7 @@ impl Timeline {
         let frame = MediaTime::of_frame(FrameIndex(1), rate);
         let duration = pair.transition.duration;
         let (begin, end) = (from.0.max(to.0), from.1.min(to.1));
-        let (first, last) = if end > begin + frame {
+        let (first, last) = if end > begin + frame + MediaTime::rounding(rate) {
             ((end - duration).max(begin), end)
         } else if begin <= end + frame {
             let half = MediaTime::from(duration.ratio() / 2);
@@ -283,7 +280,7 @@ impl Timeline {
             return None;
         };
         let index = |time: MediaTime| {
-            let frames = (time.max(MediaTime::ZERO).ratio() / frame.ratio()).ceil();
+            let frames = time.max(MediaTime::ZERO).next_frame(rate).ratio() / frame.ratio();
             let frames = u64::try_from(frames.to_integer()).unwrap_or(u64::MAX);
             frames.min(self.frames)
         };

@@ -5,7 +5,7 @@ use super::frame_table::{FrameTable, HOLD_NANOS};
 use super::span::{source_end, speed};
 use super::{MediaInfo, Notice, Timeline};
 use crate::composition::time::MediaTime;
-use crate::composition::{Clip, Element, ElementKind, Warning};
+use crate::composition::{Audio, Clip, Element, ElementKind, RelativeDuration, Warning};
 use crate::output::Holds;
 
 /// Code of tracks that are not used.
@@ -14,6 +14,51 @@ const TRACKS: &str = "tracks_ignored";
 const AUDIO_SLACK: i64 = HOLD_NANOS;
 
 impl Timeline {
+    /// The audio elements that the output's end is probably meant to follow, though it will not: those with no sign of
+    /// being background music, where a visual lasts until `"end"` or other audio ducks under them.
+    pub(super) fn leading_audio(&self) -> Vec<usize> {
+        let composition = &self.composition;
+        if composition.duration.is_some() || composition.relative_end.is_some() {
+            return Vec::new();
+        }
+        let visible = || composition.elements.iter().filter(|one| one.is_visible());
+        let is_open = |one: &Element| one.common().relative_duration == Some(RelativeDuration::End);
+        let has_open_visual = visible().any(|one| one.visual().is_some() && is_open(one));
+        let triggers: Vec<&String> = visible()
+            .filter_map(|one| one.clip()?.duck.as_ref())
+            .flat_map(|duck| &duck.under)
+            .collect();
+        let leads = |element: &&Element| {
+            let ElementKind::Audio(Audio { clip, common, .. }) = &element.kind else {
+                return false;
+            };
+            let is_trigger = common.id.as_ref().is_some_and(|id| triggers.contains(&id));
+            let is_background =
+                clip.duck.is_some() || element.gain() < 0.5 || common.keyframes.is_some();
+            let has_ending =
+                clip.repeats || is_open(element) || clip.fade_out_duration > MediaTime::ZERO;
+            !has_ending && element.gain() > 0.0 && (is_trigger || has_open_visual && !is_background)
+        };
+        visible()
+            .filter(leads)
+            .map(|element| element.index)
+            .collect()
+    }
+
+    /// A warning if the output's end cuts the audio element with this index.
+    pub(super) fn cut_off(&self, index: usize, output_end: MediaTime) -> Option<Warning> {
+        let element = self.composition.elements.get(index)?;
+        let (start, end) = self.span(element)?;
+        (start < output_end && end > output_end + Clip::max_hold()).then(|| {
+            let message = format!(
+                "the audio lasts until {end}, but the output ends with its last visual element at {output_end}; to play \
+                 all of it, set the composition's duration to {{\"until\": {:?}}}",
+                element.common().id.as_deref().unwrap_or("an id of this element")
+            );
+            Warning::new(format!("elements[{index}]"), "audio_cut_off", message)
+        })
+    }
+
     /// Everything worth a warning once the sources are known.
     pub(super) fn warnings(&self, duration: MediaTime) -> Vec<Warning> {
         let mut warnings = Vec::new();
@@ -99,8 +144,8 @@ impl<'a> Used<'a> {
         path: &'a str,
     ) -> Self {
         let length = timeline
-            .span(element)
-            .map_or(MediaTime::ZERO, |(start, end)| end - start);
+            .played_length(element, clip)
+            .unwrap_or(MediaTime::ZERO);
         let shown = MediaTime::from(length.ratio() * speed(clip));
         let end = source_end(element, timeline);
         let (from, to) = match &element.kind {
@@ -154,7 +199,10 @@ impl<'a> Used<'a> {
         let Some(source_end) = self.end else {
             return found;
         };
-        let end = table.map_or(nanos(source_end), FrameTable::end);
+        let audio = self.info.sound(self.clip.audio_track.as_ref());
+        let end = table.map_or(nanos(source_end), |table| {
+            table.end().max(audio.map_or(0, |audio| audio.end))
+        });
         let frozen = match &self.element.kind {
             ElementKind::Video(video) => video.freeze_at,
             _ => None,
@@ -162,18 +210,18 @@ impl<'a> Used<'a> {
         let wanted = frozen.or(self.clip.out_point).unwrap_or(source_end);
         let loops_earlier = self.clip.repeats && table.is_some() && self.from < end;
         if nanos(wanted).saturating_sub(end) > hold && !loops_earlier {
-            let (what, gap) = if table.is_some() {
-                ("the video track ends", "transparent")
+            let gap = if table.is_some() {
+                "transparent"
             } else {
-                ("the source ends", "silent")
+                "silent"
             };
-            let asked = match self.clip.out_point {
-                _ if frozen.is_some() => format!("freeze_at is {wanted}"),
-                Some(out_point) => format!("out_point is {out_point}"),
-                None => format!("the audio track ends at {source_end}"),
+            let field = if frozen.is_some() {
+                "freeze_at"
+            } else {
+                "out_point"
             };
             let message = format!(
-                "{asked}, but {what} at {}; the element is {gap} after that",
+                "{field} is {wanted}, but the source ends at {}; the element is {gap} after that",
                 MediaTime::from_nanos(end)
             );
             let code = "source_shorter_than_out_point";

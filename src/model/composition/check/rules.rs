@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use super::element_rules;
-use crate::composition::Dialect;
 use crate::composition::ViolationCode;
 use crate::composition::contract::{
     CompositionGiven, ElementGiven, EncodingGiven, TransitionGiven,
@@ -13,6 +12,7 @@ use crate::composition::contract::{
 use crate::composition::fields::names::Named;
 use crate::composition::fields::report::{Report, item, member};
 use crate::composition::time::{FrameIndex, MediaTime};
+use crate::composition::{Clip, Dialect};
 use crate::output::{Container, Holds, VideoCodec};
 
 /// Players take a shorter delay between the pictures of a GIF for a long one.
@@ -340,7 +340,7 @@ fn known_end(element: &ElementGiven) -> Option<MediaTime> {
     let length = if element.lasts_as_asked() {
         common.duration
     } else {
-        trimmed.map(|length| common.duration.map_or(length, |most| most.min(length)))
+        trimmed.map(|length| Clip::length(length, common.duration))
     };
     Some(common.time? + length?)
 }

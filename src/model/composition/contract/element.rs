@@ -100,8 +100,8 @@ object! {
         track: u8, or "0" = Integer { min: u8::MIN, max: u8::MAX };
         /// Start time on the output timeline, in seconds.
         time: MediaTime, or "0" = SecondsOr(Seconds::MOMENT, Nested::<RelativeTime>::NEW);
-        /// Duration in seconds. For video and audio it defaults to the length of the trimmed source, and exceeds that
-        /// only with `loop` or `freeze_at`. Text requires it, except that captions default to the end of the last cue.
+        /// Duration in seconds. For video and audio it defaults to the length of the trimmed source. A clip up to 0.25 s
+        /// shorter holds its last frame; a longer `duration` needs `loop` or `freeze_at`. Text requires it, except that captions default to the end of the last cue.
         duration: MediaTime, optional = SecondsOr(Seconds::LENGTH, EndOrShare);
         /// `false` disables the element: it is not drawn or mixed, and its media is not fetched.
         visible: bool, or "true" = Bool;
@@ -140,6 +140,22 @@ object! {
         duck: Duck, optional = Nested::<Duck>::NEW;
         /// Not supported: use several clips with different `speed`.
         speed_ramp: bool, optional = Anything, unsupported;
+    }
+}
+
+impl Clip {
+    /// By how much `duration` may exceed a clip, which holds its last frame meanwhile.
+    pub(crate) fn max_hold() -> MediaTime {
+        MediaTime::new(1, 4)
+    }
+
+    /// The length of a clip whose trimmed source plays for `trimmed`.
+    pub(crate) fn length(trimmed: MediaTime, duration: Option<MediaTime>) -> MediaTime {
+        // Source times are rounded down to nanoseconds.
+        let longest = trimmed + Self::max_hold() + MediaTime::from_nanos(1000);
+        duration
+            .filter(|duration| *duration <= longest)
+            .unwrap_or(trimmed)
     }
 }
 

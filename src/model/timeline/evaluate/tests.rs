@@ -120,12 +120,27 @@ fn sound_that_lasts_longer_than_the_pictures_is_heard_to_its_end() {
     let shown_whole = shown(&body(json!({})), source());
     assert_eq!(
         (shown_whole.len(), shown_whole[9], shown_whole[10]),
-        (30, Some(9), None)
+        (30, Some(9), Some(9))
     );
-    let (_, warnings) = try_resolve(&body(json!({})), vec![source()]).expect("valid");
-    let codes: Vec<&str> = warnings.iter().map(|one| one.code.as_str()).collect();
-    assert_eq!(codes, ["source_shorter_than_out_point"]);
-    assert_eq!((warnings[0].from, warnings[0].to), (Some(1.0), Some(3.0)));
+    for fields in [
+        json!({}),
+        json!({"muted": true, "duration": 3}),
+        json!({"muted": true, "out_point": 3.1}),
+        json!({"freeze_at": 2.5, "duration": 1}),
+        json!({"in_point": 2}),
+    ] {
+        timeline(&body(fields.clone()), vec![source()]);
+        assert_eq!(
+            shown(&body(fields.clone()), source()).pop(),
+            Some(Some(9)),
+            "{fields}"
+        );
+    }
+    let beyond = shown(&body(json!({"out_point": 4})), source());
+    assert_eq!((beyond[29], beyond[30]), (Some(9), None));
+    let (_, warnings) = try_resolve(&body(json!({"out_point": 4})), vec![source()]).expect("valid");
+    assert_eq!(warnings[0].code, "source_shorter_than_out_point");
+    assert_eq!((warnings[0].from, warnings[0].to), (Some(3.0), Some(4.0)));
     // Sound that is not heard prolongs nothing.
     assert_eq!(shown(&body(json!({"volume": 0})), source()).len(), 10);
 }
