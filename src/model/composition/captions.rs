@@ -59,13 +59,14 @@ impl TextStyle {
                 is_own_text: true,
             };
         }
+        // Some recognisers put the space before each word, and none before a word's further pieces.
+        let has_spaces = words.iter().any(|word| word.text.starts_with(' '));
         let mut text = String::new();
         let words = words.iter().map(|word| {
-            if !text.is_empty() {
+            if !text.is_empty() && (!has_spaces || word.text.starts_with(' ')) {
                 text.push(' ');
             }
             let start = text.len();
-            // Some programs that listen put the space between words before each.
             text.push_str(word.text.trim());
             start..text.len()
         });

@@ -1,10 +1,7 @@
 //! What texts show when that take their captions from a file.
 
 use framelane_types::{FrameIndex, FrameRange};
-use icu_segmenter::WordSegmenter;
-use icu_segmenter::options::WordBreakInvariantOptions;
 use serde::{Deserialize, Serialize};
-use unicode_segmentation::UnicodeSegmentation;
 
 use super::resolve::ResolveError;
 use super::subtitles::Cue;
@@ -324,7 +321,7 @@ pub(super) fn words(cue: &Cue, begin: MediaTime) -> Vec<Word> {
     let ends = ends.chain([cue.end]);
     let mut words = Vec::new();
     for (piece, end) in cue.pieces.iter().zip(ends) {
-        let spoken = piece.text.split_whitespace().flat_map(parts);
+        let spoken = super::words::spoken(&piece.text).into_iter();
         let spoken: Vec<(&str, i64)> = spoken.map(|word| (word, letters(word))).collect();
         let all: i64 = spoken.iter().map(|(_, letters)| letters).sum();
         let at = |letters: i64| piece.start + (end - piece.start) * letters / all.max(1);
@@ -339,27 +336,6 @@ pub(super) fn words(cue: &Cue, begin: MediaTime) -> Vec<Word> {
         }
     }
     words
-}
-
-/// The words in something without spaces: Chinese and Japanese have more than one, and those of Thai, Lao, Khmer and
-/// Burmese are in a dictionary.
-fn parts(text: &str) -> Vec<&str> {
-    let is_ideograph = |c: char| matches!(c, '\u{3040}'..='\u{30ff}' | '\u{3400}'..='\u{9fff}' | '\u{f900}'..='\u{faff}' | '\u{20000}'..='\u{3ffff}');
-    let is_unspaced = |c: char| matches!(c, '\u{e00}'..='\u{eff}' | '\u{1000}'..='\u{109f}' | '\u{1780}'..='\u{17ff}');
-    let parts: Vec<&str> = if text.contains(is_unspaced) {
-        let segmenter = WordSegmenter::new_dictionary(WordBreakInvariantOptions::default());
-        let ends: Vec<usize> = segmenter.segment_str(text).collect();
-        let parts = ends
-            .windows(2)
-            .filter_map(|ends| text.get(ends[0]..ends[1]));
-        let has_letters = |part: &&str| part.contains(char::is_alphanumeric);
-        parts.filter(has_letters).collect()
-    } else if text.contains(is_ideograph) {
-        text.unicode_words().collect()
-    } else {
-        Vec::new()
-    };
-    if parts.is_empty() { vec![text] } else { parts }
 }
 
 fn letters(word: &str) -> i64 {
@@ -407,7 +383,7 @@ mod tests {
                 word("six", 13.0, 14.0)
             ]
         );
-        assert_eq!(spoken("00:00:01,0 --> 00:00:03,0\n你好\n").len(), 2);
+        assert_eq!(spoken("00:00:01,0 --> 00:00:03,0\n你好，世界\n").len(), 2);
         let thai = spoken("00:00:01,0 --> 00:00:03,0\nสวัสดีครับ\n");
         let thai: Vec<&str> = thai.iter().map(|(word, ..)| word.as_str()).collect();
         assert_eq!(thai, ["สวัสดี", "ครับ"]);
@@ -462,7 +438,9 @@ mod tests {
                 part(7.0, 8.0, "c", (7.0, 8.0))
             ])
         );
-        let crowd = "00:00:00,0 --> 00:00:04,0\na\n\n".repeat(9);
+        let crowd: String = (0..9)
+            .map(|n| format!("00:00:00,0 --> 00:00:04,0\na{n}\n\n"))
+            .collect();
         assert_eq!(shown(&crowd).unwrap_err().0, "invalid_source");
     }
 

@@ -35,6 +35,7 @@ mod text_fit;
 mod timing_tests;
 mod transitions;
 mod warnings;
+mod words;
 
 pub use cues::Caption;
 pub use evaluate::Evaluated;

@@ -1,54 +1,144 @@
 //! Splits captions into pages of `max_words` words.
 
-use super::subtitles::{Cue, Piece};
-use super::{Caption, TextMeasure, Timeline, cues, layout};
-use crate::composition::time::MediaTime;
-use crate::composition::{ElementKind, TextStyle, TextTransform, WordAnimation};
+use std::ops::Range;
 
-/// A cue for each page, ordered by start.
-pub(super) fn of_cues(cues: &[Cue], max_words: u16) -> Vec<Cue> {
-    let mut pages = Vec::new();
-    for cue in cues {
-        let mut end = cue.end;
-        for (index, pieces) in word_pieces(cue).chunks(max_words.into()).enumerate().rev() {
-            let start = if index == 0 {
-                cue.start
-            } else {
-                pieces[0].start
-            };
-            if start < end {
-                pages.push(Cue {
-                    start,
-                    end,
-                    pieces: pieces.to_vec(),
-                });
-                end = start;
+use super::subtitles::{Cue, Piece};
+use super::{Caption, TextMeasure, Timeline, cues, layout, words};
+use crate::composition::time::MediaTime;
+use crate::composition::{ElementKind, TextStyle, TextTransform, Word, WordAnimation};
+
+type Span = (MediaTime, MediaTime);
+
+/// A part of a caption that is shown by itself.
+struct Page {
+    /// Indices of its timed words.
+    words: Range<usize>,
+    /// Its bytes of the text.
+    text: Range<usize>,
+    /// When it is visible, in order.
+    spans: Vec<Span>,
+}
+
+/// The pages of a caption that lasts for `span`. `ranges` locates each of the `timed` words in `text`. They may be
+/// syllables or punctuation, so pages break only where a whole word starts.
+fn pages(
+    text: &str,
+    timed: &[Word],
+    ranges: &[Range<usize>],
+    max_words: u16,
+    span: Span,
+) -> Vec<Page> {
+    let starts = words::starts(text);
+    let whole_word = |at: usize| {
+        starts
+            .partition_point(|start| *start <= at)
+            .saturating_sub(1)
+    };
+    // The first timed word, the byte offset and the start of each page.
+    let mut breaks = vec![(0, 0, span.0)];
+    let (mut count, mut previous) = (0, None);
+    for (index, (range, word)) in ranges
+        .iter()
+        .zip(timed)
+        .enumerate()
+        .filter(|(_, (range, _))| !range.is_empty())
+    {
+        let whole = whole_word(range.start);
+        if previous < Some(whole) {
+            let (first, offset, _) = breaks[breaks.len() - 1];
+            // A page of words without duration would never show.
+            if count >= max_words && word.start > timed[first].start {
+                breaks.push((index, starts[whole].max(offset), word.start));
+                count = 0;
             }
+            count = count.saturating_add(1);
         }
+        // A range may include the opening punctuation of the next word.
+        let last_letter = text[range.clone()].rfind(char::is_alphanumeric);
+        previous = previous.max(Some(whole_word(range.start + last_letter.unwrap_or(0))));
     }
-    pages.sort_by_key(|page| page.start);
+    let mut next = (timed.len(), text.len(), span.1);
+    let pages = breaks.into_iter().rev().map(|(first, offset, start)| {
+        let (last, end_offset, end) = next;
+        let start = start.max(span.0).min(end);
+        next = (first, offset, start);
+        Page {
+            spans: near(&timed[first..last], (start, end)),
+            words: first..last,
+            text: offset..end_offset,
+        }
+    });
+    let mut pages: Vec<Page> = pages.collect();
+    pages.reverse();
     pages
 }
 
-/// A piece for each word, with the spaces and punctuation that follow it.
-fn word_pieces(cue: &Cue) -> Vec<Piece> {
-    let text: String = cue.pieces.iter().map(|piece| piece.text.as_str()).collect();
-    let (mut rest, mut pieces) = (text.as_str(), Vec::<Piece>::new());
-    for word in cues::words(cue, MediaTime::ZERO) {
-        let (before, after) = rest.split_once(word.text.as_str()).unwrap_or(("", rest));
-        let mut text = word.text;
-        match pieces.last_mut() {
-            Some(previous) => previous.text.push_str(before),
-            None => text.insert_str(0, before),
+/// The parts of `span` within a second of any of `words`.
+fn near(words: &[Word], span: Span) -> Vec<Span> {
+    let margin = MediaTime::new(1, 1);
+    let mut spans: Vec<Span> = Vec::new();
+    for word in words {
+        let (from, to) = (
+            (word.start - margin).max(span.0),
+            (word.end + margin).min(span.1),
+        );
+        match spans.last_mut() {
+            Some(last) if from <= last.1 => *last = (last.0, last.1.max(to)),
+            _ if from < to => spans.push((from, to)),
+            _ => {}
         }
-        let start = i64::try_from(word.start.round_to(1000)).unwrap_or(cue.start);
-        pieces.push(Piece { start, text });
-        rest = after;
     }
-    if let Some(last) = pieces.last_mut() {
-        last.text.push_str(rest);
+    spans
+}
+
+/// A cue for each time that a page is visible, ordered by start.
+pub(super) fn of_cues(cues: &[Cue], max_words: u16) -> Vec<Cue> {
+    let millis = |time: MediaTime| i64::try_from(time.round_to(1000)).unwrap_or(i64::MAX);
+    let mut paged: Vec<Cue> = Vec::new();
+    for cue in cues {
+        let cue = &cue.without_carried_line();
+        if cue.pieces.iter().all(|piece| piece.text.trim().is_empty()) {
+            // It bridges two rolling cues.
+            if let Some(previous) = paged.last_mut().filter(|page| page.end == cue.start) {
+                previous.end = cue.end;
+            }
+        }
+        let text: String = cue.pieces.iter().map(|piece| piece.text.as_str()).collect();
+        let timed = cues::words(cue, MediaTime::ZERO);
+        let ranges = timed.iter().scan(0, |position, word| {
+            let start = *position + text[*position..].find(&word.text)?;
+            *position = start + word.text.len();
+            Some(start..*position)
+        });
+        let ranges: Vec<_> = ranges.collect();
+        let span = (cues::millis(cue.start), cues::millis(cue.end));
+        for page in pages(&text, &timed, &ranges, max_words, span) {
+            let (mut pieces, mut from) = (Vec::new(), page.text.start);
+            for index in page.words.clone() {
+                let next = ranges.get(index + 1).filter(|_| index + 1 < page.words.end);
+                let to = next
+                    .map_or(page.text.end, |next| next.start)
+                    .clamp(from, page.text.end);
+                pieces.push(Piece {
+                    start: millis(timed[index].start),
+                    text: text[from..to].to_owned(),
+                });
+                // An empty piece ends the word.
+                pieces.push(Piece {
+                    start: millis(timed[index].end),
+                    text: String::new(),
+                });
+                from = to;
+            }
+            paged.extend(page.spans.into_iter().map(|(start, end)| Cue {
+                start: millis(start),
+                end: millis(end),
+                pieces: pieces.clone(),
+            }));
+        }
     }
-    pieces
+    paged.sort_by_key(|page| page.start);
+    paged
 }
 
 impl Timeline {
@@ -58,7 +148,7 @@ impl Timeline {
             if let ElementKind::Text(text) = &element.kind
                 && let (Some(animation), Some(count)) =
                     (&text.style.word_animation, text.style.max_words)
-                && let Some((start, mut end)) = self.span(element)
+                && let Some(span) = self.span(element)
                 && self
                     .texts
                     .get_mut(element.index)
@@ -66,22 +156,15 @@ impl Timeline {
                     .is_some()
             {
                 let width = layout::text_width(&text.visual, self.composition.width);
-                for (time, style) in of_text(&text.style, animation, count.into())
-                    .into_iter()
-                    .rev()
-                {
-                    let span = (time.max(start), end);
-                    if span.0 < span.1 {
-                        let lines = measure.measure(&style, width);
-                        self.captions.push(Caption {
-                            element: element.index,
-                            span,
-                            whole: span,
-                            style,
-                            lines,
-                        });
-                        end = span.0;
-                    }
+                for (spans, style) in of_text(&text.style, animation, count, span) {
+                    let lines = measure.measure(&style, width);
+                    self.captions.extend(spans.into_iter().map(|span| Caption {
+                        element: element.index,
+                        span,
+                        whole: span,
+                        style: style.clone(),
+                        lines,
+                    }));
                 }
             }
         }
@@ -90,12 +173,13 @@ impl Timeline {
     }
 }
 
-/// The start and the style of each page.
+/// The spans and the style of each page that is visible.
 fn of_text(
     style: &TextStyle,
     animation: &WordAnimation,
-    count: usize,
-) -> Vec<(MediaTime, TextStyle)> {
+    max_words: u16,
+    span: Span,
+) -> Vec<(Vec<Span>, TextStyle)> {
     let written = TextStyle {
         text_transform: TextTransform::None,
         ..style.clone()
@@ -107,45 +191,150 @@ fn of_text(
         words: Vec::new(),
         ..style.clone()
     };
-    let offset = |page: usize| {
-        caption
-            .words
-            .get(page * count)
-            .map_or(caption.text.len(), |word| word.start)
-    };
-    let pages = animation
-        .words
-        .chunks(count)
-        .enumerate()
-        .map(|(page, words)| {
-            let (time, start) = if page == 0 {
-                (MediaTime::ZERO, 0)
-            } else {
-                (words[0].start, offset(page))
-            };
-            let end = offset(page + 1).max(start);
-            let [first, last] =
-                [start, end].map(|at| styled.partition_point(|word| word.start < at));
+    let pages = pages(
+        &caption.text,
+        &animation.words,
+        &caption.words,
+        max_words,
+        span,
+    );
+    let pages = pages
+        .into_iter()
+        .filter(|page| !page.spans.is_empty())
+        .map(|page| {
+            let [first, last] = [page.text.start, page.text.end]
+                .map(|at| styled.partition_point(|word| word.start < at));
             let style = TextStyle {
-                text: Some(caption.text[start..end].trim().to_owned()),
+                text: Some(caption.text[page.text].trim().to_owned()),
                 word_animation: Some(WordAnimation {
                     style: animation.style,
-                    words: words.to_vec(),
+                    words: animation.words[page.words].to_vec(),
                 }),
                 words: style.words[first..last].to_vec(),
                 ..blank.clone()
             };
-            (time, style)
+            (page.spans, style)
         });
     pages.collect()
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use crate::timeline::subtitles::probe;
-    use crate::timeline::testing::try_resolve;
+    use crate::timeline::testing::{timeline, try_resolve};
+
+    /// Each page with its start and end.
+    fn pages(mut element: Value, file: Option<&str>) -> Vec<(String, f64, f64)> {
+        (element["type"], element["duration"]) = (json!("text"), json!(20));
+        element["captions_url"] = json!(file.map(|_| "http://a.example/a"));
+        let sources = file.map(|file| probe(file.as_bytes()).unwrap());
+        let timeline = timeline(&json!({"elements": [element]}), Vec::from_iter(sources));
+        let pages = timeline.captions.into_iter();
+        pages
+            .map(|page| {
+                (
+                    page.style.text.unwrap(),
+                    page.span.0.as_f64(),
+                    page.span.1.as_f64(),
+                )
+            })
+            .collect()
+    }
+
+    fn inline(text: &str, max_words: u32, words: &[(&str, u32, u32)]) -> Vec<(String, f64, f64)> {
+        let words = words
+            .iter()
+            .map(|(text, start, end)| json!({"text": text, "start": start, "end": end}));
+        let animation = json!({"style": "color", "words": words.collect::<Vec<_>>()});
+        pages(
+            json!({"text": text, "max_words": max_words, "word_animation": animation}),
+            None,
+        )
+    }
+
+    fn texts(pages: Vec<(String, f64, f64)>) -> String {
+        pages
+            .into_iter()
+            .map(|page| page.0)
+            .collect::<Vec<_>>()
+            .join("|")
+    }
+
+    #[test]
+    fn pages_have_whole_words_with_their_punctuation() {
+        for (max_words, expected) in [
+            (2, "Tu viens ?|Il dit"),
+            (1, "Il|dit :|« Non ! »|¿Qué?"),
+            (2, "Wait — what|is it"),
+            (1, "10\u{a0}000|€uros"),
+            (2, "我们今天|去北京。|「你好」"),
+            (1, "สวัสดี|ครับ"),
+            (1, "Un<00:00:02.000>believ<00:00:03.000>able|story"),
+        ] {
+            let text = expected.replace(
+                '|',
+                if expected.contains(['我', 'ส']) {
+                    ""
+                } else {
+                    " "
+                },
+            );
+            let file = format!("00:00:01,000 --> 00:00:05,000\n{text}");
+            let expected = expected
+                .replace("<00:00:02.000>", "")
+                .replace("<00:00:03.000>", "");
+            assert_eq!(
+                texts(pages(json!({"max_words": max_words}), Some(&file))),
+                expected
+            );
+        }
+        let dialogue = "00:00:01,000 --> 00:00:05,000\n- Yes.\n- No.";
+        assert_eq!(
+            texts(pages(json!({"max_words": 1}), Some(dialogue))),
+            "- Yes.|- No."
+        );
+        let rolling = "WEBVTT\n\n00:01.000 --> 00:02.000\na<00:01.500> b\n\n00:02.000 --> 00:02.010\na b\n\n\
+            00:02.010 --> 00:03.000\na b\nc<00:02.500> d";
+        let rolling = pages(json!({"max_words": 1}), Some(rolling));
+        assert_eq!((rolling[1].2, texts(rolling)), (2.01, "a|b|c|d".to_owned()));
+        let pieces = [
+            (" Un", 0, 1),
+            ("believ", 1, 2),
+            ("able", 2, 3),
+            ("!", 3, 3),
+            (" So", 3, 3),
+            (" true", 3, 4),
+        ];
+        for text in ["Unbelievable! So true", "other words"] {
+            assert_eq!(texts(inline(text, 1, &pieces)), "Unbelievable!|So true");
+        }
+        let characters = [("我", 0, 1), ("们", 1, 2), ("今", 2, 3), ("天", 3, 4)];
+        assert_eq!(
+            texts(inline("我们「今天」", 1, &characters)),
+            "我们|「今天」"
+        );
+    }
+
+    #[test]
+    fn a_page_is_blank_more_than_a_second_from_its_words() {
+        let page = |text: &str, start, end| (text.to_owned(), start, end);
+        let words = [("one", 4, 5), ("two", 15, 16)];
+        assert_eq!(
+            inline("one two", 1, &words),
+            [page("one", 3.0, 6.0), page("two", 15.0, 17.0)]
+        );
+        assert_eq!(
+            inline("one two", 2, &words),
+            [page("one two", 3.0, 6.0), page("one two", 14.0, 17.0)]
+        );
+        let file = "WEBVTT\n\n00:04.000 --> 00:16.000\none<00:05.000> <00:15.000>two";
+        assert_eq!(
+            pages(json!({"max_words": 1}), Some(file)),
+            [page("one", 4.0, 6.0), page("two", 15.0, 16.0)]
+        );
+    }
 
     #[test]
     fn captions_are_paged_from_their_in_point_to_the_last_cue() {

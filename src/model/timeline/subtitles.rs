@@ -35,6 +35,18 @@ pub struct Cue {
     pub pieces: Vec<Piece>,
 }
 
+impl Cue {
+    /// The cue without the line that a rolling caption repeats.
+    pub(super) fn without_carried_line(&self) -> Self {
+        let is_carried = matches!(&self.pieces[..], [first, next, ..]
+            if first.start == next.start && next.text.chars().next().is_none_or(|first| first == '\n'));
+        Self {
+            pieces: self.pieces[usize::from(is_carried)..].to_vec(),
+            ..*self
+        }
+    }
+}
+
 /// A part of a caption.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Piece {

@@ -50,7 +50,11 @@ fn words(element: &Element, path: &str, report: &mut Report<'_>) {
     }
     let begin = text.common.time;
     let end = text.common.duration.map(|duration| begin + duration);
-    let is_outside = |word: &&Word| word.end <= begin || end.is_some_and(|end| word.start >= end);
+    // A word of zero length on an edge is inside.
+    let is_outside = |word: &&Word| {
+        word.start < begin && word.end <= begin
+            || end.is_some_and(|end| word.start >= end && word.end > end)
+    };
     let outside = animation.words.iter().filter(is_outside).count();
     if outside > 0 {
         let message = format!(

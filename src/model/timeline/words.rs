@@ -1,0 +1,72 @@
+//! Word boundaries in captions.
+
+use std::ops::Range;
+
+use icu_properties::CodePointMapData;
+use icu_properties::props::GeneralCategory;
+use icu_segmenter::WordSegmenter;
+use icu_segmenter::options::WordBreakInvariantOptions;
+
+/// Whether a character's script has no spaces between words: Thai, Lao, Burmese, Khmer, Japanese and Chinese.
+fn is_unspaced(character: char) -> bool {
+    matches!(character,
+        '\u{e00}'..='\u{eff}' | '\u{1000}'..='\u{109f}' | '\u{1780}'..='\u{17ff}' | '\u{3040}'..='\u{30ff}'
+        | '\u{3400}'..='\u{9fff}' | '\u{f900}'..='\u{faff}' | '\u{20000}'..='\u{3ffff}')
+}
+
+fn is_opening(character: char) -> bool {
+    let category = CodePointMapData::<GeneralCategory>::new().get(character);
+    matches!(
+        category,
+        GeneralCategory::OpenPunctuation | GeneralCategory::InitialPunctuation
+    ) || "¿¡".contains(character)
+}
+
+/// The byte ranges between spaces. Scripts without spaces are split by ICU's dictionaries, punctuation apart.
+fn tokens(text: &str) -> Vec<Range<usize>> {
+    let segmenter = WordSegmenter::new_dictionary(WordBreakInvariantOptions::default());
+    let (mut tokens, mut start) = (Vec::new(), 0);
+    for run in text.split_inclusive(char::is_whitespace) {
+        let token = run.trim_end();
+        if token.contains(is_unspaced) {
+            let ends: Vec<usize> = segmenter.segment_str(token).collect();
+            tokens.extend(ends.windows(2).map(|ends| start + ends[0]..start + ends[1]));
+        } else if !token.is_empty() {
+            tokens.push(start..start + token.len());
+        }
+        start += run.len();
+    }
+    tokens
+}
+
+/// The byte offsets at which whole words start. Punctuation belongs to the previous word, unless it opens a phrase or a
+/// line, and a no-break space joins its neighbours.
+pub(super) fn starts(text: &str) -> Vec<usize> {
+    let (mut starts, mut opening, mut previous_end) = (Vec::new(), None, 0);
+    for token in tokens(text) {
+        let (space, word) = (&text[previous_end..token.start], &text[token.clone()]);
+        previous_end = token.end;
+        if word.contains(char::is_alphanumeric) {
+            let is_joined =
+                opening.is_none() && !starts.is_empty() && matches!(space, "\u{a0}" | "\u{202f}");
+            if !is_joined {
+                starts.push(opening.take().unwrap_or(token.start));
+            }
+        } else if starts.is_empty() || space.contains('\n') || word.starts_with(is_opening) {
+            opening.get_or_insert(token.start);
+        }
+    }
+    starts
+}
+
+/// The spoken words of a text. Punctuation that ICU splits off is not spoken.
+pub(super) fn spoken<'a>(text: &'a str) -> Vec<&'a str> {
+    let of_run = |run: &'a str| {
+        let tokens = tokens(run).into_iter().map(|token| &run[token]);
+        let words: Vec<&str> = tokens
+            .filter(|token| token.contains(char::is_alphanumeric))
+            .collect();
+        if words.is_empty() { vec![run] } else { words }
+    };
+    text.split_whitespace().flat_map(of_run).collect()
+}
