@@ -119,9 +119,26 @@ pub fn is_heif(head: &[u8]) -> bool {
     ) && !is_avif(head)
 }
 
-/// Whether a file is an SVG, in any encoding. A prologue that fills all of `head` counts as one.
+/// Up to `max` bytes of the content of a gzip file, as far as `bytes` has them. `None`: it is not gzip.
+#[doc(hidden)]
+#[must_use]
+pub fn gunzipped(bytes: &[u8], max: u64) -> Option<Vec<u8>> {
+    use std::io::Read as _;
+    bytes.starts_with(b"\x1f\x8b").then(|| {
+        let mut content = Vec::new();
+        // A file's head ends in an error, and the content's parser reports a truncated file.
+        let _ = flate2::read::GzDecoder::new(bytes)
+            .take(max)
+            .read_to_end(&mut content);
+        content
+    })
+}
+
+/// Whether a file is an SVG, in any encoding, or an SVGZ. A prologue that fills all of `head` counts as one.
 #[must_use]
 pub fn is_svg(head: &[u8]) -> bool {
+    let content = gunzipped(head, LOOK as u64);
+    let head = content.as_deref().unwrap_or(head);
     // Markup is ASCII: this drops byte order marks and the high bytes of UTF-16.
     let ascii = head
         .iter()
@@ -136,6 +153,19 @@ pub fn is_svg(head: &[u8]) -> bool {
         && (body.len() < "<!doctype svg".len() || body.starts_with("<!"));
     let is_xml = text.starts_with("<?xml") || text.starts_with("<!");
     !is_page(text) && (body.starts_with("<svg") || is_xml && (is_cut || body.contains("<svg")))
+}
+
+/// Whether a text has ASS or SSA subtitles.
+#[doc(hidden)]
+#[must_use]
+pub fn is_ass(text: &str) -> bool {
+    let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
+    let first = lines
+        .find(|line| !line.starts_with([';', '`']))
+        .unwrap_or_default();
+    ["[script info]", "[events]"]
+        .iter()
+        .any(|section| first.eq_ignore_ascii_case(section))
 }
 
 /// Bytes from packet to packet and the first sync byte, of a transport stream.
@@ -153,6 +183,8 @@ fn bare_sound(head: &[u8]) -> Option<Container> {
     match head {
         // The byte order mark of UTF-16.
         [0xff, 0xfe, ..] => None,
+        // A first sample of -1.
+        [0xff, 0xff, ..] if is_raw_pcm(head) => None,
         // ADTS: 12 sync bits, layer 0.
         [0xff, second, ..] if second & 0xf6 == 0xf0 => Some(Container::Adts),
         // MPEG audio: 11 sync bits, a valid version, layer 3, 2 or 1, a valid rate.
@@ -167,6 +199,22 @@ fn bare_sound(head: &[u8]) -> Option<Container> {
         }
         _ => None,
     }
+}
+
+/// Whether `head` reads as a waveform of 16-bit little-endian samples, mono or stereo. Headers and compressed data jump.
+fn is_raw_pcm(head: &[u8]) -> bool {
+    let samples: Vec<i16> = head
+        .as_chunks()
+        .0
+        .iter()
+        .map(|bytes| i16::from_le_bytes(*bytes))
+        .collect();
+    let is_smooth = |channels: usize| {
+        samples
+            .windows(channels + 1)
+            .all(|near| near[0].abs_diff(near[channels]) < 12_000)
+    };
+    samples.len() >= 256 && (is_smooth(1) || is_smooth(2))
 }
 
 /// `head` as text, if it is some: without its byte order mark, lower case.
@@ -188,14 +236,23 @@ pub fn mistaken(head: &[u8]) -> Option<&'static str> {
     if head.starts_with(b"PK\x03\x04") {
         return Some("the file is a ZIP archive; extract it and use the file inside");
     }
-    let text = text(head)?;
+    let Some(text) = text(head) else {
+        return is_raw_pcm(head).then_some(
+            "the file has no header and looks like raw PCM audio; ask its producer for WAV, or convert it \
+             (ffmpeg -f s16le -ar RATE -ac CHANNELS -i FILE audio.wav)",
+        );
+    };
     let body = without_prologue(&text);
     Some(if body.starts_with("#extm3u") {
         "the file is an HLS playlist; use a single file such as an MP4 (ffmpeg -i URL -c copy video.mp4)"
     } else if body.starts_with("<mpd") {
         "the file is a DASH manifest; use a single file such as an MP4 (ffmpeg -i URL -c copy video.mp4)"
-    } else if body.starts_with("[script info]") || body.starts_with("<tt ") {
-        "the file has ASS or TTML subtitles; convert them to SRT or WebVTT"
+    } else if body.starts_with("<tt ") {
+        "the file has TTML subtitles; convert them to SRT or WebVTT"
+    } else if body.starts_with('{')
+        && (body.contains("\"fr\"") && body.contains("\"op\"") || body.contains("\"ddd\""))
+    {
+        "the file is a Lottie animation; export it as WebM with alpha, GIF or APNG"
     } else if is_page(&text) {
         "the file is an HTML web page; use a direct link to the file, or POST /v1/imports for a video page"
     } else if !body.starts_with('<') && body.contains("@font-face") {

@@ -12,7 +12,7 @@ pub struct SizeLimit {
 }
 
 impl SizeLimit {
-    /// SRT and `WebVTT` files.
+    /// SRT, `WebVTT` and ASS files.
     pub const CAPTIONS: Self = Self::new("caption file", 16, "invalid_source");
     /// `.cube` files and LUT images.
     pub const LUT: Self = Self::new("LUT", 32, "limit_exceeded");
@@ -33,7 +33,7 @@ impl SizeLimit {
     #[must_use]
     pub fn of(content_type: &str) -> Option<Self> {
         match content_type {
-            "text/vtt" | "application/x-subrip" => Some(Self::CAPTIONS),
+            "text/vtt" | "application/x-subrip" | "text/x-ssa" => Some(Self::CAPTIONS),
             "application/x-cube" => Some(Self::LUT),
             "image/svg+xml" => Some(Self::SVG),
             _ => content_type.starts_with("font/").then_some(Self::FONT),

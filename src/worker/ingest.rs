@@ -62,7 +62,7 @@ fn probe(tools: &mut Tools, order: &IngestOrder) -> Result<(Probe, Option<Report
             let report = order.in_full.then(|| engine.report(&order.file, &info));
             Ok((Probe::of(&info), report.transpose().map_err(of_media)?))
         }
-        ("application", "x-subrip") | ("text", "vtt") => {
+        ("application", "x-subrip") | ("text", "vtt" | "x-ssa") => {
             super::prepare::captions(&order.file, SUBJECT)?;
             Ok(bare(kind.trim_start_matches("x-")))
         }

@@ -1,7 +1,10 @@
-//! Files of captions, SRT and `WebVTT`: what is shown when. One reader for both, because files are called by either name
+//! Caption files: SRT, `WebVTT` and ASS. One reader takes the first two, because files are called by either name
 //! whatever is in them.
 
-use std::collections::BTreeMap;
+mod ass;
+mod markup;
+
+use std::collections::{BTreeMap, HashSet};
 
 use framelane_types::{SizeLimit, file_kind};
 use serde::{Deserialize, Serialize};
@@ -14,18 +17,11 @@ use crate::charset;
 pub const MAX_BYTES: usize = SizeLimit::CAPTIONS.bytes as usize;
 /// Captions of a file.
 const MAX_CUES: usize = 100_000;
-/// Bytes of the longest tag.
-const MAX_TAG: usize = 512;
-/// Tags of SRT, `WebVTT` and HTML. Other words in angle brackets are dialogue, such as `<inaudible>`.
-const TAGS: [&str; 22] = [
-    "a", "b", "big", "br", "c", "center", "div", "em", "font", "i", "lang", "p", "rt", "ruby", "s",
-    "small", "span", "strong", "sub", "sup", "u", "v",
-];
 /// The last moment that one may name, in milliseconds.
 const LAST: i64 = 1_000_000_000;
 
 /// Something that is written for a while.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Cue {
     /// Milliseconds from the file's own beginning.
     pub start: i64,
@@ -48,7 +44,7 @@ impl Cue {
 }
 
 /// A part of a caption.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Piece {
     /// When it is spoken; the next one follows it.
     pub start: i64,
@@ -60,7 +56,9 @@ pub struct Piece {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CaptionsError {
     /// It is not text.
-    #[error("invalid caption file encoding: found binary data; save it as SRT or WebVTT in UTF-8")]
+    #[error(
+        "invalid caption file encoding: found binary data; save it as SRT, WebVTT or ASS in UTF-8"
+    )]
     Encoding,
     /// A time cannot be read.
     #[error(
@@ -68,7 +66,7 @@ pub enum CaptionsError {
     )]
     Time(usize),
     /// It is text of another kind.
-    #[error("no captions found in the file: expected SRT or WebVTT")]
+    #[error("no captions found in the file: expected SRT, WebVTT or ASS")]
     Empty,
     /// There is too much in it.
     #[error("caption file has more than the limit of {0} cues; split it between text elements")]
@@ -105,8 +103,14 @@ pub fn probe(bytes: &[u8]) -> Result<MediaInfo, CaptionsError> {
             line,
         );
     }
-    let mut cues = parse(&decoded.text, &mut defects)?;
-    cues.sort_by_key(|cue| cue.start);
+    let text = unfenced(&decoded.text);
+    let is_ass = file_kind::is_ass(&text);
+    let lines = if is_ass {
+        ass::parse(&text, &mut defects)?
+    } else {
+        parse(&text, &mut defects)?
+    };
+    let mut cues = in_order(lines, &mut defects);
     mark_carried_lines(&mut cues);
     let mut notices = Vec::new();
     let mut notice = |code: &str, message| {
@@ -135,6 +139,12 @@ pub fn probe(bytes: &[u8]) -> Result<MediaInfo, CaptionsError> {
             ),
         );
     }
+    if is_ass {
+        notice(
+            "styles_ignored",
+            "the styles, positions and drawings of ASS subtitles are ignored; set them on the element".to_owned(),
+        );
+    }
     if cues.is_empty() {
         notice(
             "captions_empty",
@@ -158,7 +168,65 @@ impl Defects {
     }
 }
 
-fn parse(text: &str, defects: &mut Defects) -> Result<Vec<Cue>, CaptionsError> {
+/// Blanks the lines outside Markdown code fences, if the captions start in one, as in a language model's answer.
+fn unfenced(text: &str) -> String {
+    let is_fence = |line: &str| line.trim_start().starts_with("```");
+    let mut header = text
+        .lines()
+        .take_while(|line| !is_timing(line) && !line.starts_with("Dialogue:"));
+    if !header.any(is_fence) {
+        return text.trim_end().trim_end_matches("\n```").to_owned();
+    }
+    let lines = text.lines().scan(false, |is_inside, line| {
+        *is_inside ^= is_fence(line);
+        Some(if *is_inside && !is_fence(line) {
+            line
+        } else {
+            ""
+        })
+    });
+    lines.collect::<Vec<_>>().join("\n")
+}
+
+/// Sorts cues, which come with their line numbers, and drops repetitions. Speech recognisers write words of zero
+/// duration: these join the cue that they touch.
+fn in_order(mut lines: Vec<(Cue, usize)>, defects: &mut Defects) -> Vec<Cue> {
+    lines.sort_by_key(|(cue, _)| cue.start);
+    let (mut cues, mut seen) = (Vec::<Cue>::new(), HashSet::new());
+    let mut lines = lines
+        .into_iter()
+        .filter(|(cue, _)| seen.insert(cue.clone()))
+        .peekable();
+    let space = |start| Piece {
+        start,
+        text: " ".to_owned(),
+    };
+    while let Some((mut cue, line)) = lines.next() {
+        while cue.start == cue.end
+            && let Some((next, _)) =
+                lines.next_if(|(next, _)| next.start == cue.end && next.end >= next.start)
+        {
+            cue.pieces.push(space(cue.end));
+            cue.pieces.extend(next.pieces);
+            cue.end = next.end;
+        }
+        match cues.last_mut() {
+            _ if cue.start < cue.end => cues.push(cue),
+            Some(previous) if [cue.start, cue.end] == [previous.end; 2] => {
+                previous.pieces.push(space(cue.start));
+                previous.pieces.extend(cue.pieces);
+            }
+            _ => defects.add(
+                "a cue with zero or negative duration is skipped; correct its end time",
+                line,
+            ),
+        }
+    }
+    cues
+}
+
+/// The cues of SRT or `WebVTT`, with their line numbers.
+fn parse(text: &str, defects: &mut Defects) -> Result<Vec<(Cue, usize)>, CaptionsError> {
     let is_vtt = text
         .trim_start()
         .get(..6)
@@ -194,18 +262,11 @@ fn parse(text: &str, defects: &mut Defects) -> Result<Vec<Cue>, CaptionsError> {
         let (is_negative, start) = (start < 0, start.max(0));
         let body = body.iter().map(|line| line.trim_ascii());
         let body: Vec<_> = body.filter(|line| !line.trim().is_empty()).collect();
-        let pieces = pieces(&body.join("\n"), (start, end));
+        let pieces = markup::pieces(&body.join("\n"), (start, end));
         if pieces.is_empty() {
             continue;
         }
-        if end <= start {
-            defects.add(
-                "a cue with zero or negative duration is skipped; correct its end time",
-                number,
-            );
-            continue;
-        }
-        if is_negative {
+        if is_negative && end > start {
             defects.add(
                 "a negative start time is read as 0; correct the time",
                 number,
@@ -214,7 +275,7 @@ fn parse(text: &str, defects: &mut Defects) -> Result<Vec<Cue>, CaptionsError> {
         if cues.len() == MAX_CUES {
             return Err(CaptionsError::Count(MAX_CUES));
         }
-        cues.push(Cue { start, end, pieces });
+        cues.push((Cue { start, end, pieces }, number));
     }
     match first_invalid {
         Some(line) if !has_timing => Err(CaptionsError::Time(line)),
@@ -354,16 +415,22 @@ fn is_timing(line: &str) -> bool {
 
 /// When a caption is there. Settings behind the times say where on a screen it lies: here, its element does.
 fn span(line: &str) -> Option<(i64, i64)> {
+    let (start, end) = timing_fields(line)?;
+    // Rounding 999.5 ms up yields `,1000`, unless the file has four decimal places throughout.
+    let decimals = [start, end].map(|text| text.rsplit([',', '.', ':']).next().unwrap_or_default());
+    let has_millis = decimals
+        .iter()
+        .all(|digits| digits.len() <= 3 || *digits == "1000");
     // Tools put the sign of a negative time before any of its fields.
     let signed = |text: &str| {
-        let magnitude = time(&text.replace('-', ""))?;
+        let overflows = has_millis && (text.ends_with(",1000") || text.ends_with(".1000"));
+        let magnitude = time(&text.replace('-', ""))? + if overflows { 900 } else { 0 };
         Some(if text.contains('-') {
             -magnitude
         } else {
             magnitude
         })
     };
-    let (start, end) = timing_fields(line)?;
     Some((signed(start)?, signed(end)?))
 }
 
@@ -397,99 +464,6 @@ fn time(text: &str) -> Option<i64> {
     let millis: i64 = format!("{part:0<3}").get(..3)?.parse().ok()?;
     let time = seconds.checked_mul(1000)? + millis;
     (time <= LAST).then_some(time)
-}
-
-/// The text without its marks, cut where a time stands in it.
-fn pieces(text: &str, (start, end): (i64, i64)) -> Vec<Piece> {
-    let mut pieces = vec![Piece {
-        start,
-        text: String::new(),
-    }];
-    let mut rest = text;
-    while let Some(next) = rest.chars().next() {
-        let (seen, taken) = match next {
-            '<' => match mark(rest) {
-                Some((inside, taken)) => {
-                    if let Some(at) = time(inside) {
-                        let last = pieces.last().map_or(start, |piece| piece.start);
-                        pieces.push(Piece {
-                            start: at.clamp(last, end.max(last)),
-                            text: String::new(),
-                        });
-                    }
-                    let name = inside.trim_matches(['/', ' ']);
-                    (name.eq_ignore_ascii_case("br").then_some('\n'), taken)
-                }
-                None => (Some('<'), 1),
-            },
-            // Places and colours of another format, which SRT files often have.
-            '{' if starts_with_style(rest) => {
-                match rest.bytes().take(MAX_TAG).position(|byte| byte == b'}') {
-                    Some(close) => (None, close + 1),
-                    None => (Some('{'), 1),
-                }
-            }
-            '\\' if rest.starts_with("\\N") => (Some('\n'), 2),
-            '\\' if rest.starts_with("\\h") => (Some('\u{a0}'), 2),
-            _ => (Some(next), next.len_utf8()),
-        };
-        if let (Some(seen), Some(piece)) = (seen, pieces.last_mut())
-// `<br>` at the end of a line is one break.
-&& !(seen == '\n' && piece.text.ends_with('\n'))
-        {
-            piece.text.push(seen);
-        }
-        rest = rest.get(taken..).unwrap_or_default();
-    }
-    for piece in &mut pieces {
-        let decoded = html_escape::decode_html_entities(&piece.text);
-        piece.text = decoded.chars().map(c1_as_windows_1252).collect();
-        piece
-            .text
-            .retain(|c| !c.is_control() || c == '\n' || c == '\t');
-    }
-    pieces.retain(|piece| !piece.text.is_empty());
-    if pieces.iter().all(|piece| piece.text.trim().is_empty()) {
-        pieces.clear();
-    }
-    pieces
-}
-
-/// What stands in the mark at the beginning of `text`, and the bytes that it takes. `None`: it is a sign like any other.
-fn mark(text: &str) -> Option<(&str, usize)> {
-    let close = text.bytes().take(MAX_TAG).position(|byte| byte == b'>')?;
-    let inside = text.get(1..close).filter(|inside| !inside.contains('<'))?;
-    let name = inside.split([' ', '\t', '\n', '.', '/']).next()?;
-    let is_markup = match inside.chars().next()? {
-        '/' => true,
-        '0'..='9' => inside.contains(':') && !inside.contains(char::is_whitespace),
-        first => {
-            TAGS.iter().any(|tag| tag.eq_ignore_ascii_case(name))
-                || first.is_ascii_alphabetic() && inside.contains('=')
-        }
-    };
-    is_markup.then_some((inside, close + 1))
-}
-
-/// Whether the text starts with an ASS override, a `MicroDVD` style or SRT's `{i}`. `{laughs}` is dialogue.
-fn starts_with_style(text: &str) -> bool {
-    matches!(
-        text.as_bytes(),
-        [b'{', b'\\', ..]
-            | [b'{', b'y' | b'Y', b':', ..]
-            | [b'{', b'b' | b'i' | b'u', b'}', ..]
-            | [b'{', b'/', b'b' | b'i' | b'u', b'}', ..]
-    )
-}
-
-/// HTML reads `&#148;` as Windows-1252. Files converted from it as Latin-1 have the same control characters.
-fn c1_as_windows_1252(character: char) -> char {
-    let Ok(byte @ 0x80..=0x9f) = u8::try_from(character) else {
-        return character;
-    };
-    let bytes = [byte];
-    let (text, _) = encoding_rs::WINDOWS_1252.decode_without_bom_handling(&bytes);
-    text.chars().next().unwrap_or(character)
 }
 
 #[cfg(test)]

@@ -30,6 +30,7 @@ use context::Context;
 use framelane_media::Frame;
 use framelane_model::charset;
 use framelane_model::timeline::Notice;
+use framelane_types::file_kind;
 
 /// Largest file: 32 MiB of text.
 const LARGEST: u64 = 32 << 20;
@@ -69,6 +70,7 @@ impl Svg {
         File::open(file)
             .and_then(|file| file.take(LARGEST + 1).read_to_end(&mut bytes))
             .map_err(invalid)?;
+        let bytes = file_kind::gunzipped(&bytes, LARGEST + 1).unwrap_or(bytes);
         if bytes.len() as u64 > LARGEST {
             let message = format!("the SVG is larger than the limit of {LARGEST} bytes");
             return Err(RenderError::Limit(message));

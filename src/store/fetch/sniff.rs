@@ -2,7 +2,7 @@
 //! declared with. [`file_kind`](framelane_types::file_kind) recognises containers of sound and pictures;
 //! what is added here are images, fonts, colour tables and web pages, and the type's name.
 
-use framelane_types::file_kind::{Container, is_heif, is_page, is_svg, text};
+use framelane_types::file_kind::{Container, is_ass, is_heif, is_page, is_svg, text};
 
 pub use framelane_types::file_kind::LOOK;
 
@@ -115,6 +115,9 @@ fn binary(head: &[u8], hint: &Hint) -> Option<&'static str> {
     if let Some((_, mime)) = known {
         return Some(mime);
     }
+    if head.starts_with(b"\x1f\x8b") && is_svg(head) {
+        return Some("image/svg+xml");
+    }
     match Container::of(head)? {
         Container::Avif => Some("image/avif"),
         Container::Mp4 if is_heif(head) => Some("image/heic"),
@@ -175,6 +178,8 @@ fn textual(text: &str, hint: &Hint, head: &[u8]) -> Sniffed {
     let is_blank_captions = text.is_empty() && matches!(hint.extension.as_str(), "srt" | "vtt");
     if is_svg(head) && (text.contains("<svg") || !hint.is_page()) {
         Sniffed::Media("image/svg+xml")
+    } else if is_ass(text) {
+        Sniffed::Media("text/x-ssa")
     } else if text.starts_with("webvtt") {
         Sniffed::Media("text/vtt")
     } else if is_lut_header

@@ -351,8 +351,10 @@ async fn sniffed(file: &Path, declared: Option<&str>, name: &str) -> Result<Stri
 fn is_allowed(declared: Option<&str>, found: &str) -> bool {
     let family = |text: &str| match text.split('/').next().unwrap_or_default() {
         "video" | "audio" => "av".to_owned(),
-        // Both are read alike, and files are called by either name.
-        _ if ["text/vtt", "application/x-subrip"].contains(&text) => "captions".to_owned(),
+        // One reader takes all caption formats, whatever a file is called.
+        _ if ["text/vtt", "application/x-subrip", "text/x-ssa"].contains(&text) => {
+            "captions".to_owned()
+        }
         other => other.to_owned(),
     };
     declared.is_none_or(|declared| family(declared) == family(found))

@@ -77,6 +77,8 @@ names! {
         Heic = "image/heic";
         /// Any supported file: its content decides.
         Unknown = "application/octet-stream";
+        /// ASS and SSA captions.
+        Ass = "text/x-ssa";
     }
 }
 
@@ -111,6 +113,7 @@ impl ContentType {
             "application/font-woff" | "application/x-font-woff" => Self::Woff,
             "application/font-woff2" => Self::Woff2,
             "text/srt" | "text/x-srt" | "application/x-srt" => Self::Srt,
+            "text/x-ass" | "application/x-ass" | "application/x-ssa" => Self::Ass,
             // Browsers have no type for .cube, and often none for .srt or fonts.
             "" | "text/plain" => Self::Unknown,
             name => return Self::all().find(|one| one.name() == name),
@@ -123,7 +126,7 @@ impl ContentType {
             return SizeLimit::of(self.name());
         }
         match filename.rsplit_once('.')?.1.to_ascii_lowercase().as_str() {
-            "srt" | "vtt" => Some(SizeLimit::CAPTIONS),
+            "srt" | "vtt" | "ass" | "ssa" => Some(SizeLimit::CAPTIONS),
             "cube" => Some(SizeLimit::LUT),
             "ttf" | "ttc" | "otf" | "woff" | "woff2" => Some(SizeLimit::FONT),
             "svg" => Some(SizeLimit::SVG),

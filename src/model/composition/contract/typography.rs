@@ -25,7 +25,7 @@ object! {
     TextStyle / TextStyleGiven = "style" {
         /// Text to draw; `\n` starts a new line. Required unless `captions_url` or `counter` is set.
         text: String, optional = Text;
-        /// URL of an SRT or VTT subtitle file to burn in instead of `text`. Cue times are relative to the element's
+        /// URL of an SRT, VTT or ASS subtitle file to burn in instead of `text`. Cue times are relative to the element's
         /// `time`. Add `word_animation` to highlight each word as it is spoken.
         captions_url: String, optional = URL;
         /// Font family name. An unknown family falls back to Inter, with a `font_substituted` warning.

@@ -225,3 +225,79 @@ fn a_defect_is_a_notice_and_the_other_cues_stay() {
         );
     }
 }
+
+#[test]
+fn untidy_files_equal_the_clean_one() {
+    let clean = format!("1\n{TIMING}\n漢字 a\n\n2\n00:00:02,000 --> 00:00:03,000\nb\n");
+    let vtt = format!("WEBVTT\n\n{}", clean.replace(',', "."));
+    for untidy in [
+        format!("```srt\n{clean}```"),
+        format!("{clean}```\n"),
+        format!("Here you are:\n\n```vtt\n{vtt}\n```\n\nAnything else?"),
+        clean.replace("02,000", "01,1000"),
+        vtt.replace("02.000", "01.1000"),
+        vtt.replace(".000", ".0000"),
+        vtt.replace(
+            "漢字",
+            "<ruby>漢<rt>かん</rt>字<rp>(</rp><rt.small>じ</ruby>",
+        ),
+        format!("{vtt}\n{vtt}"),
+    ] {
+        assert_eq!(
+            probe(untidy.as_bytes()),
+            probe(clean.as_bytes()),
+            "{untidy}"
+        );
+    }
+    assert_eq!(
+        found("00:00:01.1000 --> 00:00:02.5000\na"),
+        [cue(1100, 2500, "a")]
+    );
+}
+
+#[test]
+fn a_word_of_zero_duration_joins_the_cue_that_it_touches() {
+    let file = "00:01.0 --> 00:01.0\na\n\n00:01.0 --> 00:02.0\nb\n\n00:02.0 --> 00:02.0\nc\n";
+    assert_eq!(
+        found(file),
+        [cue(1000, 2000, "a|1000: |1000:b|2000: |2000:c")]
+    );
+    assert_eq!(probe(file.as_bytes()).unwrap().notices, []);
+}
+
+#[test]
+fn ass_gives_its_dialogue_and_karaoke_times() {
+    let file = r"[Script Info]
+Title: 0:00:01.00 --> 0:00:02.00
+
+[V4+ Styles]
+Format: Name, Fontname
+Style: Default,Arial
+
+[Events]
+Format: Layer, Start, End, Style, Text
+Comment: 0,0:00:00.00,0:00:09.00,Default,not shown
+Dialogue: 0,0:00:04.00,0:00:06.00,Default,{\k20}{\kf50\c&HFF&}Un{\K30}til {\ko50}then
+Dialogue: 0,0:00:01.50,0:00:03.00,Default,{\pos(1,2)\i1}One, <two>{note}\Nthree &amp; {
+Dialogue: 1,0:00:01.50,0:00:03.00,Glow,{\blur5}One, <two>\Nthree &amp; {
+Dialogue: 0,0:00:01.00,0:00:02.00,Default,{\p1}m 0 0 l 9 9{\p0}
+Dialogue: 0,soon,0:00:02.00,Default,lost";
+    let info = probe(file.as_bytes()).unwrap();
+    let codes: Vec<_> = info.notices.iter().map(|one| &*one.code).collect();
+    assert_eq!(codes, ["source_damaged", "styles_ignored"]);
+    let karaoke = info.cues[1]
+        .pieces
+        .iter()
+        .map(|piece| (piece.start, &*piece.text));
+    assert!(karaoke.eq([
+        (4000, ""),
+        (4200, "Un"),
+        (4700, "til "),
+        (5000, "then"),
+        (5500, "")
+    ]));
+    assert_eq!(
+        (info.cues.len(), found(file).remove(0)),
+        (2, cue(1500, 3000, "One, <two>\nthree &amp; {"))
+    );
+}
