@@ -5,6 +5,7 @@ mod capabilities;
 mod captions;
 mod check;
 mod contract;
+mod counter;
 mod fields;
 mod json;
 mod keyframes;
@@ -27,12 +28,12 @@ pub(crate) use check::is_off_canvas;
 pub use check::{validate, validate_import, validate_probe, validate_upload, validate_webhook};
 pub use contract::{
     Audio, BackgroundStyle, ChromaSettings, Clip, Common, Composition, ContentType, Counter,
-    CurveName, CustomAnimation, CustomAnimations, CustomKeyframe, Destination, Dialect, Duck,
-    Easing, Effect, Element, ElementKind, ElementType, Emphasis, Encoding, Event, Fill, Fit,
-    FontStyle, Gradient, GradientKind, GradientStop, Group, Image, ImportRequest, KeyTime,
-    Keyframes, LayoutType, LineCap, LineJoin, Motion, MotionScope, Offset, PictureLook, Point,
-    ProbeRequest, Quality, RelativeDuration, RelativeEnd, RelativeTime, S3Destination, Shape,
-    Share, Speed, StackAlign, StackDirection, StackLayout, StyledWord, Text, TextAlign,
+    CounterFormat, CurveName, CustomAnimation, CustomAnimations, CustomKeyframe, Destination,
+    Dialect, Duck, Easing, Effect, Element, ElementKind, ElementType, Emphasis, Encoding, Event,
+    Fill, Fit, FontStyle, Gradient, GradientKind, GradientStop, Group, Image, ImportRequest,
+    KeyTime, Keyframes, LayoutType, LineCap, LineJoin, Motion, MotionScope, Offset, PictureLook,
+    Point, ProbeRequest, Quality, RelativeDuration, RelativeEnd, RelativeTime, S3Destination,
+    Shape, Share, Speed, StackAlign, StackDirection, StackLayout, StyledWord, Text, TextAlign,
     TextDecoration, TextDirection, TextFit, TextStyle, TextTransform, TextWrap, Transition, Trim,
     TrimKeyframe, UploadRequest, VerticalAlign, Video, Visual, WebhookRequest, Word, WordAnimation,
     WordStyle,

@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 9;
+pub const VERSION: u32 = 10;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -117,8 +117,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                9,
-                "d5420ec9ecbcc5ecc32a5afe8c0c8bb594c76fb6cf553d3b8dab99a17d2fc8a2"
+                10,
+                "160a371e1220c1ebed4657c9adb4a17a82eeabc9909c067471498396730b5ffd"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );

@@ -4,8 +4,10 @@ use std::cmp::Reverse;
 
 use super::Timeline;
 use super::evaluate::Placed;
-use crate::composition::time::MediaTime;
-use crate::composition::{Element, ElementKind, Fill, KeyTime, Keyframe, Shape, TrimKeyframe};
+use crate::composition::time::{FrameIndex, MediaTime};
+use crate::composition::{
+    Counter, Element, ElementKind, Fill, KeyTime, Keyframe, Shape, TrimKeyframe, Warning,
+};
 use crate::scene::{Content, Graphic, Layer, Node, Stroke, TextOverrides};
 
 impl Timeline {
@@ -27,6 +29,46 @@ impl Timeline {
         })
     }
 
+    /// The start and the end of a count, and the last frame that shows it. A count that ends with its element ends on
+    /// that frame.
+    fn count_span(
+        &self,
+        element: &Element,
+        counter: &Counter,
+    ) -> Option<(MediaTime, MediaTime, MediaTime)> {
+        let rate = self.composition.frame_rate;
+        let (begin, end) = self.span(element)?;
+        let output_last = MediaTime::of_frame(FrameIndex(self.last), rate);
+        let last = self.nearest_moment(element, end)?.min(output_last);
+        let start = begin + counter.start_time;
+        let available = end.min(output_last + MediaTime::of_frame(FrameIndex(2), rate))
+            + MediaTime::rounding(rate);
+        let stop = match counter.length.map(|length| start + length) {
+            Some(stop) if stop > available => stop,
+            Some(stop) => stop.min(last),
+            None => last,
+        };
+        Some((start, stop.max(start), last))
+    }
+
+    /// A warning if the element is a counter whose last frame does not show the final value.
+    pub(super) fn unfinished_count(&self, element: &Element) -> Option<Warning> {
+        let ElementKind::Text(text) = &element.kind else {
+            return None;
+        };
+        let counter = text.style.counter.as_ref()?;
+        let (start, end, last) = self.count_span(element, counter)?;
+        let shown = self.text_overrides(element, last)?.text?;
+        // Validation reports a count that starts after its element.
+        (text.common.time <= last && start < self.span(element)?.1 && shown != counter.text(1.0)).then(|| {
+            let message = format!(
+                "the count ends at {end}, but its last frame is at {last} and shows {shown:?}; lower length or \
+                 start_time, or raise duration"
+            );
+            Warning::new(format!("elements[{}].counter", element.index), "counter_unfinished", message)
+        })
+    }
+
     /// `element` has its keyframes applied.
     pub(super) fn text_overrides(&self, element: &Element, at: MediaTime) -> Option<TextOverrides> {
         let ElementKind::Text(text) = &element.kind else {
@@ -34,13 +76,7 @@ impl Timeline {
         };
         let style = &text.style;
         let number = style.counter.as_ref().and_then(|counter| {
-            let start = text.common.time + counter.start_time;
-            let end = match counter.length {
-                Some(length) => start + length,
-                None => self
-                    .nearest_moment(element, self.span(element)?.1)?
-                    .max(start),
-            };
+            let (start, end, _) = self.count_span(element, counter)?;
             let progress = if at < end {
                 (at - start).as_f64() / (end - start).as_f64()
             } else {

@@ -30,6 +30,8 @@ pub struct Timeline {
     pub frames: u64,
     /// The frame of the composition that the output begins with: that of a file with one picture.
     pub first: u64,
+    /// The composition's last frame, also if the output is a single frame of it.
+    pub last: u64,
     /// Which source each element shows or plays, by element index.
     pub element_sources: Vec<Option<usize>>,
     /// Which source is the table of colours of each element, by element index.
@@ -112,6 +114,7 @@ impl Timeline {
             sources,
             frames: 1,
             first: 0,
+            last: 0,
             element_sources,
             tables,
             background,
@@ -147,6 +150,7 @@ impl Timeline {
             });
         }
         timeline.frames = duration.frame_count(timeline.composition.frame_rate);
+        timeline.last = timeline.frames - 1;
         let (width, height) = match timeline.composition.output_format.facts().holds {
             Holds::Sound => (1, 1),
             _ => (timeline.composition.width, timeline.composition.height),
@@ -201,7 +205,7 @@ impl Timeline {
     fn keep_one(&mut self) -> Option<Warning> {
         let at = self.composition.encoding.at.unwrap_or(MediaTime::ZERO);
         let asked = at.frame_at(self.composition.frame_rate);
-        let last = self.frames.saturating_sub(1);
+        let last = self.last;
         self.first = asked.min(last);
         self.frames = 1;
         (asked > last).then(|| {

@@ -53,6 +53,7 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
         sources: Vec::new(),
         frames: 0,
         first: 0,
+        last: 0,
         element_sources: Vec::new(),
         tables: Vec::new(),
         background: None,

@@ -103,17 +103,14 @@ fn settle(text: &mut Text, measure: &dyn TextMeasure) {
         visual.height = keyframes::last(&keys.height).map_or(visual.height, Size::Length);
     }
     if let Some(counter) = &style.counter {
-        let length = |affix: &Option<String>| affix.as_ref().map_or(0, String::len);
         let candidates = [0.0, 1.0].into_iter().flat_map(|progress| {
             "0123456789"
                 .matches(char::is_numeric)
                 .map(move |digit| (progress, digit))
         });
         let measured = candidates.map(|(progress, digit)| {
-            let mut text = counter.text(progress);
-            let number = length(&counter.prefix)..text.len() - length(&counter.suffix);
-            let repeated = text[number.clone()].replace(char::is_numeric, digit);
-            text.replace_range(number, &repeated);
+            let text =
+                counter.text_with(progress, |number| number.replace(char::is_numeric, digit));
             let style = TextStyle {
                 text: Some(text),
                 text_wrap: TextWrap::Nowrap,

@@ -177,3 +177,33 @@ fn an_element_longer_than_the_output_exits_at_its_end() {
         assert_eq!(opacity, Some(0.5), "{body}");
     }
 }
+
+#[test]
+fn a_counter_ends_on_its_final_value_or_warns() {
+    for (output, duration, counter, last) in [
+        (None, 1.21, json!({}), "987"),
+        (None, 1.2, json!({"length": 1.2}), "987"),
+        (
+            None,
+            1.21,
+            json!({"length": 1.21, "prefix": "€", "from_value": -9}),
+            "€987",
+        ),
+        (Some(1), 5.0, json!({}), "987"),
+        (None, 1.0, json!({"length": 2}), "477"),
+        (Some(1), 5.0, json!({"start_time": 2}), "0"),
+    ] {
+        let mut text = json!({"type": "text", "duration": duration, "counter": counter});
+        text["counter"]["to_value"] = json!(987);
+        let body = json!({"duration": output, "elements": [text]});
+        let (timeline, warnings) = super::testing::try_resolve(&body, Vec::new()).expect("valid");
+        let scene = timeline.evaluate(FrameIndex(timeline.frames - 1)).scene;
+        let shown = scene
+            .layers()
+            .next()
+            .and_then(|layer| layer.text_overrides.clone()?.text);
+        assert_eq!(shown.as_deref(), Some(last), "{body}");
+        let is_reported = warnings.iter().any(|one| one.code == "counter_unfinished");
+        assert_eq!(is_reported, !last.ends_with("987"), "{body}");
+    }
+}

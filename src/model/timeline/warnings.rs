@@ -87,6 +87,7 @@ impl Timeline {
                     format!("element starts at {time}, but the output ends at {duration}"),
                 ));
             }
+            warnings.extend(self.unfinished_count(element));
             let lut = self.tables.get(element.index).copied().flatten();
             if let Some(lut) = lut.and_then(|source| self.sources.get(source)) {
                 let path = format!("{path}.lut_url");

@@ -24,6 +24,19 @@ pub(super) fn check(element: &Element, fields: &Value, path: &str, report: &mut 
             report.warning(&format!("{path}.{field}"), "field_without_effect", message);
         }
     }
+    let counter = &fields["counter"];
+    let fractional = ["to_value", "from_value"].into_iter().find(|field| {
+        counter[field]
+            .as_f64()
+            .is_some_and(|value| value.fract() != 0.0)
+    });
+    if let Some(field) = fractional.filter(|_| counter["decimals"].is_null()) {
+        let message = format!(
+            "{field} is {}, but is shown rounded to an integer; set decimals",
+            counter[field]
+        );
+        report.warning(&format!("{path}.counter.{field}"), "value_rounded", message);
+    }
     let smallest = |field: &str| {
         let values = fields["keyframes"][field]
             .as_array()

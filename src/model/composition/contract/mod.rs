@@ -36,7 +36,8 @@ pub use shape::{
     Fill, Gradient, GradientKind, GradientStop, LineCap, LineJoin, Shape, Trim, TrimKeyframe,
 };
 pub use text_options::{
-    BackgroundStyle, Counter, Emphasis, StyledWord, TextDirection, TextFit, TextTransform,
+    BackgroundStyle, Counter, CounterFormat, Emphasis, StyledWord, TextDirection, TextFit,
+    TextTransform,
 };
 pub use typography::{TextStyle, Word, WordAnimation};
 pub(super) use visual::MotionGiven;

@@ -2,7 +2,7 @@
 
 use crate::composition::fields::adapters::Synonym;
 use crate::composition::fields::animated::Curves;
-use crate::composition::fields::names::names;
+use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::nested::Nested;
 use crate::composition::fields::numbers::{Bool, Integer, Number, Seconds};
 use crate::composition::fields::object::object;
@@ -45,6 +45,16 @@ names! {
         Shrink = "shrink";
     }
 
+    /// The notation of a counter.
+    CounterFormat {
+        /// A decimal number.
+        Number = "number";
+        /// Minutes and seconds.
+        Minutes = "mm:ss";
+        /// Hours, minutes and seconds.
+        Hours = "hh:mm:ss";
+    }
+
     /// Case conversion.
     TextTransform {
         /// As written.
@@ -63,9 +73,9 @@ object! {
         from_value: f64, or "0" = VALUE;
         /// Final value, within ±10¹⁵.
         to_value: f64, required = VALUE;
-        /// Decimal places, 0 to 10.
+        /// Decimal places, 0 to 10. Halves are rounded away from zero.
         decimals: u8, or "0" = Integer { min: 0, max: 10 };
-        /// Text before the number, up to 255 characters.
+        /// Text before the number, up to 255 characters. A minus sign precedes a currency symbol: `-$50`.
         prefix: String, optional = Synonym { kind: NAME, spelling: "", meaning: None };
         /// Text after the number, up to 255 characters.
         suffix: String, optional = Synonym { kind: NAME, spelling: "", meaning: None };
@@ -73,8 +83,14 @@ object! {
         easing: Curve, or "\"linear\"" = Curves;
         /// Start of the count, in seconds from the element's start.
         start_time: MediaTime, or "0" = Seconds::MOMENT;
-        /// Duration of the count in seconds. By default it ends on the element's last frame.
+        /// Duration of the count in seconds. By default it ends on the element's last frame in the output.
         length: MediaTime, optional = Seconds::LENGTH;
+        /// Text between groups of three digits, such as `","` or a space.
+        thousands_separator: String, optional = Synonym { kind: NAME, spelling: "", meaning: None };
+        /// Text before the decimal places.
+        decimal_separator: String, or "\".\"" = NAME;
+        /// `mm:ss` and `hh:mm:ss` show the value as a time in seconds.
+        format: CounterFormat, or "\"number\"" = Choice::<CounterFormat>::NEW;
     }
 
     /// A word with its own style.
@@ -99,20 +115,5 @@ object! {
         italic: bool, or "false" = Bool;
         /// Underlines the word.
         underline: bool, or "false" = Bool;
-    }
-}
-
-impl Counter {
-    /// The text at `progress`, from 0 to 1 before easing.
-    pub(crate) fn text(&self, progress: f64) -> String {
-        let eased = self.easing.apply(progress);
-        let value = self.from_value * (1.0 - eased) + self.to_value * eased;
-        let digits = format!("{:.*}", usize::from(self.decimals), value.abs());
-        let is_negative =
-            value < 0.0 && digits.contains(|digit: char| ('1'..='9').contains(&digit));
-        let sign = if is_negative { "-" } else { "" };
-        let [prefix, suffix] =
-            [&self.prefix, &self.suffix].map(|text| text.as_deref().unwrap_or_default());
-        format!("{prefix}{sign}{digits}{suffix}")
     }
 }

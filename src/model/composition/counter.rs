@@ -1,0 +1,113 @@
+//! The text of a counter.
+
+use icu_properties::CodePointMapData;
+use icu_properties::props::GeneralCategory;
+
+use super::{Counter, CounterFormat};
+
+impl Counter {
+    /// The text at `progress`, from 0 to 1 before easing.
+    pub(crate) fn text(&self, progress: f64) -> String {
+        self.text_with(progress, |digits| digits)
+    }
+
+    /// As [`Self::text`], with `replace` applied to the number between the affixes.
+    pub(crate) fn text_with(&self, progress: f64, replace: impl Fn(String) -> String) -> String {
+        let eased = self.easing.apply(progress);
+        let value = self.from_value * (1.0 - eased) + self.to_value * eased;
+        let (places, units) = (usize::from(self.decimals), rounded(value, self.decimals));
+        let one = 10_u128.pow(self.decimals.into());
+        let whole = units / one;
+        let mut number = match self.format {
+            CounterFormat::Number => grouped(
+                whole,
+                self.thousands_separator.as_deref().unwrap_or_default(),
+            ),
+            CounterFormat::Minutes => format!("{:02}:{:02}", whole / 60, whole % 60),
+            CounterFormat::Hours => format!(
+                "{:02}:{:02}:{:02}",
+                whole / 3600,
+                whole / 60 % 60,
+                whole % 60
+            ),
+        };
+        if places > 0 {
+            number = format!("{number}{}{:0places$}", self.decimal_separator, units % one);
+        }
+        let sign = if value < 0.0 && units > 0 { "-" } else { "" };
+        let [prefix, suffix] =
+            [&self.prefix, &self.suffix].map(|text| text.as_deref().unwrap_or_default());
+        let (label, currency) = prefix.split_at(currency_start(prefix));
+        format!("{label}{sign}{currency}{}{suffix}", replace(number))
+    }
+}
+
+/// The magnitude in units of the last decimal place. Rounds the decimal that was written: 1.005 is below it in binary.
+fn rounded(value: f64, places: u8) -> u128 {
+    let shortest = value.abs().to_string();
+    let (whole, fraction) = shortest.split_once('.').unwrap_or((&shortest, ""));
+    let digits = usize::from(places) + 1;
+    let tenths = format!("{whole}{fraction:0<digits$.digits$}").parse::<u128>();
+    (tenths.unwrap_or(0) + 5) / 10
+}
+
+fn grouped(number: u128, separator: &str) -> String {
+    match number / 1000 {
+        0 => number.to_string(),
+        thousands => format!(
+            "{}{separator}{:03}",
+            grouped(thousands, separator),
+            number % 1000
+        ),
+    }
+}
+
+/// The offset of the currency symbol that ends `prefix`, such as `$` or `US$ `; its length if there is none.
+fn currency_start(prefix: &str) -> usize {
+    let is_symbol =
+        |c| CodePointMapData::<GeneralCategory>::new().get(c) == GeneralCategory::CurrencySymbol;
+    let before = prefix.trim_end().strip_suffix(is_symbol);
+    before.map_or(prefix.len(), |before| {
+        before
+            .trim_end_matches(|c: char| c.is_ascii_uppercase())
+            .len()
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use crate::composition::{Counter, example};
+
+    #[test]
+    fn values_are_rounded_and_formatted() {
+        for (counter, text) in [
+            (json!({"to_value": 2.5}), "3"),
+            (json!({"to_value": -0.5}), "-1"),
+            (json!({"to_value": -0.4}), "0"),
+            (json!({"to_value": 1.005, "decimals": 2}), "1.01"),
+            (
+                json!({"to_value": 1e15, "decimals": 10}),
+                "1000000000000000.0000000000",
+            ),
+            (json!({"to_value": -50, "prefix": "$"}), "-$50"),
+            (
+                json!({"to_value": -50, "prefix": "Net: R$ "}),
+                "Net: -R$ 50",
+            ),
+            (json!({"to_value": -50, "prefix": "T"}), "T-50"),
+            (
+                json!({"to_value": 1_002_003.456, "decimals": 2, "thousands_separator": ".", "decimal_separator": ","}),
+                "1.002.003,46",
+            ),
+            (json!({"to_value": 3659.5, "format": "mm:ss"}), "61:00"),
+            (
+                json!({"to_value": -3725.25, "format": "hh:mm:ss", "decimals": 1}),
+                "-01:02:05.3",
+            ),
+        ] {
+            assert_eq!(example::<Counter>(&counter).text(1.0), text);
+        }
+    }
+}
