@@ -114,3 +114,30 @@ fn line_backgrounds_follow_each_line() {
     assert_eq!(hard.ink()[0], block.ink()[0]);
     assert!(round.mean(2) < hard.mean(2));
 }
+
+#[test]
+fn a_fitted_box_holds_the_background() {
+    for fields in [
+        json!({"width": "auto"}),
+        json!({"width": "auto", "x_padding": "50%"}),
+        json!({"text_fit": "shrink", "text_wrap": "nowrap", "font_size": 90}),
+        json!({"text_fit": "shrink", "height": 80, "font_size": 90, "text_align": "left", "vertical_align": "top"}),
+    ] {
+        let label = json!({"text": "A label", "x": 20, "y": 10, "x_anchor": 0, "y_anchor": 0, "width": 160,
+            "background": true, "background_color": "blue", "x_padding": 15, "y_padding": 8});
+        let [left, top, right, bottom] = drawn(&with(label, &fields)).ink();
+        assert!(
+            (19..=21).contains(&left) && top == 10 && right <= 181 && bottom <= 91,
+            "{fields}: {left} {top} {right} {bottom}"
+        );
+    }
+}
+
+#[test]
+fn an_empty_text_draws_nothing() {
+    assert_eq!(
+        drawn(&json!({"text": "", "background": true, "background_color": "red", "x_padding": 9}))
+            .mean(0),
+        0.0
+    );
+}

@@ -3,6 +3,8 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
+use icu_casemap::CaseMapper;
+use icu_locale_core::langid;
 use icu_normalizer::ComposingNormalizerBorrowed;
 use unicode_segmentation::UnicodeSegmentation as _;
 
@@ -84,18 +86,36 @@ impl TextTransform {
     fn apply(self, text: &str, ranges: &mut [Range<usize>]) -> Option<String> {
         let convert: fn(&str) -> String = match self {
             Self::None => return None,
-            Self::Uppercase => str::to_uppercase,
+            // The Greek rules drop the accents of Greek capitals, and equal the default for all other letters.
+            Self::Uppercase => |text| {
+                CaseMapper::new()
+                    .uppercase_to_string(text, &langid!("el"))
+                    .into_owned()
+            },
             Self::Lowercase => str::to_lowercase,
         };
-        let mut offsets = vec![0; text.len() + 1];
-        for (start, character) in text.char_indices() {
-            let end = start + character.len_utf8();
-            offsets[end] = offsets[start] + convert(&text[start..end]).len();
+        // The form of a letter depends on its neighbours; the number of graphemes that it becomes does not.
+        let converted = convert(text);
+        let mut starts = converted
+            .grapheme_indices(true)
+            .map(|(at, _)| at)
+            .peekable();
+        let mut offsets = vec![converted.len(); text.len() + 1];
+        for (at, grapheme) in text
+            .grapheme_indices(true)
+            .take_while(|_| !ranges.is_empty())
+        {
+            offsets[at..at + grapheme.len()]
+                .fill(starts.peek().copied().unwrap_or(converted.len()));
+            starts
+                .by_ref()
+                .take(convert(grapheme).graphemes(true).count())
+                .for_each(drop);
         }
         for range in ranges {
             *range = offsets[range.start]..offsets[range.end];
         }
-        Some(convert(text))
+        Some(converted)
     }
 }
 
@@ -241,6 +261,22 @@ mod tests {
             .iter()
             .map(|range| caption.text[range.clone()].to_owned());
         (caption.is_own_text, words.collect())
+    }
+
+    #[test]
+    fn greek_capitals_lose_their_accents() {
+        let words = ["Μάιος", "ή", "straße", "café"]
+            .map(|word| json!({"text": word, "start": 0, "end": 1}));
+        let style: TextStyle = example(&json!({
+            "text": "Μάιος ή straße café", "text_transform": "uppercase", "word_animation": {"style": "box", "words": words},
+        }));
+        let Caption { text, words, .. } = style.caption();
+        let normalizer = ComposingNormalizerBorrowed::new_nfc();
+        let words: Vec<_> = words
+            .into_iter()
+            .map(|range| normalizer.normalize(&text[range]))
+            .collect();
+        assert_eq!(words, ["ΜΑΪΟΣ", "Ή", "STRASSE", "CAFÉ"]);
     }
 
     #[test]

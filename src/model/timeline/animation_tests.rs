@@ -409,3 +409,36 @@ fn only_a_hosted_image_needs_no_id() {
         ViolationCode::Required,
     );
 }
+
+#[test]
+fn text_shapes_and_svgs_are_rasterised_at_their_displayed_size() {
+    let mut svg = picture(100, 100);
+    svg.container = "svg".into();
+    let grow = json!([{"custom": "grow", "duration": 0.5}]);
+    for mut element in [
+        json!({"type": "text", "text": "a"}),
+        json!({"type": "shape", "path": "M0 0H9V9"}),
+        json!({"type": "image", "source_url": "https://example.com/a.svg"}),
+    ] {
+        (element["id"], element["duration"]) = (json!("a"), json!(1));
+        (element["width"], element["height"]) = (json!(100), json!(100));
+        for (own, group) in [
+            (json!({"motion": grow}), json!({})),
+            (json!({"x_scale": 500, "y_scale": 500}), json!({})),
+            (json!({}), json!({"scale": 5})),
+            (json!({}), json!({"animations": grow})),
+        ] {
+            let mut body = json!({"elements": [element], "groups": [group], "custom_animations": {"element": [
+                {"name": "grow", "keyframes": [{"time": 0, "scale": 1}, {"time": 1, "scale": 5}]},
+            ]}});
+            (body["groups"][0]["id"], body["groups"][0]["member_ids"]) = (json!("g"), json!(["a"]));
+            body["elements"][0]
+                .as_object_mut()
+                .unwrap()
+                .extend(own.as_object().unwrap().clone());
+            let timeline = timeline(&body, vec![svg.clone()]);
+            let scene = timeline.evaluate(FrameIndex(29)).scene;
+            assert_eq!(scene.layers().next().unwrap().detail, 5.0, "{body}");
+        }
+    }
+}

@@ -39,6 +39,13 @@ pub(super) struct Written<'a> {
     pub(super) span: (MediaTime, MediaTime),
 }
 
+impl Written<'_> {
+    /// The height of an automatic box.
+    pub(super) fn height(&self) -> f64 {
+        self.lines.height + 2.0 * self.style.y_inset
+    }
+}
+
 impl Timeline {
     /// Ends captions that have no duration with their last cue.
     pub(super) fn default_caption_durations(&mut self) -> Result<(), ResolveError> {
@@ -104,14 +111,14 @@ impl Timeline {
         })
     }
 
-    /// Height of the most lines that a text element shows.
+    /// Height of the most lines that a text element shows, with their insets.
     pub(super) fn tallest(&self, element: &Element) -> f64 {
-        let lines = self.texts.get(element.index).copied().flatten();
+        let own = self
+            .written(element, element.common().time)
+            .map(|written| written.height());
         let captions = self.captions_of(element.index).iter();
-        let lines = lines
-            .into_iter()
-            .chain(captions.map(|caption| caption.lines));
-        lines.map(|lines| lines.height).fold(0.0, f64::max)
+        let captions = captions.map(|caption| caption.lines.height + 2.0 * caption.style.y_inset);
+        captions.chain(own).fold(0.0, f64::max)
     }
 
     /// An upper estimate of the character poses that evaluating `frames` computes: characters × motions × frames.

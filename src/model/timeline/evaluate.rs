@@ -117,7 +117,7 @@ impl Timeline {
             f64::from(self.composition.height),
         );
         let written = self.written(element, at);
-        let lines = written.map_or(0.0, |written| written.lines.height);
+        let lines = written.map_or(0.0, |written| written.height());
         let (content, natural) = (self.content(element, at)?, self.natural(element, lines)?);
         let placement = layout::place(visual, canvas, natural);
         let (size, is_picture) = (placement.size, element.look().is_some());
@@ -209,13 +209,24 @@ impl Timeline {
             ),
             None => (!is_at_rest).then_some(resting.transform),
         };
-        let detail = if is_picture {
+        let is_vector = self
+            .source_of(element.index)
+            .is_some_and(|(_, info)| info.is_vector());
+        let detail = if is_picture && !is_vector {
             layout::detail(visual, group.scale, natural, drawn)
         } else {
-            // Like text, a shape has no resolution of its own.
+            // Like text, a shape or an SVG has no resolution of its own.
+            let largest = |(x, y): (f64, f64)| x.abs().max(y.abs());
+            let characters = units
+                .iter()
+                .map(|unit| largest(unit.scale))
+                .fold(1.0, f64::max);
+            let peak = motions::peak_scale(&visual.motion, &self.composition.custom_animations);
+            let animated =
+                keyframes::raster_step(largest(pose.scale) * characters * group.animated_scale);
             layout::detail(
                 settled.as_ref().unwrap_or(visual),
-                group.scale,
+                group.scale * animated.min(peak * group.peak_scale),
                 Natural::Lines(lines),
                 drawn,
             )
@@ -296,9 +307,11 @@ impl Timeline {
                 frame: self.source_frame(element, video, at)?,
             },
             ElementKind::Image(_) => picture(source()?, at - element.common().time)?,
-            ElementKind::Text(_) => Content::Text {
-                text: self.written(element, at)?.lines.digest,
-            },
+            ElementKind::Text(_) => {
+                let Written { style, lines, .. } = self.written(element, at)?;
+                let is_empty = style.text.as_deref() == Some("") && style.word_animation.is_none();
+                (!is_empty).then_some(Content::Text { text: lines.digest })?
+            }
             ElementKind::Shape(_) => Content::Shape,
             ElementKind::Audio(_) => return None,
         })

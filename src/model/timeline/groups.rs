@@ -7,7 +7,7 @@ use shaders::pose::{Distortion, Pose};
 
 use super::drawn::{Edges, background, both, drawn};
 use super::layout::{self, Placement};
-use super::motions::Moving;
+use super::motions::{Moving, peak_scale};
 use super::{Timeline, looks};
 use crate::composition::time::MediaTime;
 use crate::composition::{Element, Point, StackAlign, StackDirection, StackLayout};
@@ -45,6 +45,9 @@ pub(super) struct Inherited {
     /// The transform and the scale without the groups' motions.
     pub(super) rest: Homography,
     pub(super) scale: f64,
+    /// The scale of the groups' motions, and the largest that their custom animations reach.
+    pub(super) animated_scale: f64,
+    pub(super) peak_scale: f64,
     pub(super) opacity: f64,
     pub(super) distortion: Distortion,
 }
@@ -54,6 +57,8 @@ impl Inherited {
         transform: Homography::IDENTITY,
         rest: Homography::IDENTITY,
         scale: 1.0,
+        animated_scale: 1.0,
+        peak_scale: 1.0,
         opacity: 1.0,
         distortion: Distortion::NONE,
     };
@@ -95,6 +100,9 @@ impl Timeline {
                     )),
                     rest: inner.rest.then(&member.transform),
                     scale: inner.scale * group.scale,
+                    animated_scale: inner.animated_scale
+                        * pose.scale.0.abs().max(pose.scale.1.abs()),
+                    peak_scale: inner.peak_scale * peak_scale(moving.motions, moving.animations),
                     opacity: inner.opacity * group.opacity * pose.opacity,
                     distortion: Pose {
                         distortion: inner.distortion,

@@ -93,12 +93,16 @@ fn raster_scale(track: &Track<f64>, seconds: f64, scale: f64) -> f64 {
     let Some([from, to]) = track.get(next.saturating_sub(1)..=next) else {
         return scale;
     };
-    let step = libm::exp2(libm::log2(scale.abs().max(1.0)).ceil());
     from.value
         .abs()
         .max(to.value.abs())
-        .min(step)
+        .min(raster_step(scale))
         .copysign(scale)
+}
+
+/// The next power of two, at least 1: frames at similar scales share a raster.
+pub(super) fn raster_step(scale: f64) -> f64 {
+    libm::exp2(libm::log2(scale.abs().max(1.0)).ceil())
 }
 
 struct Sample<'a> {

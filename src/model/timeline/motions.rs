@@ -26,6 +26,21 @@ pub(super) fn blend(visual: &Visual) -> &'static Blend {
     replaced.unwrap_or(visual.blend_mode)
 }
 
+/// The largest scale that the custom animations among `motions` reach, at least 1.
+pub(super) fn peak_scale(motions: &[Motion], animations: &CustomAnimations) -> f64 {
+    let custom = motions
+        .iter()
+        .filter_map(|motion| animations.named(motion.custom.as_ref()?));
+    let peak = |animation: &CustomAnimation| {
+        animation
+            .keyframes
+            .iter()
+            .filter_map(|key| key.scale)
+            .fold(1.0, f64::max)
+    };
+    custom.map(peak).product()
+}
+
 /// An element that moves, and when.
 pub(super) struct Moving<'a> {
     pub(super) motions: &'a [Motion],

@@ -1,7 +1,9 @@
 //! Fits text to its box (`text_fit`) and the box to its text (`width: "auto"`).
 
 use super::{TextBlock, TextMeasure, Timeline, keyframes, layout};
-use crate::composition::{ElementKind, Length, Size, Text, TextFit, TextStyle, TextWrap, Warning};
+use crate::composition::{
+    ElementKind, Length, Size, Text, TextFit, TextStyle, TextWrap, Warning, WordStyle,
+};
 
 /// Pixels to which a shrunk font size is searched.
 const PRECISION: f64 = 0.1;
@@ -24,7 +26,10 @@ pub(super) fn is_fitted(text: &Text) -> bool {
 pub(super) fn adopt(text: &mut Text, fitted: &Text) {
     if is_fitted(text) {
         (text.visual.width, text.visual.height) = (fitted.visual.width, fitted.visual.height);
-        text.style.font_size = fitted.style.font_size;
+        let (style, fitted) = (&mut text.style, &fitted.style);
+        (style.font_size, style.x_inset, style.y_inset) =
+            (fitted.font_size, fitted.x_inset, fitted.y_inset);
+        (style.x_padding, style.y_padding) = (fitted.x_padding, fitted.y_padding);
     }
     if text.style.counter.is_some() {
         text.style.text.clone_from(&fitted.style.text);
@@ -65,10 +70,14 @@ impl Timeline {
             blocks.extend(Some(style).zip(lines.as_mut()));
             let (mut fits, mut widest) = (true, 1.0_f64);
             for (style, _) in &mut blocks {
-                fits &= style.text_fit == TextFit::None || shrink(style, (width, height), measure);
+                if style.text_fit == TextFit::Shrink {
+                    fits &= shrink(style, (width, height), measure);
+                } else if visual.width == Size::Auto {
+                    reserve_margins(style, (width, height), measure);
+                }
                 // Line breaking counts the tracking after the last glyph.
-                widest =
-                    widest.max(ink_width(&measure.measure(style, width)) + style.tracking.max(0.0));
+                let ink = ink_width(&measure.measure(style, width)) + style.tracking.max(0.0);
+                widest = widest.max(ink + 2.0 * style.x_inset);
             }
             if visual.width == Size::Auto {
                 width = widest + SLACK;
@@ -124,6 +133,34 @@ fn settle(text: &mut Text, measure: &dyn TextMeasure) {
     }
 }
 
+/// Insets the lines by what is drawn around them. Padding in percent becomes pixels, because it refers to the box.
+fn reserve_margins(style: &mut TextStyle, (width, height): (f64, f64), measure: &dyn TextMeasure) {
+    let is_relative = |padding| matches!(padding, Length::Percent(_));
+    if is_relative(style.x_padding) || is_relative(style.y_padding) {
+        let height = if height.is_finite() {
+            height
+        } else {
+            measure.measure(style, width).height
+        };
+        let (x, y) = style.padding((width, height));
+        (style.x_padding, style.y_padding) = (Length::Px(x), Length::Px(y));
+    }
+    let has_boxes = style
+        .word_animation
+        .as_ref()
+        .is_some_and(|words| words.style == WordStyle::Box);
+    let (x, y) = if has_boxes {
+        style.word_padding((width, height))
+    } else if style.background {
+        style.padding((width, height))
+    } else {
+        (0.0, 0.0)
+    };
+    // The line height has room for an outline.
+    let outline = style.outline().unwrap_or(0.0) / 2.0 * style.font_size;
+    (style.x_inset, style.y_inset) = (x.max(outline), y);
+}
+
 fn ink_width(lines: &TextBlock) -> f64 {
     lines.ink[2] - lines.ink[0]
 }
@@ -131,10 +168,13 @@ fn ink_width(lines: &TextBlock) -> f64 {
 /// Sets the largest allowed font size that fits. Returns whether there is one.
 fn shrink(style: &mut TextStyle, (width, height): (f64, f64), measure: &dyn TextMeasure) -> bool {
     let (mut low, mut high) = (style.min_font_size.min(style.font_size), style.font_size);
+    let padding = (style.x_padding, style.y_padding);
     let mut try_size = |size: f64| {
-        style.font_size = size;
+        (style.font_size, style.x_padding, style.y_padding) = (size, padding.0, padding.1);
+        reserve_margins(style, (width, height), measure);
         let lines = measure.measure(style, width);
-        ink_width(&lines) <= width + SLACK && lines.height <= height + SLACK
+        ink_width(&lines) + 2.0 * style.x_inset <= width + SLACK
+            && lines.height + 2.0 * style.y_inset <= height + SLACK
     };
     if try_size(high) {
         return true;

@@ -168,7 +168,7 @@ pub(super) fn lay_out(
     let (family, _) = fonts.resolve(&style.font_family, style.font_url.as_deref());
     let size = narrow(style.font_size).max(0.01);
     let line_height = narrow(style.font_size * style.leading).max(0.001);
-    let width = narrow(width);
+    let (inset, width) = (narrow(style.x_inset), narrow(width - 2.0 * style.x_inset));
     let metrics = metrics(fonts, family, style, size);
     // From a line's top to its baseline: ascent and descent, centred in the line's height.
     let baseline = (line_height - (metrics.ascent + metrics.descent)) / 2.0 + metrics.ascent;
@@ -206,11 +206,12 @@ pub(super) fn lay_out(
             let end = range.start + text[range].trim_end().len();
             let (left, right) = extent(&line, end);
             let right = (right - tracking).max(left);
-            let shift = match style.text_align {
-                TextAlign::Left => -left,
-                TextAlign::Center => (width - (right - left)) / 2.0 - left,
-                TextAlign::Right => width - right,
-            };
+            let shift = inset
+                + match style.text_align {
+                    TextAlign::Left => -left,
+                    TextAlign::Center => (width - (right - left)) / 2.0 - left,
+                    TextAlign::Right => width - right,
+                };
             if left < right {
                 written.push(Line {
                     left: f64::from(left + shift),

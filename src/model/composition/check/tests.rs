@@ -390,7 +390,6 @@ fn each_thing_wrong_with_an_element_has_its_field_and_code() {
             "motion[0].spacing",
             UnsupportedCombination,
         ),
-        ("text", json!({"text": ""}), "text", Range),
         (
             "text",
             json!({"text": "x".repeat(10_001)}),

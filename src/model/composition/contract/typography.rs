@@ -4,7 +4,7 @@ use shaders::catalogue::Preset;
 
 use super::names::{FontStyle, TextAlign, TextDecoration, TextWrap, VerticalAlign, WordStyle};
 use super::{BackgroundStyle, Counter, StyledWord, TextDirection, TextFit, TextTransform};
-use crate::composition::fields::adapters::{Anything, Array};
+use crate::composition::fields::adapters::{Anything, Array, Computed};
 use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{List, Nested, Text};
 use crate::composition::fields::numbers::{Bool, Integer, Number, Percent, Seconds};
@@ -23,7 +23,7 @@ const ROUND_WORDS: (f64, f64) = (0.16, 0.06);
 object! {
     /// Content and typography of a text element.
     TextStyle / TextStyleGiven = "style" {
-        /// Text to draw; `\n` starts a new line. Required unless `captions_url` or `counter` is set.
+        /// Text to draw; `\n` starts a new line, and an empty text draws nothing. Required unless `captions_url` or `counter` is set.
         text: String, optional = Text;
         /// URL of an SRT, VTT or ASS subtitle file to burn in instead of `text`. Cue times are relative to the element's
         /// `time`. Add `word_animation` to highlight each word as it is spoken.
@@ -88,7 +88,7 @@ object! {
         background_style: BackgroundStyle, or "\"block\"" = Choice::<BackgroundStyle>::NEW;
         /// Base direction of each paragraph. `auto` takes it from the first letter.
         text_direction: TextDirection, or "\"auto\"" = Choice::<TextDirection>::NEW;
-        /// `shrink` lowers `font_size` until the text fits its box.
+        /// `shrink` lowers `font_size` until the text, with its background and outline, fits its box.
         text_fit: TextFit, or "\"none\"" = Choice::<TextFit>::NEW;
         /// Smallest font size for `text_fit`, in pixels, greater than 0 and at most 8192.
         min_font_size: f64, or "8" = Number { min: 0.0, max: 8192.0, above: true };
@@ -100,6 +100,10 @@ object! {
         max_words: u16, optional = Integer { min: 1, max: 1000 };
         /// Not supported: use `shadow_color` and `shadow_blur`.
         glow: bool, optional = Anything, unsupported;
+        /// Pixels left and right of the lines that a fitted box reserves for the background and the outline.
+        x_inset: f64, implied = Computed(Some(0.0));
+        /// The same above and below the lines.
+        y_inset: f64, implied = Computed(Some(0.0));
     }
 
     /// Word-by-word (karaoke) caption animation.
@@ -186,9 +190,9 @@ impl TextStyle {
     /// Pixels from the top of a box to that of its lines, which are `lines` pixels high together.
     pub fn top(&self, height: f64, lines: f64) -> f64 {
         match self.vertical_align {
-            VerticalAlign::Top => 0.0,
+            VerticalAlign::Top => self.y_inset,
             VerticalAlign::Middle => (height - lines) / 2.0,
-            VerticalAlign::Bottom => height - lines,
+            VerticalAlign::Bottom => height - lines - self.y_inset,
         }
     }
 }

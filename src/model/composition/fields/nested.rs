@@ -142,12 +142,12 @@ impl<T: Part> Part for Vec<T> {
     }
 }
 
-/// A non-empty string, its length the operator's limit.
+/// A string, its length the operator's limit.
 pub(crate) struct Text;
 
 impl Described for Text {
     fn schema(&self, _: &mut Map<String, Value>) -> Value {
-        json!({ "type": "string", "minLength": 1 })
+        json!({ "type": "string" })
     }
 
     #[cfg(test)]
@@ -168,9 +168,6 @@ impl Kind for Text {
             let message = format!("text has {count} characters; the limit is {limit}");
             report.violation(path, ViolationCode::LimitExceeded, message);
             return None;
-        }
-        if text.is_empty() {
-            return keep(Err(Misfit::range("must not be empty")), path, report);
         }
         Some(text.to_owned())
     }
