@@ -106,3 +106,35 @@ fn invalid_shapes_name_their_field() {
         );
     }
 }
+
+#[test]
+fn abutting_layers_have_no_seam() {
+    let image = json!({"type": "image", "source_url": "http://media.test/ramp.png", "fit": "cover", "color_overlay": "white", "duration": 2});
+    let slide =
+        json!({"id": "g", "member_ids": ["0", "1", "2"], "scale": 1.3, "translate": {"x": 0.011}});
+    for tile in [shape(&json!({})), shape(&json!({"opacity": 50})), image] {
+        for (position, size, groups) in [
+            ("x", "width", json!([])),
+            ("y", "height", json!([])),
+            ("x", "width", json!([slide])),
+        ] {
+            let tiles = ["16.67%", "50%", "83.33%"].iter().zip(0..).map(|(at, id)| {
+                with(
+                    tile.clone(),
+                    &json!({"id": id.to_string(), position: at, size: "33.33%"}),
+                )
+            });
+            let composition = with(
+                canvas(&tiles.collect::<Vec<_>>()),
+                &json!({"groups": groups}),
+            );
+            let pixels = frame(&composition, 0);
+            let mut cross = (0..200).map(|x| (x, 10)).chain((0..100).map(|y| (10, y)));
+            assert_eq!(
+                cross.find(|(x, y)| pixels.at(*x, *y) != pixels.at(10, 10)),
+                None,
+                "{composition}"
+            );
+        }
+    }
+}

@@ -3,7 +3,7 @@
 use super::TextBlock;
 use super::cues::Written;
 use crate::composition::{Element, ElementKind, TextStyle, Visual};
-use crate::scene::Decoration;
+use crate::scene::{Decoration, Homography, Layer};
 
 /// Left, top, right and bottom in the coordinates of a box.
 pub(super) type Edges = [f64; 4];
@@ -70,4 +70,31 @@ pub(super) fn both(a: Edges, b: Edges) -> Edges {
         a[2].max(b[2]),
         a[3].max(b[3]),
     ]
+}
+
+/// The part of a layer's box that its video, image or view box fills.
+pub(super) fn content_edges(layer: &Layer) -> Edges {
+    let area = layer.camera.sees(layer.area, layer.size);
+    let edges = [area.x, area.y, area.x + area.width, area.y + area.height];
+    clipped(edges, layer.size)
+}
+
+pub(super) fn clipped([left, top, right, bottom]: Edges, (width, height): (f64, f64)) -> Edges {
+    [
+        left.max(0.0),
+        top.max(0.0),
+        right.min(width),
+        bottom.min(height),
+    ]
+}
+
+/// Where `transform` puts a rectangle, if its sides stay parallel to the canvas's.
+pub(super) fn upright_bounds(
+    transform: &Homography,
+    [left, top, right, bottom]: Edges,
+) -> Option<Edges> {
+    let Homography { a, b, c, d, .. } = *transform;
+    let [(x0, y0), (x1, y1)] = [(left, top), (right, bottom)].map(|corner| transform.apply(corner));
+    let is_upright = transform.is_affine() && ((b, c) == (0.0, 0.0) || (a, d) == (0.0, 0.0));
+    is_upright.then_some([x0.min(x1), y0.min(y1), x0.max(x1), y0.max(y1)])
 }

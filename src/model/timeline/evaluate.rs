@@ -71,10 +71,11 @@ impl Timeline {
             .chain(self.under_everything(at));
         let mut stack: Vec<Placed> = under.chain(alone).chain(changing).collect();
         stack.sort_by_key(|placed| placed.order);
-        let (elements, nodes): (Vec<_>, Vec<_>) = stack
+        let (elements, mut nodes): (Vec<_>, Vec<_>) = stack
             .into_iter()
             .map(|placed| (placed.elements, placed.node))
             .unzip();
+        super::seams::close(&mut nodes, self.canvas());
         let elements = elements.into_iter().flatten().collect();
         Evaluated {
             scene: Scene {

@@ -21,6 +21,7 @@ mod paging;
 mod presets;
 mod relative;
 mod resolve;
+mod seams;
 mod sequence;
 mod shown;
 mod slips;
