@@ -43,7 +43,21 @@ fn cases() -> Vec<(Value, String)> {
             ),
         )
     };
+    let css = |fill: &str| {
+        (
+            json!({"fill": fill}),
+            format!(
+                "<foreignObject width='200' height='100'><div style='height:100px;background:{fill}'></div></foreignObject>"
+            ),
+        )
+    };
     vec![
+        css("linear-gradient(97deg, red -12%, blue 118%)"),
+        css("linear-gradient(100grad, #f008, transparent 40% 50%, rgb(0 255 0 / 30%), white);"),
+        css("radial-gradient(red, blue)"),
+        css("radial-gradient(50% 80% at 30% 60%, yellow 10%, navy 120%)"),
+        css("radial-gradient(circle closest-side at 60px 40px, white, teal)"),
+        css("radial-gradient(ellipse farthest-side at top left, orange -20%, green)"),
         filled(CIRCLE),
         filled(STAR),
         filled("m10 50q20-60 40 0t40 0v40h-80z"),
@@ -126,7 +140,7 @@ fn screenshot(directory: &Path, body: &str) -> image::RgbImage {
         .into_iter()
         .chain(["chromium", "google-chrome", "chromium-browser"].map(String::from));
     let flags = "--headless --disable-gpu --no-first-run --disable-background-networking --disable-component-update \
-                 --disable-sync --user-data-dir=profile --window-size=600,2400 --screenshot=page.png";
+                 --disable-sync --user-data-dir=profile --window-size=600,3200 --screenshot=page.png";
     let mut runs = programs.map(|program| {
         Command::new(program)
             .args(flags.split(' '))
@@ -160,7 +174,7 @@ fn ssim(directory: &Path) -> f64 {
 }
 
 #[test]
-fn twenty_shapes_and_gradients_match_chromium() {
+fn shapes_and_gradients_match_chromium() {
     let (directory, cases) = (tempfile::tempdir().unwrap(), cases());
     let directory = directory.path();
     let svgs = cases.iter().enumerate().map(|(index, (_, svg))| {

@@ -138,3 +138,40 @@ fn abutting_layers_have_no_seam() {
         }
     }
 }
+
+#[test]
+fn a_dark_ramp_is_dithered() {
+    let ramp = json!({"background_gradient": "linear-gradient(90deg, #101010, #141414)"});
+    let pixels = frame(&with(canvas(&[]), &ramp), 0);
+    for left in (0..200).step_by(4) {
+        let sum: f64 = (0..16)
+            .map(|at| f64::from(pixels.at(left + at % 4, at / 4)[0]))
+            .sum();
+        let exact = 16.0 + f64::from(left + 2) / 50.0;
+        assert!((sum / 16.0 - exact).abs() < 0.1, "{} at {left}", sum / 16.0);
+    }
+}
+
+#[test]
+fn the_even_odd_rule_makes_holes() {
+    for (rule, middle) in [("nonzero", 255), ("evenodd", 0)] {
+        let ring = shape(&json!({"path": "M0 0H100V100H0Z M25 25H75V75H25Z", "fill_rule": rule}));
+        frame(&canvas(&[ring]), 0).is(100, 50, [middle; 3]);
+    }
+}
+
+#[test]
+fn css_in_the_wrong_place_is_answered_with_the_right_one() {
+    let eased = json!({"keyframes": {"x": [{"time": 0, "value": 0, "easing": "cubic-bezier(0.4, 0, 0.2, 1)"}]}});
+    for (body, remedy) in [
+        (
+            json!({"background_color": "linear-gradient(red, blue)"}),
+            "background_gradient",
+        ),
+        (canvas(&[shape(&eased)]), "[x1, y1, x2, y2]"),
+    ] {
+        let json = Json::parse(body.to_string().as_bytes()).unwrap();
+        let violations = validate(&json, &Limits::default()).unwrap_err();
+        assert!(violations[0].message.contains(remedy), "{violations:?}");
+    }
+}

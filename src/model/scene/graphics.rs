@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
 
-use crate::composition::{Fill, LineCap, LineJoin, PathData, Rgba, TextStyle};
+use crate::composition::{Fill, FillRule, LineCap, LineJoin, PathData, Rgba, TextStyle};
 
 /// Vector graphics in a layer's box.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -19,6 +19,8 @@ pub struct Graphic {
     pub fill: Fill,
     /// The line along the outline.
     pub stroke: Option<Stroke>,
+    /// What counts as inside the outline.
+    pub fill_rule: FillRule,
 }
 
 /// A stroke, in view box units.

@@ -6,7 +6,7 @@ use super::Timeline;
 use super::evaluate::Placed;
 use crate::composition::time::{FrameIndex, MediaTime};
 use crate::composition::{
-    Counter, Element, ElementKind, Fill, KeyTime, Keyframe, Shape, TrimKeyframe, Warning,
+    Counter, Element, ElementKind, Fill, FillRule, KeyTime, Keyframe, Shape, TrimKeyframe, Warning,
 };
 use crate::scene::{Content, Graphic, Layer, Node, Stroke, TextOverrides};
 
@@ -18,6 +18,7 @@ impl Timeline {
             corner_radius: 0.0,
             fill: Fill::Gradient(self.composition.background_gradient.clone()?),
             stroke: None,
+            fill_rule: FillRule::NonZero,
         };
         Some(Placed {
             order: (i32::MIN, Reverse(usize::MAX)),
@@ -108,6 +109,7 @@ pub(super) fn graphic(element: &Element, at: MediaTime) -> Option<Box<Graphic>> 
         view_box: shape.view(),
         corner_radius: shape.corner_radius,
         fill: shape.fill.clone(),
+        fill_rule: shape.fill_rule,
         stroke: color.map(|color| Stroke {
             color,
             width: shape.stroke_width,

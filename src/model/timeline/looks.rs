@@ -227,7 +227,8 @@ fn keep_seeding_fields(value: &mut Value, name: &str) {
             let mut is_past = false;
             members.retain(|name, member| {
                 keep_seeding_fields(member, name);
-                let is_kept = !is_past || name == "spacing" && !member.is_null();
+                let is_later = is_past || ["fill_rule", "radial"].contains(&name.as_str());
+                let is_kept = !is_later || name == "spacing" && !member.is_null();
                 is_past |= name == last;
                 is_kept
             });

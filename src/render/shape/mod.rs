@@ -1,15 +1,13 @@
 //! Rasterises shapes and gradients with tiny-skia. Every backend composites the same raster.
 
+mod gradient;
 mod outline;
 
 use framelane_media::Frame;
-use framelane_model::composition::{Fill, Gradient, GradientKind, PathData, Rgba};
+use framelane_model::composition::{self, Fill, PathData, Rgba};
 use framelane_model::scene::{Graphic, Rect};
-use kurbo::{Affine, Shape as _, Vec2};
-use resvg::tiny_skia::{
-    Color, FillRule, GradientStop, LinearGradient, Paint, Path, Pixmap, Point, RadialGradient,
-    Shader, SpreadMode, Transform,
-};
+use kurbo::{Affine, Shape as _};
+use resvg::tiny_skia::{Color, FillRule, Paint, Path, Pixmap, Shader, Transform};
 
 use crate::pixels::rgba_frame;
 
@@ -35,7 +33,7 @@ pub(crate) struct Target {
 /// Premultiplied RGBA and its area in box coordinates. `None`: nothing is visible.
 pub(crate) fn draw(graphic: &Graphic, target: &Target) -> Option<(Frame, Rect)> {
     let layers = layers(graphic, target);
-    let bounds = layers.iter().map(|(path, _)| {
+    let bounds = layers.iter().map(|(path, ..)| {
         let bounds = path.bounds();
         let [left, top, right, bottom] =
             [bounds.left(), bounds.top(), bounds.right(), bounds.bottom()].map(f64::from);
@@ -57,12 +55,21 @@ pub(crate) fn draw(graphic: &Graphic, target: &Target) -> Option<(Frame, Rect)> 
     let mut pixmap = Pixmap::new(width, height)?;
     let to_pixels = Transform::from_scale(narrow(detail), narrow(detail))
         .post_translate(narrow(-left), narrow(-top));
-    for (path, shader) in layers {
+    for (path, fill, rule) in layers {
+        let solid = match &fill {
+            Fill::Solid(solid) => color(*solid),
+            // The fill is drawn first, so the pixmap holds its coverage alone.
+            Fill::Gradient(_) => Color::WHITE,
+        };
         let paint = Paint {
-            shader,
+            shader: Shader::SolidColor(solid),
             ..Paint::default()
         };
-        pixmap.fill_path(&path, &paint, FillRule::Winding, to_pixels, None);
+        pixmap.fill_path(&path, &paint, rule, to_pixels, None);
+        if let Fill::Gradient(fill) = &fill {
+            let size = (target.size.0 * detail, target.size.1 * detail);
+            gradient::shade(&mut pixmap, fill, size, (left, top), detail);
+        }
     }
     let area = Rect {
         x: left / detail,
@@ -85,7 +92,7 @@ fn pixel_span(from: f64, to: f64, fraction: f64) -> (f64, u32) {
 }
 
 /// The outlines of the fill and the stroke in box coordinates, with their paints.
-fn layers(graphic: &Graphic, target: &Target) -> Vec<(Path, Shader<'static>)> {
+fn layers(graphic: &Graphic, target: &Target) -> Vec<(Path, Fill, FillRule)> {
     let ([x, y, width, height], size) = (graphic.view_box, target.size);
     let whole = || kurbo::Rect::new(x, y, x + width, y + height).to_path(1.0);
     let mut path =
@@ -100,74 +107,26 @@ fn layers(graphic: &Graphic, target: &Target) -> Vec<(Path, Shader<'static>)> {
         let radius = graphic.corner_radius * size.0.min(size.1) / 2.0;
         path = to_box.inverse() * outline::rounded(&(to_box * path), radius);
     }
-    let shader = match &graphic.fill {
-        Fill::Solid(fill) => (fill.a > 0).then(|| Shader::SolidColor(color(*fill))),
-        Fill::Gradient(fill) => gradient(fill, size),
+    let rule = match graphic.fill_rule {
+        composition::FillRule::NonZero => FillRule::Winding,
+        composition::FillRule::EvenOdd => FillRule::EvenOdd,
     };
-    let fill = outline::to_skia(path.elements()).zip(shader);
+    let fill = outline::to_skia(path.elements())
+        .filter(|_| !matches!(graphic.fill, Fill::Solid(Rgba { a: 0, .. })))
+        .map(|outline| (outline, graphic.fill.clone(), rule));
     let stroke = graphic.stroke.as_ref().and_then(|stroke| {
         // Curves are subdivided by this scale, so it is bounded too.
         let scale = (scale.0.max(scale.1) * target.detail).min(MAX_SIDE / width.max(height));
         Some((
             outline::stroked(&path, stroke, scale)?,
-            Shader::SolidColor(color(stroke.color)),
+            Fill::Solid(stroke.color),
+            FillRule::Winding,
         ))
     });
     let to_box = Transform::from_scale(narrow(scale.0), narrow(scale.1));
     let both = fill.into_iter().chain(stroke);
-    both.filter_map(|(path, shader)| Some((path.transform(to_box)?, shader)))
+    both.filter_map(|(path, fill, rule)| Some((path.transform(to_box)?, fill, rule)))
         .collect()
-}
-
-/// The geometry is that of CSS gradients.
-fn gradient(gradient: &Gradient, (width, height): (f64, f64)) -> Option<Shader<'static>> {
-    let point = |at: Vec2| Point::from_xy(narrow(at.x), narrow(at.y));
-    let (stops, spread, identity) = (stops(gradient), SpreadMode::Pad, Transform::identity());
-    match gradient.kind {
-        GradientKind::Linear => {
-            let (sin, cos) = libm::sincos(gradient.angle.to_radians());
-            let direction = if gradient.is_diagonal {
-                Vec2::new(sin * height, -cos * width).normalize()
-            } else {
-                Vec2::new(sin, -cos)
-            };
-            let centre = Vec2::new(width, height) / 2.0;
-            let half = direction * (centre.x * direction.x.abs() + centre.y * direction.y.abs());
-            LinearGradient::new(
-                point(centre - half),
-                point(centre + half),
-                stops,
-                spread,
-                identity,
-            )
-        }
-        GradientKind::Radial => {
-            let (x, y) = (gradient.center.x * width, gradient.center.y * height);
-            let radius = narrow(libm::hypot(x.max(width - x), y.max(height - y)));
-            let centre = point(Vec2::new(x, y));
-            RadialGradient::new(centre, 0.0, centre, radius, stops, spread, identity)
-        }
-    }
-}
-
-/// tiny-skia mixes straight colours, so a transparent stop takes its neighbours': a fade does not pass through grey.
-fn stops(gradient: &Gradient) -> Vec<GradientStop> {
-    let mut stops = Vec::new();
-    for pair in gradient.stops.windows(2) {
-        for (own, other) in [(&pair[0], &pair[1]), (&pair[1], &pair[0])] {
-            let rgba = if own.color.a == 0 {
-                Rgba {
-                    a: 0,
-                    ..other.color
-                }
-            } else {
-                own.color
-            };
-            stops.push(GradientStop::new(narrow(own.offset), color(rgba)));
-        }
-    }
-    stops.dedup();
-    stops
 }
 
 fn color(Rgba { r, g, b, a }: Rgba) -> Color {

@@ -40,7 +40,7 @@ object! {
         output_filename: String, optional = FILE_NAME;
         /// Canvas colour, in CSS notation. Defaults to black, or transparent with `alpha`.
         background_color: Rgba, optional = COLOR;
-        /// A gradient or CSS `linear-gradient()` that covers the canvas, above `background_color`.
+        /// A gradient object or CSS gradient that covers the canvas, above `background_color`.
         background_gradient: Gradient, optional = Gradients;
         /// URL of an image drawn behind all elements, scaled and cropped to cover the canvas.
         background_image_url: String, optional = URL;

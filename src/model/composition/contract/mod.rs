@@ -33,7 +33,8 @@ pub use relative::{Duck, RelativeDuration, RelativeEnd, RelativeTime, Share};
 pub(super) use requests::UploadGiven;
 pub use requests::{ImportRequest, ProbeRequest, UploadRequest, WebhookRequest};
 pub use shape::{
-    Fill, Gradient, GradientKind, GradientStop, LineCap, LineJoin, Shape, Trim, TrimKeyframe,
+    Fill, FillRule, Gradient, GradientKind, GradientStop, LineCap, LineJoin, RadialGeometry,
+    RadialSize, Shape, Trim, TrimKeyframe,
 };
 pub use text_options::{
     BackgroundStyle, Counter, CounterFormat, Emphasis, StyledWord, TextDirection, TextFit,

@@ -13,7 +13,7 @@ use crate::composition::fields::object::{Change, object};
 use crate::composition::fields::spelled::{ANGLE, COLOR};
 use crate::composition::path_data::MAX_COORDINATE;
 use crate::composition::time::MediaTime;
-use crate::composition::{Curve, PathData, Rgba};
+use crate::composition::{Curve, Length, PathData, Rgba};
 
 const COORDINATE: Number = Number {
     min: -MAX_COORDINATE,
@@ -42,6 +42,14 @@ names! {
         Bevel = "bevel";
     }
 
+    /// The rule that decides what is inside a path.
+    FillRule {
+        /// Points that the path winds around.
+        NonZero = "nonzero";
+        /// Points with an odd number of crossings to the outside.
+        EvenOdd = "evenodd";
+    }
+
     /// The geometry of a gradient.
     GradientKind {
         /// Along a line.
@@ -49,6 +57,31 @@ names! {
         /// In circles around a centre.
         Radial = "radial";
     }
+}
+
+/// The ellipse at which a radial gradient ends.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct RadialGeometry {
+    /// Its centre in the box.
+    pub center: (Length, Length),
+    /// Its size.
+    pub size: RadialSize,
+}
+
+/// The size of a radial gradient, as in CSS.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub enum RadialSize {
+    /// The horizontal and the vertical radius.
+    Radii(Length, Length),
+    /// Up to a side or a corner of the box.
+    Reaching {
+        /// A circle instead of an ellipse.
+        is_circle: bool,
+        /// The closest instead of the farthest.
+        is_closest: bool,
+        /// A corner instead of a side.
+        is_corner: bool,
+    },
 }
 
 /// The paint inside a shape.
@@ -67,7 +100,7 @@ object! {
         path: PathData, required = Paths;
         /// `[x, y, width, height]`: the region of the path's coordinates that is stretched onto the box.
         view_box: Vec<f64>, or "[0, 0, 100, 100]" = Array { of: COORDINATE, min: 4, max: 4 };
-        /// Fill: a CSS colour, `"none"`, a gradient or a CSS `linear-gradient()`.
+        /// Fill: a CSS colour, `"none"`, a gradient object or a CSS gradient.
         fill: Fill, or "\"#ffffff\"" = Fills;
         /// Stroke colour in CSS notation, or `"none"`.
         stroke: Rgba, optional = Synonym { kind: COLOR, spelling: "none", meaning: None };
@@ -88,6 +121,8 @@ object! {
         trim_keyframes: Vec<TrimKeyframe>, optional = ascending(Nested::<TrimKeyframe>::NEW);
         /// Not supported.
         path_keyframes: bool, optional = Anything, unsupported;
+        /// Which parts of a path that overlaps itself are filled, as in SVG. With `evenodd`, inner subpaths are holes.
+        fill_rule: FillRule, or "\"nonzero\"" = Choice::<FillRule>::NEW;
     } including {
         /// Its timing.
         common: Common [Change::required("duration")];
@@ -127,12 +162,14 @@ object! {
         stops: Vec<GradientStop>, required = Array { of: Nested::<GradientStop>::NEW, min: 2, max: 64 };
         /// CSS `to top right` and the like: `angle` applies to a square, which is stretched onto the box.
         is_diagonal: bool, implied = Computed(Some(false));
+        /// The geometry of a CSS `radial-gradient()`, which replaces `center`.
+        radial: RadialGeometry, optional = Computed::<RadialGeometry>(None);
     }
 
     /// A colour of a gradient.
     GradientStop / GradientStopGiven = "gradient_stop" {
-        /// Position along the gradient, 0 to 1.
-        offset: f64, required = Number::UNIT;
+        /// Position along the gradient: 0 is its start and 1 its end. Stops may lie beyond both, from −100 to 100.
+        offset: f64, required = Number { min: -100.0, max: 100.0, above: false };
         /// Colour in CSS notation.
         color: Rgba, required = COLOR;
     }

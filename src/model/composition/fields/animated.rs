@@ -46,6 +46,14 @@ impl Kind for Curves {
     type Given = Curve;
 
     fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<Curve> {
+        if value
+            .as_str()
+            .is_some_and(|text| text.starts_with("cubic-bezier"))
+        {
+            let message = "write cubic-bezier(x1, y1, x2, y2) as the array [x1, y1, x2, y2]";
+            report.violation(path, ViolationCode::Enum, message);
+            return None;
+        }
         if !value.is_array() {
             return Choice::<CurveName>::NEW
                 .read(value, path, report)

@@ -3,6 +3,7 @@
 
 pub(crate) mod adapters;
 pub(crate) mod animated;
+mod css_gradient;
 pub(crate) mod graphics;
 pub(crate) mod misfit;
 pub(crate) mod names;
@@ -39,6 +40,7 @@ whole![
     super::Curve,
     super::Fill,
     super::PathData,
+    super::RadialGeometry,
     super::RelativeDuration,
     bool,
     i8,

@@ -94,6 +94,13 @@ pub(super) fn angle(value: &Value) -> Result<f64, Misfit> {
 
 /// A CSS colour.
 pub(super) fn color(value: &Value) -> Result<Rgba, Misfit> {
+    if value
+        .as_str()
+        .is_some_and(|text| text.contains("-gradient("))
+    {
+        let expected = "a solid colour (use background_gradient for the canvas, or the fill of a shape, for a gradient)";
+        return Err(Misfit::of_type(expected, value));
+    }
     // The parser also takes hex digits without `#`, which would make colours of "100" and "bad".
     let is_css = |text: &&str| {
         text.len() <= MAX_NAME && !text.trim().bytes().all(|byte| byte.is_ascii_hexdigit())
