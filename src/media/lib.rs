@@ -92,6 +92,19 @@ pub struct MixReport {
     pub damaged: Vec<DamagedClip>,
     /// The levels of the encoded audio, if it was normalised.
     pub loudness: Option<Loudness>,
+    /// The ducked clips whose triggers never cross the threshold.
+    pub stuck: Vec<StuckDuck>,
+}
+
+/// A ducked clip whose triggers are never audible, or always.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub struct StuckDuck {
+    /// Index in the mix's clips.
+    pub clip: usize,
+    /// Whether they are always audible.
+    pub is_always: bool,
+    /// In dBFS: their noise floor if they are always audible, otherwise their highest level. `None`: they are silent.
+    pub level: Option<f64>,
 }
 
 /// Levels by EBU R 128.
@@ -250,7 +263,7 @@ pub trait MediaEngine: Send + Sync {
     ) -> Result<MixReport, MediaError> {
         Ok(MixReport {
             damaged: self.mix(plan, files, out, progress)?,
-            loudness: None,
+            ..MixReport::default()
         })
     }
 

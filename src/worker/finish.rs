@@ -10,6 +10,7 @@ use cluster::model::Failure;
 
 use super::child::Run;
 use super::damage::Damage;
+use super::ducking;
 use super::failure;
 use super::frames::FrameDigests;
 use super::loudness;
@@ -55,6 +56,7 @@ pub(super) fn audio(tools: &Tools, order: &AudioOrder, run: &Run) -> Result<(), 
     damage
         .append_to(&file)
         .map_err(|error| failure::of_io(&error))?;
+    ducking::record(&file, &report.stuck).map_err(|error| failure::of_io(&error))?;
     if let (Some(target), Some(measured)) = (mix.loudness, report.loudness) {
         loudness::record(&file, target, measured).map_err(|error| failure::of_io(&error))?;
     }
@@ -118,6 +120,10 @@ pub(super) fn join(tools: &Tools, order: &JoinOrder, run: &Run) -> Result<(), Fa
         damage.extend(&found);
     }
     let mut warnings = damage.warnings();
+    if let Some(audio) = &order.audio {
+        let stuck = ducking::warnings(audio, &plan.timeline.heard_elements());
+        warnings.extend(stuck.map_err(|error| failure::of_io(&error))?);
+    }
     if composition.encoding.loudness.is_some() {
         let missed = loudness::warning(order.audio.as_deref());
         warnings.extend(missed.map_err(|error| failure::of_io(&error))?);

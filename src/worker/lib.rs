@@ -17,7 +17,8 @@ pub mod child;
 mod codec_check;
 mod damage;
 #[doc(hidden)]
-pub mod failure;
+pub mod ducking;
+mod failure;
 pub mod fingerprint;
 mod finish;
 mod frames;

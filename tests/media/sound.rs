@@ -28,6 +28,8 @@ pub(super) fn whole(source: usize, length: u64) -> MixClip {
         course: None,
         volume: Vec::new(),
         duck: None,
+        crossfade_in: 0,
+        crossfade_out: 0,
     }
 }
 

@@ -15,7 +15,7 @@ pub struct Transition {
     pub name: &'static str,
     /// What is seen, in a sentence.
     pub about: &'static str,
-    /// How both are mixed; `None`: this build does not render it.
+    /// How both are mixed; `None` for `cut`.
     pub mixing: Option<Mixing>,
 }
 
@@ -74,7 +74,7 @@ pub struct Face {
 row!(Transition in TRANSITIONS);
 
 impl Transition {
-    /// Whether this build renders it.
+    /// Whether it has a visual effect.
     #[must_use]
     pub const fn is_rendered(&self) -> bool {
         self.mixing.is_some()
@@ -132,8 +132,11 @@ pub static TRANSITIONS: &[Transition] = &[
         "Zooms into A and out of B with a radial blur.",
     )
     .filter(bend::cross_zoom),
-    Transition::new("gradient_wipe", "Soft luma wipe: dark areas of A go first.")
-        .filter(wipe::gradient_wipe),
+    Transition::new(
+        "gradient_wipe",
+        "Soft wipe from left to right, whose edge runs ahead where A is dark.",
+    )
+    .filter(wipe::gradient_wipe),
     Transition::new("band_wipe", "Eight bands wipe from alternate sides.").filter(wipe::band_wipe),
     Transition::new("box_wipe", "A rectangle grows from the centre.").filter(wipe::box_wipe),
     Transition::new("swirl", "A twists into a vortex and B unwinds.").filter(bend::swirl),
@@ -166,4 +169,5 @@ pub static TRANSITIONS: &[Transition] = &[
         .filter(wipe::color_phase),
     Transition::new("squares_wire", "A grid of squares grows diagonally.")
         .filter(wipe::squares_wire),
+    Transition::new("cut", "No visual transition: only the audio is crossfaded."),
 ];

@@ -43,6 +43,7 @@ pub(super) fn all() -> Vec<Item> {
         .map(|row| item(1, row.name, row.about, Row::Motion(row)));
     let transitions = TRANSITIONS
         .iter()
+        .filter(|row| row.is_rendered())
         .map(|row| item(2, row.name, row.about, Row::Transition));
     effects.chain(motions).chain(transitions).collect()
 }

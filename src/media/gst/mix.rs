@@ -26,8 +26,5 @@ pub(super) fn mix(
         progress(mixer.done());
     }
     encoder.finish()?;
-    Ok(MixReport {
-        damaged: mixer.damaged(),
-        loudness: None,
-    })
+    Ok(mixer.report())
 }

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use num_rational::Ratio;
 
-use super::super::sound::automation::{Ducker, apply_volume, audible_clips};
+use super::super::sound::automation::{Ducker, WINDOW, apply_volume, levels};
 use super::super::sound::{Limiter, Part, SoundStream, Stereo, Stretch, amplitude};
-use super::super::{Course, DamagedClip, MediaError, MixClip, MixPlan};
+use super::super::{Course, DamagedClip, MediaError, MixClip, MixPlan, MixReport};
 use super::audio_decode::AudioReader;
 
 /// Samples mixed at a time: 100 ms.
@@ -74,10 +74,24 @@ impl<'a> Mixer<'a> {
         }
         if self.plan.clips.iter().any(|clip| clip.duck.is_some()) {
             // Triggers are measured before any ducking, so neither order nor cycles matter.
-            let audible = audible_clips(&inputs);
+            let playing = self.plan.clips.iter().zip(&inputs).enumerate();
+            let playing = playing.filter(|(_, (_, input))| !input.is_empty()).map(
+                |(index, (clip, input))| {
+                    let mut levels = levels(input);
+                    for (level, start) in levels.iter_mut().zip((self.at..).step_by(WINDOW)) {
+                        if start + WINDOW as u64 <= clip.start
+                            || start >= clip.start.saturating_add(clip.length)
+                        {
+                            *level = f32::NAN;
+                        }
+                    }
+                    (index, levels)
+                },
+            );
+            let playing: Vec<_> = playing.collect();
             for (voice, input) in self.voices.iter_mut().zip(&mut inputs) {
                 if let Some(duck) = &voice.clip.duck {
-                    voice.ducker.process(duck, &audible, length, input);
+                    voice.ducker.process(duck, &playing, length, input);
                 }
             }
         }
@@ -97,8 +111,16 @@ impl<'a> Mixer<'a> {
         self.at
     }
 
-    /// Where sound could not be decoded.
-    pub(super) fn damaged(self) -> Vec<DamagedClip> {
+    /// Where audio could not be decoded, and which ducking is stuck.
+    pub(super) fn report(self) -> MixReport {
+        let ducked = self
+            .voices
+            .iter()
+            .enumerate()
+            .filter(|(_, voice)| voice.clip.duck.is_some());
+        let stuck = ducked
+            .filter_map(|(clip, voice)| voice.ducker.stuck(clip))
+            .collect();
         let damaged = self
             .voices
             .into_iter()
@@ -107,7 +129,11 @@ impl<'a> Mixer<'a> {
                 let spans = voice.damaged.into_iter();
                 spans.map(move |(from, to)| DamagedClip { clip, from, to })
             });
-        damaged.collect()
+        MixReport {
+            damaged: damaged.collect(),
+            loudness: None,
+            stuck,
+        }
     }
 }
 

@@ -127,7 +127,7 @@ impl GstEngine {
         while let Some(samples) = mixer.next()? {
             take(&samples);
         }
-        Ok(mixer.damaged())
+        Ok(mixer.report().damaged)
     }
 
     /// The elements that rendering needs and this installation lacks.

@@ -11,7 +11,7 @@ use super::mixer::{BLOCK, Mixer};
 use super::sound_writer::SoundWriter;
 use crate::sound::loudness::{GainStage, Meter};
 use crate::sound::{SoundStream as _, Stereo};
-use crate::{DamagedClip, Loudness, MediaError, MixPlan, MixReport};
+use crate::{Loudness, MediaError, MixPlan, MixReport};
 
 /// The limiter's ceiling in dBTP, by the number of encodes that overshot. Its length limits the encodes.
 const CEILINGS: [f64; 6] = [-2.0, -2.0, -2.5, -3.0, -4.0, -6.0];
@@ -76,7 +76,7 @@ impl<'a> Normalizer<'a> {
                 None => None,
             };
             let mut writer = SoundWriter::create(self.plan, out, self.stall)?;
-            report.damaged = self.pass(|samples| writer.push(samples))?;
+            report = self.pass(|samples| writer.push(samples))?;
             writer.finish()?;
             let encoded = self.verify(out)?;
             report.loudness = Some(encoded);
@@ -135,7 +135,7 @@ impl<'a> Normalizer<'a> {
     fn pass(
         &mut self,
         mut sink: impl FnMut(&[Stereo]) -> Result<(), MediaError>,
-    ) -> Result<Vec<DamagedClip>, MediaError> {
+    ) -> Result<MixReport, MediaError> {
         let mut mixer = Mixer::new(self.plan, self.files, self.stall)?;
         let mut stage = GainStage::new(self.gain_db, CEILINGS[self.overshoots])?;
         while let Some(block) = mixer.next_unlimited()? {
@@ -146,7 +146,7 @@ impl<'a> Normalizer<'a> {
             self.advance();
         }
         sink(&stage.finish())?;
-        Ok(mixer.damaged())
+        Ok(mixer.report())
     }
 
     /// Measures the encoded file, and adds cuts where it overshoots. AAC does so by up to 3 dB at isolated onsets, and

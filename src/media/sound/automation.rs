@@ -1,16 +1,19 @@
 //! Gains that change over time: volume keyframes and ducking.
 
+use std::collections::BTreeMap;
+
 use framelane_model::composition::Keyframe;
 use framelane_model::timeline::{MixDuck, SAMPLE_RATE};
 
 use super::Stereo;
+use crate::StuckDuck;
 
 /// Samples in a millisecond.
 pub(super) const MILLISECOND: usize = 48;
 /// Samples over which a trigger's level is measured.
-const WINDOW: usize = 10 * MILLISECOND;
-/// Mean square of a sine at −40 dBFS.
-const THRESHOLD: f32 = 0.5e-4;
+pub(crate) const WINDOW: usize = 10 * MILLISECOND;
+/// The lowest level that is told apart, in dBFS.
+const FLOOR: u8 = 120;
 /// Quiet windows before the release starts, so that the level does not pump between words.
 const HOLD: u32 = 15;
 
@@ -52,29 +55,19 @@ pub(crate) fn apply_volume(keyframes: &[Keyframe<f64>], mut position: u64, sampl
     }
 }
 
-/// The clips that are above the ducking threshold somewhere in a block of up to 64 windows, each with a bit per window.
-pub(crate) fn audible_clips(blocks: &[Vec<Stereo>]) -> Vec<(usize, u64)> {
-    let clips = blocks
-        .iter()
-        .map(|block| audible_windows(block))
-        .enumerate();
-    clips.filter(|(_, windows)| *windows != 0).collect()
-}
-
-fn audible_windows(block: &[Stereo]) -> u64 {
-    let is_audible = |window: &[Stereo]| {
-        let energy = |channel: usize| {
-            window
-                .iter()
-                .map(|sample| sample[channel] * sample[channel])
-                .sum::<f32>()
+/// The level of each window of a block in dBFS, that of a sine of equal power in the louder channel. The mean is taken
+/// out, because a DC offset is inaudible.
+pub(crate) fn levels(block: &[Stereo]) -> Vec<f32> {
+    let level = |window: &[Stereo]| {
+        let count = window.len() as f32;
+        let power = |channel: usize| {
+            let samples = window.iter().map(|sample| sample[channel]);
+            let mean = samples.clone().sum::<f32>() / count;
+            samples.map(|sample| (sample - mean).powi(2)).sum::<f32>() / count
         };
-        energy(0).max(energy(1)) > THRESHOLD * window.len() as f32
+        10.0 * libm::log10f(2.0 * power(0).max(power(1)))
     };
-    block
-        .chunks(WINDOW)
-        .rev()
-        .fold(0, |bits, window| bits << 1 | u64::from(is_audible(window)))
+    block.chunks(WINDOW).map(level).collect()
 }
 
 /// The state of one clip's ducking. Its ramps are linear in dB.
@@ -86,15 +79,20 @@ pub(crate) struct Ducker {
     hold: u32,
     /// For each clip, whether it is a trigger. Filled on first use.
     triggers: Vec<bool>,
+    /// The windows in which a trigger played, counted by their level in dB below full scale.
+    histogram: BTreeMap<u8, u64>,
+    /// Those of them above the threshold.
+    audible: u64,
 }
 
 impl Ducker {
     /// Advances by `length` samples and attenuates `block`. That is empty while the clip does not play, so a clip that
-    /// starts during speech is already ducked. `audible` is from [`audible_clips`].
+    /// starts during speech is already ducked. `playing` has the [`levels`] of the clips that play in the block, each with
+    /// its index; a level is NaN where its clip does not play.
     pub(crate) fn process(
         &mut self,
         duck: &MixDuck,
-        audible: &[(usize, u64)],
+        playing: &[(usize, Vec<f32>)],
         length: usize,
         block: &mut [Stereo],
     ) {
@@ -104,14 +102,29 @@ impl Ducker {
                 self.triggers[clip] = true;
             }
         }
-        let triggers = audible
+        let triggers = playing
             .iter()
             .filter(|(clip, _)| self.triggers.get(*clip) == Some(&true));
-        let triggered = triggers.fold(0, |all, (_, windows)| all | windows);
+        let triggers: Vec<&[f32]> = triggers.map(|(_, levels)| &levels[..]).collect();
         let seconds = WINDOW as f64 / f64::from(SAMPLE_RATE);
         let mut windows = block.chunks_mut(WINDOW);
         for index in 0..length.div_ceil(WINDOW) {
-            self.hold = if triggered >> index & 1 == 1 {
+            let level = triggers
+                .iter()
+                .filter_map(|levels| levels.get(index).copied())
+                .fold(f32::NAN, f32::max);
+            let is_audible = f64::from(level) > duck.threshold;
+            if !level.is_nan() {
+                #[expect(
+                    clippy::cast_possible_truncation,
+                    clippy::cast_sign_loss,
+                    reason = "the cast saturates"
+                )]
+                let below = (-level).round() as u8;
+                *self.histogram.entry(below.min(FLOOR)).or_default() += 1;
+                self.audible += u64::from(is_audible);
+            }
+            self.hold = if is_audible {
                 HOLD + 1
             } else {
                 self.hold.saturating_sub(1)
@@ -131,31 +144,68 @@ impl Ducker {
             }
         }
     }
+
+    /// Whether the triggers were never audible, or for a second and more all but always.
+    pub(crate) fn stuck(&self, clip: usize) -> Option<StuckDuck> {
+        let windows: u64 = self.histogram.values().sum();
+        let is_always = windows >= 100 && self.audible * 50 >= windows * 49;
+        let mut quieter = 0;
+        let floor = self.histogram.iter().rev().find(|(_, count)| {
+            quieter += **count;
+            quieter * 10 > windows
+        });
+        let level = if is_always {
+            floor
+        } else {
+            self.histogram.first_key_value()
+        };
+        (is_always || self.audible == 0).then(|| StuckDuck {
+            clip,
+            is_always,
+            level: level
+                .filter(|(below, _)| **below < FLOOR)
+                .map(|(below, _)| -f64::from(*below)),
+        })
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use super::super::testing::tone;
     use super::*;
 
+    /// The gain after a second of `trigger` as clip 7, and the report.
+    fn ducked(
+        under: usize,
+        threshold: f64,
+        trigger: &[Stereo],
+    ) -> (f32, Option<(bool, Option<f64>)>) {
+        let duck = MixDuck {
+            under: vec![under],
+            db: 20.0,
+            attack: 0.0,
+            release: 0.0,
+            threshold,
+        };
+        let (mut ducker, mut block) = (Ducker::default(), vec![[1.0; 2]; trigger.len()]);
+        ducker.process(&duck, &[(7, levels(trigger))], block.len(), &mut block);
+        (
+            block[block.len() - 1][0],
+            ducker.stuck(0).map(|stuck| (stuck.is_always, stuck.level)),
+        )
+    }
+
     #[test]
-    fn ducking_looks_only_at_the_clips_that_are_audible() {
-        let mut blocks = vec![Vec::new(); 250];
-        blocks[7] = [vec![[0.0; 2]; WINDOW], vec![[0.5; 2]; WINDOW]].concat();
-        let audible = audible_clips(&blocks);
-        assert_eq!(audible, [(7, 0b10)]);
-        for (under, is_ducked) in [((0..250).collect(), true), (vec![6, 8], false)] {
-            let duck = MixDuck {
-                under,
-                db: 12.0,
-                attack: 0.0,
-                release: 0.0,
-            };
-            let mut block = vec![[1.0; 2]; 2 * WINDOW];
-            Ducker::default().process(&duck, &audible, block.len(), &mut block);
-            assert_eq!(
-                (block[WINDOW - 1][0] < 1.0, block[2 * WINDOW - 1][0] < 0.3),
-                (false, is_ducked)
-            );
-        }
+    fn the_threshold_decides_and_a_trigger_that_never_crosses_it_is_reported() {
+        // Half a second at -30 dBFS, then at -10.
+        let voice = [tone(300.0, 0.0316, 24_000), tone(300.0, 0.316, 24_000)].concat();
+        assert_eq!(ducked(7, -20.0, &voice), (0.1, None));
+        assert_eq!(ducked(7, -5.0, &voice), (1.0, Some((false, Some(-10.0)))));
+        assert_eq!(ducked(7, -40.0, &voice), (0.1, Some((true, Some(-30.0)))));
+        assert_eq!(ducked(8, -40.0, &voice), (1.0, Some((false, None))));
+        assert_eq!(
+            ducked(7, -40.0, &vec![[0.25; 2]; 48_000]),
+            (1.0, Some((false, None)))
+        );
     }
 }

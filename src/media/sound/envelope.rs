@@ -13,6 +13,11 @@ pub fn amplitude(clip: &MixClip, at: u64) -> f32 {
     if left < clip.fade_out {
         factor *= ratio(left, clip.fade_out);
     }
+    for (distance, length) in [(at, clip.crossfade_in), (left, clip.crossfade_out)] {
+        if distance < length {
+            factor *= libm::sin(std::f64::consts::FRAC_PI_2 * ratio(distance, length));
+        }
+    }
     #[expect(
         clippy::cast_possible_truncation,
         reason = "samples are single precision"
@@ -46,6 +51,24 @@ mod tests {
             course: None,
             volume: Vec::new(),
             duck: None,
+            crossfade_in: 0,
+            crossfade_out: 0,
+        }
+    }
+
+    #[test]
+    fn a_crossfade_has_equal_power() {
+        let rising = MixClip {
+            crossfade_in: 100,
+            ..clip(1.0, 0, 0)
+        };
+        let falling = MixClip {
+            crossfade_out: 100,
+            ..clip(1.0, 0, 0)
+        };
+        assert_eq!(amplitude(&rising, 0), 0.0);
+        for at in 0..100 {
+            assert!((amplitude(&rising, at).hypot(amplitude(&falling, at)) - 1.0).abs() < 1e-6);
         }
     }
 

@@ -35,8 +35,8 @@ pub use contract::{
     PictureLook, Point, ProbeRequest, Quality, RadialGeometry, RadialSize, RelativeDuration,
     RelativeEnd, RelativeTime, S3Destination, Shape, Share, Speed, StackAlign, StackDirection,
     StackLayout, StyledWord, Text, TextAlign, TextDecoration, TextDirection, TextFit, TextStyle,
-    TextTransform, TextWrap, Transition, Trim, TrimKeyframe, UploadRequest, VerticalAlign, Video,
-    Visual, WebhookRequest, Word, WordAnimation, WordStyle,
+    TextTransform, TextWrap, Transition, TransitionAudio, Trim, TrimKeyframe, UploadRequest,
+    VerticalAlign, Video, Visual, WebhookRequest, Word, WordAnimation, WordStyle,
 };
 pub use fields::names::{Chosen, Named};
 #[cfg(test)]

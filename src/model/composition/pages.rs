@@ -166,6 +166,7 @@ fn tables() -> Vec<(&'static str, String)> {
         .map(|row| (row.name, row.about, effect_parameters(row)));
     let transitions = TRANSITIONS
         .iter()
+        .filter(|row| row.is_rendered())
         .map(|row| (row.name, row.about, code_list(["duration"])));
     let mut tables = vec![
         ("motions", items("motion", motions)),

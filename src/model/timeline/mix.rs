@@ -38,6 +38,10 @@ pub struct MixClip {
     pub volume: Vec<Keyframe<f64>>,
     /// Attenuation while other clips are audible.
     pub duck: Option<MixDuck>,
+    /// Samples of equal-power rise at the clip's beginning, in a transition.
+    pub crossfade_in: u64,
+    /// Samples of equal-power fall at the clip's end.
+    pub crossfade_out: u64,
 }
 
 /// The ducking of a clip, with its references resolved.
@@ -51,6 +55,8 @@ pub struct MixDuck {
     pub attack: f64,
     /// Seconds to return to full level.
     pub release: f64,
+    /// Level above which a trigger is audible, in dBFS.
+    pub threshold: f64,
 }
 
 /// How the source of a clip goes by.
@@ -85,8 +91,8 @@ pub struct MixPlan {
 }
 
 impl Timeline {
-    /// The sound of the timeline; `None` when nothing is audible, or the output holds no sound. A file of sound alone is
-    /// silent then.
+    /// The audio of the timeline; `None` if the format has none, or if nothing is audible and no silent track is
+    /// required.
     pub fn mix(&self) -> Option<MixPlan> {
         let facts = self.composition.output_format.facts();
         let codec = facts.sound?;
@@ -104,7 +110,10 @@ impl Timeline {
         for (element, clip) in elements.iter().zip(&mut clips) {
             clip.duck = resolve_duck(element, &ids);
         }
-        let is_heard = !clips.is_empty() || facts.holds == Holds::Sound;
+        self.join_clips(&elements, &mut clips, samples);
+        let is_heard = !clips.is_empty()
+            || facts.holds == Holds::Sound
+            || self.composition.encoding.silent_audio;
         is_heard.then_some(MixPlan {
             samples,
             clips,
@@ -166,6 +175,8 @@ impl Timeline {
                 .and_then(|keys| keys.volume.clone())
                 .unwrap_or_default(),
             duck: None,
+            crossfade_in: 0,
+            crossfade_out: 0,
         })
     }
 }
@@ -182,11 +193,12 @@ fn resolve_duck(element: &Element, clips: &HashMap<&str, usize>) -> Option<MixDu
         db: duck.db,
         attack: duck.attack,
         release: duck.release,
+        threshold: duck.threshold,
     })
 }
 
 /// The sample nearest to a time; zero before the beginning.
-fn sample(time: MediaTime) -> u64 {
+pub(super) fn sample(time: MediaTime) -> u64 {
     u64::try_from(time.round_to(SAMPLE_RATE)).unwrap_or(0)
 }
 

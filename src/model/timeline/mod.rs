@@ -11,6 +11,7 @@ mod evaluate;
 mod frame_table;
 mod graphics;
 mod groups;
+mod joins;
 mod keyframes;
 mod language;
 mod layout;

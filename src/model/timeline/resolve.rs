@@ -44,6 +44,8 @@ pub struct Timeline {
     pub captions: Vec<Caption>,
     /// Changes from one element to the next, in order.
     pub passages: Vec<Passage>,
+    /// The transitions that crossfade audio, those of type `cut` included.
+    pub crossfades: Vec<Passage>,
     /// The layout of its groups.
     pub groups: Groups,
 }
@@ -121,6 +123,7 @@ impl Timeline {
             texts: Vec::new(),
             captions: Vec::new(),
             passages: Vec::new(),
+            crossfades: Vec::new(),
             groups: Groups::default(),
         };
         for element in timeline
@@ -187,7 +190,15 @@ impl Timeline {
         let overflowing = timeline.fit_texts(measure);
         timeline.groups = timeline.lay_out_groups();
         let (passages, ignored) = timeline.find_passages();
-        timeline.passages = passages;
+        for passage in passages {
+            let transition = &timeline.composition.transitions[passage.transition];
+            timeline
+                .crossfades
+                .extend(transition.crossfades().then_some(passage));
+            timeline
+                .passages
+                .extend(transition.kind.is_rendered().then_some(passage));
+        }
         let mut warnings = timeline.warnings(duration);
         let cut_off = |index| timeline.cut_off(index, duration);
         warnings.extend(leading_audio.into_iter().filter_map(cut_off));

@@ -59,6 +59,7 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
         background: None,
         captions: Vec::new(),
         passages: Vec::new(),
+        crossfades: Vec::new(),
         groups: super::Groups::default(),
     };
     unprobed.layout_warnings(|element| {

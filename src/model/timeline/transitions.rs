@@ -198,7 +198,7 @@ impl Timeline {
                     ),
                 )),
             }
-            if common_blend(pair.from, pair.to).is_none() {
+            if pair.transition.kind.is_rendered() && common_blend(pair.from, pair.to).is_none() {
                 warnings.push(Warning::new(
                     format!("transitions[{}]", pair.index),
                     "transition_blend_ignored",
@@ -226,7 +226,7 @@ impl Timeline {
     /// Those that are named come first: they hold against a change that is asked for between all.
     fn pairs(&self) -> Vec<Pair<'_>> {
         let elements = &self.composition.elements;
-        let seen = |element: &&Element| element.is_visible() && element.visual().is_some();
+        let seen = |element: &&Element| element.is_visible();
         let by_id = |id: &str| {
             let mut those = elements.iter().filter(seen);
             those.find(|element| element.common().id.as_deref() == Some(id))

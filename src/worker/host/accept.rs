@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use crate::composition::{SourceKind, Warning};
 use crate::order::PrepareOrder;
 use crate::plan::{self, Findings, Plan};
-use crate::{damage, failure, loudness};
+use crate::{damage, ducking, failure, loudness};
 
 /// Largest file of a worker that is read into memory.
 const LARGEST: u64 = plan::MAX_BYTES as u64;
@@ -50,7 +50,7 @@ pub(super) fn late_warnings(warnings: &[Warning]) -> Result<(), Failure> {
     let longest = |warning: &Warning| warning.path.len().max(warning.message.len());
     let is_possible = warnings.len() <= LATE_WARNINGS
         && warnings.iter().all(|warning| {
-            [damage::CODE, loudness::CODE].contains(&warning.code.as_str())
+            [damage::CODE, ducking::CODE, loudness::CODE].contains(&warning.code.as_str())
                 && longest(warning) <= 200
         });
     if is_possible {

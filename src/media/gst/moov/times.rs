@@ -1,6 +1,9 @@
 //! Exact times for the tracks of our own files: from 0, with a constant step, with the edit lists that players expect.
 
-use mp4_atom::{Ctts, CttsEntry, Edts, Elst, ElstEntry, Moov, Stbl, Stts, SttsEntry, Trak};
+use mp4_atom::{
+    AnySampleGroupEntry, Ctts, CttsEntry, Edts, Elst, ElstEntry, Moov, Sbgp, SbgpEntry, Sgpd,
+    SgpdEntry, Stbl, Stts, SttsEntry, Trak,
+};
 
 use super::{Intended, Priming, SOUND_RATE, damaged, narrow, sample_count, too_long};
 use crate::MediaError;
@@ -182,6 +185,9 @@ fn retime_audio(
         }],
     };
     stbl.ctts = None;
+    if codec == SoundCodec::Aac {
+        add_roll_group(stbl, narrow(packets)?);
+    }
     track.mdia.mdhd.timescale = SOUND_RATE;
     track.mdia.mdhd.duration = total;
     let (hidden, audible) = match priming {
@@ -194,6 +200,33 @@ fn retime_audio(
     track.tkhd.duration = length;
     track.edts = Some(edit(hidden, length));
     Ok(())
+}
+
+/// States that each packet needs the previous one. Without this, the `QuickTime` specification assumes 2,112 samples of
+/// priming, whatever the edit list says.
+fn add_roll_group(stbl: &mut Stbl, packets: u32) {
+    let grouping_type = (*b"roll").into();
+    let distance = (-1_i16).to_be_bytes().to_vec();
+    stbl.sgpd = vec![Sgpd {
+        grouping_type,
+        default_length: Some(2),
+        default_group_description_index: None,
+        static_group_description: false,
+        static_mapping: false,
+        essential: false,
+        entries: vec![SgpdEntry {
+            description_length: Some(2),
+            entry: AnySampleGroupEntry::UnknownGroupingType(grouping_type, distance),
+        }],
+    }];
+    stbl.sbgp = vec![Sbgp {
+        grouping_type,
+        grouping_type_parameter: None,
+        entries: vec![SbgpEntry {
+            sample_count: packets,
+            group_description_index: 1,
+        }],
+    }];
 }
 
 fn edit(media_time: u64, segment_duration: u64) -> Edts {

@@ -298,8 +298,10 @@ fn transition_meets(
     };
     let (from, to) = (named(&transition.from_id), named(&transition.to_id));
     for (name, end) in [("from_id", from), ("to_id", to)] {
-        if end.is_some_and(|(_, element)| element.visual().is_none()) {
-            let message = "a transition requires a visual element, not audio";
+        let is_visual = transition.kind.is_some_and(|kind| kind.is_rendered());
+        if is_visual && end.is_some_and(|(_, element)| element.visual().is_none()) {
+            let message =
+                "a transition requires a visual element; use the type cut to crossfade audio";
             report.violation(&member(path, name), ViolationCode::Conflict, message);
         }
     }

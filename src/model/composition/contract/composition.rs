@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use shaders::catalogue;
 
-use super::names::{Quality, Speed};
+use super::names::{Quality, Speed, TransitionAudio};
 use super::{CustomAnimations, Dialect, Gradient, Group, RelativeEnd};
 use super::{Element, Elements, Z_INDEX};
 use crate::composition::Rgba;
@@ -97,6 +97,8 @@ object! {
         at: MediaTime, optional = Seconds::MOMENT;
         /// Integrated loudness of the mix in LUFS (EBU R 128), −36 to −9. The true peak is limited to −1 dBTP.
         loudness: f64, optional = Number { min: -36.0, max: -9.0, above: false };
+        /// Adds a silent audio track if nothing is audible. Formats without audio ignore it.
+        silent_audio: bool, or "false" = Bool;
     }
 
     /// External storage that the finished output is copied to.
@@ -131,6 +133,9 @@ object! {
         to_id: String, optional = NAME;
         /// Stacking order during the transition. Defaults to the higher `z_index` of the two elements.
         z_index: i32, optional = Z_INDEX;
+        /// `crossfade` fades the two elements' audio at equal power. Defaults to `crossfade` for the type `cut`,
+        /// otherwise to `none`.
+        audio: TransitionAudio, optional = Choice::<TransitionAudio>::NEW;
     }
 }
 
@@ -200,6 +205,14 @@ impl Composition {
             Rgba::BLACK
         };
         self.background_color.unwrap_or(usual)
+    }
+}
+
+impl Transition {
+    pub(crate) fn crossfades(&self) -> bool {
+        self.audio.map_or(!self.kind.is_rendered(), |audio| {
+            audio == TransitionAudio::Crossfade
+        })
     }
 }
 

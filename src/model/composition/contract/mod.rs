@@ -26,7 +26,7 @@ pub use element::{Audio, Clip, Common, Element, ElementKind, ElementType, Image,
 pub(super) use element::{ElementGiven, Elements, TextGiven};
 pub use names::{
     Dialect, Easing, Event, Fit, FontStyle, MotionScope, Quality, Speed, TextAlign, TextDecoration,
-    TextWrap, VerticalAlign, WordStyle,
+    TextWrap, TransitionAudio, VerticalAlign, WordStyle,
 };
 pub use picture::{ChromaSettings, Effect, PictureLook};
 pub use relative::{Duck, RelativeDuration, RelativeEnd, RelativeTime, Share};

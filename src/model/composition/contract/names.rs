@@ -16,6 +16,14 @@ names! {
         Hosted = "hosted";
     }
 
+    /// What a transition does to the audio of its elements.
+    TransitionAudio {
+        /// Nothing.
+        None = "none";
+        /// An equal-power crossfade.
+        Crossfade = "crossfade";
+    }
+
     /// Named encoder settings.
     Quality {
         /// x264's crf 28.
@@ -235,7 +243,7 @@ rows![
     Blend in BLENDS;
     Effect in EFFECTS, |effect: Self| effect.is_rendered();
     Motion in MOTIONS, |motion: Self| motion.is_rendered();
-    Transition in TRANSITIONS, |transition: Self| transition.is_rendered();
+    Transition in TRANSITIONS;
 ];
 
 /// Names are whole or missing.

@@ -47,7 +47,7 @@ object! {
 
     /// Lowers an element's audio while others are audible.
     Duck / DuckGiven = "duck" {
-        /// IDs of video or audio elements. One counts as audible above −40 dBFS.
+        /// IDs of video or audio elements. One counts as audible above `threshold`.
         under: Vec<String>, required = Array { of: NAME, min: 1, max: 500 };
         /// Attenuation in dB, 0 to 60.
         db: f64, or "12" = Number { min: 0.0, max: 60.0, above: false };
@@ -55,6 +55,8 @@ object! {
         attack: f64, or "0.15" = RAMP;
         /// Seconds to return to full level, 0 to 10.
         release: f64, or "0.5" = RAMP;
+        /// Level above which an element counts as audible, in dBFS after its volume, −90 to 0. A DC offset is ignored.
+        threshold: f64, or "-40" = Number { min: -90.0, max: 0.0, above: false };
     }
 }
 

@@ -68,7 +68,7 @@ fn audio_longer_than_the_output_fades_out_at_its_end() {
         mix(&body, 60).expect("sound").clips.remove(0)
     };
     let plain = cut(json!({"out_point": 5}));
-    assert_eq!((plain.length, plain.fade_out), (96_000, 0));
+    assert_eq!((plain.length, plain.fade_out), (96_000, 240));
     // The clip's own fade would start after the end of the output, or straddle it.
     for out_point in [60.0, 2.5] {
         let music = cut(json!({"out_point": out_point, "fade_out_duration": 1}));
@@ -133,5 +133,141 @@ fn speed_and_repetition_decide_how_long_a_clip_sounds() {
     ];
     for (fields, length, course) in cases {
         assert_eq!(of(fields.clone()), (length, course), "{fields}");
+    }
+}
+
+#[test]
+fn only_a_trim_that_breaks_the_waveform_is_faded() {
+    let fades = |first: Value, second: Value| {
+        let (mut first, mut second) = (audio(&first), audio(&second));
+        (first["id"], second["time"]) = (json!("a"), json!({"after": "a"}));
+        let plan = mix(&json!({"duration": 9, "elements": [first, second]}), 2).expect("audio");
+        plan.clips
+            .iter()
+            .flat_map(|clip| [clip.fade_in, clip.fade_out])
+            .collect::<Vec<_>>()
+    };
+    assert_eq!(
+        fades(
+            json!({"out_point": 0.5023}),
+            json!({"in_point": 1.0068, "out_point": 1.5})
+        ),
+        [0, 240, 240, 240]
+    );
+    assert_eq!(
+        fades(json!({"out_point": 0.50231}), json!({"in_point": 0.50231})),
+        [0; 4]
+    );
+    assert_eq!(
+        fades(
+            json!({"out_point": 0.5}),
+            json!({"in_point": 0.5, "volume": 50})
+        ),
+        [0, 240, 240, 0]
+    );
+    assert_eq!(
+        fades(json!({"speed": 3}), json!({"loop": true, "duration": 4})),
+        [0; 4]
+    );
+    assert_eq!(
+        fades(json!({"duration": 1}), json!({"loop": true, "duration": 3})),
+        [0, 240, 0, 240]
+    );
+}
+
+#[test]
+fn a_split_video_with_rounded_times_is_continuous_to_the_sample() {
+    let part = |time: Value, from: f64, to: f64| {
+        json!({
+            "type": "video", "id": from.to_string(), "source_url": "https://a.example/v.mp4", "time": time, "in_point": from, "out_point": to,
+        })
+    };
+    let body = json!({"elements": [part(json!(0), 0.0, 0.233), part(json!({"after": "0"}), 0.233, 0.667), part(json!(0.667), 0.667, 2.0)]});
+    let plan = timeline(&body, vec![with_sound(video(64, 36, frames(0, 30, 60)), 2)])
+        .mix()
+        .expect("audio");
+    let mut position = 0;
+    for clip in plan.clips {
+        assert_eq!(
+            (clip.start, clip.source_start, clip.fade_in, clip.fade_out),
+            (position, position, 0, 0)
+        );
+        position += clip.length;
+    }
+}
+
+#[test]
+fn a_crossfade_takes_the_audio_beyond_the_cut_where_there_is_some() {
+    // Each clip's start, end, source position, and crossfade, in milliseconds.
+    let faded = |kind: &str, transition: Value, out_point: f64, time: f64, in_point: f64| {
+        let mut transition = transition;
+        (
+            transition["duration"],
+            transition["from_id"],
+            transition["to_id"],
+        ) = (json!(1), json!("a"), json!("b"));
+        let body = json!({"duration": 5, "transitions": [transition], "elements": [
+            {"type": kind, "id": "a", "source_url": "https://a.example/v.mp4", "in_point": out_point - 2.0, "out_point": out_point},
+            {"type": kind, "id": "b", "source_url": "https://a.example/v.mp4", "time": time, "in_point": in_point, "duration": 2},
+        ]});
+        let timeline = timeline(
+            &body,
+            vec![with_sound(video(64, 36, frames(0, 30, 180)), 6)],
+        );
+        assert_eq!(
+            timeline.passages.is_empty(),
+            body["transitions"][0]["type"] == "cut"
+        );
+        let clips = timeline.mix().expect("audio").clips.into_iter();
+        let figures = clips.map(|clip| {
+            [
+                clip.start,
+                clip.start + clip.length,
+                clip.source_start,
+                clip.crossfade_in + clip.crossfade_out,
+            ]
+        });
+        figures
+            .map(|figures| figures.map(|samples| samples / 48))
+            .collect::<Vec<_>>()
+    };
+    let dissolve = json!({"type": "cross_dissolve", "audio": "crossfade"});
+    for (kind, transition) in [
+        ("video", dissolve),
+        ("video", json!({"type": "cut"})),
+        ("audio", json!({"type": "cut"})),
+    ] {
+        let faded =
+            |out_point, time, in_point| faded(kind, transition.clone(), out_point, time, in_point);
+        assert_eq!(
+            faded(2.0, 2.0, 3.0),
+            [[0, 2500, 0, 1000], [1500, 4000, 2500, 1000]]
+        );
+        assert_eq!(
+            faded(2.0, 2.0, 0.0),
+            [[0, 2500, 0, 500], [2000, 4000, 0, 500]]
+        );
+        assert_eq!(
+            faded(6.0, 2.0, 0.0),
+            [[0, 2000, 4000, 500], [2000, 4000, 0, 500]]
+        );
+        assert_eq!(
+            faded(6.0, 1.0, 0.0),
+            [[0, 2000, 4000, 1000], [1000, 3000, 0, 1000]]
+        );
+    }
+    let plain = faded("video", json!({"type": "cross_dissolve"}), 2.0, 2.0, 3.0);
+    assert_eq!(plain, [[0, 2000, 0, 0], [2000, 4000, 3000, 0]]);
+}
+
+#[test]
+fn a_silent_track_is_added_on_request() {
+    for (format, samples) in [("mp4", Some(48_000)), ("webm", Some(48_000)), ("gif", None)] {
+        let body =
+            json!({"duration": 1, "output_format": format, "encoding": {"silent_audio": true}});
+        assert_eq!(
+            timeline(&body, Vec::new()).mix().map(|mix| mix.samples),
+            samples
+        );
     }
 }

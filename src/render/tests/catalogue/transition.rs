@@ -34,7 +34,11 @@ fn coordinates() -> RgbaImage {
 #[test]
 fn all_start_at_a_and_end_at_b() {
     let (a, b) = (photo(200, 120), coordinates());
-    for name in TRANSITIONS.iter().map(|row| row.name) {
+    for name in TRANSITIONS
+        .iter()
+        .filter(|row| row.is_rendered())
+        .map(|row| row.name)
+    {
         let clip = between(name, &a, &b);
         assert_eq!(max_difference(&clip.frame(0), &a), 0, "{name}");
         let is_warp = [
@@ -55,7 +59,11 @@ fn all_work_on_small_translucent_elements_in_motion() {
     let images = [[128, 0, 0, 128], [0, 0, 200, 200]]
         .map(|color| RgbaImage::from_pixel(60, 40, Rgba(color)));
     let clip = |composition: &Value| Clip::new(composition, images.iter().map(still).collect());
-    for name in TRANSITIONS.iter().map(|row| row.name) {
+    for name in TRANSITIONS
+        .iter()
+        .filter(|row| row.is_rendered())
+        .map(|row| row.name)
+    {
         let mut composition = composition(name, (200, 120));
         for element in composition["elements"].as_array_mut().unwrap() {
             (element["width"], element["height"], element["x"]) = (60.into(), 40.into(), 50.into());

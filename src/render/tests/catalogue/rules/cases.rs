@@ -133,6 +133,7 @@ pub(super) fn transitions() -> impl Iterator<Item = Case> {
     let fields = json!({"duration": 2, "from_id": "a", "to_id": "b"});
     TRANSITIONS
         .iter()
+        .filter(|row| row.is_rendered())
         .map(move |row| Case::new(Kind::Transition, row.name).with(&fields))
 }
 

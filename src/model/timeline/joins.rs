@@ -1,0 +1,216 @@
+//! The edges of audio clips: crossfades, continuous splits, and short fades where a trim breaks the waveform.
+
+use framelane_types::FrameIndex;
+
+use super::mix::sample;
+use super::{Course, MixClip, Passage, SAMPLE_RATE, Timeline};
+use crate::composition::Element;
+use crate::composition::time::MediaTime;
+
+/// Samples of the fade at a trim: 5 ms.
+const DECLICK: u64 = 240;
+/// Samples by which the rounding of times moves an edge of audio, and of video, which snaps to frames.
+const ROUNDING: u64 = 2;
+const FRAME_ROUNDING: u64 = 96;
+
+impl MixClip {
+    fn end(&self) -> u64 {
+        self.start + self.length
+    }
+
+    fn speed(&self) -> u64 {
+        self.course
+            .map_or(Course::OWN_SPEED, |course| course.speed)
+            .into()
+    }
+
+    fn in_source(&self, samples: u64) -> u64 {
+        samples.saturating_mul(self.speed()) / u64::from(Course::OWN_SPEED)
+    }
+
+    fn in_output(&self, samples: u64) -> u64 {
+        samples.saturating_mul(Course::OWN_SPEED.into()) / self.speed()
+    }
+
+    fn loop_length(&self) -> Option<u64> {
+        self.course
+            .filter(|course| course.repeats)
+            .map(|course| sample(course.length).max(1))
+    }
+
+    /// The source position at its end.
+    fn source_end(&self) -> u64 {
+        let played = self.in_source(self.length);
+        let last_round = |round| played.saturating_sub(ROUNDING) % round + ROUNDING;
+        self.source_start + self.loop_length().map_or(played, last_round)
+    }
+
+    /// Moves its edges over the source, which stays in place.
+    fn retrim(&mut self, start: u64, end: u64) {
+        let shift = self.in_source(start.abs_diff(self.start));
+        self.source_start = if start < self.start {
+            self.source_start.saturating_sub(shift)
+        } else {
+            self.source_start + shift
+        };
+        let time = |samples: u64| MediaTime::new(samples.into(), SAMPLE_RATE.into());
+        for keyframe in &mut self.volume {
+            keyframe.at.time = keyframe.at.time + time(self.start) - time(start);
+        }
+        (self.start, self.length) = (start, end.saturating_sub(start));
+        let played = time(self.in_source(self.length));
+        if let Some(course) = self.course.as_mut().filter(|course| !course.repeats) {
+            course.length = played;
+        }
+    }
+}
+
+impl Timeline {
+    /// `clips` are the audio of `elements`, in an output of `samples`.
+    pub(super) fn join_clips(&self, elements: &[&Element], clips: &mut [MixClip], samples: u64) {
+        for passage in &self.crossfades {
+            let clip_of = |index| elements.iter().position(|element| element.index == index);
+            self.crossfade(
+                passage,
+                clips,
+                [passage.from, passage.to].map(clip_of),
+                samples,
+            );
+        }
+        let mut is_joined = vec![[false; 2]; clips.len()];
+        let mut order: Vec<usize> = (0..clips.len()).collect();
+        order.sort_by_key(|clip| clips[*clip].start);
+        for (position, &after) in order.iter().enumerate() {
+            let slack = if elements[after].visual().is_some() {
+                FRAME_ROUNDING
+            } else {
+                ROUNDING
+            };
+            let mut earlier = order[..position].iter().rev().copied();
+            let continued = earlier.find(|before| {
+                !is_joined[*before][1] && self.continues(&clips[*before], &clips[after], slack)
+            });
+            if let Some(before) = continued {
+                clips[before].length = clips[after].start - clips[before].start;
+                clips[after].source_start = clips[before].source_end();
+                (is_joined[before][1], is_joined[after][0]) = (true, true);
+            }
+        }
+        for (clip, [joins_previous, joins_next]) in clips.iter_mut().zip(is_joined) {
+            let ((first, last), fade) = (self.audible(clip), DECLICK.min(clip.length / 2));
+            if !joins_previous && clip.crossfade_in == 0 && clip.source_start > first + ROUNDING {
+                clip.fade_in = clip.fade_in.max(fade);
+            }
+            if !joins_next
+                && clip.crossfade_out == 0
+                && clip.source_end() + ROUNDING + clip.in_source(1) < last
+            {
+                clip.fade_out = clip.fade_out.max(fade);
+            }
+        }
+    }
+
+    /// The source positions between which a clip's track has audio.
+    fn audible(&self, clip: &MixClip) -> (u64, u64) {
+        let tracks = self
+            .sources
+            .get(clip.source)
+            .map(|source| &source.info.sounds);
+        let track = tracks
+            .into_iter()
+            .flatten()
+            .find(|track| track.track == clip.track);
+        track.map_or((0, 0), |track| {
+            (
+                sample(MediaTime::from_nanos(track.start)),
+                sample(MediaTime::from_nanos(track.end)),
+            )
+        })
+    }
+
+    /// Whether `after` goes on with the waveform of `before`, within `slack` samples.
+    fn continues(&self, before: &MixClip, after: &MixClip, slack: u64) -> bool {
+        let signal =
+            |clip: &MixClip| Some((self.sources.get(clip.source)?.digest, clip.track, clip.gain));
+        before.end().abs_diff(after.start) <= slack
+            && before.start < after.start
+            && (before.course, after.course) == (None, None)
+            && [
+                before.fade_out,
+                before.crossfade_out,
+                after.fade_in,
+                after.crossfade_in,
+            ] == [0; 4]
+            && (before.source_start + after.start - before.start).abs_diff(after.source_start)
+                <= slack
+            && signal(before) == signal(after)
+    }
+
+    /// Like the video, the audio goes on beyond the trim points. Where the sources lack that, the crossfade takes the
+    /// part of the transition that both have; if that is little, one fades out before the other fades in.
+    fn crossfade(
+        &self,
+        passage: &Passage,
+        clips: &mut [MixClip],
+        [from, to]: [Option<usize>; 2],
+        samples: u64,
+    ) {
+        let at = |frame| {
+            sample(MediaTime::of_frame(
+                FrameIndex(frame),
+                self.composition.frame_rate,
+            ))
+        };
+        let (start, end) = (
+            at(passage.frames.start),
+            at(passage.frames.end).min(samples),
+        );
+        let latest = from
+            .map(|index| &clips[index])
+            .map_or(end, |clip| match clip.loop_length() {
+                _ if clip.fade_out > 0 => clip.end(),
+                Some(_) => end,
+                None => {
+                    clip.start
+                        + clip.in_output(self.audible(clip).1.saturating_sub(clip.source_start))
+                }
+            });
+        let earliest =
+            to.map(|index| &clips[index])
+                .map_or(start, |clip| match clip.loop_length() {
+                    None if clip.fade_in == 0 => clip.start.saturating_sub(
+                        clip.in_output(clip.source_start.saturating_sub(self.audible(clip).0)),
+                    ),
+                    _ => clip.start,
+                });
+        let (earliest, latest) = (
+            earliest.clamp(start, end.max(start)),
+            latest.clamp(start, end.max(start)),
+        );
+        let (fade_out_start, fade_in_end) = if latest >= earliest + end.saturating_sub(start) / 4 {
+            (earliest, latest)
+        } else {
+            (start, end)
+        };
+        if let Some(clip) = from
+            .map(|index| &mut clips[index])
+            .filter(|clip| clip.start < latest)
+        {
+            clip.retrim(clip.start, latest);
+            clip.crossfade_out = latest.saturating_sub(fade_out_start).min(clip.length);
+        }
+        if let Some(clip) = to
+            .map(|index| &mut clips[index])
+            .filter(|clip| earliest < clip.end())
+        {
+            // A loop keeps its phase.
+            let earliest = if clip.loop_length().is_some() {
+                clip.start
+            } else {
+                earliest
+            };
+            clip.retrim(earliest, clip.end());
+            clip.crossfade_in = fade_in_end.saturating_sub(earliest).min(clip.length);
+        }
+    }
+}

@@ -1,0 +1,55 @@
+//! The warning that a `duck` never changes. It travels to the join inside the audio file, so the cache retains it.
+
+use std::io;
+use std::path::Path;
+
+use super::carried::{self, Name};
+use crate::composition::Warning;
+use crate::media::StuckDuck;
+
+/// The warning's code.
+pub(super) const CODE: &str = "duck_ineffective";
+const NAME: Name = *b"framelane ducked";
+/// Clips that are reported.
+const MAX_CLIPS: usize = 100;
+
+pub(super) fn record(file: &Path, stuck: &[StuckDuck]) -> io::Result<()> {
+    if stuck.is_empty() {
+        return Ok(());
+    }
+    let message = |stuck: &StuckDuck| match stuck.level {
+        None => "never ducks: the elements of duck.under are silent".to_owned(),
+        Some(floor) if stuck.is_always => format!(
+            "always ducks: the elements of duck.under stay at {floor} dBFS or more; if that is noise, set duck.threshold \
+             to about {}",
+            (floor + 6.0).min(0.0)
+        ),
+        Some(peak) => format!(
+            "never ducks: the elements of duck.under reach only {peak} dBFS; set duck.threshold to about {}, or raise \
+             their gain_db",
+            (peak - 15.0).max(-90.0)
+        ),
+    };
+    let messages: Vec<_> = stuck
+        .iter()
+        .take(MAX_CLIPS)
+        .map(|stuck| (stuck.clip, message(stuck)))
+        .collect();
+    carried::append(file, &NAME, &serde_json::to_vec(&messages)?)
+}
+
+/// `elements` has the element of each clip.
+pub(super) fn warnings(audio: &Path, elements: &[usize]) -> io::Result<Vec<Warning>> {
+    let Some(payload) = carried::read(audio, &NAME)? else {
+        return Ok(Vec::new());
+    };
+    let messages: Vec<(usize, String)> = serde_json::from_slice(&payload)?;
+    let warning = |(clip, message): (usize, String)| {
+        Some(Warning::new(
+            format!("elements[{}].duck", elements.get(clip)?),
+            CODE,
+            message,
+        ))
+    };
+    Ok(messages.into_iter().filter_map(warning).collect())
+}
