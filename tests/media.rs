@@ -16,6 +16,7 @@ mod damage;
 mod descriptions;
 mod encoders;
 
+mod joins;
 mod kinds;
 mod levels;
 mod losses;

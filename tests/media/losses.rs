@@ -189,7 +189,7 @@ fn a_pause_that_is_stated_as_a_packets_length_is_no_damage() {
 }
 
 #[test]
-fn a_lost_page_and_a_chained_stream_of_ogg_are_noted() {
+fn a_lost_page_of_ogg_is_noted() {
     let dir = tempfile::tempdir().unwrap();
     let dir = dir.path();
     let clip = sound_clip(dir, "a.opus", &clicks(6), &["-c:a", "libopus"]);
@@ -212,16 +212,6 @@ fn a_lost_page_and_a_chained_stream_of_ogg_are_noted() {
     assert!(codes(&hole).contains(&"source_damaged"));
     let end = hole.audio().expect("sound").end;
     assert!(end > 5_500_000_000, "it ends at {end}");
-    let mut other = bytes.clone();
-    for &start in &starts {
-        other[start + 14] ^= 0xff;
-    }
-    let chained = changed(&[bytes, other].concat());
-    assert!(
-        chained.notices[0].message.contains("chained"),
-        "{:?}",
-        chained.notices
-    );
 }
 
 #[test]

@@ -9,6 +9,7 @@
 mod adts;
 mod aiff;
 mod avi;
+mod chain;
 mod description;
 mod flac;
 mod input;
@@ -68,10 +69,10 @@ pub fn read_input(input: &mut Input) -> Result<Contents, MediaError> {
         Container::Avi => avi::read(input),
         Container::MpegPs => program::read(input),
         Container::MpegTs => transport::read(input),
-        Container::Wav => wav::read(input),
+        Container::Wav => chain::read(input, 0, wav::read),
         Container::Aiff => aiff::read(input),
-        Container::Ogg => ogg::read(input),
-        Container::Flac => flac::read(input, start),
+        Container::Ogg => chain::read(input, 0, ogg::read),
+        Container::Flac => chain::read(input, start, flac::read),
         Container::Mp3 => mp3::read(input, start),
         Container::Adts => adts::read(input, start),
     }?;

@@ -18,7 +18,7 @@ pub(super) fn sniff(input: &mut Input) -> Result<(Container, u64), MediaError> {
             "not a media file: the file is empty".into(),
         ));
     }
-    let start = behind_tags(input)?;
+    let start = behind_tags(input, 0)?;
     let head = input.available(start, LOOK as u64)?.to_vec();
     let head = head.as_slice();
     if let Some(container) = Container::of(head) {
@@ -130,9 +130,8 @@ fn bare_pictures(head: &[u8]) -> Option<&'static str> {
     }
 }
 
-/// Where the file goes on behind `ID3v2` tags.
-fn behind_tags(input: &mut Input) -> Result<u64, MediaError> {
-    let mut start = 0;
+/// Where the file goes on behind the `ID3v2` tags at `start`.
+pub(super) fn behind_tags(input: &mut Input, mut start: u64) -> Result<u64, MediaError> {
     for _ in 0..MAX_TAGS {
         let &[b'I', b'D', b'3', _, _, flags, a, b, c, d] = input.available(start, 10)? else {
             break;

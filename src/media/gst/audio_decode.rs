@@ -1,7 +1,8 @@
-//! One sound track of a file as 48 kHz stereo, sample by sample from any source time on: decoding
+//! One sound track of a file as stereo at its own sample rate, sample by sample from any source time on: decoding
 //! begins a few packets before, what is not heard is silent.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError};
 use std::time::{Duration, Instant};
@@ -13,7 +14,8 @@ use gstreamer_audio as gst_audio;
 use gstreamer_audio::AudioChannelPosition as Position;
 
 use super::super::MediaError;
-use super::super::container::{Codec, Description, Detail, Role};
+use super::super::container::{Clock, Codec, Description, Detail, Packet, Role};
+use super::super::sound::joint::Joint;
 use super::super::sound::{self, Fold, Piece, SoundStream, Stereo};
 use super::bus::Running;
 use super::init::element;
@@ -28,22 +30,26 @@ use super::sounds::decoder;
 const AHEAD: u32 = 64;
 /// How often a wait looks for errors.
 const LOOK: gst::ClockTime = gst::ClockTime::from_mseconds(200);
-/// Times in containers are rounded and jitter; only more than this (40 ms) is a gap or an overlap, or
+/// Times in containers are rounded and jitter; only more than this many nanoseconds is a gap or an overlap, or
 /// three quarters of a packet, so that a lost packet does not move what follows it.
-const JITTER: i64 = 1_920;
-/// At least so much (8 ms), however short packets are.
-const LEAST_JITTER: i64 = 384;
+const JITTER: i64 = 40_000_000;
+/// At least so much, however short packets are.
+const LEAST_JITTER: i64 = 8_000_000;
 
-/// Sound that ends earlier than its packets by no more than this (50 ms) has lost nothing that was
+/// Sound that ends earlier than its packets by no more than this many nanoseconds has lost nothing that was
 /// meant to be heard.
-const ENDING: i64 = 2_400;
+const ENDING: i64 = 50_000_000;
 
 /// Reads one track forward.
 pub(super) struct AudioReader {
     file: PathBuf,
     opened: Arc<Opened>,
     track: usize,
+    clock: Clock,
     pieces: VecDeque<Piece>,
+    /// The coming positions at which one piece or concatenated file follows another.
+    joints: VecDeque<i64>,
+    joint: Joint,
     stall: Duration,
     /// The first sample that was wanted.
     from: i64,
@@ -69,13 +75,25 @@ struct Decoding {
     position: Option<i64>,
     /// Stretches without sound between decoded packets.
     gaps: Vec<(i64, i64)>,
+    clock: Clock,
     /// Samples that a gap is longer than.
     jitter: i64,
     has_ended: bool,
 }
 
 impl AudioReader {
-    /// Opens track `track` of a file; the first sample wanted is `from`, at 48 kHz.
+    /// The sample rate at which a track is read, and the samples of that rate that have audio.
+    pub(super) fn extent(file: &Path, track: usize) -> Result<(u32, Range<i64>), MediaError> {
+        let opened = Opened::of(file)?;
+        let (rate, pieces) = pieces_of(&opened, track)?;
+        let ends = pieces.first().zip(pieces.last());
+        Ok((
+            rate,
+            ends.map_or(0..0, |(first, last)| first.start.max(0)..last.end),
+        ))
+    }
+
+    /// Opens track `track` of a file; the first sample wanted is `from`, at the rate of [`Self::extent`].
     pub(super) fn open(
         file: &Path,
         track: usize,
@@ -84,26 +102,58 @@ impl AudioReader {
     ) -> Result<Self, MediaError> {
         let opened = Opened::of(file)?;
         let at = i64::try_from(from).unwrap_or(i64::MAX);
-        let described = opened
-            .contents
-            .tracks
-            .get(track)
-            .ok_or_else(|| MediaError::Engine(format!("track {track} not found")))?;
-        let pieces = sound::pieces(described, opened.origin)
-            .into_iter()
-            .filter(|piece| piece.end > at)
-            .collect();
+        let (rate, mut pieces) = pieces_of(&opened, track)?;
+        pieces.retain(|piece| piece.end > at);
         Ok(Self {
             file: file.to_owned(),
             opened,
             track,
-            pieces,
+            clock: Clock::hertz(rate),
+            pieces: pieces.into(),
+            joints: VecDeque::new(),
+            joint: Joint::default(),
             stall,
             from: at,
             at,
             decoding: None,
             lost: Vec::new(),
         })
+    }
+
+    /// Queues the joints within `piece`, and the one at its end.
+    fn find_joints(&mut self, piece: Piece) {
+        if let Some(track) = self.opened.contents.tracks.get(self.track) {
+            let position = |packet: &Packet| {
+                let nanos = track.clock.nanos(packet.pts).saturating_sub(piece.media);
+                piece.start.saturating_add(self.clock.ticks_in(nanos))
+            };
+            let packets = &track.packets[track
+                .packets
+                .partition_point(|packet| position(packet) <= self.at)..];
+            let within = packets
+                .iter()
+                .take_while(|packet| position(packet) < piece.end);
+            self.joints
+                .extend(within.filter(|packet| packet.flags.is_break).map(position));
+        }
+        let next = self.pieces.get(1).map(|next| next.start);
+        self.joints.extend(next.filter(|start| *start == piece.end));
+    }
+
+    /// Smooths the joints in `out`, which starts at `position`.
+    fn smooth(&mut self, mut position: i64, mut out: &mut [Stereo]) {
+        while let Some(&joint) = self.joints.front() {
+            let offset = usize::try_from(joint.saturating_sub(position)).unwrap_or(0);
+            if offset >= out.len() {
+                break;
+            }
+            let (before, after) = out.split_at_mut(offset);
+            self.joint.smooth(before);
+            self.joint.start(after);
+            self.joints.pop_front();
+            (position, out) = (position.max(joint), after);
+        }
+        self.joint.smooth(out);
     }
 
     /// Whether the file has packets for the middle of a gap: what is missing there was lost in
@@ -113,7 +163,7 @@ impl AudioReader {
             return false;
         };
         let middle = from.midpoint(to) - piece.start;
-        let media = piece.media.saturating_add(nanos_in(middle));
+        let media = piece.media.saturating_add(self.clock.nanos(middle));
         let packets = &track.packets;
         let next = packets.partition_point(|packet| track.clock.nanos(packet.pts) <= media);
         let covering = next.checked_sub(1).and_then(|at| packets.get(at));
@@ -132,15 +182,17 @@ impl AudioReader {
             .tracks
             .get(self.track)
             .ok_or_else(|| MediaError::Engine("track not found".into()))?;
-        let media = piece.media.saturating_add(nanos_in(self.at - piece.start));
+        let media = piece
+            .media
+            .saturating_add(self.clock.nanos(self.at - piece.start));
         let from = sound::entry(track, media);
         let description = track.description(from).ok_or_else(|| {
             MediaError::Invalid("the audio track has no sample description".into())
         })?;
         let length = track.packets.get(from).map_or(0, |packet| packet.duration);
-        let jitter = match samples_in(track.clock.nanos(length.into())) {
+        let jitter = match track.clock.nanos(length.into()) {
             0 => JITTER,
-            samples => (samples * 3 / 4).clamp(LEAST_JITTER, JITTER),
+            nanos => (nanos / 4 * 3).clamp(LEAST_JITTER, JITTER),
         };
         let decoder = decoder(description)?;
         let fault = Fault::default();
@@ -160,6 +212,7 @@ impl AudioReader {
             .field("layout", "interleaved")
             .build();
         set(&float, "caps", format)?;
+        // It passes the samples through, unless the rate changes within the track.
         let resample = element("audioresample")?;
         set(&resample, "quality", 10_i32)?;
         let sink = gst_app::AppSink::builder()
@@ -170,7 +223,7 @@ impl AudioReader {
                 &gst::Caps::builder("audio/x-raw")
                     .field("format", "F32LE")
                     .field("layout", "interleaved")
-                    .field("rate", i32::try_from(SOUND_RATE).unwrap_or(i32::MAX))
+                    .field("rate", i32::try_from(self.clock.ticks).unwrap_or(i32::MAX))
                     .build(),
             )
             .build();
@@ -194,7 +247,8 @@ impl AudioReader {
             ready_at: self.at,
             position: None,
             gaps: Vec::new(),
-            jitter,
+            clock: self.clock,
+            jitter: self.clock.ticks_in(jitter),
             has_ended: false,
         })
     }
@@ -203,13 +257,14 @@ impl AudioReader {
 impl SoundStream for AudioReader {
     fn read(&mut self, out: &mut [Stereo]) -> Result<(), MediaError> {
         out.fill([0.0; 2]);
+        let start = self.at;
         let end = self
             .at
             .saturating_add(i64::try_from(out.len()).unwrap_or(i64::MAX));
         while self.at < end {
             let Some(&piece) = self.pieces.front() else {
                 self.at = end;
-                return Ok(());
+                break;
             };
             if piece.end <= self.at {
                 self.pieces.pop_front();
@@ -223,6 +278,7 @@ impl SoundStream for AudioReader {
             }
             if self.decoding.is_none() {
                 self.decoding = Some(self.begin(piece)?);
+                self.find_joints(piece);
             }
             let Some(decoding) = &mut self.decoding else {
                 continue;
@@ -236,7 +292,7 @@ impl SoundStream for AudioReader {
             self.at += i64::try_from(done).unwrap_or(0);
             if done == 0 {
                 // The piece's sound has ended before it.
-                if last - self.at > ENDING {
+                if self.clock.nanos(last - self.at) > ENDING {
                     gaps.push((self.at, last));
                 }
                 self.at = last;
@@ -247,6 +303,7 @@ impl SoundStream for AudioReader {
             let lost: Vec<(i64, i64)> = lost.collect();
             self.lost.extend(lost);
         }
+        self.smooth(start, out);
         Ok(())
     }
 
@@ -391,12 +448,12 @@ impl Decoding {
             .chunks_exact(channels)
             .map(|sample| fold.apply(sample))
             .collect();
-        let stated = buffer
-            .pts()
-            .map(|time| self.piece.start + samples_in(media_time(time) - self.piece.media));
+        let stated = buffer.pts().map(|time| {
+            self.piece.start + self.clock.ticks_in(media_time(time) - self.piece.media)
+        });
         let start = match (stated, self.position) {
             (Some(stated), Some(expected))
-                if (-JITTER..=self.jitter).contains(&(stated - expected)) =>
+                if (-self.clock.ticks_in(JITTER)..=self.jitter).contains(&(stated - expected)) =>
             {
                 expected
             }
@@ -429,16 +486,23 @@ impl Decoding {
 /// Silence that is held in memory at once; longer gaps are ends of damaged files.
 const MAX_GAP: usize = 48_000 * 60;
 
-/// Nanoseconds in samples, rounded to nearest.
-fn samples_in(nanos: i64) -> i64 {
-    let scaled = i128::from(nanos) * i128::from(SOUND_RATE);
-    i64::try_from((scaled + 500_000_000).div_euclid(1_000_000_000)).unwrap_or(i64::MAX)
-}
-
-/// Samples in nanoseconds, rounded down.
-fn nanos_in(samples: i64) -> i64 {
-    let scaled = i128::from(samples) * 1_000_000_000;
-    i64::try_from(scaled.div_euclid(i128::from(SOUND_RATE))).unwrap_or(i64::MAX)
+/// The rate at which a track is read, and its pieces at that rate.
+fn pieces_of(opened: &Opened, track: usize) -> Result<(u32, Vec<Piece>), MediaError> {
+    let missing = || MediaError::Engine(format!("track {track} not found"));
+    let track = opened.contents.tracks.get(track).ok_or_else(missing)?;
+    let decoded_rate = |description: &Description| match (&description.codec, &description.detail) {
+        (Codec::Opus, _) | (_, Detail::Video(_) | Detail::None) => SOUND_RATE,
+        // SBR, which need not be declared, doubles the rate.
+        (Codec::Aac | Codec::AacAdts, Detail::Audio(format)) if format.sample_rate <= 24_000 => {
+            2 * format.sample_rate
+        }
+        (_, Detail::Audio(format)) => format.sample_rate,
+    };
+    let rate = track.descriptions.iter().map(decoded_rate).max();
+    let rate = rate
+        .filter(|rate| (8_000..=192_000).contains(rate))
+        .unwrap_or(SOUND_RATE);
+    Ok((rate, sound::pieces_at(track, opened.origin, rate.into())))
 }
 
 fn fold_of(info: &gst_audio::AudioInfo) -> Fold {

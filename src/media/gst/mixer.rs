@@ -1,14 +1,17 @@
 //! The timeline's sound before it is encoded: decode, place, fade, duck, sum, limit.
 
+use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use framelane_model::timeline::SAMPLE_RATE;
 use num_rational::Ratio;
 
 use super::super::sound::automation::{Ducker, WINDOW, apply_volume, levels};
 use super::super::sound::{Limiter, Part, SoundStream, Stereo, Stretch, amplitude};
 use super::super::{Course, DamagedClip, MediaError, MixClip, MixPlan, MixReport};
 use super::audio_decode::AudioReader;
+use super::resample::Resampled;
 
 /// Samples mixed at a time: 100 ms.
 pub(super) const BLOCK: u64 = 4_800;
@@ -213,15 +216,68 @@ fn open<'a>(
     let file = files.get(clip.source).ok_or_else(|| {
         MediaError::Engine(format!("a clip references unknown source {}", clip.source))
     })?;
-    let open = move || AudioReader::open(file, clip.track, clip.source_start, stall);
-    let Some(course) = clip.course else {
-        return Ok(Box::new(open()?));
+    let (rate, audible) = AudioReader::extent(file, clip.track)?;
+    let decode = move |from| AudioReader::open(file, clip.track, from, stall);
+    let stream: Stream<'a> = match clip.course.filter(|course| course.repeats) {
+        // It loops before it is resampled, where a seamless file has a whole number of samples.
+        Some(course) => {
+            let first = Ratio::new(
+                i128::from(clip.source_start) * i128::from(rate),
+                SAMPLE_RATE.into(),
+            )
+            .round();
+            let (trimmed, rest) = (
+                course.length.ratio() * i128::from(rate),
+                -first + i128::from(audible.end),
+            );
+            // The probe rounds a file's end to 48 kHz.
+            let error = Ratio::new(rate.into(), i128::from(SAMPLE_RATE));
+            let is_whole = rate != SAMPLE_RATE && (rest - error..=rest + error).contains(&trimmed);
+            let first = u64::try_from(first.to_integer()).unwrap_or(0);
+            let part = Part::of_samples(
+                move || decode(first),
+                if is_whole { rest } else { trimmed },
+                true,
+            );
+            resampled(|_| Ok(part), rate, 0..i64::MAX, 0)?
+        }
+        None => resampled(decode, rate, audible, clip.source_start)?,
     };
-    let part = Part::new(open, course.length, course.repeats);
-    if course.speed == Course::OWN_SPEED {
-        return Ok(Box::new(part));
-    }
+    let Some(course) = clip
+        .course
+        .filter(|course| course.speed != Course::OWN_SPEED)
+    else {
+        return Ok(stream);
+    };
     let speed = Ratio::new(course.speed.into(), Course::OWN_SPEED.into());
-    let length = (!course.repeats).then_some(course.length);
-    Ok(Box::new(Stretch::new(part, speed, length)))
+    if course.repeats {
+        return Ok(Box::new(Stretch::new(stream, speed, None)));
+    }
+    // Stretching reads ahead, but not beyond the out point.
+    let mut stream = Some(stream);
+    let once = move || {
+        stream
+            .take()
+            .ok_or_else(|| MediaError::Engine("an audio stream was opened twice".into()))
+    };
+    Ok(Box::new(Stretch::new(
+        Part::new(once, course.length, false),
+        speed,
+        Some(course.length),
+    )))
+}
+
+type Stream<'a> = Box<dyn SoundStream + 'a>;
+
+/// What `open` opens, at 48 kHz from sample `from` on.
+fn resampled<'a, S: SoundStream + 'a>(
+    open: impl FnOnce(u64) -> Result<S, MediaError>,
+    rate: u32,
+    audible: Range<i64>,
+    from: u64,
+) -> Result<Stream<'a>, MediaError> {
+    Ok(match rate {
+        SAMPLE_RATE => Box::new(open(from)?),
+        _ => Box::new(Resampled::new(open, rate, audible, from)?),
+    })
 }

@@ -23,6 +23,7 @@ mod pictures;
 mod plugins;
 mod probe;
 mod property;
+mod resample;
 mod scratch;
 mod selected;
 mod sound_writer;

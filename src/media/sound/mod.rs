@@ -5,6 +5,7 @@
 pub(crate) mod automation;
 mod envelope;
 mod fold;
+pub(crate) mod joint;
 mod limiter;
 #[cfg(feature = "gst")]
 pub(crate) mod loudness;
@@ -20,6 +21,8 @@ pub use envelope::amplitude;
 pub use fold::{Fold, Speaker};
 pub use limiter::Limiter;
 pub use part::Part;
+#[cfg(feature = "gst")]
+pub(crate) use pieces::pieces_at;
 pub use pieces::{MOST_CHANGES, Piece, audible, entry, packet_ticks, pieces, unread_speed};
 pub use stretch::Stretch;
 
@@ -39,4 +42,14 @@ pub trait SoundStream {
     /// What could not be decoded since this was asked last: samples of this stream, from one to before
     /// another.
     fn take_lost(&mut self) -> Vec<(u64, u64)>;
+}
+
+impl<S: SoundStream + ?Sized> SoundStream for Box<S> {
+    fn read(&mut self, out: &mut [Stereo]) -> Result<(), MediaError> {
+        (**self).read(out)
+    }
+
+    fn take_lost(&mut self) -> Vec<(u64, u64)> {
+        (**self).take_lost()
+    }
 }

@@ -3,22 +3,18 @@
 use num_rational::Ratio;
 
 use super::super::MediaError;
+use super::joint::{Joint, NEAR};
 use super::{SoundStream, Stereo};
 use framelane_model::composition::time::MediaTime;
 use framelane_model::timeline::SAMPLE_RATE;
 
 /// Parts of at most so many samples are kept when they repeat: 2 s. Longer ones are decoded again.
 const KEPT: usize = 96_000;
-/// Samples on each side of a joint that tell how steep the sound is there.
-const NEAR: usize = 32;
-/// Samples in which a step at a joint is worn off: 5 ms.
-const WEAR: usize = 240;
 
 /// A part of a source. Behind its end it is silent, or begins again.
 ///
 /// Each round begins at the sample nearest to its time, so that sound and pictures of a loop never drift
-/// apart. A step at a joint that is steeper than the sound around it would click: it is added to the new
-/// round and worn off. Sound that was cut to repeat is joined as it is.
+/// apart. A step between two rounds is smoothed.
 pub struct Part<S, Open> {
     open: Open,
     /// Its length in samples.
@@ -34,10 +30,7 @@ pub struct Part<S, Open> {
     at: u64,
     /// The first samples of the part.
     head: Vec<Stereo>,
-    /// The last samples that were read.
-    tail: Vec<Stereo>,
-    /// What the round before ended above where this one begins.
-    step: Stereo,
+    joint: Joint,
     lost: Vec<(u64, u64)>,
 }
 
@@ -53,7 +46,11 @@ impl<S, Open> std::fmt::Debug for Part<S, Open> {
 impl<S: SoundStream, Open: FnMut() -> Result<S, MediaError>> Part<S, Open> {
     /// The first `length` of what `open` opens, at least one sample.
     pub fn new(open: Open, length: MediaTime, repeats: bool) -> Self {
-        let length = length.ratio() * Ratio::from_integer(i128::from(SAMPLE_RATE));
+        Self::of_samples(open, length.ratio() * i128::from(SAMPLE_RATE), repeats)
+    }
+
+    /// As [`Self::new`], with a length in samples of any rate.
+    pub(crate) fn of_samples(open: Open, length: Ratio<i128>, repeats: bool) -> Self {
         let length = length.max(Ratio::from_integer(1));
         let is_short = length <= Ratio::from_integer(KEPT as i128);
         Self {
@@ -67,8 +64,7 @@ impl<S: SoundStream, Open: FnMut() -> Result<S, MediaError>> Part<S, Open> {
             end: begin_of(1, length),
             at: 0,
             head: Vec::new(),
-            tail: Vec::new(),
-            step: [0.0; 2],
+            joint: Joint::default(),
             lost: Vec::new(),
         }
     }
@@ -78,7 +74,7 @@ impl<S: SoundStream, Open: FnMut() -> Result<S, MediaError>> Part<S, Open> {
         self.begin = self.end;
         self.end = begin_of(self.round + 1, self.length);
         self.source = None;
-        self.step = [0, 1].map(|side| step(&self.tail, &self.head, side));
+        self.joint.start(&self.head);
     }
 
     /// The next samples of the round, which has so many left.
@@ -103,7 +99,7 @@ impl<S: SoundStream, Open: FnMut() -> Result<S, MediaError>> Part<S, Open> {
         }
         // A source may end within the last sample of the part, which is then not there.
         let whole = usize::try_from(self.length.to_integer()).unwrap_or(usize::MAX);
-        let mut last = self.tail.last().copied().unwrap_or_default();
+        let mut last = self.joint.last();
         for (place, sample) in (from..).zip(out.iter_mut()) {
             if place >= whole {
                 *sample = last;
@@ -117,19 +113,7 @@ impl<S: SoundStream, Open: FnMut() -> Result<S, MediaError>> Part<S, Open> {
                 kept.extend_from_slice(out);
             }
         }
-        for (sample, place) in out.iter_mut().zip(from..WEAR) {
-            let left = worn(place);
-            for (value, step) in sample.iter_mut().zip(self.step) {
-                // Adding nothing keeps a copy bit by bit.
-                if step != 0.0 {
-                    *value += step * left;
-                }
-            }
-        }
-        self.tail
-            .extend_from_slice(out.get(out.len().saturating_sub(NEAR)..).unwrap_or(out));
-        let old = self.tail.len().saturating_sub(NEAR);
-        self.tail.drain(..old);
+        self.joint.smooth(out);
         Ok(())
     }
 }
@@ -165,40 +149,9 @@ fn begin_of(round: i128, length: Ratio<i128>) -> u64 {
     u64::try_from(begin).unwrap_or(u64::MAX)
 }
 
-/// By how much `tail` ends above the begin of `head`, on one side; nothing where the sound itself is as
-/// steep near there.
-fn step(tail: &[Stereo], head: &[Stereo], side: usize) -> f32 {
-    let (Some(last), Some(first)) = (tail.last(), head.first()) else {
-        return 0.0;
-    };
-    let steepness = |samples: &[Stereo]| {
-        let steps = samples
-            .windows(2)
-            .map(|two| (two[1][side] - two[0][side]).abs());
-        steps.fold(0.0, f32::max)
-    };
-    let step = last[side] - first[side];
-    if step.abs() > steepness(tail).max(steepness(head)) {
-        step
-    } else {
-        0.0
-    }
-}
-
-/// What is left of a step `place` samples behind it: half a wave of a cosine.
-fn worn(place: usize) -> f32 {
-    let part = |count: usize| u16::try_from(count).map_or(1.0, f64::from);
-    let turn = std::f64::consts::PI * part(place) / part(WEAR);
-    #[expect(
-        clippy::cast_possible_truncation,
-        reason = "samples are single precision"
-    )]
-    let left = (0.5 + 0.5 * libm::cos(turn)) as f32;
-    left
-}
-
 #[cfg(test)]
 mod tests {
+    use super::super::joint::WEAR;
     use super::super::testing::{Made, heard, tone};
     use super::*;
 

@@ -31,13 +31,19 @@ pub struct Piece {
 /// The pieces of a track in order, each of one format; `origin` is the file's time 0.
 #[must_use]
 pub fn pieces(track: &Track, origin: Moment) -> Vec<Piece> {
+    pieces_at(track, origin, RATE)
+}
+
+/// As [`pieces`], in samples of `rate`.
+pub(crate) fn pieces_at(track: &Track, origin: Moment, rate: i128) -> Vec<Piece> {
+    let samples = |nanos| samples(nanos, rate);
     let changes: Vec<i64> = track
         .changes()
         .take(MOST_CHANGES)
         .filter_map(|index| track.packets.get(index))
         .map(|packet| narrow(nanos_of(i128::from(packet.pts), track.clock)))
         .collect();
-    let whole = played(track, origin);
+    let whole = played(track, origin, rate);
     if changes.is_empty() {
         return whole;
     }
@@ -64,7 +70,8 @@ pub fn pieces(track: &Track, origin: Moment) -> Vec<Piece> {
 }
 
 /// What is heard by the edits or, without them, by the track's times.
-fn played(track: &Track, origin: Moment) -> Vec<Piece> {
+fn played(track: &Track, origin: Moment, rate: i128) -> Vec<Piece> {
+    let samples = |nanos| samples(nanos, rate);
     let Some(bounds) = media_bounds(track) else {
         return Vec::new();
     };
@@ -225,7 +232,11 @@ pub fn entry(track: &Track, media: i64) -> usize {
         }
     };
     let differs = |index: &usize| track.description(*index) != track.description(covering);
-    let other = (first..covering).rev().find(differs);
+    // An encoder started afresh at a break.
+    let restarts = |index: &usize| packets[index + 1].flags.is_break;
+    let other = (first..covering)
+        .rev()
+        .find(|index| differs(index) || restarts(index));
     other.map_or(first, |other| other + 1)
 }
 
@@ -244,7 +255,6 @@ fn preroll(codec: Option<&Codec>) -> Preroll {
         // RFC 7845 §4.6, and as much again.
         Some(Codec::Opus) => Preroll::Time(Duration::from_millis(160)),
         Some(Codec::Vorbis | Codec::Ac3 | Codec::Eac3 | Codec::Mp2) => Preroll::Packets(3),
-        // The resampler's own memory.
         _ => Preroll::Packets(1),
     }
 }
@@ -253,9 +263,9 @@ fn nanos_of(ticks: i128, clock: Clock) -> i128 {
     (ticks * i128::from(clock.seconds) * NANOS).div_euclid(i128::from(clock.ticks.max(1)))
 }
 
-/// Nanoseconds as samples of 48 kHz, rounded to nearest.
-fn samples(nanos: i128) -> i64 {
-    narrow((nanos * RATE + NANOS / 2).div_euclid(NANOS))
+/// Nanoseconds as samples, rounded to nearest.
+fn samples(nanos: i128, rate: i128) -> i64 {
+    narrow((nanos * rate + NANOS / 2).div_euclid(NANOS))
 }
 
 fn narrow(value: i128) -> i64 {

@@ -4,6 +4,7 @@ mod frame;
 
 pub(super) use frame::{Frame, StreamInfo};
 
+use super::chain::{self, Link};
 use super::riff::layout;
 use super::wav::track;
 use super::{
@@ -20,8 +21,7 @@ const WINDOW: u64 = 256 * 1024;
 const MAX_FRAME: u64 = 16 * 1024 * 1024;
 
 /// Takes the file apart; `start` is where its marker stands.
-pub(super) fn read(input: &mut Input, start: u64) -> Result<Contents, MediaError> {
-    let length = input.length();
+pub(super) fn read(input: &mut Input, start: u64) -> Result<Link, MediaError> {
     let mut at = start + 4;
     let (mut config, mut roles) = (Vec::new(), None);
     for _ in 0..MAX_BLOCKS {
@@ -40,7 +40,10 @@ pub(super) fn read(input: &mut Input, start: u64) -> Result<Contents, MediaError
     let info = StreamInfo::read(&config)
         .ok_or_else(|| MediaError::Invalid("missing FLAC STREAMINFO block".into()))?;
     let mut findings = Vec::new();
-    let packets = frames(input, at, length, &info, &mut findings)?;
+    let is_header = |head: &[u8]| matches!(head, b"fLaC\0\0\0\x22" | b"fLaC\x80\0\0\x22");
+    let next = chain::find(input, at, (b'f', 8), is_header)?;
+    let end = next.unwrap_or(input.length());
+    let packets = frames(input, at, end, &info, &mut findings)?;
     if packets.is_empty() {
         return Err(MediaError::Invalid("no FLAC frame found".into()));
     }
@@ -59,11 +62,12 @@ pub(super) fn read(input: &mut Input, start: u64) -> Result<Contents, MediaError
         ..AudioFormat::default()
     };
     let tail = if declared > 0 { tail } else { 0 };
-    Ok(Contents {
+    let contents = Contents {
         container: Container::Flac,
         tracks: vec![track(Codec::Flac, config, format, packets, tail)],
         findings,
-    })
+    };
+    Ok((contents, next))
 }
 
 /// Every frame between `start` and `end`.

@@ -6,6 +6,8 @@ mod info;
 
 pub(super) use header::Header;
 
+use super::chain::{self, Link};
+use super::sniff;
 use super::wav::track;
 use super::{
     AudioFormat, Codec, Container, Contents, Finding, Input, MAX_PACKETS, Packet, PacketFlags,
@@ -27,6 +29,11 @@ pub(super) fn read(input: &mut Input, start: u64) -> Result<Contents, MediaError
 
 /// The frames between `start` and `end`.
 pub(super) fn read_range(input: &mut Input, start: u64, end: u64) -> Result<Contents, MediaError> {
+    chain::read(input, start, |input, start| read_link(input, start, end))
+}
+
+/// The frames from `start` up to the next concatenated file: tags, an info frame, or another format.
+fn read_link(input: &mut Input, start: u64, end: u64) -> Result<Link, MediaError> {
     let none = || MediaError::Invalid("no MPEG audio frame found".into());
     let Some((mut at, first)) = next_frame(input, start, end.min(start + SEARCH), None)? else {
         return Err(none());
@@ -38,13 +45,25 @@ pub(super) fn read_range(input: &mut Input, start: u64, end: u64) -> Result<Cont
         at += u64::from(first.size);
     }
     let mut packets: Vec<Packet> = Vec::new();
-    let mut time = 0_i64;
+    let (mut time, mut next_link) = (0_i64, None);
     while at < end {
         let bytes: [u8; 4] = match input.available(at, 4)?.try_into() {
             Ok(bytes) => bytes,
             Err(_) => break,
         };
         let header = Header::read(bytes).filter(|header| header.is_like(&first));
+        next_link = match &header {
+            Some(header) => info::read(header, input.available(at, 256)?).map(|_| at),
+            None => {
+                let has_tag = bytes.starts_with(b"TAG");
+                let after = sniff::behind_tags(input, at + if has_tag { 128 } else { 0 })?;
+                next_frame(input, after, end.min(after + 4), None)?.map(|_| after)
+            }
+        }
+        .filter(|_| !packets.is_empty());
+        if next_link.is_some() {
+            break;
+        }
         let Some(header) = header else {
             match next_frame(input, at + 1, end, Some(&first))? {
                 Some((next, _)) => {
@@ -109,11 +128,12 @@ pub(super) fn read_range(input: &mut Input, start: u64, end: u64) -> Result<Cont
             packet.dts -= shift;
         }
     }
-    Ok(Contents {
+    let contents = Contents {
         container: Container::Mp3,
         tracks: vec![track],
         findings,
-    })
+    };
+    Ok((contents, next_link))
 }
 
 /// The next place where a frame begins that another follows.

@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 
 use stream::Stream;
 
+use super::chain::Link;
 use super::{Container, Contents, Finding, Input, MAX_TRACKS};
 use crate::MediaError;
 
@@ -66,13 +67,13 @@ impl Page {
     }
 }
 
-/// Takes the file apart.
-pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
+/// Takes the link of a chain at `start` apart.
+pub(super) fn read(input: &mut Input, start: u64) -> Result<Link, MediaError> {
     let length = input.length();
     let mut streams: BTreeMap<u32, Stream> = BTreeMap::new();
     let mut order: Vec<u32> = Vec::new();
     let mut findings = Vec::new();
-    let (mut at, mut has_sound, mut is_chained) = (0, false, false);
+    let (mut at, mut is_past_first_pages, mut next_link) = (start, false, None);
     while at < length {
         let Some(page) = Page::read(input, at)? else {
             let Some(next) = next_page(input, at + 1)? else {
@@ -112,13 +113,12 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
             findings.push(Finding::Truncated);
             break;
         }
+        if page.flags & Page::FIRST != 0 && is_past_first_pages {
+            next_link = Some(at);
+            break;
+        }
         at = end;
         if page.flags & Page::FIRST != 0 && !streams.contains_key(&page.serial) {
-            if has_sound {
-                // A second link of a chain.
-                is_chained = true;
-                continue;
-            }
             if streams.len() >= MAX_TRACKS {
                 return Err(MediaError::Limit(format!("more than {MAX_TRACKS} streams")));
             }
@@ -135,16 +135,7 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
             });
         }
         stream.page(input, &page)?;
-        has_sound |= stream.has_packets();
-    }
-    if is_chained {
-        findings.push(Finding::Damaged {
-            at: order
-                .first()
-                .and_then(|serial| streams.get(serial))
-                .map_or(0, Stream::nanos),
-            what: "chained Ogg streams after the first are ignored".into(),
-        });
+        is_past_first_pages |= page.flags & Page::FIRST == 0;
     }
     let tracks = order
         .iter()
@@ -152,11 +143,12 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
         .zip(1..)
         .filter_map(|(stream, id)| stream.finish(id))
         .collect();
-    Ok(Contents {
+    let contents = Contents {
         container: Container::Ogg,
         tracks,
         findings,
-    })
+    };
+    Ok((contents, next_link))
 }
 
 fn next_page(input: &mut Input, from: u64) -> Result<Option<u64>, MediaError> {

@@ -34,10 +34,6 @@ pub(super) struct Stream {
 }
 
 impl Stream {
-    pub(super) fn has_packets(&self) -> bool {
-        !self.packets.is_empty()
-    }
-
     /// Where the stream is, in nanoseconds.
     pub(super) fn nanos(&self) -> i64 {
         self.mapping

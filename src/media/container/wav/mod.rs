@@ -1,5 +1,6 @@
 //! RIFF WAVE files, RF64 and BW64 too.
 
+use super::chain::{self, Link};
 use super::riff::{WaveFormat, u32_at};
 use super::{
     AudioFormat, Clock, Codec, Container, Contents, Description, Detail, Finding, Input,
@@ -12,10 +13,10 @@ const FRAMES: u64 = 4096;
 /// Chunks that are looked at.
 const MAX_CHUNKS: usize = 100_000;
 
-/// Takes the file apart.
-pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
+/// Takes the file at `offset` apart.
+pub(super) fn read(input: &mut Input, offset: u64) -> Result<Link, MediaError> {
     let length = input.length();
-    let mut at = 12;
+    let mut at = offset + 12;
     let (mut format, mut data, mut declared, mut wide) = (None, None, None, None);
     for _ in 0..MAX_CHUNKS {
         let head = input.available(at, 8)?;
@@ -50,8 +51,22 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
     let format = format.ok_or_else(|| MediaError::Invalid("missing WAV `fmt` chunk".into()))?;
     let (start, size) =
         data.ok_or_else(|| MediaError::Invalid("missing WAV `data` chunk".into()))?;
-    let end = start.saturating_add(size).min(length);
-    let is_cut = start.saturating_add(size) > length && size < 0xffff_ff00 && size != length;
+    // A length that is unknown or wrong is that up to the next file's header.
+    let declared_end = start.saturating_add(size);
+    let from = if declared_end > length {
+        start
+    } else {
+        declared_end
+    };
+    let next = chain::find(input, from, (b'R', 12), |head| {
+        head.starts_with(b"RIFF") && head.ends_with(b"WAVE")
+    })?;
+    let end = declared_end.min(next.unwrap_or(length));
+    // Streaming writers declare the largest length, signed or unsigned.
+    let is_cut = declared_end > length
+        && !(0x7fff_0000..=0x8000_0000).contains(&size)
+        && size < 0xffff_ff00
+        && size != length;
     let (codec, config) = match format.codec() {
         // Packets of those are of no fixed size, and the file does not state where each begins.
         (codec @ (Codec::Aac | Codec::AacAdts | Codec::Ac3 | Codec::Flac), _) => {
@@ -70,7 +85,7 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
     if codec == Codec::Mp3 || codec == Codec::Mp2 {
         let mut contents = super::mp3::read_range(input, start, end)?;
         contents.container = Container::Wav;
-        return Ok(contents);
+        return Ok((contents, next));
     }
     let per_block = u64::from(described.block_samples);
     let block = u64::from(described.block_align);
@@ -85,7 +100,7 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
         }
         _ => 0,
     };
-    Ok(Contents {
+    let contents = Contents {
         container: Container::Wav,
         tracks: vec![track(codec, config, described, packets, tail)],
         findings: if is_cut {
@@ -93,7 +108,8 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
         } else {
             Vec::new()
         },
-    })
+    };
+    Ok((contents, next))
 }
 
 /// Packets of blocks of a constant size: several frames of uncompressed sound, or one block of

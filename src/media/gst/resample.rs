@@ -1,0 +1,251 @@
+//! Converts audio to 48 kHz with `audioresample`, which is driven without a pipeline.
+//!
+//! A resampler takes silence for what lies beyond its input, and so rings at a file's edges. The input is therefore
+//! extended by point reflection. Output sample positions are exact, wherever reading starts.
+
+use std::collections::VecDeque;
+use std::ops::Range;
+use std::sync::mpsc::{self, Receiver};
+
+use gstreamer as gst;
+use gstreamer::prelude::*;
+use num_rational::Ratio;
+
+use super::init::element;
+use super::moov::SOUND_RATE;
+use super::property::set;
+use crate::MediaError;
+use crate::sound::{SoundStream, Stereo};
+
+/// Input samples that the filter reaches to each side, at most.
+const MARGIN: i64 = 512;
+/// Input samples that are converted at a time.
+const CHUNK: i64 = 4096;
+/// Output samples by which rounding may make a clip longer than its source.
+const OVERRUN: i64 = 2;
+
+/// A stream of another sample rate, at 48 kHz.
+pub(super) struct Resampled<S> {
+    source: S,
+    converter: Converter,
+    /// Output samples per input sample.
+    ratio: Ratio<i128>,
+    /// The input positions that have audio, and the one at which `source` was opened.
+    audible: Range<i64>,
+    opened_at: i64,
+    /// Input from position `window_at` on, and the next position to convert.
+    window: Vec<Stereo>,
+    window_at: i64,
+    converted: i64,
+    /// Output from position `ready_at` on; the first position wanted, and the next.
+    ready: VecDeque<Stereo>,
+    ready_at: i64,
+    from: i64,
+    at: i64,
+}
+
+fn narrow(value: Ratio<i128>) -> i64 {
+    i64::try_from(value.round().to_integer()).unwrap_or(i64::MAX)
+}
+
+fn count(samples: i64) -> usize {
+    usize::try_from(samples).unwrap_or(0)
+}
+
+impl<S: SoundStream> Resampled<S> {
+    /// Reads from output position `from` on. `open` opens the source at an input position.
+    pub(super) fn new(
+        open: impl FnOnce(u64) -> Result<S, MediaError>,
+        rate: u32,
+        audible: Range<i64>,
+        from: u64,
+    ) -> Result<Self, MediaError> {
+        let ratio = Ratio::new(i128::from(SOUND_RATE), rate.into());
+        // Conversion starts where an input and an output sample coincide.
+        let earliest = ratio.recip() * i128::from(from) - i128::from(MARGIN);
+        let start = (earliest / ratio.denom()).floor() * ratio.denom();
+        let (converted, from) = (narrow(start), i64::try_from(from).unwrap_or(i64::MAX));
+        Ok(Self {
+            source: open(converted.max(0).unsigned_abs())?,
+            converter: Converter::new(rate)?,
+            ratio,
+            audible,
+            opened_at: converted.max(0),
+            window: Vec::new(),
+            window_at: converted.max(0),
+            converted,
+            ready: VecDeque::new(),
+            ready_at: narrow(start * ratio),
+            from,
+            at: from,
+        })
+    }
+
+    fn on_output(&self, position: i64) -> i64 {
+        narrow(self.ratio * i128::from(position))
+    }
+
+    fn extended(&self, position: i64) -> Stereo {
+        let at = |position: i64| {
+            let index = usize::try_from(position - self.window_at).ok();
+            index
+                .and_then(|index| self.window.get(index).copied())
+                .unwrap_or_default()
+        };
+        let inside = |position: i64| position.min(self.audible.end - 1).max(self.audible.start);
+        let edge = inside(position);
+        if edge == position {
+            at(position)
+        } else if (edge - position).abs() <= MARGIN {
+            let (pivot, mirrored) = (at(edge), at(inside(2 * edge - position)));
+            [0, 1].map(|side| 2.0 * pivot[side] - mirrored[side])
+        } else {
+            [0.0; 2]
+        }
+    }
+
+    fn convert_chunk(&mut self) -> Result<(), MediaError> {
+        let (end, filled) = (self.converted + CHUNK, self.window.len());
+        self.window.resize(
+            count(end + 2 * MARGIN - self.window_at).max(filled),
+            [0.0; 2],
+        );
+        self.source.read(&mut self.window[filled..])?;
+        let chunk: Vec<Stereo> = (self.converted..end)
+            .map(|position| self.extended(position))
+            .collect();
+        self.converter.convert(&chunk, &mut self.ready)?;
+        self.converted = end;
+        let stale = (end - 2 * MARGIN - 1 - self.window_at).max(0);
+        self.window.drain(..count(stale));
+        self.window_at += stale;
+        Ok(())
+    }
+}
+
+impl<S: SoundStream> SoundStream for Resampled<S> {
+    fn read(&mut self, out: &mut [Stereo]) -> Result<(), MediaError> {
+        let skipped = count(self.at - self.ready_at);
+        while self.ready.len() < skipped + out.len() {
+            self.convert_chunk()?;
+        }
+        let audible = self.on_output(self.audible.start)
+            ..self.on_output(self.audible.end).saturating_add(OVERRUN);
+        let samples = self.ready.drain(..skipped + out.len()).skip(skipped);
+        for (slot, sample) in out.iter_mut().zip(samples) {
+            *slot = if audible.contains(&self.at) {
+                sample
+            } else {
+                [0.0; 2]
+            };
+            self.at += 1;
+        }
+        self.ready_at = self.at;
+        Ok(())
+    }
+
+    fn take_lost(&mut self) -> Vec<(u64, u64)> {
+        let lost = self.source.take_lost().into_iter();
+        let here = |sample: u64| {
+            (self.on_output(self.opened_at.saturating_add_unsigned(sample)) - self.from)
+                .max(0)
+                .unsigned_abs()
+        };
+        lost.map(|(from, to)| (here(from), here(to))).collect()
+    }
+}
+
+struct Converter {
+    element: gst::Element,
+    input: gst::Pad,
+    /// Holds the link.
+    _output: gst::Pad,
+    buffers: Receiver<gst::Buffer>,
+}
+
+fn failed(cause: impl std::fmt::Display) -> MediaError {
+    MediaError::Engine(format!("failed to resample audio: {cause}"))
+}
+
+impl Converter {
+    fn new(rate: u32) -> Result<Self, MediaError> {
+        let caps = |rate: u32| {
+            let caps = gstreamer_audio::AudioCapsBuilder::new_interleaved()
+                .format(gstreamer_audio::AudioFormat::F32le);
+            caps.channels(2)
+                .channel_mask(3)
+                .rate(i32::try_from(rate).unwrap_or(i32::MAX))
+                .build()
+        };
+        let element = element("audioresample")?;
+        set(&element, "quality", 10_i32)?;
+        let pad = |name| {
+            element
+                .static_pad(name)
+                .ok_or_else(|| failed("a pad is missing"))
+        };
+        let (sender, buffers) = mpsc::channel();
+        let template = gst::PadTemplate::new(
+            "sink",
+            gst::PadDirection::Sink,
+            gst::PadPresence::Always,
+            &caps(SOUND_RATE),
+        );
+        let output = gst::Pad::builder_from_template(&template.map_err(failed)?)
+            .chain_function(move |_, _, buffer| {
+                sender
+                    .send(buffer)
+                    .map(|()| gst::FlowSuccess::Ok)
+                    .or(Err(gst::FlowError::Flushing))
+            })
+            .event_function(|_, _, _| true)
+            .build();
+        output.set_active(true).map_err(failed)?;
+        pad("src")?.link(&output).map_err(failed)?;
+        let converter = Self {
+            input: pad("sink")?,
+            element,
+            _output: output,
+            buffers,
+        };
+        converter
+            .element
+            .set_state(gst::State::Paused)
+            .map_err(failed)?;
+        let events = [
+            gst::event::StreamStart::new("audio"),
+            gst::event::Caps::new(&caps(rate)),
+            gst::event::Segment::new(&gst::FormattedSegment::<gst::ClockTime>::new()),
+        ];
+        let is_accepted = events
+            .into_iter()
+            .all(|event| converter.input.send_event(event));
+        is_accepted
+            .then_some(converter)
+            .ok_or_else(|| failed(format_args!("{rate} Hz is rejected")))
+    }
+
+    fn convert(&self, samples: &[Stereo], into: &mut VecDeque<Stereo>) -> Result<(), MediaError> {
+        let bytes: Vec<[u8; 4]> = samples
+            .as_flattened()
+            .iter()
+            .map(|sample| sample.to_le_bytes())
+            .collect();
+        self.input
+            .chain(gst::Buffer::from_mut_slice(bytes.into_flattened()))
+            .map_err(failed)?;
+        for buffer in self.buffers.try_iter() {
+            let bytes = buffer.map_readable().map_err(failed)?;
+            let pairs = bytes.as_chunks::<4>().0.as_chunks::<2>().0;
+            into.extend(pairs.iter().map(|pair| pair.map(f32::from_le_bytes)));
+        }
+        Ok(())
+    }
+}
+
+impl Drop for Converter {
+    fn drop(&mut self) {
+        // Nothing can be done about an element that does not stop.
+        let _ = self.element.set_state(gst::State::Null);
+    }
+}
