@@ -120,6 +120,8 @@ async fn fields_without_their_companion_are_reported() {
 async fn content_that_would_be_lost_is_reported() {
     let clip = |time: u8| json!({"type": "video", "source_url": "https://example.com/a.mp4", "time": time, "duration": 2});
     let logo = json!({"type": "image", "id": "logo", "source_url": "https://example.com/a.png", "duration": 4});
+    let label = |id: &str| json!({"type": "text", "id": id, "text": id, "text_align": "left", "duration": 1});
+    let row = json!({"elements": [label("a"), label("b")], "groups": [{"id": "g", "member_ids": ["a", "b"], "layout": {"direction": "row"}}]});
     let mut transparent = text(&json!({}));
     transparent["background_color"] = json!("#00000000");
     assert_warns(&[
@@ -133,6 +135,12 @@ async fn content_that_would_be_lost_is_reported() {
             "text_off_canvas elements[0]",
             "bottom",
         ),
+        (
+            text(&json!({"background": true, "x_padding": 130})),
+            "text_off_canvas elements[0]",
+            "padding",
+        ),
+        (row, "element_off_canvas elements[0]", "auto"),
         (
             json!({"elements": [clip(0), clip(2), logo]}),
             "element_hidden elements[2]",

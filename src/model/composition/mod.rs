@@ -24,7 +24,6 @@ mod values;
 pub use canonical::{body_digest, canonical_bytes};
 pub use capabilities::{Capabilities, FeatureList, capabilities};
 pub use captions::Caption;
-pub(crate) use check::is_off_canvas;
 pub use check::{validate, validate_import, validate_probe, validate_upload, validate_webhook};
 pub use contract::{
     Audio, BackgroundStyle, ChromaSettings, Clip, Common, Composition, ContentType, Counter,

@@ -125,7 +125,14 @@ fn end_bounds(element: &Element, length: Option<f64>) -> (f64, f64) {
 /// How far into its source a clip reads, as far as the request tells.
 fn requested_seconds(element: &Element) -> Option<f64> {
     let clip = element.clip()?;
-    let played = element.common().duration.map_or(1.0, MediaTime::as_f64) * clip.speed;
+    let common = element.common();
+    // A relative duration may turn out to be any.
+    let unknown = if common.relative_duration.is_some() {
+        1e6
+    } else {
+        1.0
+    };
+    let played = common.duration.map_or(unknown, MediaTime::as_f64) * clip.speed;
     Some(
         clip.out_point
             .map_or(clip.in_point.as_f64() + played, MediaTime::as_f64),
@@ -133,6 +140,30 @@ fn requested_seconds(element: &Element) -> Option<f64> {
 }
 
 impl Placeholder {
+    /// One for every source, each as long as its clips ask for.
+    pub(crate) fn for_all(composition: &Composition) -> Vec<Self> {
+        let of_use = |(index, used): (usize, SourceUse)| {
+            let users = || {
+                composition
+                    .elements
+                    .iter()
+                    .filter(|element| is_used_by(&used, element))
+            };
+            Self {
+                index,
+                kind: used.kind,
+                elements: users().map(|element| element.index).collect(),
+                seconds: users().filter_map(requested_seconds).fold(1.0, f64::max),
+            }
+        };
+        composition
+            .source_urls()
+            .into_iter()
+            .enumerate()
+            .map(of_use)
+            .collect()
+    }
+
     /// A source that satisfies its elements; `None` for a font. Clears their `audio_track`, which it cannot satisfy.
     pub fn stand_in(&self, composition: &mut Composition) -> Option<Source> {
         for element in composition

@@ -35,7 +35,7 @@ pub(super) fn drawn(
 }
 
 /// Letters with what lies round them.
-fn written(style: &TextStyle, lines: &TextBlock, size: (f64, f64)) -> Edges {
+pub(super) fn written(style: &TextStyle, lines: &TextBlock, size: (f64, f64)) -> Edges {
     let top = style.top(size.1, lines.height);
     let [left, above, right, below] = lines.ink;
     let letters = [left, top + above, right, top + below];
@@ -59,7 +59,7 @@ pub(super) fn background(style: &TextStyle, lines: &TextBlock, size: (f64, f64))
     })
 }
 
-fn grown([left, top, right, bottom]: Edges, (across, down): (f64, f64)) -> Edges {
+pub(super) fn grown([left, top, right, bottom]: Edges, (across, down): (f64, f64)) -> Edges {
     [left - across, top - down, right + across, bottom + down]
 }
 

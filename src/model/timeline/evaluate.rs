@@ -41,7 +41,11 @@ impl Timeline {
     /// What is drawn in output frame `frame`. Layers that cannot touch a pixel (invisible,
     /// empty or wholly off the canvas) are left out.
     pub fn evaluate(&self, frame: FrameIndex) -> Evaluated {
-        let frame = FrameIndex(frame.0.saturating_add(self.first));
+        self.evaluate_frame(FrameIndex(frame.0.saturating_add(self.first)))
+    }
+
+    /// The same for a frame of the composition, of which a still image is one.
+    pub(super) fn evaluate_frame(&self, frame: FrameIndex) -> Evaluated {
         let at = MediaTime::of_frame(frame, self.composition.frame_rate);
         let changes = |element: &Element| {
             let mut passages = self.passages_at(frame);
@@ -108,6 +112,19 @@ impl Timeline {
 
     /// An element at `at`. Before and after the time that it is there, it is as at the nearest frame of that.
     pub(super) fn layer(&self, element: &Element, at: MediaTime) -> Option<Layer> {
+        let layer = self.unclipped_layer(element, at)?;
+        // Text, shapes and shadows may reach out of their box.
+        let is_off = layer.is_clipped
+            && layer
+                .decoration
+                .is_none_or(|decoration| decoration.shadow.is_none())
+            && layer.distortion.is_none()
+            && layout::is_off_canvas(layer.size, &layer.transform, self.canvas());
+        (!is_off).then_some(layer)
+    }
+
+    /// The same even if it is off the canvas.
+    pub(super) fn unclipped_layer(&self, element: &Element, at: MediaTime) -> Option<Layer> {
         let element = &*self.animated(element, at)?;
         let (visual, group) = (element.visual()?, self.inherited(element, at)?);
         if visual.opacity <= 0.0 {
@@ -179,21 +196,13 @@ impl Timeline {
         let mut shown = size;
         let area = match natural {
             Natural::Picture(across, down) => {
-                // A shadow reaches out of its box.
-                let is_off = || {
-                    is_picture
-                        && visual.shadow_color.is_none()
-                        && distortion.is_none()
-                        && layout::is_off_canvas(size, &transform, canvas)
-                };
-                if width <= 0.0 || height <= 0.0 || is_off() {
+                if width <= 0.0 || height <= 0.0 {
                     return None;
                 }
                 let area = layout::content_rect(element.fit(), size, (across, down));
                 shown = (area.width.min(width), area.height.min(height));
                 area
             }
-            // Text may reach out of its box, so the box alone cannot rule it out.
             Natural::Lines(_) => Rect {
                 x: 0.0,
                 y: 0.0,

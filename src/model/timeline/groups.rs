@@ -10,7 +10,7 @@ use super::layout::{self, Placement};
 use super::motions::{Moving, peak_scale};
 use super::{Timeline, looks};
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, Point, StackAlign, StackDirection, StackLayout};
+use crate::composition::{Element, Group, Point, StackAlign, StackDirection, StackLayout};
 use crate::scene::Homography;
 
 /// The groups of a composition, laid out.
@@ -50,6 +50,17 @@ pub(super) struct Inherited {
     pub(super) peak_scale: f64,
     pub(super) opacity: f64,
     pub(super) distortion: Distortion,
+}
+
+impl Groups {
+    /// From a group's first start to its last end.
+    pub(super) fn span_of(&self, group: &Group) -> Option<(MediaTime, MediaTime)> {
+        let mut members = group
+            .member_ids
+            .iter()
+            .filter_map(|id| self.members.get(id));
+        Some(members.next()?.extent.span)
+    }
 }
 
 impl Inherited {

@@ -114,23 +114,32 @@ impl Placement {
 
     /// Left, top, right and bottom of what has these edges in the box's coordinates. What lies behind the camera in part
     /// takes all of the canvas.
-    pub(super) fn bounds(&self, canvas: (f64, f64), [left, top, right, bottom]: Edges) -> [f64; 4] {
-        let corners = [(left, top), (right, top), (left, bottom), (right, bottom)];
-        if corners
-            .iter()
-            .any(|corner| self.transform.weight(*corner) <= 0.0)
-        {
-            return [0.0, 0.0, canvas.0, canvas.1];
-        }
-        let corners = corners.map(|corner| self.transform.apply(corner));
-        let least = |axis: [f64; 4]| axis.into_iter().fold(f64::INFINITY, f64::min);
-        let most = |axis: [f64; 4]| axis.into_iter().fold(f64::NEG_INFINITY, f64::max);
-        let (x, y) = (
-            corners.map(|corner| corner.0),
-            corners.map(|corner| corner.1),
-        );
-        [least(x), least(y), most(x), most(y)]
+    pub(super) fn bounds(&self, canvas: (f64, f64), edges: Edges) -> Edges {
+        bounds(&self.transform, canvas, edges)
     }
+}
+
+/// As [`Placement::bounds`], for any transform.
+pub(super) fn bounds(
+    transform: &Homography,
+    canvas: (f64, f64),
+    [left, top, right, bottom]: Edges,
+) -> Edges {
+    let corners = [(left, top), (right, top), (left, bottom), (right, bottom)];
+    if corners
+        .iter()
+        .any(|corner| transform.weight(*corner) <= 0.0)
+    {
+        return [0.0, 0.0, canvas.0, canvas.1];
+    }
+    let corners = corners.map(|corner| transform.apply(corner));
+    let least = |axis: [f64; 4]| axis.into_iter().fold(f64::INFINITY, f64::min);
+    let most = |axis: [f64; 4]| axis.into_iter().fold(f64::NEG_INFINITY, f64::max);
+    let (x, y) = (
+        corners.map(|corner| corner.0),
+        corners.map(|corner| corner.1),
+    );
+    [least(x), least(y), most(x), most(y)]
 }
 
 /// Rotates a vector of a [`Space`] around the y axis, then the x axis.

@@ -36,6 +36,8 @@ mod text_fit;
 #[cfg(test)]
 mod timing_tests;
 mod transitions;
+mod unprobed;
+mod visibility;
 mod warnings;
 mod words;
 
@@ -45,7 +47,7 @@ pub use frame_table::FrameTable;
 pub use groups::Groups;
 pub use mix::{Course, MixClip, MixDuck, MixPlan, SAMPLE_RATE};
 pub use resolve::{ResolveError, Resolved, TextBlock, TextMeasure, Timeline};
-pub use slips::layout_warnings;
 pub use source::{AudioInfo, Matrix, MediaInfo, Notice, Source, VideoInfo, YuvColor};
 pub use stills::StillsBeyond;
 pub use transitions::Passage;
+pub use unprobed::layout_warnings;

@@ -192,8 +192,16 @@ impl Moving<'_> {
 
     /// When a motion begins, and how long it takes.
     fn times(&self, motion: &Motion) -> (MediaTime, MediaTime) {
+        Self::times_in(motion, self.span, self.output_end)
+    }
+
+    /// The same for any span and end of the output.
+    pub(super) fn times_in(
+        motion: &Motion,
+        (from, to): (MediaTime, MediaTime),
+        output_end: Option<MediaTime>,
+    ) -> (MediaTime, MediaTime) {
         let leaves = leaves(motion);
-        let (from, to) = self.span;
         let duration_until = |to: MediaTime| {
             motion.duration.unwrap_or(if motion.kind.hides {
                 MediaTime::new(LENGTH, 1).min(to - from)
@@ -207,7 +215,7 @@ impl Moving<'_> {
         let is_cut = |end: &MediaTime| {
             leaves && motion.time.is_none() && from < *end && *end <= to - duration_until(to)
         };
-        let to = self.output_end.filter(is_cut).unwrap_or(to);
+        let to = output_end.filter(is_cut).unwrap_or(to);
         let duration = duration_until(to);
         let begin = motion
             .time

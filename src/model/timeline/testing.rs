@@ -10,7 +10,7 @@ use crate::composition::{Json, Limits, TextStyle, validate};
 /// Every text is this many pixels high.
 pub(crate) const LINES: f64 = 40.0;
 
-struct Lines;
+pub(crate) struct Lines;
 
 impl TextMeasure for Lines {
     fn measure(&self, _: &TextStyle, _: f64) -> TextBlock {

@@ -13,8 +13,6 @@ mod rules;
 mod slips;
 mod warnings;
 
-pub(crate) use warnings::is_off_canvas;
-
 use super::contract::{ImportRequest, ProbeRequest, UploadGiven, UploadRequest, WebhookRequest};
 use super::fields::object::{Object, Part, read};
 use super::fields::report::Report;

@@ -4,8 +4,8 @@ use serde_json::Value;
 
 use crate::composition::fields::report::{Report, item, member};
 use crate::composition::{
-    BackgroundStyle, Composition, Element, ElementKind, Length, Size, Text, TextFit, TextStyle,
-    TextWrap, Visual, WordStyle,
+    BackgroundStyle, Composition, Element, ElementKind, Group, Length, Size, StackDirection, Text,
+    TextFit, TextStyle, TextWrap, Visual, WordStyle,
 };
 use crate::output::{Container, Holds};
 
@@ -30,6 +30,9 @@ pub(super) fn check(composition: &Composition, json: &Value, report: &mut Report
         let message = "the background is transparent, but the output has no alpha channel and shows black there; set \
                        alpha to true with output_format webm or mov, or use png";
         report.warning("background_color", "alpha_dropped", message);
+    }
+    for (index, group) in composition.groups.iter().enumerate() {
+        pixels_for_fractions(group, composition, &item("groups", index), report);
     }
     for element in composition
         .elements
@@ -95,6 +98,59 @@ fn fractions(fields: &Value, path: &str, report: &mut Report<'_>) {
                 "{field} is in pixels, so {value} is {value} px; did you mean \"{percent:.0}%\"?"
             );
             report.warning(&member(path, field), "suspicious_unit", message);
+        }
+    }
+}
+
+fn pixels_for_fractions(
+    group: &Group,
+    composition: &Composition,
+    path: &str,
+    report: &mut Report<'_>,
+) {
+    let (width, height, stack) = (composition.width, composition.height, group.layout.as_ref());
+    let is_row = stack.is_some_and(|stack| stack.direction == StackDirection::Row);
+    // Each with its axis, and the value from which pixels are more likely.
+    for (field, value, axis, min) in [
+        (
+            "layout.gap",
+            stack.map(|stack| stack.gap),
+            if is_row { width } else { height },
+            1.0,
+        ),
+        (
+            "layout.origin.x",
+            stack.map(|stack| stack.origin.x),
+            width,
+            5.0,
+        ),
+        (
+            "layout.origin.y",
+            stack.map(|stack| stack.origin.y),
+            height,
+            5.0,
+        ),
+        ("translate.x", Some(group.translate.x), width, 5.0),
+        ("translate.y", Some(group.translate.y), height, 5.0),
+        (
+            "pivot.x",
+            group.pivot.as_ref().map(|pivot| pivot.x),
+            width,
+            5.0,
+        ),
+        (
+            "pivot.y",
+            group.pivot.as_ref().map(|pivot| pivot.y),
+            height,
+            5.0,
+        ),
+    ] {
+        if let Some(value) = value.filter(|value| value.abs() >= min) {
+            let (pixels, fraction) = (value * f64::from(axis), value / f64::from(axis));
+            let message = format!(
+                "{field} is a fraction of the canvas, so {value} is {pixels:.0} px; for {value} px, use {fraction:.3}"
+            );
+            report.warning(&format!("{path}.{field}"), "suspicious_unit", message);
         }
     }
 }

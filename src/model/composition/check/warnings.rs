@@ -4,7 +4,7 @@ use shaders::catalogue::{PRESETS, Preset};
 
 use crate::composition::fields::report::{Report, item, member};
 use crate::composition::fields::suggest::nearest;
-use crate::composition::{Composition, Element, ElementKind, Length, Size, Word};
+use crate::composition::{Composition, Element, ElementKind, Word};
 
 /// Warns about a composition without violations.
 pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
@@ -22,13 +22,6 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
         }
         words(element, &path, report);
         preset(element, &path, report);
-        if is_off_canvas(element, composition) {
-            report.warning(
-                &path,
-                "element_off_canvas",
-                "element is entirely outside the canvas; check x and y",
-            );
-        }
     }
 }
 
@@ -89,92 +82,6 @@ fn preset(element: &Element, path: &str, report: &mut Report<'_>) {
     report.warning(&path, "unknown_animation_preset", message);
 }
 
-/// Whether a box of known size lies off the canvas however it is turned about its anchor.
-/// Nothing for sound and for sizes that depend on the source. Text may reach out of its box,
-/// but a client who puts the box away has put the text away. Nothing either for what moves, has a shadow, or is turned
-/// in space: a part of it may be seen.
-pub(crate) fn is_off_canvas(element: &Element, composition: &Composition) -> bool {
-    let Some(visual) = element.visual() else {
-        return false;
-    };
-    let is_flat = (visual.x_rotation, visual.y_rotation) == (0.0, 0.0);
-    let is_displaced = composition.overrides(element)
-        || visual.is_centered && [visual.x_anchor, visual.y_anchor] != [Length::Percent(50.0); 2];
-    if is_displaced || !is_flat || !visual.motion.is_empty() || visual.shadow_color.is_some() {
-        return false;
-    }
-    let (width, height) = (composition.width, composition.height);
-    let across = Axis::new(visual.x, visual.x_anchor, visual.width, width);
-    let down = Axis::new(visual.y, visual.y_anchor, visual.height, height);
-    let axes = [
-        across.map(|axis| axis.scaled(visual.x_scale)),
-        down.map(|axis| axis.scaled(visual.y_scale)),
-    ];
-    if visual.z_rotation == 0.0 {
-        // One axis is enough, whatever the size along the other.
-        let outside = |axis: &Axis| axis.is_outside(-axis.anchor, axis.size - axis.anchor);
-        return axes.iter().flatten().any(outside);
-    }
-    let [Some(across), Some(down)] = &axes else {
-        return false;
-    };
-    let radius = libm::hypot(across.farthest(), down.farthest());
-    let outside = |axis: &&Axis| axis.is_outside(-radius, radius);
-    [across, down].iter().any(outside)
-}
-
-/// A box along one axis, in pixels.
-struct Axis {
-    at: f64,
-    anchor: f64,
-    size: f64,
-    canvas: f64,
-}
-
-impl Axis {
-    /// `None`: the size depends on the source.
-    fn new(at: Length, anchor: Length, size: Size, canvas: u32) -> Option<Self> {
-        let canvas = f64::from(canvas);
-        let Size::Length(size) = size else {
-            return None;
-        };
-        let size = size.pixels(canvas);
-        Some(Self {
-            at: at.pixels(canvas),
-            anchor: anchor.pixels(size),
-            size,
-            canvas,
-        })
-    }
-
-    /// The same of a box that is enlarged from its anchor; a mirrored one may lie on either side of it.
-    fn scaled(self, scale: f64) -> Self {
-        if scale < 0.0 {
-            let farthest = self.farthest() * -scale;
-            return Self {
-                anchor: farthest,
-                size: 2.0 * farthest,
-                ..self
-            };
-        }
-        Self {
-            anchor: self.anchor * scale,
-            size: self.size * scale,
-            ..self
-        }
-    }
-
-    /// Whether what reaches from `before` to `after`, seen from the anchor, has nothing on the canvas.
-    fn is_outside(&self, before: f64, after: f64) -> bool {
-        self.at + after <= 0.0 || self.at + before >= self.canvas
-    }
-
-    /// How far the box reaches from its anchor.
-    fn farthest(&self) -> f64 {
-        self.anchor.abs().max((self.size - self.anchor).abs())
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::{Value, json};
@@ -186,30 +93,18 @@ mod tests {
         let text = |fields: Value| with("text", &fields);
         let mut late = text(json!({"time": 5}));
         late["duration"] = json!(5);
+        let mut stack = text(json!({"id": "a"}));
+        stack["groups"] = json!([{"id": "g", "member_ids": ["a"], "layout": {"gap": 8}}]);
         let cases = [
             (json!({}), "", "no_visible_element"),
             (text(json!({"visible": false})), "", "no_visible_element"),
             (late, "elements[0]", "element_after_end"),
             (
-                with("image", &json!({"x": "200%"})),
-                "elements[0]",
-                "element_off_canvas",
+                text(json!({"counter": {"to_value": 4.7}})),
+                "elements[0].counter.to_value",
+                "value_rounded",
             ),
-            (
-                text(json!({"x": "300%"})),
-                "elements[0]",
-                "element_off_canvas",
-            ),
-            (
-                with("image", &json!({"y": -400, "z_rotation": 0})),
-                "elements[0]",
-                "element_off_canvas",
-            ),
-            (
-                with("image", &json!({"x": -800, "z_rotation": 45})),
-                "elements[0]",
-                "element_off_canvas",
-            ),
+            (stack, "groups[0].layout.gap", "suspicious_unit"),
             (
                 with("audio", &json!({"fade_in_duration": -1})),
                 "elements[0].fade_in_duration",
@@ -221,16 +116,12 @@ mod tests {
             let found: Vec<_> = warnings.iter().map(|w| (&*w.path, &*w.code)).collect();
             assert_eq!(found, [(path, code)], "{body}");
         }
-        // Turned, a full-size box reaches 734 px from its anchor whichever way.
+        let words = [1, 2].map(|at| json!({"text": "a", "start": at, "end": at}));
         for fields in [
-            json!({"x": "100%"}),
-            json!({"x": -700, "z_rotation": 45}),
-            json!({"x": -3000, "width": "auto"}),
-            json!({"x": -700, "x_scale": "300%"}),
-            json!({"x": "160%", "shadow_color": "#000000", "shadow_x": "-50%"}),
-            json!({"x": "200%", "motion": [{"type": "slide_left"}]}),
+            json!({"counter": {"to_value": 2.5, "decimals": 0}}),
+            json!({"text": "a a", "time": 1, "duration": 1, "word_animation": {"style": "box", "words": words}}),
         ] {
-            let (_, warnings) = check(&with("image", &fields)).expect("valid");
+            let (_, warnings) = check(&text(fields.clone())).expect("valid");
             assert_eq!(warnings, [], "{fields}");
         }
     }

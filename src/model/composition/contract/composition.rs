@@ -161,13 +161,18 @@ impl Composition {
 
     /// Whether keyframes or a group may override the element's own position and look.
     pub(crate) fn overrides(&self, element: &Element) -> bool {
-        let common = element.common();
-        common.keyframes.is_some()
-            || common.id.as_ref().is_some_and(|id| {
-                self.groups
-                    .iter()
-                    .any(|group| group.member_ids.contains(id))
-            })
+        element.common().keyframes.is_some() || self.is_grouped(element)
+    }
+
+    pub(crate) fn is_grouped(&self, element: &Element) -> bool {
+        self.group_of(element).is_some()
+    }
+
+    pub(crate) fn group_of(&self, element: &Element) -> Option<&Group> {
+        let id = element.common().id.as_ref()?;
+        self.groups
+            .iter()
+            .find(|group| group.member_ids.contains(id))
     }
 
     pub(crate) fn has_relative_times(&self) -> bool {

@@ -1,0 +1,135 @@
+//! The layout warnings of a request whose sources are not probed yet. It is resolved with stand-ins, and whatever
+//! depends on those is left to the render.
+
+use super::slips::Known;
+use super::{TextMeasure, Timeline, text_fit};
+use crate::composition::time::MediaTime;
+use crate::composition::{
+    Composition, Element, ElementKind, Fit, Limits, Size, Text, TextFit, TextStyle, Warning,
+};
+use crate::plan::Placeholder;
+
+/// Bytes of text that are shaped. Further text is checked by the render.
+const SHAPING_BUDGET: usize = 4096;
+/// Layouts that fitting a text takes, about.
+const FITTING: usize = 20;
+/// Elements times frames that are evaluated.
+const BUDGET: usize = 10_000;
+
+/// Warnings about a request whose sources are not probed yet.
+pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> Vec<Warning> {
+    let (mut assumed, mut budget) = (composition.clone(), SHAPING_BUDGET);
+    let has_length = |element: &Element| {
+        let is_open = element.clip().is_some_and(|clip| clip.out_point.is_none())
+            || element.captions_url().is_some();
+        !is_open
+            || element.common().duration.is_some()
+            || element.common().relative_duration.is_some()
+    };
+    let visible = || {
+        composition
+            .elements
+            .iter()
+            .filter(|element| element.is_visible())
+    };
+    let is_timed = visible().all(has_length);
+    let mut known = Vec::new();
+    for element in &mut assumed.elements {
+        let time = is_timed || has_length(element) && !element.is_relative();
+        let (bounds, opaque) = match &mut element.kind {
+            ElementKind::Text(text) => (keeps_text(text, &mut budget), false),
+            ElementKind::Video(video) => assume_full_box(
+                &mut video.fit,
+                &video.source_url,
+                [video.visual.width, video.visual.height],
+            ),
+            ElementKind::Image(image) => assume_full_box(
+                &mut image.fit,
+                &image.source_url,
+                [image.visual.width, image.visual.height],
+            ),
+            ElementKind::Audio(_) | ElementKind::Shape(_) => (true, false),
+        };
+        known.push(Known {
+            time,
+            bounds,
+            opaque,
+        });
+    }
+    // A group's layout and motions depend on all of its members.
+    let grouped = || visible().filter(|element| composition.is_grouped(element));
+    if grouped().any(|element| !known[element.index].bounds || !known[element.index].time) {
+        grouped().for_each(|element| known[element.index].bounds = false);
+    }
+    let placeholders = Placeholder::for_all(&assumed);
+    let sources = placeholders
+        .iter()
+        .filter_map(|one| one.stand_in(&mut assumed))
+        .collect();
+    let limits = Limits {
+        duration: MediaTime::new(i64::MAX.into(), 1),
+        render_pixels: u64::MAX,
+        ..Limits::default()
+    };
+    let resolved = Timeline::resolve(assumed, sources, measure, &limits);
+    resolved
+        .map(|(timeline, _)| timeline.slips(&known, BUDGET))
+        .unwrap_or_default()
+}
+
+/// Whether a box's size is known, and whether the source is sure to fill it opaquely.
+fn assume_full_box(fit: &mut Fit, url: &str, size: [Size; 2]) -> (bool, bool) {
+    let path = url.split(['?', '#']).next().unwrap_or_default();
+    let extension = path
+        .rsplit('.')
+        .next()
+        .unwrap_or_default()
+        .to_ascii_lowercase();
+    let fills = std::mem::replace(fit, Fit::Fill) != Fit::Contain;
+    (
+        !size.contains(&Size::Auto),
+        fills && ["mp4", "m4v", "jpg", "jpeg"].contains(&extension.as_str()),
+    )
+}
+
+/// Whether the text can be laid out now. If not, it is replaced by a character.
+fn keeps_text(text: &mut Text, budget: &mut usize) -> bool {
+    let style = &text.style;
+    let words = style
+        .word_animation
+        .iter()
+        .flat_map(|animation| &animation.words);
+    let number = style.counter.as_ref().map(|counter| counter.text(1.0));
+    let own = number
+        .as_ref()
+        .or(style.text.as_ref())
+        .map_or(0, String::len);
+    let bytes = words.map(|word| word.text.len()).sum::<usize>().max(own);
+    let cost = bytes
+        * if text_fit::is_fitted(text) {
+            FITTING
+        } else {
+            1
+        };
+    if let Some(rest) = budget
+        .checked_sub(cost)
+        .filter(|_| style.font_url.is_none() && style.captions_url.is_none())
+    {
+        *budget = rest;
+        return true;
+    }
+    if text.common.duration.is_none() && text.common.relative_duration.is_none() {
+        text.common.duration = Some(MediaTime::new(1, 1));
+    }
+    text.style = TextStyle {
+        text: Some(".".to_owned()),
+        captions_url: None,
+        font_url: None,
+        word_animation: None,
+        words: Vec::new(),
+        counter: None,
+        text_fit: TextFit::None,
+        ..text.style.clone()
+    };
+    false
+}

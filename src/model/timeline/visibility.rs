@@ -1,0 +1,445 @@
+//! Finds elements that no frame shows, and text that runs off the canvas, from evaluated scenes.
+
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet};
+
+use framelane_types::FrameIndex;
+use kurbo::Shape as _;
+use shaders::catalogue::Blend;
+use shaders::raster::Pass;
+
+use super::drawn::{self, Edges, both, clipped, content_edges, grown, upright_bounds};
+use super::slips::Known;
+use super::{Timeline, layout};
+use crate::composition::time::MediaTime;
+use crate::composition::{Element, ElementKind, Fill, Length, Size, StackDirection, Warning};
+use crate::scene::{Content, Decoration, Layer, Node};
+
+/// Evenly spaced frames at which an element that seems invisible is looked for, besides those at which anything starts,
+/// ends or has a keyframe.
+const SAMPLES: u64 = 64;
+/// Frames at which a text's position is sampled.
+const TEXT_SAMPLES: u64 = 9;
+/// Side bearings and the space above capitals, in em, which may be off the canvas.
+const BEARINGS: (f64, f64) = (0.05, 0.3);
+/// Transitions that leave gaps between two opaque elements.
+const WITH_GAPS: [&str; 2] = ["cube", "doorway"];
+
+/// What becomes of an element that a frame draws.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Fate {
+    Visible,
+    OffCanvas,
+    /// Behind the element with this index.
+    Hidden(usize),
+}
+
+/// The frames that were evaluated.
+struct Survey<'a> {
+    timeline: &'a Timeline,
+    known: &'a [Known],
+    /// Elements times frames that may still be evaluated.
+    budget: usize,
+    fates: BTreeMap<u64, BTreeMap<usize, Fate>>,
+    changes: &'a OnceCell<BTreeSet<u64>>,
+    /// The elements that any of them shows.
+    seen: BTreeSet<usize>,
+}
+
+impl Timeline {
+    /// `known` is by element index. Elements beyond `budget` are not checked.
+    pub(super) fn visibility_warnings(&self, known: &[Known], budget: usize) -> Vec<Warning> {
+        let mut survey = Survey {
+            timeline: self,
+            known,
+            budget,
+            changes: &OnceCell::new(),
+            fates: BTreeMap::new(),
+            seen: BTreeSet::new(),
+        };
+        let elements = self.composition.elements.iter();
+        let warnings = elements
+            .filter(|element| element.is_visible())
+            .filter_map(|element| {
+                let (visual, known) = (element.visual()?, known[element.index]);
+                let moves = self.composition.overrides(element) || !visual.motion.is_empty();
+                let (code, message) = match survey.fate(element) {
+                    _ if moves && !known.time => return None,
+                    Some(Fate::OffCanvas) => {
+                        let remedy = self.stack_remedy(element).unwrap_or("check x and y");
+                        (
+                            "element_off_canvas",
+                            format!("element is entirely outside the canvas; {remedy}"),
+                        )
+                    }
+                    Some(Fate::Hidden(cover)) if known.time => {
+                        ("element_hidden", self.hidden_behind(cover)?)
+                    }
+                    _ if known.bounds => ("text_off_canvas", self.text_overflow(element)?),
+                    _ => return None,
+                };
+                Some(Warning::new(
+                    format!("elements[{}]", element.index),
+                    code,
+                    message,
+                ))
+            });
+        warnings.collect()
+    }
+
+    fn hidden_behind(&self, cover: usize) -> Option<String> {
+        let z_index = self.composition.elements.get(cover)?.visual()?.z_index;
+        let top = if self.composition.is_hosted() {
+            "last"
+        } else {
+            "first"
+        };
+        Some(format!(
+            "element is hidden behind elements[{cover}] and is never visible; give it a z_index above {z_index} (at equal \
+             z_index, the element listed {top} is on top)"
+        ))
+    }
+
+    /// What moves a member of a stack off the canvas.
+    fn stack_remedy(&self, element: &Element) -> Option<&'static str> {
+        let stack = self.composition.group_of(element)?.layout.as_ref()?;
+        let is_wide = element.visual()?.width == Size::Length(Length::Percent(100.0));
+        Some(if stack.direction == StackDirection::Row && is_wide {
+            "each member of its row is as wide as the canvas by default: set width to \"auto\" or a size"
+        } else {
+            "check the gap and origin of its stack, which are fractions of the canvas, and the sizes of the members"
+        })
+    }
+
+    fn time_of(&self, frame: u64) -> MediaTime {
+        MediaTime::of_frame(FrameIndex(frame), self.composition.frame_rate)
+    }
+
+    /// The first frame from `time` on.
+    fn frame_from(&self, time: MediaTime) -> u64 {
+        let rate = self.composition.frame_rate;
+        time.next_frame(rate).frame_at(rate)
+    }
+
+    /// The frames around each start, end, and keyframe of position or opacity.
+    fn changes(&self) -> BTreeSet<u64> {
+        let moments = self.composition.elements.iter().flat_map(|other| {
+            let keyframes = other.common().keyframes.iter().flat_map(|keys| {
+                let lengths = [&keys.x, &keys.y]
+                    .into_iter()
+                    .flatten()
+                    .flatten()
+                    .map(|key| key.at.time);
+                lengths.chain(keys.opacity.iter().flatten().map(|key| key.at.time))
+            });
+            let edges = self
+                .span(other)
+                .into_iter()
+                .flat_map(<[MediaTime; 2]>::from);
+            edges.chain(keyframes.map(|time| other.common().time + time))
+        });
+        let frames = moments.map(|time| self.frame_from(time));
+        frames
+            .flat_map(|frame| [frame.saturating_sub(1), frame, frame + 1])
+            .collect()
+    }
+
+    /// The first and the last frame of an element within the composition.
+    fn frames_of_element(&self, element: &Element) -> Option<(u64, u64)> {
+        let (start, end) = self.frame_span(element)?;
+        let (first, last) = (
+            self.frame_from(start),
+            self.frame_from(end).checked_sub(1)?.min(self.last),
+        );
+        (first <= last).then_some((first, last))
+    }
+
+    /// The bounds of what a layer draws, in its box. `None`: nothing.
+    fn ink(&self, element: &Element, layer: &Layer, at: MediaTime) -> Option<Edges> {
+        let visual = element.visual()?;
+        let edges = match self.written(element, at) {
+            Some(text)
+                if layer
+                    .decoration
+                    .is_none_or(|decoration| decoration.border.is_none()) =>
+            {
+                (text.lines.ink[0] < text.lines.ink[2])
+                    .then(|| drawn::written(text.style, &text.lines, layer.size))?
+            }
+            None if layer.is_clipped => content_edges(layer),
+            text => drawn::drawn(element, text, visual, layer.size, None),
+        };
+        let reach = layer.decoration.as_ref().map_or(0.0, Decoration::reach);
+        Some(grown(edges, (reach, reach)))
+    }
+
+    /// By how much a text crosses which edge of the canvas, at most; `None` while it is off the canvas altogether.
+    fn overflow_at(
+        &self,
+        element: &Element,
+        at: MediaTime,
+        at_rest: bool,
+    ) -> Option<(f64, &'static str)> {
+        let (text, layer) = (
+            self.written(element, at)?,
+            self.unclipped_layer(element, at)?,
+        );
+        let ([left, top, right, bottom], em) = (text.lines.ink, text.style.font_size);
+        let offset = text.style.top(layer.size.1, text.lines.height);
+        let letters = grown(
+            [left, offset + top, right, offset + bottom],
+            (-BEARINGS.0 * em, -BEARINGS.1 * em),
+        );
+        let mut edges = both(
+            letters,
+            drawn::background(text.style, &text.lines, layer.size).unwrap_or(letters),
+        );
+        if element.visual()?.clip {
+            edges = clipped(edges, layer.size);
+        }
+        let (transform, (width, height)) = (
+            layer.rest.filter(|_| at_rest).unwrap_or(layer.transform),
+            self.canvas(),
+        );
+        let [left, top, right, bottom] = layout::bounds(&transform, (width, height), edges);
+        let is_partly_on = edges[0] < edges[2]
+            && edges[1] < edges[3]
+            && right > 0.0
+            && bottom > 0.0
+            && left < width
+            && top < height;
+        let overflows = [
+            (-left, "left"),
+            (-top, "top"),
+            (right - width, "right"),
+            (bottom - height, "bottom"),
+        ];
+        overflows
+            .into_iter()
+            .max_by(|a, b| a.0.total_cmp(&b.0))
+            .filter(|_| is_partly_on)
+    }
+
+    fn text_overflow(&self, element: &Element) -> Option<String> {
+        let ElementKind::Text(text) = &element.kind else {
+            return None;
+        };
+        let captions = self.captions_of(element.index);
+        let (pixels, edge) = if captions.is_empty() {
+            let frames = evenly(self.frames_of_element(element)?, TEXT_SAMPLES);
+            let mut samples: Vec<_> = frames
+                .filter_map(|frame| self.overflow_at(element, self.time_of(frame), false))
+                .collect();
+            samples.sort_by(|a, b| a.0.total_cmp(&b.0));
+            let median = *samples.get(samples.len() / 2)?;
+            // A ticker or rolling credits never stay in one place.
+            let resting = samples
+                .iter()
+                .filter(|sample| (sample.0 - median.0).abs() < 0.02 * self.canvas().1);
+            (resting.count() as u64 * 3 >= TEXT_SAMPLES).then_some(median)?
+        } else {
+            let middles = captions
+                .iter()
+                .map(|cue| MediaTime::from((cue.span.0 + cue.span.1).ratio() / 2));
+            let samples = middles
+                .filter_map(|at| self.overflow_at(element, at, text.common.keyframes.is_none()));
+            samples.max_by(|a, b| a.0.total_cmp(&b.0))?
+        };
+        let remedy = self.stack_remedy(element);
+        let remedy = remedy.unwrap_or("reduce font_size or the padding, let it wrap in a narrower width, or check x, y and the anchors");
+        (pixels >= 1.0).then(|| {
+            format!("text runs about {pixels:.0} px off the {edge} edge of the canvas; {remedy}")
+        })
+    }
+}
+
+/// The middle frames of `count` equal parts.
+fn evenly((first, last): (u64, u64), count: u64) -> impl Iterator<Item = u64> {
+    (0..count).map(move |part| first + (last - first + 1) * (2 * part + 1) / (2 * count))
+}
+
+impl Survey<'_> {
+    /// `None`: it draws nothing, or the budget is spent.
+    fn fate(&mut self, element: &Element) -> Option<Fate> {
+        let timeline = self.timeline;
+        let (first, last) = timeline.frames_of_element(element)?;
+        let changes = self
+            .changes
+            .get_or_init(|| timeline.changes())
+            .range(first..=last)
+            .copied();
+        let frames = evenly((first, last), 1)
+            .chain(evenly((first, last), SAMPLES))
+            .chain(changes);
+        let mut fate = None;
+        for frame in frames {
+            match self.fate_at(element, frame)? {
+                Some(Fate::Visible) => return Some(Fate::Visible),
+                other if !matches!(fate, Some(Fate::Hidden(_))) => fate = other.or(fate),
+                _ => {}
+            }
+        }
+        fate
+    }
+
+    /// `None`: the budget is spent.
+    fn fate_at(&mut self, element: &Element, frame: u64) -> Option<Option<Fate>> {
+        if self.seen.contains(&element.index) {
+            return Some(Some(Fate::Visible));
+        }
+        if !self.fates.contains_key(&frame) {
+            self.budget = self
+                .budget
+                .checked_sub(self.timeline.composition.elements.len())?;
+            let fates = self.evaluate(frame);
+            self.seen.extend(
+                fates
+                    .iter()
+                    .filter(|(_, fate)| **fate == Fate::Visible)
+                    .map(|(index, _)| index),
+            );
+            self.fates.insert(frame, fates);
+        }
+        // A scene leaves out the videos and images that are off the canvas.
+        let left_out = || {
+            let layer = self
+                .timeline
+                .unclipped_layer(element, self.timeline.time_of(frame))?;
+            let is_off = layer.is_clipped && self.known[element.index].bounds;
+            Some(if is_off {
+                Fate::OffCanvas
+            } else {
+                Fate::Visible
+            })
+        };
+        Some(
+            self.fates[&frame]
+                .get(&element.index)
+                .copied()
+                .or_else(left_out),
+        )
+    }
+
+    /// The fate of each element that has ink in a frame.
+    fn evaluate(&self, frame: u64) -> BTreeMap<usize, Fate> {
+        let (timeline, canvas) = (self.timeline, self.timeline.canvas());
+        let (evaluated, at) = (
+            timeline.evaluate_frame(FrameIndex(frame)),
+            timeline.time_of(frame),
+        );
+        let mut owners = evaluated
+            .elements
+            .iter()
+            .rev()
+            .map(|index| timeline.composition.elements.get((*index)?));
+        let (mut fates, mut covers) = (BTreeMap::new(), Vec::<(usize, Edges)>::new());
+        for node in evaluated.scene.nodes.iter().rev() {
+            let layers: Vec<&Layer> = node.layers().collect();
+            let layers: Vec<(&Layer, &Element)> = layers
+                .into_iter()
+                .rev()
+                .filter_map(|layer| Some((layer, owners.next()??)))
+                .collect();
+            for &(layer, element) in &layers {
+                let Some(ink) = timeline.ink(element, layer, at) else {
+                    continue;
+                };
+                let is_placed = self.known[element.index].bounds
+                    && layer.distortion.is_none()
+                    && layer.units.is_empty();
+                let bounds = match node {
+                    Node::Change(change) => [
+                        change.part.x,
+                        change.part.y,
+                        change.part.x + change.part.width,
+                        change.part.y + change.part.height,
+                    ],
+                    Node::Layer(_) if is_placed => layout::bounds(&layer.transform, canvas, ink),
+                    Node::Layer(_) => [0.0, 0.0, canvas.0, canvas.1],
+                };
+                let [left, top, right, bottom] = clipped(bounds, canvas);
+                let hides = |(_, [l, t, r, b]): &&(usize, Edges)| {
+                    [l - left, t - top, right - r, bottom - b]
+                        .iter()
+                        .all(|uncovered| *uncovered < 0.5)
+                };
+                let fate = match covers.iter().find(hides) {
+                    _ if left >= right || top >= bottom => Fate::OffCanvas,
+                    Some((cover, _)) => Fate::Hidden(*cover),
+                    None => Fate::Visible,
+                };
+                fates.insert(element.index, fate);
+            }
+            let solids: Vec<_> = layers
+                .iter()
+                .filter_map(|(layer, element)| {
+                    Some((element.index, solid(layer, self.known[element.index])?))
+                })
+                .collect();
+            covers.extend(match (node, &solids[..]) {
+                (Node::Layer(_), &[only]) => Some(only),
+                (Node::Change(change), &[(index, a), (_, b)])
+                    if change.blend == Blend::NONE
+                        && !WITH_GAPS.contains(&change.transition.name) =>
+                {
+                    Some((
+                        index,
+                        [
+                            a[0].max(b[0]),
+                            a[1].max(b[1]),
+                            a[2].min(b[2]),
+                            a[3].min(b[3]),
+                        ],
+                    ))
+                }
+                _ => None,
+            });
+        }
+        fates
+    }
+}
+
+/// A rectangle of the canvas that the layer covers opaquely.
+fn solid(layer: &Layer, known: Known) -> Option<Edges> {
+    let decoration = layer.decoration.unwrap_or(Decoration::NONE);
+    let is_plain = known.time
+        && known.bounds
+        && layer.opacity >= 1.0
+        && layer.blend == Blend::NONE
+        && (layer.distortion, decoration.wipe, decoration.mask) == (None, None, None)
+        && layer.passes.iter().all(Pass::preserves_opacity);
+    let (edges, radius) = match (layer.content, layer.graphic.as_deref().filter(|_| is_plain)) {
+        (Content::Video { .. } | Content::Still { .. }, _) if is_plain && known.opaque => {
+            (content_edges(layer), 0.0)
+        }
+        (_, Some(graphic)) => {
+            let is_opaque = match &graphic.fill {
+                Fill::Solid(color) => color.a == u8::MAX,
+                Fill::Gradient(gradient) => {
+                    gradient.stops.iter().all(|stop| stop.color.a == u8::MAX)
+                }
+            };
+            let (path, [x, y, width, height]) = (
+                graphic.path.as_ref().filter(|_| is_opaque)?,
+                graphic.view_box,
+            );
+            let (mut curves, [left, top, right, bottom]) = (path.curves(), path.bounds);
+            curves.close_path();
+            let is_rectangle = curves.elements().len() <= 7
+                && curves.area().abs() >= 0.9999 * (right - left) * (bottom - top);
+            let scale = (layer.size.0 / width, layer.size.1 / height);
+            let edges = [
+                (left - x) * scale.0,
+                (top - y) * scale.1,
+                (right - x) * scale.0,
+                (bottom - y) * scale.1,
+            ];
+            let radius = graphic.corner_radius * layer.size.0.min(layer.size.1) / 2.0;
+            is_rectangle.then_some((clipped(edges, layer.size), radius))?
+        }
+        _ => return None,
+    };
+    // A round corner cuts off less than this along its diagonal.
+    let inset = -0.3 * decoration.radius.max(radius);
+    upright_bounds(&layer.transform, grown(edges, (inset, inset)))
+}
