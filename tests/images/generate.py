@@ -29,7 +29,8 @@ def extract(data, kind):
 
 
 def heic(config, tiles):
-    """As iPhones write it: hidden tiles, a grid that crops them, Display P3, rotated clockwise."""
+    """As iPhones write it: hidden tiles, a grid that crops them, Display P3, rotated clockwise. As from iOS 18 on,
+    Exif data describes both the grid and a `tmap` item."""
     items = tiles + [struct.pack(">4B2H", 0, 0, 1, 1, 120, 100)]
     ftyp = box("ftyp", body=b"heic\0\0\0\0mif1heic")
     at, places, infos, links = len(ftyp) + 8, b"", b"", b""
@@ -39,11 +40,15 @@ def heic(config, tiles):
         infos += box("infe", "I2H5s", 2 << 24 | is_tile, number, 0, b"hvc1" if is_tile else b"grid")
         links += struct.pack(">H4B", number, 3, *((0x81, 2, 5) if is_tile else (3, 5, 0x84)))
         at += len(item)
+    for number, kind in [(6, b"tmap"), (7, b"Exif")]:
+        places += struct.pack(">3H2I", number, 0, 1, len(ftyp) + 8, 8)
+        infos += box("infe", "I2H5s", 2 << 24, number, 0, kind)
     properties = config + box("ispe", "3I", 0, 64, 64) + box("ispe", "3I", 0, 120, 100)
     properties += box("irot", "B", 3) + box("colr", "4s3HB", b"nclx", 12, 13, 6, 128)
     meta = box("hdlr", "2I17s", 0, 0, b"pict") + box("pitm", "IH", 0, 5)
-    meta += box("iinf", "IH", 0, 5, body=infos) + box("iloc", "I2H", 0, 0x4400, 5, body=places)
-    meta += box("iref", "I", 0, body=box("dimg", "6H", 5, 4, 1, 2, 3, 4))
+    meta += box("iinf", "IH", 0, 7, body=infos) + box("iloc", "I2H", 0, 0x4400, 7, body=places)
+    references = box("dimg", "6H", 5, 4, 1, 2, 3, 4) + box("cdsc", "4H", 7, 2, 5, 6) + box("dimg", "3H", 6, 1, 5)
+    meta += box("iref", "I", 0, body=references)
     meta += box("iprp", body=box("ipco", body=properties) + box("ipma", "2I", 0, 5, body=links))
     return ftyp + box("mdat", body=b"".join(items)) + box("meta", "I", 0, body=meta)
 

@@ -1,6 +1,10 @@
 //! HEIC, and the AVIF images that the media engine cannot read, decoded by libheif.
 
+mod gain_map;
+
 use std::fmt::Display;
+use std::fs::File;
+use std::io::Read as _;
 use std::path::Path;
 use std::sync::LazyLock;
 
@@ -18,6 +22,8 @@ use crate::{RenderError, icc};
 
 /// Multiple of the pixel limit that is decoded and then downscaled: phones take 48-megapixel photos.
 const OVERSIZE: u64 = 2;
+/// The largest file.
+const MAX_BYTES: u64 = 256 << 20;
 
 static LIBRARY: LazyLock<LibHeif> = LazyLock::new(LibHeif::new);
 
@@ -27,9 +33,24 @@ fn invalid(error: impl Display) -> RenderError {
     ))
 }
 
-fn open(file: &Path, max_pixels: u64) -> Result<(HeifContext<'static>, ImageHandle), RenderError> {
+/// The content of a file, as libheif can read it.
+fn read(file: &Path) -> Result<Vec<u8>, RenderError> {
+    let mut bytes = Vec::new();
+    File::open(file)
+        .and_then(|file| file.take(MAX_BYTES + 1).read_to_end(&mut bytes))
+        .map_err(invalid)?;
+    if bytes.len() as u64 > MAX_BYTES {
+        return Err(RenderError::Limit(format!(
+            "the HEIF image is larger than the limit of {MAX_BYTES} bytes"
+        )));
+    }
+    gain_map::unlink(&mut bytes);
+    Ok(bytes)
+}
+
+fn open(bytes: &[u8], max_pixels: u64) -> Result<(HeifContext<'_>, ImageHandle), RenderError> {
     LazyLock::force(&LIBRARY);
-    let context = HeifContext::read_from_file(&file.to_string_lossy());
+    let context = HeifContext::read_from_bytes(bytes);
     let mut context = context.map_err(|error| invalid(error.message))?;
     // A task has one slot.
     context.set_max_decoding_threads(0);
@@ -44,7 +65,8 @@ fn open(file: &Path, max_pixels: u64) -> Result<(HeifContext<'static>, ImageHand
 }
 
 pub(super) fn probe(file: &Path, max_pixels: u64) -> Result<MediaInfo, RenderError> {
-    let (context, handle) = open(file, max_pixels)?;
+    let bytes = read(file)?;
+    let (context, handle) = open(&bytes, max_pixels)?;
     let whole = (handle.width(), handle.height());
     let size = fitted(whole, max_pixels);
     let mut notices = Vec::from_iter((size != whole).then(|| reduced(whole, size, max_pixels)));
@@ -85,7 +107,8 @@ pub(super) fn probe(file: &Path, max_pixels: u64) -> Result<MediaInfo, RenderErr
 
 /// The primary image: upright, in sRGB, with straight alpha.
 pub(super) fn decode(file: &Path, max_pixels: u64) -> Result<RgbaImage, RenderError> {
-    let (_context, handle) = open(file, max_pixels)?;
+    let bytes = read(file)?;
+    let (_context, handle) = open(&bytes, max_pixels)?;
     let mut image = pixels(&handle)?;
     if handle.is_premultiplied_alpha() {
         for pixel in image.pixels_mut() {
