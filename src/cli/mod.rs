@@ -77,7 +77,8 @@ enum Command {
     Render {
         /// Composition JSON file, or `-` for stdin. Media fields may be paths relative to it.
         file: PathBuf,
-        /// Output file. Its extension selects the format: mp4, webm, mov, gif, png, jpg, mp3, m4a or wav.
+        /// Output file. Its extension selects the format: mp4, webm, mov, gif, png, jpg, mp3, m4a or wav. `-` writes to
+        /// stdout.
         #[arg(short, long)]
         output: PathBuf,
         /// Print the finished render as JSON instead of a progress bar.
@@ -93,7 +94,7 @@ enum Command {
         /// Timestamp in seconds. A comma-separated list gives a contact sheet.
         #[arg(long, value_delimiter = ',', default_value = "0")]
         at: Vec<f64>,
-        /// Output image: JPEG for .jpg and .jpeg, otherwise PNG.
+        /// Output image: JPEG for .jpg and .jpeg, otherwise PNG. `-` writes to stdout.
         #[arg(short, long)]
         output: PathBuf,
         #[command(flatten)]
@@ -347,12 +348,32 @@ fn start_logging(log: &crate::settings::Log) -> anyhow::Result<()> {
 fn read(file: &std::path::Path) -> anyhow::Result<Vec<u8>> {
     use anyhow::Context;
     use std::io::Read;
+    let mut bytes = Vec::new();
     if file.as_os_str() == "-" {
-        let mut bytes = Vec::new();
         io::stdin()
             .read_to_end(&mut bytes)
             .context("failed to read stdin")?;
-        return Ok(bytes);
+    } else {
+        bytes =
+            std::fs::read(file).with_context(|| format!("failed to read `{}`", file.display()))?;
     }
-    std::fs::read(file).with_context(|| format!("failed to read `{}`", file.display()))
+    let is_plain = str::from_utf8(&bytes)
+        .is_ok_and(|text| !text.starts_with('\u{feff}') && !text.contains(['\0', '\x1a']));
+    // Windows tools write UTF-16, a byte order mark or the ANSI code page.
+    let decoded = (!is_plain).then(|| framelane_model::charset::decode(&bytes));
+    match decoded
+        .flatten()
+        .filter(|decoded| decoded.damaged_line.is_none())
+    {
+        Some(decoded) => {
+            if let Some(encoding) = decoded.guessed {
+                errln!(
+                    "warning: `{}` is not UTF-8 and was read as {encoding}",
+                    file.display()
+                );
+            }
+            Ok(decoded.text.into_bytes())
+        }
+        None => Ok(bytes),
+    }
 }

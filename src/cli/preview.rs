@@ -1,12 +1,15 @@
 //! `framelane preview`: single frames of a composition.
 
+use std::io::Write as _;
 use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Context;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
-use super::api::{Api, ApiFlags, describe};
+use super::api::{ApiFlags, describe};
 
 pub(super) fn run(
     file: &Path,
@@ -32,46 +35,31 @@ pub(super) fn run(
     let is_jpeg = ["jpg", "jpeg"]
         .iter()
         .any(|name| extension.eq_ignore_ascii_case(name));
-    let accept = if is_jpeg { "image/jpeg" } else { "image/png" };
+    let accept = if is_jpeg {
+        "application/json, image/jpeg;q=0.5"
+    } else {
+        "application/json, image/png;q=0.5"
+    };
     flags.run(async |api| {
         let body = super::local_files::upload(api, file, serde_json::to_vec(&body)?, false).await?;
-        let answer = api
-            .send(
-                api.post("/v1/preview", body.clone())
-                    .header("accept", accept),
-            )
+        let response = api
+            .send(api.post("/v1/preview", body).header("accept", accept))
             .await?;
-        if let Some(warnings) = answer
-            .headers()
-            .get("x-warnings")
-            .and_then(|value| value.to_str().ok())
-        {
-            errln!("warnings: {warnings}");
+        let mut image = response.bytes().await?.to_vec();
+        // An older server responds with the image alone.
+        if let Ok(preview) = serde_json::from_slice::<Value>(&image) {
+            for warning in preview["warnings"].as_array().into_iter().flatten() {
+                errln!("warning: {}", describe(warning));
+            }
+            image = STANDARD.decode(
+                preview["image"]
+                    .as_str()
+                    .context("the response has no image")?,
+            )?;
         }
-        if let Some(Ok(count)) = answer
-            .headers()
-            .get("x-warnings-omitted")
-            .map(|value| value.to_str())
-        {
-            errln!("and {count} more warnings");
-        }
-        std::fs::write(output, answer.bytes().await?)
+        super::render::create(output)
+            .and_then(|mut file| file.write_all(&image))
             .with_context(|| format!("failed to write `{}`", output.display()))?;
-        print_validation_warnings(api, &body).await?;
         Ok(ExitCode::SUCCESS)
     })
-}
-
-/// An image response carries only the warnings of probing and drawing.
-async fn print_validation_warnings(api: &Api, request: &[u8]) -> anyhow::Result<()> {
-    let mut request: Value = serde_json::from_slice(request)?;
-    request["dry_run"] = true.into();
-    let response = api
-        .send(api.post("/v1/preview", serde_json::to_vec(&request)?))
-        .await?;
-    let result: Value = serde_json::from_slice(&response.bytes().await?)?;
-    for warning in result["violations"].as_array().into_iter().flatten() {
-        errln!("warning: {}", describe(warning));
-    }
-    Ok(())
 }

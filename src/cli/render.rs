@@ -1,7 +1,8 @@
 //! `framelane render`: upload, submit, wait and download, on a running server or a private one.
 
 use std::fs::{File, Permissions};
-use std::io::Write as _;
+use std::io::{IsTerminal as _, Write as _, stdout};
+use std::os::fd::AsFd as _;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -19,6 +20,10 @@ pub(super) fn run(
     json: bool,
     flags: &ApiFlags,
 ) -> anyhow::Result<ExitCode> {
+    ensure!(
+        !json || !is_stdout(output),
+        "--json and -o - both write to stdout; write the output to a file"
+    );
     let body = with_format(super::read(file)?, output)?;
     check_place(output, &super::local_files::inputs(file, &body))?;
     let outcome = flags.run(async |api| {
@@ -37,6 +42,13 @@ pub(super) fn run(
 
 /// Refuses a place where no file can be, before anything is rendered for it, and one that is among the `inputs`.
 pub(super) fn check_place(output: &Path, inputs: &[PathBuf]) -> anyhow::Result<()> {
+    if is_stdout(output) {
+        ensure!(
+            !stdout().is_terminal(),
+            "stdout is a terminal; redirect it, or give -o a file name"
+        );
+        return Ok(());
+    }
     let name = output.display();
     if let Some(input) = inputs.iter().find(|input| is_same_file(input, output)) {
         bail!(
@@ -49,6 +61,18 @@ pub(super) fn check_place(output: &Path, inputs: &[PathBuf]) -> anyhow::Result<(
     let is_there = directory.is_none_or(Path::is_dir);
     ensure!(is_there, "`{name}`: no such directory");
     Ok(())
+}
+
+fn is_stdout(output: &Path) -> bool {
+    output.as_os_str() == "-"
+}
+
+/// Creates the file, or opens stdout for `-`.
+pub(super) fn create(output: &Path) -> std::io::Result<File> {
+    if is_stdout(output) {
+        return Ok(stdout().as_fd().try_clone_to_owned()?.into());
+    }
+    File::create(output)
 }
 
 /// Whether both paths lead to one regular file, through any link.
@@ -101,7 +125,12 @@ async fn render(api: &Api, body: Vec<u8>, output: &Path, json: bool) -> anyhow::
         outln!("{render}");
     } else {
         let seconds = render["timing"]["render_ms"].as_f64().unwrap_or_default() / 1000.0;
-        errln!("{} written in {seconds:.1} s", output.display());
+        let name = if is_stdout(output) {
+            Path::new("stdout")
+        } else {
+            output
+        };
+        errln!("{} written in {seconds:.1} s", name.display());
         for warning in render["warnings"].as_array().into_iter().flatten() {
             errln!("warning: {}", describe(warning));
         }
@@ -151,14 +180,16 @@ async fn save(api: &Api, url: &Value, output: &Path, is_quiet: bool) -> anyhow::
     let existing = output.symlink_metadata().ok();
     let is_replaceable = existing.as_ref().is_none_or(std::fs::Metadata::is_file);
     let permissions = existing.map_or(Permissions::from_mode(0o666), |file| file.permissions());
-    let directory = output.parent().filter(|_| is_replaceable);
+    let directory = output
+        .parent()
+        .filter(|_| is_replaceable && !is_stdout(output));
     let partial = directory.and_then(|path| {
         tempfile::Builder::new()
             .permissions(permissions)
             .tempfile_in(path)
             .ok()
     });
-    let mut file = File::create(partial.as_ref().map_or(output, |partial| partial.path()))?;
+    let mut file = create(partial.as_ref().map_or(output, |partial| partial.path()))?;
     while let Some(chunk) = response
         .chunk()
         .await

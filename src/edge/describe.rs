@@ -312,12 +312,16 @@ fn destination(job: &Job, details: &Details) -> Option<DestinationBody> {
 fn warnings(details: &Details) -> Vec<WarningBody> {
     let request = details.request.as_deref();
     let accepted = request.map_or(&[][..], |request| request.warnings.as_slice());
-    // Layout is checked at admission and again after probing.
+    merged_warnings(accepted, details.warnings.as_deref().unwrap_or_default())
+}
+
+/// Layout is checked at admission and again after probing; each finding is listed once.
+pub(super) fn merged_warnings(accepted: &[Warning], probed: &[Warning]) -> Vec<WarningBody> {
     let known: std::collections::BTreeSet<_> = accepted
         .iter()
         .map(|warning| (&warning.path, &warning.code))
         .collect();
-    let probed = details.warnings.as_deref().unwrap_or_default().iter();
+    let probed = probed.iter();
     accepted
         .iter()
         .chain(probed.filter(|warning| !known.contains(&(&warning.path, &warning.code))))

@@ -4,12 +4,16 @@ use axum::Json as JsonResponse;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use cluster::model::{AssetId, AssetStatus, ObjectRef};
 use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
+use super::body::WarningBody;
 use super::context::{Edge, Shared};
+use super::describe::merged_warnings;
 use super::error::{ApiError, Code, Detail, ErrorBody};
 use super::extract::{JsonBody, Workspace};
 use super::openapi::FileBytes;
@@ -40,6 +44,29 @@ pub(crate) struct DryRunBody {
     violations: Vec<JudgedBody>,
 }
 
+/// A preview with its warnings.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = PreviewImage)]
+struct ImageBody {
+    /// The image file, in Base64.
+    image: String,
+    /// `image/png` or `image/jpeg`.
+    content_type: &'static str,
+    /// SHA-256 of each frame before encoding.
+    frame_digests: Vec<String>,
+    /// All warnings, those of validation included.
+    warnings: Vec<WarningBody>,
+}
+
+/// The result of a dry run, or a preview with its warnings.
+#[derive(Debug, Serialize, ToSchema)]
+#[serde(untagged)]
+#[schema(as = PreviewResult)]
+enum JsonResult {
+    DryRun(DryRunBody),
+    Image(ImageBody),
+}
+
 /// A validation error or warning.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Violation)]
@@ -60,7 +87,8 @@ struct JudgedBody {
 ///
 /// The body is a composition plus `at`: a time in seconds for one frame, or up to 36 times for a
 /// contact sheet. The frames are identical to those of a render; `X-Frame-Digest` has their
-/// digests. With `dry_run: true`, nothing is rendered and the response is the validation result as
+/// digests. With `Accept: application/json`, the response is JSON with the image and the full
+/// warnings. With `dry_run: true`, nothing is rendered and the response is the validation result as
 /// JSON.
 #[utoipa::path(
     post,
@@ -69,12 +97,13 @@ struct JudgedBody {
     operation_id = "preview_composition",
     request_body(content = super::openapi::PreviewRequest, content_type = "application/json"),
     responses(
-        (status = 200, description = "A PNG, or a JPEG if `output_format` is jpg or the request accepts `image/jpeg`. For a \
+        (status = 200, description = "A PNG, or a JPEG if `output_format` is jpg or the request accepts `image/jpeg`; \
+         wrapped in JSON if the request prefers `application/json`. For a \
          dry run, the validation result, whether valid or not",
             content(
                 (FileBytes = "image/png"),
                 (FileBytes = "image/jpeg"),
-                (DryRunBody = "application/json"),
+                (JsonResult = "application/json"),
             ),
             headers(
                 ("X-Frame-Digest" = String, description = "SHA-256 of each frame before encoding"),
@@ -103,14 +132,21 @@ pub(crate) async fn preview(
     params.only(&[])?;
     let (shared, owner) = (edge.clone(), workspace.clone());
     let judged = body.judge(&edge, &workspace, move |json| judge(json, &owner, &shared));
-    let (composition, at) = match judged.await? {
-        Judged::Findings(findings) => return Ok(JsonResponse(findings).into_response()),
-        Judged::Frames(composition, at) => (composition, at),
+    let (composition, at, validated) = match judged.await? {
+        Judged::Findings(findings) => {
+            return Ok(JsonResponse(JsonResult::DryRun(findings)).into_response());
+        }
+        Judged::Frames(composition, at, warnings) => (composition, at, warnings),
     };
-    let accepted = headers.get_all(header::ACCEPT).iter();
-    let mut accepted = accepted.filter_map(|accept| accept.to_str().ok());
+    let accepted = || {
+        headers
+            .get_all(header::ACCEPT)
+            .iter()
+            .filter_map(|accept| accept.to_str().ok())
+    };
+    let as_json = prefers_json(accepted());
     let as_jpeg = composition.output_format == Container::Jpg
-        || accepted.any(|accept| accept.contains("image/jpeg") && !accept.contains("image/png"));
+        || accepted().any(|accept| accept.contains("image/jpeg") && !accept.contains("image/png"));
     let assets = assets(&edge, &workspace, &composition)?;
     let placeholders = placeholders(&composition, &at, |url| {
         let asset = edge.asset(&workspace, asset_of(url)?).ok()?;
@@ -128,9 +164,18 @@ pub(crate) async fn preview(
     };
     let drawn = edge.parts.previewer.draw(request).await.map_err(refused)?;
     let kind = if as_jpeg { "image/jpeg" } else { "image/png" };
-    let mut response = drawn.bytes.into_response();
+    let mut response = if as_json {
+        let body = ImageBody {
+            image: STANDARD.encode(&drawn.bytes),
+            content_type: kind,
+            frame_digests: drawn.digests.clone(),
+            warnings: merged_warnings(&validated, &drawn.warnings),
+        };
+        JsonResponse(JsonResult::Image(body)).into_response()
+    } else {
+        ([(header::CONTENT_TYPE, kind)], drawn.bytes).into_response()
+    };
     let headers = response.headers_mut();
-    headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(kind));
     headers.insert(
         header::CACHE_CONTROL,
         HeaderValue::from_static("private, no-store"),
@@ -158,6 +203,24 @@ pub(crate) async fn preview(
         }
     }
     Ok(response)
+}
+
+/// Whether JSON has a higher quality value than any image. HTTP libraries send `application/json, */*` by default.
+fn prefers_json<'a>(accepted: impl Iterator<Item = &'a str>) -> bool {
+    let (mut json, mut image) = (0.0_f32, 0.0_f32);
+    for range in accepted.flat_map(|accept| accept.split(',')) {
+        let mut parts = range.split(';').map(str::trim);
+        let kind = parts.next().unwrap_or_default().to_ascii_lowercase();
+        let quality = parts
+            .find_map(|part| part.strip_prefix("q=")?.parse().ok())
+            .unwrap_or(1.0);
+        if kind == "application/json" {
+            json = quality;
+        } else if kind == "*/*" || kind.starts_with("image/") {
+            image = image.max(quality);
+        }
+    }
+    json > image
 }
 
 /// The bytes of the uploads and imports that a composition uses.
@@ -234,7 +297,7 @@ fn refused(error: PreviewError) -> ApiError {
 /// What a request comes to.
 enum Judged {
     Findings(DryRunBody),
-    Frames(Box<Composition>, Vec<MediaTime>),
+    Frames(Box<Composition>, Vec<MediaTime>, Vec<Warning>),
 }
 
 fn judge(mut json: Json, workspace: &str, edge: &Edge) -> Result<Judged, ApiError> {
@@ -262,7 +325,7 @@ fn judge(mut json: Json, workspace: &str, edge: &Edge) -> Result<Judged, ApiErro
             violations: judged.unwrap_or_else(|violations| violations),
         }));
     }
-    let (composition, _warnings) = judged.map_err(ApiError::validation)?;
+    let (composition, warnings) = judged.map_err(ApiError::validation)?;
     if composition.output_format.facts().holds == Holds::Sound {
         let message = "Cannot preview an audio-only output format.";
         return Err(violation(
@@ -284,7 +347,7 @@ fn judge(mut json: Json, workspace: &str, edge: &Edge) -> Result<Judged, ApiErro
         }
         Some(one) => vec![moment(&one, "at")?],
     };
-    Ok(Judged::Frames(Box::new(composition), at))
+    Ok(Judged::Frames(Box::new(composition), at, warnings))
 }
 
 fn moment(value: &Value, path: &str) -> Result<MediaTime, ApiError> {

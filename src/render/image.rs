@@ -365,7 +365,7 @@ fn unread(file: &Path) -> String {
     let name = match image::guess_format(&head) {
         Ok(ImageFormat::Bmp) => "BMP",
         Ok(ImageFormat::Ico) => "ICO",
-        _ if head.starts_with(b"\x1f\x8b") => "gzip-compressed (SVGZ)",
+        _ if head.starts_with(b"\x1f\x8b") => "gzip-compressed",
         _ if head.starts_with(b"\xff\x0a") || head.starts_with(b"\0\0\0\x0cJXL ") => "JPEG XL",
         _ if head.starts_with(b"8BPS") => "Photoshop",
         _ => return format!("unrecognised image format; use {FORMATS}"),

@@ -16,9 +16,9 @@ mod carried;
 pub mod child;
 mod codec_check;
 mod damage;
+mod ducking;
 #[doc(hidden)]
-pub mod ducking;
-mod failure;
+pub mod failure;
 pub mod fingerprint;
 mod finish;
 mod frames;

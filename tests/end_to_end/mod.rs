@@ -44,6 +44,7 @@ mod slow_sources;
 mod source_kinds;
 mod stops;
 mod thumbnails;
+mod untidy;
 mod upgrade;
 mod uploads;
 mod waiting;

@@ -71,6 +71,28 @@ async fn volume_keyframes_and_gain_apply_to_every_sample() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_crossfade_has_equal_power() -> Result<()> {
+    let turn = shared_turn().await?;
+    synthesize("0.5|0", &turn.bench.file("left.wav"));
+    synthesize("0|0.5", &turn.bench.file("right.wav"));
+    let (origin, server) = (turn.bench.origin().await?, node().start().await?);
+    let body = json!({"output_format": "wav", "elements": [
+        {"type": "audio", "id": "a", "source_url": origin.url("left.wav"), "out_point": 1},
+        {"type": "audio", "id": "b", "source_url": origin.url("right.wav"), "time": 1, "in_point": 3},
+    ], "transitions": [{"type": "cut", "duration": 0.4, "from_id": "a", "to_id": "b"}]});
+    let samples = decoded_sound(&turn.bench.rendered(&server.api()?, &body).await?.file);
+    let (samples, _) = samples.as_chunks();
+    ensure!(samples.len() == 96_000);
+    for (index, [left, right]) in samples.iter().enumerate() {
+        let angle =
+            ((index as f32 - 38_400.0) / 19_200.0).clamp(0.0, 1.0) * std::f32::consts::FRAC_PI_2;
+        let error = (left - 0.5 * angle.cos()).hypot(right - 0.5 * angle.sin());
+        ensure!(error < 1e-3, "sample {index}: {left}, {right}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn ducking_is_within_half_a_decibel() -> Result<()> {
     let turn = shared_turn().await?;
     // Music on the left at −9.03 dB RMS. The voice on the right: −37 dBFS from 1 s to 2 s, otherwise −43 dBFS.

@@ -1,7 +1,7 @@
 /** Validation and previews that follow the editor and the playhead. */
 import type { Diagnostic } from "@codemirror/lint";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { type ApiError, asApiError, request, send } from "../shared/api";
+import { type ApiError, type Problem, asApiError, request } from "../shared/api";
 import { sleep } from "../shared/hooks";
 import type { Composition } from "./composition";
 import type { Lengths } from "./timing";
@@ -14,6 +14,12 @@ interface Validation {
   text: string;
   diagnostics: Diagnostic[];
   composition?: Composition;
+}
+
+interface Drawn {
+  image: string;
+  content_type: string;
+  warnings: Problem[];
 }
 
 interface Frame {
@@ -79,15 +85,10 @@ async function draw(validation: Validation | undefined, at: number): Promise<Fra
   if (!validation?.composition) return undefined;
   if (["mp3", "m4a", "wav"].includes(validation.composition.output_format ?? "")) return { validation, violations: [] };
   try {
-    const response = await send("POST", "v1/preview", { ...validation.composition, at });
-    const warnings = response.headers.get("x-warnings")?.split(", ") ?? [];
-    const violations = warnings.map((warning): Violation => {
-      const [code = "", path] = warning.split(" ");
-      return { severity: "warning", code, path, message: code };
-    });
-    const omitted = response.headers.get("x-warnings-omitted");
-    if (omitted) violations.push({ severity: "warning", code: "omitted", message: `${omitted} more warnings` });
-    return { validation, violations, url: URL.createObjectURL(await response.blob()) };
+    const drawn = await request<Drawn>("POST", "v1/preview", { ...validation.composition, at });
+    const violations = drawn.warnings.map((warning): Violation => ({ ...warning, severity: "warning" }));
+    const bytes = Uint8Array.from(atob(drawn.image), (character) => character.charCodeAt(0));
+    return { validation, violations, url: URL.createObjectURL(new Blob([bytes], { type: drawn.content_type })) };
   } catch (error) {
     const { status, details } = asApiError(error);
     if (status !== 422) throw error;
@@ -103,7 +104,7 @@ export function usePreview(text: string, time: number): Preview {
     if (!validation) return [];
     const drawn = frame?.validation === validation ? locate(validation.text, frame.violations) : [];
     const isNew = (found: Diagnostic): boolean =>
-      found.severity === "error" || validation.diagnostics.every((known) => known.source !== found.source);
+      validation.diagnostics.every((known) => known.source !== found.source || known.message !== found.message);
     return [...validation.diagnostics, ...drawn.filter(isNew)];
   }, [validation, frame]);
   return {

@@ -53,11 +53,12 @@ export function isActive(status?: Status): boolean {
 }
 
 /** A string body is sent as it is. */
-export async function send(method: string, path: string, body?: object | string): Promise<Response> {
+async function send(method: string, path: string, body?: object | string): Promise<Response> {
   const key = apiKey();
   const response = await fetch(path, {
     method,
     headers: {
+      Accept: "application/json",
       ...(key && { Authorization: `Bearer ${key}` }),
       ...(body !== undefined && { "Content-Type": "application/json" }),
     },

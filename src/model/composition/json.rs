@@ -4,6 +4,7 @@
 use std::borrow::Cow;
 use std::fmt;
 
+use encoding_rs::{Encoding, UTF_8};
 use serde::de::{self, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde_json::{Map, Value};
 
@@ -25,12 +26,18 @@ pub struct ParseError {
 }
 
 impl Json {
-    /// Reads one JSON value that fills `bytes`.
+    /// Reads one JSON value that fills `bytes`: UTF-8, or UTF-16 with a byte order mark.
     ///
     /// # Errors
     /// [`ParseError`] for malformed JSON, a key named twice and a tree deeper than
     /// [`MAX_DEPTH`].
     pub fn parse(bytes: &[u8]) -> Result<Self, ParseError> {
+        let utf16 = Encoding::for_bom(bytes).filter(|(encoding, _)| *encoding != UTF_8);
+        let decoded = utf16.and_then(|(encoding, mark)| {
+            encoding.decode_without_bom_handling_and_without_replacement(&bytes[mark..])
+        });
+        let bytes = decoded.as_deref().map_or(bytes, str::as_bytes);
+        let bytes = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes);
         let mut deserializer = serde_json::Deserializer::from_slice(bytes);
         let value = Strict { depth: 0 }
             .deserialize(&mut deserializer)
@@ -153,6 +160,16 @@ mod tests {
 
     fn refusal(text: &str) -> String {
         Json::parse(text.as_bytes()).expect_err(text).message
+    }
+
+    #[test]
+    fn byte_order_marks_are_read() {
+        let text = "\u{feff}{\"text\": \"é😀\"}\r\n";
+        let utf16 = [u16::to_le_bytes, u16::to_be_bytes]
+            .map(|order| text.encode_utf16().flat_map(order).collect());
+        for bytes in utf16.into_iter().chain([text.as_bytes().to_vec()]) {
+            assert_eq!(Json::parse(&bytes).expect("JSON").value()["text"], "é😀");
+        }
     }
 
     #[test]
