@@ -41,8 +41,8 @@ fn options_draw_what_their_plain_equivalents_do() {
             json!({"text": "!Hi"}),
         ),
         (
-            json!({"counter": {"to_value": 10, "length": 2, "easing": "quad_out", "decimals": 1, "prefix": "$"}}),
-            json!({"text": "$7.5"}),
+            json!({"counter": {"to_value": 10, "length": 1.6, "easing": "quad_out", "decimals": 1, "prefix": "$"}}),
+            json!({"text": "$8.6"}),
         ),
         (
             styled(json!({"color": "red"})),

@@ -84,10 +84,11 @@ fn a_seamless_file_loops_without_a_click() {
     for (name, options, error) in [
         ("a.wav", "", 0.001),
         ("a.flac", "", 0.001),
-        ("a.mp3", "-b:a 192k", 9.0),
-        ("a.ogg", "-q:a 6", 9.0),
-        ("a.m4a", "", 9.0),
-        ("a.opus", "", 9.0),
+        // Encoders leave this much noise at an abrupt edge. A gap would be an error of 0.8.
+        ("a.mp3", "-b:a 192k", 0.15),
+        ("a.ogg", "-q:a 6", 0.15),
+        ("a.m4a", "", 0.3),
+        ("a.opus", "", 0.15),
     ] {
         let files = [tone(dir.path().join(name), 44_100, 0..LENGTH, options)];
         let course = Course {
@@ -139,11 +140,11 @@ fn concatenated_files_play_whole() {
     for (name, rates, options, error) in [
         ("wav", [24_000; 3], "", 0.001),
         ("streamed.wav", [24_000; 3], "", 0.001),
-        ("rates.wav", [24_000, 44_100, 16_000], "", 9.0),
+        ("rates.wav", [24_000, 44_100, 16_000], "", 0.001),
         ("flac", [24_000; 3], "", 0.001),
-        ("opus", [48_000; 3], "", 9.0),
-        ("ogg", [44_100; 3], "", 9.0),
-        ("mp3", [44_100; 3], "-b:a 192k", 9.0),
+        ("opus", [48_000; 3], "", 0.15),
+        ("ogg", [44_100; 3], "", 0.15),
+        ("mp3", [44_100; 3], "-b:a 192k", 0.15),
     ] {
         let mut bytes = Vec::new();
         for (rate, part) in rates.into_iter().zip(0..) {
@@ -163,7 +164,20 @@ fn concatenated_files_play_whole() {
         let files = [dir.path().join(name)];
         std::fs::write(&files[0], bytes).unwrap();
         assert_eq!(samples(seconds(&files[0])), 36_000, "{name}");
-        assert_tone(name, &mixed(&files, vec![whole(0, 36_000)]), error);
+        let heard = mixed(&files, vec![whole(0, 36_000)]);
+        if name == "rates.wav" {
+            // The resampler rings where the rate changes.
+            let is_near = |n: usize| {
+                (heard[n] - 0.8 * (TAU * PITCH * n as f64 / 48_000.0).cos()).abs() < 0.02
+            };
+            assert!(
+                (0..36_000)
+                    .filter(|n| (300..11_700).contains(&(n % 12_000)))
+                    .all(is_near)
+            );
+        } else {
+            assert_tone(name, &heard, error);
+        }
     }
 }
 

@@ -62,6 +62,8 @@ async fn volume_keyframes_and_gain_apply_to_every_sample() -> Result<()> {
     for (index, sample) in samples.iter().step_by(2).enumerate() {
         let progress = |from: f32, length: f32| ((index as f32 - from) / length).clamp(0.0, 1.0);
         let expected = 0.625 * (progress(24_000.0, 12_000.0) - 0.5 * progress(59_952.0, 48.0));
+        // The output's end trims the clip.
+        let expected = expected * (1.0 - progress(71_760.0, 240.0));
         ensure!(
             (sample - expected).abs() < 1e-4,
             "sample {index}: {sample}, expected {expected}"

@@ -12,9 +12,9 @@ use crate::compositions::{Rate, excerpt};
 use crate::measure::pictures::{Region, each_luma};
 use crate::measure::probe::{Packets, packets};
 
-/// 1.234 s, which falls on no frame of any of the sources.
-const IN_POINT: f64 = 1.234;
-const IN_POINT_MS: i128 = 1_234;
+/// 1.237 s, which is no rounded frame time of any of the sources.
+const IN_POINT: f64 = 1.237;
+const IN_POINT_MS: i128 = 1_237;
 
 const SOURCES: [(&str, Timing, u16); 6] = [
     ("24", Timing::Constant(24, 1), 24),
@@ -165,10 +165,10 @@ mod tests {
     fn the_rule_takes_the_last_frame_not_after_the_wanted_time() {
         let packets = Packets {
             time_base: (1, 1_000),
-            pts: vec![0, 1_200, 1_234, 1_235, 1_268],
+            pts: vec![0, 1_200, 1_237, 1_238, 1_271],
             keyframes: vec![0],
         };
-        // 1.234, 1.2673 (1.268 is more than half a millisecond later), 1.3007 s.
+        // 1.237, 1.2703 (1.271 is more than half a millisecond later), 1.3037 s.
         let shown: Vec<usize> = (0..3)
             .map(|frame| expected_frame(&packets, frame, Rate(30)).unwrap())
             .collect();

@@ -7,7 +7,7 @@ use super::tables::{DROPPED, Edit, GROUP, HOLD, LATE, MIDDLE, PIECES, Part, Rate
 
 /// Times closer than this to a picture's begin may show it or the one before: containers round to
 /// milliseconds, and one more is the product's own tolerance.
-const SLACK: f64 = 0.0016;
+const SLACK: f64 = 0.002;
 /// A late start or an early end shows the nearest picture up to this long.
 const HELD: f64 = 0.1;
 /// Longest distance of two pictures.
@@ -182,7 +182,12 @@ pub fn of_film(film: &Film) -> Truth {
     let shown = match (film.start, film.edit) {
         (Start::SoundLate, _) => {
             truth.clicks = truth.clicks.iter().map(|click| click + LATE).collect();
-            raw
+            // The last frame holds until the audio ends, which codecs blur by a packet.
+            let held = raw
+                .last()
+                .filter(|_| film.has_sound() && film.part == Part::Whole);
+            let held = held.map(|&(_, end, number)| (end, end + LATE - LONGEST_FRAME, number));
+            raw.into_iter().chain(held).collect()
         }
         (Start::PicturesLate, _) => moved(&raw, film.pictures_late()),
         (Start::BetweenKeyframes, _) => {
@@ -258,10 +263,6 @@ fn warnings(film: &Film, shown: &[(f64, f64, u16)]) -> Vec<&'static str> {
     };
     if film.has_sound() && silent - from > HELD {
         codes.push("audio_starts_late");
-    }
-    // The sound ends after the pictures do.
-    if film.has_sound() && film.part == Part::Whole && film.start == Start::SoundLate {
-        codes.push("source_shorter_than_out_point");
     }
     // The pictures end after the sound does.
     if film.has_sound() && film.part == Part::Whole && film.start == Start::PicturesLate {

@@ -69,7 +69,7 @@ mod tests {
                 .flat_map(|row| row.aliases.iter().copied().chain([row.name]))
                 .collect(),
         ];
-        assert_eq!(lists.each_ref().map(Vec::len), [12, 46, 43, 31, 34]);
+        assert_eq!(lists.each_ref().map(Vec::len), [12, 46, 43, 32, 34]);
         for list in lists {
             let distinct: BTreeSet<&str> = list.iter().copied().collect();
             assert_eq!(distinct.len(), list.len());

@@ -34,6 +34,7 @@ struct Page {
 impl Page {
     const CONTINUED: u8 = 1;
     const FIRST: u8 = 2;
+    const LAST: u8 = 4;
 
     fn read(input: &mut Input, at: u64) -> Result<Option<Self>, MediaError> {
         let head = input.available(at, 27 + 255)?;

@@ -78,7 +78,7 @@ impl Stream {
         if run > 0 && !is_lost {
             self.extend(at, run);
         }
-        self.placed(page.granule, first_new, begun);
+        self.placed(page, first_new, begun);
         Ok(())
     }
 
@@ -157,7 +157,8 @@ impl Stream {
     }
 
     /// A page's granule position gives where its last whole packet ends.
-    fn placed(&mut self, granule: i64, first_new: usize, begun: i64) {
+    fn placed(&mut self, page: &Page, first_new: usize, begun: i64) {
+        let granule = page.granule;
         let Some(mapping) = &self.mapping else { return };
         if granule < 0 || self.packets.len() == first_new || !mapping.is_sound() {
             return;
@@ -171,7 +172,7 @@ impl Stream {
             if offset > 0 {
                 self.shift(first_new, offset);
             } else if offset < 0 && begun == 0 {
-                self.trim_first(first_new, offset.unsigned_abs());
+                self.trim_first(page, first_new, offset.unsigned_abs());
             }
             return;
         }
@@ -193,9 +194,9 @@ impl Stream {
     }
 
     /// Samples of the first page that are not heard: the lead, or the tail of a stream of one page.
-    fn trim_first(&mut self, first_new: usize, samples: u64) {
+    fn trim_first(&mut self, page: &Page, first_new: usize, samples: u64) {
         let is_opus = matches!(self.mapping, Some(Mapping::Opus { .. }));
-        if is_opus {
+        if is_opus || page.flags & Page::LAST != 0 {
             // Opus declares its lead; a short first page is the whole stream.
             self.tail = samples;
             return;
