@@ -20,7 +20,7 @@ pub(super) fn record(file: &Path, stuck: &[StuckDuck]) -> io::Result<()> {
     let message = |stuck: &StuckDuck| match stuck.level {
         None => "never ducks: the elements of duck.under are silent".to_owned(),
         Some(floor) if stuck.is_always => format!(
-            "always ducks: the elements of duck.under stay at {floor} dBFS or more; if that is noise, set duck.threshold \
+            "always ducks: while they play, the elements of duck.under stay at {floor} dBFS or more; if that is noise, set duck.threshold \
              to about {}",
             (floor + 6.0).min(0.0)
         ),

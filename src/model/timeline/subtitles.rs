@@ -139,7 +139,18 @@ pub fn probe(bytes: &[u8]) -> Result<MediaInfo, CaptionsError> {
             ),
         );
     }
-    if is_ass {
+    let has_tags = || {
+        text.split('{').skip(1).any(|tags| {
+            let mut tags = tags
+                .split('}')
+                .next()
+                .unwrap_or_default()
+                .split('\\')
+                .skip(1);
+            tags.any(|tag| !tag.starts_with(['k', 'K']))
+        })
+    };
+    if is_ass && (text.lines().any(|line| line.starts_with("Style:")) || has_tags()) {
         notice(
             "styles_ignored",
             "the styles, positions and drawings of ASS subtitles are ignored; set them on the element".to_owned(),

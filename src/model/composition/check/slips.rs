@@ -212,7 +212,12 @@ fn of_graphics(element: &Element) -> Vec<Dependency> {
                     .keyframes
                     .as_ref()
                     .is_some_and(|keys| keys.height.is_some());
-            let wraps = style.text_wrap != TextWrap::Nowrap && style.counter.is_none();
+            // A long word shrinks to the width.
+            let is_word = style
+                .text
+                .as_ref()
+                .is_some_and(|text| !text.contains(char::is_whitespace));
+            let wraps = style.text_wrap != TextWrap::Nowrap && style.counter.is_none() && !is_word;
             vec![
                 (
                     "text_fit",

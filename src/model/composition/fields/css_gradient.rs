@@ -12,8 +12,28 @@ pub(super) struct CssGradient {
     pub(super) radial: Option<RadialGeometry>,
 }
 
+/// Replaces each `var(--name, fallback)`, as Figma exports styles, by its fallback.
+fn with_fallbacks(mut css: String) -> Option<String> {
+    while let Some(start) = css.find("var(") {
+        let mut depth = 0;
+        let end = start
+            + css[start..].find(|character| {
+                depth += i32::from(character == '(') - i32::from(character == ')');
+                character == ')' && depth == 0
+            })?;
+        let fallback = css[start..end].split_once(',')?.1.trim().to_owned();
+        css.replace_range(start..=end, &fallback);
+    }
+    Some(css)
+}
+
 pub(super) fn parse(css: &str) -> Option<CssGradient> {
-    let css = css.trim().trim_end_matches(';').to_ascii_lowercase();
+    let css = with_fallbacks(css.trim().trim_end_matches(';').to_ascii_lowercase())?;
+    let css = ["background:", "background-image:"]
+        .iter()
+        .find_map(|property| css.strip_prefix(property))
+        .unwrap_or(&css)
+        .trim();
     let (function, arguments) = css.strip_suffix(')')?.split_once('(')?;
     let mut depth = 0;
     let is_separator = |character: char| {
@@ -150,4 +170,21 @@ fn stops(arguments: &[&str]) -> Option<Vec<Value>> {
         Some(json!({"offset": offset, "color": color}))
     });
     fixed.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::parse;
+
+    #[test]
+    fn variables_stand_for_their_fallback() {
+        let exported =
+            "background: var(--Brand, linear-gradient(90deg, var(--A, rgb(1, 2, 3)) 0%, blue));";
+        let object = |css| parse(css).map(|gradient| gradient.object);
+        assert_eq!(
+            object(exported).unwrap(),
+            object("linear-gradient(90deg, rgb(1, 2, 3) 0%, blue)").unwrap()
+        );
+        assert_eq!(object("linear-gradient(var(--a), blue)"), None);
+    }
 }
