@@ -388,3 +388,45 @@ fn whatever_validates_is_drawn_alike_by_both() {
         }
     }
 }
+
+#[test]
+fn a_plain_scene_changes_no_frame() {
+    let mut dice = Dice {
+        state: 0x5eed_5ce2e,
+        turns: BTreeMap::new(),
+        seen: BTreeSet::new(),
+    };
+    for _ in 0..60 {
+        let mut flat = dice.composition();
+        let mut scene = json!({"type": "scene", "duration": flat["duration"], "transitions": flat["transitions"]});
+        for element in flat["elements"].as_array_mut().unwrap() {
+            // Without an ID, its fields seed its noise.
+            element["id"] = Value::Null;
+        }
+        scene["elements"] = flat["elements"].clone();
+        if let Some(time) = flat["elements"][1]["motion"][0]["time"].as_f64() {
+            flat["elements"][1]["motion"][0]["time"] =
+                json!((100.0 * time + 100.0).round() / 100.0);
+        }
+        for delay in [0, 7] {
+            scene["time"] = json!(f64::from(delay) / 10.0);
+            let mut wrapped = flat.clone();
+            (
+                wrapped["elements"],
+                wrapped["transitions"],
+                wrapped["duration"],
+            ) = (json!([scene]), Value::Null, Value::Null);
+            for frame in [dice.below(20), 10] {
+                let [expected, actual] = [(&flat, frame), (&wrapped, frame + delay)]
+                    .map(|(body, frame)| staged_at(body, frame.into()));
+                // Word animations are computed in floating point, so their scenes may differ invisibly.
+                let pixels =
+                    |(scene, pictures): &(Scene, Vec<Picture>)| drawn(scene, pictures).bytes;
+                assert!(
+                    expected.0 == actual.0 || pixels(&expected) == pixels(&actual),
+                    "frame {frame} of {wrapped}"
+                );
+            }
+        }
+    }
+}

@@ -2,6 +2,7 @@
 //! field names by path or `file://` URL, and substitutes the upload's `source_url`.
 
 use std::collections::BTreeMap;
+use std::collections::VecDeque;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -132,17 +133,23 @@ fn local_fields<'a>(tree: &'a mut Value, composition: &Path) -> Vec<LocalField<'
             });
         }
     };
-    for (key, value) in tree.as_object_mut().into_iter().flatten() {
-        if key == "background_image_url" {
-            add(key.clone(), value, true);
-        } else if key == "elements" {
-            for (index, element) in value.as_array_mut().into_iter().flatten().enumerate() {
-                let is_used = element.get("visible") != Some(&Value::Bool(false));
-                for (key, value) in element.as_object_mut().into_iter().flatten() {
-                    if ELEMENT_FIELDS.contains(&key.as_str()) {
-                        add(format!("elements[{index}].{key}"), value, is_used);
-                    }
-                }
+    // Objects with their path, and whether they and their scenes are visible.
+    let mut pending = VecDeque::from([(String::new(), tree, true)]);
+    while let Some((path, object, is_used)) = pending.pop_front() {
+        let is_used = is_used && object.get("visible") != Some(&Value::Bool(false));
+        let names: &[&str] = if path.is_empty() {
+            &["background_image_url"]
+        } else {
+            &ELEMENT_FIELDS
+        };
+        for (key, value) in object.as_object_mut().into_iter().flatten() {
+            if key == "elements" {
+                let elements = value.as_array_mut().into_iter().flatten().enumerate();
+                pending.extend(elements.map(|(index, element)| {
+                    (format!("{path}elements[{index}]."), element, is_used)
+                }));
+            } else if names.contains(&key.as_str()) {
+                add(format!("{path}{key}"), value, is_used);
             }
         }
     }

@@ -267,6 +267,22 @@ pub trait MediaEngine: Send + Sync {
         })
     }
 
+    /// Fills `out` with the 48 kHz samples of audio track `track`, from sample `from` on.
+    ///
+    /// # Errors
+    /// When the track cannot be decoded.
+    fn read_audio(
+        &self,
+        _file: &Path,
+        _track: usize,
+        _from: u64,
+        _out: &mut [[f32; 2]],
+    ) -> Result<(), MediaError> {
+        Err(MediaError::Engine(
+            "this media engine cannot read audio samples".to_owned(),
+        ))
+    }
+
     /// Joins segment files and sound into the published file, without re-encoding: exact
     /// timestamps, `moov` first, right edit lists, colour tags.
     ///

@@ -1,6 +1,6 @@
 //! Two pictures on their way from one to the other, as draws. Pure.
 
-use shaders::catalogue::{Mixing, Moment};
+use shaders::catalogue::{Mixing, Moment, Shift};
 use shaders::filter::Filter;
 use shaders::programs::ramp::Mixture;
 
@@ -20,6 +20,8 @@ pub struct Changing {
     pub to: Option<Draw>,
     /// How they are mixed.
     pub mixed: Mixed,
+    /// What the filter does, if it only moves the sides.
+    pub(crate) shift: Option<Shift>,
 }
 
 /// How two pictures are mixed.
@@ -83,6 +85,7 @@ pub(super) fn compile(
         from,
         to,
         mixed,
+        shift: shift(change, part).filter(|shift| shift.blur == [0.0; 2]),
     };
     Some(Draw {
         source: Source::Change(Box::new(changing)),
@@ -91,6 +94,7 @@ pub(super) fn compile(
         bounds,
         opacity: 1.0,
         blend: change.blend.mode,
+        backdrop: None,
     })
 }
 
@@ -101,12 +105,37 @@ pub(super) fn input_area(
     pictures: &[Picture],
     part: PixelRect,
 ) -> PixelRect {
-    if !matches!(change.transition.mixing, Some(Mixing::Filter(_))) {
+    if !matches!(
+        change.transition.mixing,
+        Some(Mixing::Filter(_) | Mixing::Shift(..))
+    ) {
         return part;
     }
     let sides = change.from.iter().chain(&change.to).zip(pictures);
     let draws = sides.filter_map(|(layer, picture)| draw(scene, layer, 0, picture, canvas(scene)));
     draws.fold(part, |area, draw| area.union(draw.bounds))
+}
+
+fn shift(change: &Change, area: PixelRect) -> Option<Shift> {
+    let Some(Mixing::Shift(shift, direction)) = change.transition.mixing else {
+        return None;
+    };
+    let Change {
+        progress,
+        clock,
+        duration,
+        ..
+    } = *change;
+    let edges = [0, 0, area.width, area.height].map(f64::from);
+    Some(shift(
+        &Moment {
+            progress,
+            edges,
+            clock,
+            duration,
+        },
+        direction,
+    ))
 }
 
 /// The numbers of `change`, whose faces show pictures of `area`.
@@ -136,6 +165,7 @@ pub(super) fn mixed(change: &Change, area: PixelRect) -> Option<Mixed> {
                 ..filter(&moment)
             })
         }
+        Mixing::Shift(..) => Mixed::Filter(shift(change, area)?.filter()),
         Mixing::Faces(faces) => {
             let placed = faces(&moment).into_iter().filter_map(|face| {
                 Some(PlacedFace {
@@ -170,7 +200,7 @@ fn face_at(map: Homography, part: &Rect, area: PixelRect) -> Option<Placement> {
 }
 
 /// A texture that lies where it was drawn for.
-fn at(bounds: PixelRect) -> Option<Placement> {
+pub(crate) fn at(bounds: PixelRect) -> Option<Placement> {
     let area = Rect {
         x: 0.0,
         y: 0.0,

@@ -1,6 +1,8 @@
 //! What is drawn for a part of a scene, in order: every number that follows from the scene and the sizes
 //! of its pictures, ready for whatever draws. Pure.
 
+use shaders::catalogue::Backdrop;
+use shaders::filter::Filter;
 use shaders::programs::blend::Mode;
 
 use super::change::{self, Changing};
@@ -8,7 +10,7 @@ use super::geometry::Placement;
 use super::offscreen::{self, Offscreen};
 use super::pixels::premultiplied;
 use super::{Picture, PixelRect};
-use framelane_model::scene::{Layer, Node, Scene};
+use framelane_model::scene::{Layer, Node, Rect, Scene};
 
 /// Draws that make one region of the canvas.
 #[derive(Debug, Clone, PartialEq)]
@@ -36,6 +38,15 @@ pub struct Draw {
     pub opacity: f64,
     /// How it mixes with what is there.
     pub blend: Mode,
+    /// A filter of the canvas within `bounds` and of this draw alone. Its output replaces the canvas.
+    pub backdrop: Option<Filter>,
+}
+
+impl Draw {
+    /// Whether its result depends on the colours below it, beyond source-over.
+    pub(crate) fn reads_canvas(&self) -> bool {
+        self.blend != Mode::Normal || self.backdrop.is_some()
+    }
 }
 
 /// Where a drawn picture comes from.
@@ -86,7 +97,18 @@ pub(super) fn draw(
     region: PixelRect,
 ) -> Option<Draw> {
     let (stages, placement) = offscreen::stages(layer, picture)?;
-    let bounds = placement.bounds(scene.width, scene.height)?;
+    let mut bounds = placement.bounds(scene.width, scene.height)?;
+    if let Some(reach) = layer.backdrop.as_ref().map(Backdrop::reach) {
+        let [x, y, width, height] =
+            [bounds.x, bounds.y, bounds.width, bounds.height].map(f64::from);
+        let read = Rect {
+            x: x - reach,
+            y: y - reach,
+            width: width + 2.0 * reach,
+            height: height + 2.0 * reach,
+        };
+        bounds = change::covering(&read, change::canvas(scene))?;
+    }
     bounds.meets(region).then(|| Draw {
         source: Source::Picture(index),
         stages,
@@ -94,5 +116,6 @@ pub(super) fn draw(
         bounds,
         opacity: layer.opacity.min(1.0),
         blend: layer.blend.mode,
+        backdrop: layer.backdrop.as_ref().map(Backdrop::filter),
     })
 }

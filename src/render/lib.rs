@@ -30,6 +30,8 @@ mod stage;
 #[cfg(test)]
 mod testing;
 pub mod text;
+#[doc(hidden)]
+pub mod waveform;
 pub mod yuv;
 
 pub use adapter::{Adapter, AdapterKind};

@@ -20,8 +20,9 @@ impl Draw {
     #[must_use]
     pub fn bytes(&self, pictures: &[Picture]) -> u64 {
         // One that mixes with what lies under it is drawn alone, beside a copy of that.
-        let mixed = match self.blend {
-            Mode::Normal => 0,
+        let mixed = match (self.blend, &self.backdrop) {
+            (_, Some(filter)) => filter.peak_images() * RASTER / CANVAS * canvas(self.bounds),
+            (Mode::Normal, None) => 0,
             _ => 2 * canvas(self.bounds),
         };
         let own = match &self.source {
@@ -45,6 +46,7 @@ impl Draw {
                     from,
                     to,
                     mixed,
+                    ..
                 } = &**change;
                 let sides = [from, to].into_iter().flatten();
                 let sides = sides.map(|side| side.bytes(pictures) + canvas(*area));

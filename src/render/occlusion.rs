@@ -9,7 +9,6 @@ use framelane_model::scene::{Content, Layer, Node, Scene};
 use framelane_model::timeline::MediaInfo;
 use image::ImageDecoder as _;
 use image::codecs::png::PngDecoder;
-use shaders::programs::blend::Mode;
 use shaders::raster::Pass;
 
 use crate::change::canvas;
@@ -64,7 +63,7 @@ impl Draw {
     /// Whether it replaces every pixel of `rect` if its picture is opaque.
     fn fills(&self, rect: PixelRect) -> bool {
         self.opacity >= 1.0
-            && self.blend == Mode::Normal
+            && !self.reads_canvas()
             && self.placement.covers(rect)
             && self
                 .stages
@@ -84,6 +83,16 @@ impl Draw {
 }
 
 impl Graph {
+    /// Whether every pixel of its region is known to be opaque.
+    #[must_use]
+    pub fn is_opaque(&self, pictures: &[Picture]) -> bool {
+        self.background[3] == u8::MAX
+            || self
+                .draws
+                .iter()
+                .any(|draw| draw.hides(self.region, pictures))
+    }
+
     /// The draws that touch the region and that no later draw hides.
     pub(crate) fn visible<'a>(&'a self, pictures: &'a [Picture]) -> impl Iterator<Item = &'a Draw> {
         self.draws
@@ -93,6 +102,7 @@ impl Graph {
                 let rect = draw.bounds.cut(self.region)?;
                 let is_hidden = self.draws[index + 1..]
                     .iter()
+                    .take_while(|above| above.backdrop.is_none())
                     .any(|above| above.hides(rect, pictures));
                 (!is_hidden).then_some(draw)
             })

@@ -69,7 +69,7 @@ pub fn stages(layer: &Layer, picture: &Picture) -> Option<(Vec<Offscreen>, Place
         let shown = drawn_region(layer, &bench.area)?;
         let size = match layer.content {
             Content::Text { .. } | Content::Shape => bench.texels,
-            Content::Video { .. } | Content::Still { .. } => {
+            Content::Video { .. } | Content::Still { .. } | Content::Scene { .. } => {
                 let side = |length: f64| pixels((length * layer.detail).ceil());
                 (side(shown.width), side(shown.height))
             }
@@ -102,6 +102,7 @@ fn bare(layer: &Layer) -> Layer {
         decoration: None,
         graphic: None,
         text_overrides: None,
+        nested: None,
         ..*layer
     }
 }

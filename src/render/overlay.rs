@@ -104,6 +104,41 @@ impl PreparedOverlay {
         )
     }
 
+    /// The part of an I420 overlay that is within `clip` after moving by `offset`. All coordinates are even.
+    pub(crate) fn moved(&self, [x, y]: [i32; 2], clip: PixelRect) -> Option<Self> {
+        let read = PixelRect {
+            x: clip.x.checked_add_signed(-x)?,
+            y: clip.y.checked_add_signed(-y)?,
+            ..clip
+        };
+        let read = read.cut(self.at)?;
+        let (left, top) = read.offset_in(self.at);
+        let crop = |(n, plane): (usize, &Plane)| {
+            let pitch = n.min(1) + 1;
+            Plane {
+                data: plane
+                    .data
+                    .slice(top / pitch * plane.stride + left / pitch..),
+                ..*plane
+            }
+        };
+        let planes = self.color.planes.iter().enumerate().map(crop).collect();
+        Some(Self {
+            at: PixelRect {
+                x: read.x.checked_add_signed(x)?,
+                y: read.y.checked_add_signed(y)?,
+                ..read
+            },
+            color: Frame {
+                width: read.width,
+                height: read.height,
+                format: self.color.format,
+                planes,
+            },
+            alpha: self.alpha.iter().enumerate().map(crop).collect(),
+        })
+    }
+
     pub(crate) fn bytes(&self) -> usize {
         self.color
             .planes

@@ -88,7 +88,7 @@ pub fn base(scene: &Scene, planes: impl Fn(Digest) -> Option<(u32, u32)>) -> Opt
     // What mixes with the base's colours has to read them.
     let above = scene.nodes.get(base + 1..).unwrap_or_default();
     let covers = |node: &Node| match node {
-        Node::Layer(layer) => layer.blend == Blend::NONE,
+        Node::Layer(layer) => layer.blend == Blend::NONE && layer.backdrop.is_none(),
         Node::Change(change) => change.blend == Blend::NONE,
     };
     above.iter().all(covers).then_some(base)

@@ -78,10 +78,7 @@ impl Stage {
         let elements = timeline.composition.elements.iter().zip(&timeline.texts);
         let styles = elements.filter_map(|(element, text)| match &element.kind {
             ElementKind::Text(shown) => Some(((*text)?.digest, shown.style.clone())),
-            ElementKind::Video(_)
-            | ElementKind::Image(_)
-            | ElementKind::Audio(_)
-            | ElementKind::Shape(_) => None,
+            _ => None,
         });
         let captions = timeline.captions.iter();
         let captions = captions.map(|caption| (caption.lines.digest, caption.style.clone()));
@@ -123,7 +120,8 @@ impl Stage {
         }
     }
 
-    /// What layer `layer` of `scene` shows. `video` is asked for the decoded frames of sources.
+    /// What layer `layer` of `scene` shows. `video` is asked for the decoded frames of sources, and for frame 0 of a
+    /// nested scene.
     ///
     /// # Errors
     /// What `video` answers; [`RenderError`] when a still picture or text can't be drawn.
@@ -162,6 +160,7 @@ impl Stage {
                 let id = id(&(content, size));
                 Picture::new(id, self.image((source, size))?, layer.area)
             }
+            Content::Scene { .. } => Picture::new(id(&content), video(0)?, layer.area),
             Content::Shape => self.shapes.picture(scene, layer)?,
             Content::Text { text } => self.text(scene, layer, text)?,
         })

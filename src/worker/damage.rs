@@ -65,13 +65,12 @@ impl Damage {
     }
 
     /// One warning for each span.
-    pub(super) fn warnings(&self) -> Vec<Warning> {
+    pub(super) fn warnings<'a>(&self, path_of: impl Fn(usize) -> &'a str + Copy) -> Vec<Warning> {
         let spans = self.0.iter().flat_map(|(element, spans)| {
             spans.iter().map(move |&(from, to)| {
                 let message =
                     "the source is damaged in this time range; the decodable part is used";
-                Warning::new(format!("elements[{element}]"), CODE, message)
-                    .between(seconds(from), seconds(to))
+                Warning::new(path_of(*element), CODE, message).between(seconds(from), seconds(to))
             })
         });
         spans.collect()
@@ -112,7 +111,7 @@ mod tests {
         damage.append_to(&file).unwrap();
         let read = Damage::of(&file).unwrap();
         assert_eq!(read, damage);
-        let warnings = read.warnings();
+        let warnings = read.warnings(|element| if element == 3 { "elements[3]" } else { "" });
         assert_eq!(warnings.len(), 2);
         assert_eq!(warnings[0].path, "elements[3]");
         assert_eq!((warnings[0].from, warnings[0].to), (Some(1.0), Some(1.08)));
@@ -128,6 +127,6 @@ mod tests {
                 n * 1_000_000_000 + 1,
             );
         }
-        assert_eq!(damage.warnings().len(), ELEMENTS * SPANS);
+        assert_eq!(damage.warnings(|_| "").len(), ELEMENTS * SPANS);
     }
 }

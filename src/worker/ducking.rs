@@ -6,6 +6,7 @@ use std::path::Path;
 use super::carried::{self, Name};
 use crate::composition::Warning;
 use crate::media::StuckDuck;
+use crate::timeline::Timeline;
 
 /// The warning's code.
 pub(super) const CODE: &str = "duck_ineffective";
@@ -38,15 +39,18 @@ pub(super) fn record(file: &Path, stuck: &[StuckDuck]) -> io::Result<()> {
     carried::append(file, &NAME, &serde_json::to_vec(&messages)?)
 }
 
-/// `elements` has the element of each clip.
-pub(super) fn warnings(audio: &Path, elements: &[usize]) -> io::Result<Vec<Warning>> {
+pub(super) fn warnings(audio: &Path, timeline: &Timeline) -> io::Result<Vec<Warning>> {
     let Some(payload) = carried::read(audio, &NAME)? else {
         return Ok(Vec::new());
     };
     let messages: Vec<(usize, String)> = serde_json::from_slice(&payload)?;
+    let elements = timeline.heard_elements();
     let warning = |(clip, message): (usize, String)| {
         Some(Warning::new(
-            format!("elements[{}].duck", elements.get(clip)?),
+            format!(
+                "{}.duck",
+                timeline.composition.path_of(*elements.get(clip)?)
+            ),
             CODE,
             message,
         ))

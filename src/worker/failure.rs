@@ -93,9 +93,17 @@ pub(super) fn of_render(error: &RenderError, path: Option<&str>) -> Failure {
 const NAMED: usize = 20;
 
 /// `elements` need more memory together than a worker may use for them.
-pub(super) fn too_much_memory(what: &str, bytes: u64, most: u64, elements: &[usize]) -> Failure {
+pub(super) fn too_much_memory(
+    what: &str,
+    bytes: u64,
+    most: u64,
+    timeline: &crate::timeline::Timeline,
+    elements: &[usize],
+) -> Failure {
     let named = elements.iter().take(NAMED);
-    let mut paths: Vec<String> = named.map(|index| format!("elements[{index}]")).collect();
+    let mut paths: Vec<String> = named
+        .map(|index| timeline.composition.path_of(*index).to_owned())
+        .collect();
     let first = paths.first().cloned();
     if elements.len() > NAMED {
         paths.push(format!("and {} more", elements.len() - NAMED));

@@ -80,7 +80,7 @@ fn of_mix(error: &MediaError, plan: &Plan) -> Failure {
     });
     let first = audible.next();
     let path = match (first, audible.next()) {
-        (Some(only), None) => format!("elements[{}].source_url", only.index),
+        (Some(only), None) => format!("{}.source_url", only.path()),
         _ => "elements".to_owned(),
     };
     failure::of_media(error, Some(&path))
@@ -119,9 +119,9 @@ pub(super) fn join(tools: &Tools, order: &JoinOrder, run: &Run) -> Result<(), Fa
         let found = Damage::of(part).map_err(|error| failure::of_io(&error))?;
         damage.extend(&found);
     }
-    let mut warnings = damage.warnings();
+    let mut warnings = damage.warnings(|element| composition.path_of(element));
     if let Some(audio) = &order.audio {
-        let stuck = ducking::warnings(audio, &plan.timeline.heard_elements());
+        let stuck = ducking::warnings(audio, &plan.timeline);
         warnings.extend(stuck.map_err(|error| failure::of_io(&error))?);
     }
     if composition.encoding.loudness.is_some() {

@@ -11,7 +11,7 @@ use crate::render::graph::{Draw, Source};
 use crate::render::occlusion::is_opaque;
 use crate::render::{Graph, Picture};
 use crate::scene::{Content, Layer};
-use crate::timeline::{Evaluated, Timeline};
+use crate::timeline::Timeline;
 
 /// Bytes of a pixel of a video that is read: a decoder keeps about a dozen pictures, and some are decoded ahead.
 const DECODER: u64 = 24;
@@ -34,7 +34,9 @@ impl Budget {
         };
         let what = format!("the images visible at {} need", over.at);
         let (bytes, elements) = (over.bytes, &over.elements);
-        Err(failure::too_much_memory(&what, bytes, most, elements))
+        Err(failure::too_much_memory(
+            &what, bytes, most, timeline, elements,
+        ))
     }
 
     /// Bytes of the compositor's textures.
@@ -42,16 +44,33 @@ impl Budget {
         if self.0 == 0 { u64::MAX } else { self.0 / 4 }
     }
 
-    /// Refuses a frame whose videos cannot all be open at once. `layers` are those that are drawn, with their indices.
-    pub(super) fn check_videos<'a>(
+    /// Refuses a frame whose videos cannot all be open at once, or whose nested scenes cannot all be stored. `layers` are
+    /// those that are drawn, with their elements.
+    pub(super) fn check_layers(
         self,
         timeline: &Timeline,
-        shown: &Evaluated,
-        layers: impl Iterator<Item = (&'a Layer, usize)>,
+        layers: &[(&Layer, Option<usize>)],
     ) -> Result<(), Failure> {
+        let nested = layers.iter().filter_map(|(layer, element)| {
+            let scene = &layer.nested.as_ref()?.scene;
+            Some((
+                (*element)?,
+                4 * u64::from(scene.width) * u64::from(scene.height),
+            ))
+        });
+        let (scenes, bytes): (Vec<usize>, Vec<u64>) = nested.unzip();
+        if bytes.iter().sum::<u64>() > self.textures() {
+            let what = "the simultaneous scenes and letterboxes need";
+            return Err(failure::too_much_memory(
+                what,
+                bytes.iter().sum(),
+                self.textures(),
+                timeline,
+                &scenes,
+            ));
+        }
         let mut open = BTreeMap::new();
-        for (layer, index) in layers {
-            let element = shown.elements.get(index).copied().flatten();
+        for &(layer, element) in layers {
             let (Content::Video { .. }, Some(element)) = (layer.content, element) else {
                 continue;
             };
@@ -68,12 +87,15 @@ impl Budget {
         }
         let elements: Vec<usize> = open.into_keys().collect();
         let what = "the simultaneous videos need about";
-        Err(failure::too_much_memory(what, bytes, most, &elements))
+        Err(failure::too_much_memory(
+            what, bytes, most, timeline, &elements,
+        ))
     }
 
     /// Refuses a frame of which one picture, or two on their way from one to the other, cannot be drawn.
     pub(super) fn check_draws(
         self,
+        timeline: &Timeline,
         graph: &Graph,
         pictures: &[Picture],
         elements: &[Option<usize>],
@@ -97,7 +119,9 @@ impl Budget {
                 let elements = layers.filter_map(|layer| *elements.get(layer)?);
                 let elements: Vec<usize> = elements.collect();
                 let what = "rendering these elements with their effects needs";
-                return Err(failure::too_much_memory(what, bytes, most, &elements));
+                return Err(failure::too_much_memory(
+                    what, bytes, most, timeline, &elements,
+                ));
             }
         }
         Ok(())

@@ -100,9 +100,9 @@ pub(super) fn resolve(
         .iter()
         .flat_map(|placeholder| &placeholder.elements)
     {
-        let path = format!("elements[{element}]");
+        let path = timeline.composition.path_of(*element);
         warnings.retain(|warning| {
-            !warning.path.starts_with(&path) && warning.code != "transition_ignored"
+            !warning.path.starts_with(path) && warning.code != "transition_ignored"
         });
     }
     Budget(tools.settings().memory).check_stills(&timeline)?;

@@ -67,7 +67,7 @@ pub(super) fn preview(
             break;
         }
         let (frame, damage) = draw(at.frame_at(rate).min(last))?;
-        warnings.extend(damage.warnings());
+        warnings.extend(damage.warnings(|element| timeline.composition.path_of(element)));
         // Both take a while, and neither needs the other.
         let (digests, file) = thread::scope(|scope| {
             let digests = scope.spawn(|| {
@@ -103,11 +103,11 @@ impl Image<'_> {
         let mut image = stills::rgba(&Frame {
             width: composition
                 .coding()
-                .side(composition.width)
+                .side(composition.render_size().0)
                 .min(frame.width),
             height: composition
                 .coding()
-                .side(composition.height)
+                .side(composition.render_size().1)
                 .min(frame.height),
             ..frame.clone()
         })

@@ -249,7 +249,7 @@ pub(super) fn text_warnings(
             };
             // What is wrong with all captions of a file is said once.
             if seen.insert((element, message.clone())) {
-                let path = format!("elements[{element}].{field}");
+                let path = format!("{}.{field}", timeline.composition.path_of(element));
                 warnings.push(Warning::new(path, code, message));
             }
         }

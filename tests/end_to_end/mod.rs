@@ -40,6 +40,7 @@ mod probe;
 mod remote_cli;
 mod render_nodes;
 mod responses;
+mod scenes;
 mod slow_sources;
 mod source_kinds;
 mod stops;

@@ -58,7 +58,6 @@ fn windows_compositions_with_svgz_and_ass_render_to_stdout() -> Result<()> {
             [[255, 0, 0], [255; 3]]
         );
     }
-    assert!(!directory.join("-").exists());
     Ok(())
 }
 

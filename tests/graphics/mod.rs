@@ -4,6 +4,7 @@
     reason = "a test that cannot be set up has failed"
 )]
 
+mod blocks;
 mod chromium;
 mod shapes;
 mod text;

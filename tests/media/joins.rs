@@ -54,7 +54,7 @@ fn mixed(files: &[PathBuf], clips: Vec<MixClip>) -> Vec<f64> {
     };
     let mut heard = Vec::new();
     let damaged = engine().samples(&plan, files, &mut |block| {
-        heard.extend(block.iter().map(|one| f64::from(one[0])))
+        heard.extend(block.iter().map(|one| f64::from(one[0])));
     });
     assert_eq!(damaged.unwrap(), []);
     heard

@@ -270,6 +270,11 @@ pub static EFFECTS: &[Effect] = &[
         Program::Filter(digital::compression_glitch, digital::REFERENCE_AGES),
         "Datamosh: corrupt macroblocks spread, and reset every 2 s.",
     ),
+    Effect::filter(
+        "signal_glitch",
+        digital::signal_glitch,
+        "A failing video signal: jitter, torn bands, RGB split, scan lines and static.",
+    ),
     Effect::filter("scanlines", tube::scanlines, "Scrolling scan lines."),
     Effect::filter(
         "prism",

@@ -11,6 +11,8 @@ mod poses;
 mod presets;
 mod transitions;
 
+pub use crate::filters::backdrop::Backdrop;
+pub use crate::filters::shift::Shift;
 pub use blends::{BLENDS, Blend};
 pub use effects::{EFFECTS, Echo, Effect, Look, Program};
 pub use motions::{Exit, MOTIONS, Motion};
@@ -69,7 +71,7 @@ mod tests {
                 .flat_map(|row| row.aliases.iter().copied().chain([row.name]))
                 .collect(),
         ];
-        assert_eq!(lists.each_ref().map(Vec::len), [12, 46, 43, 32, 34]);
+        assert_eq!(lists.each_ref().map(Vec::len), [12, 47, 43, 44, 34]);
         for list in lists {
             let distinct: BTreeSet<&str> = list.iter().copied().collect();
             assert_eq!(distinct.len(), list.len());

@@ -4,6 +4,7 @@ use super::{mixings, row};
 use crate::clock::Clock;
 use crate::curves::bezier;
 use crate::filter::Filter;
+use crate::filters::shift::{Shift, push, slide, whip};
 use crate::filters::{bend, digital, space, wipe};
 use crate::homography::Homography;
 use crate::programs::ramp::Mixture;
@@ -28,6 +29,8 @@ pub enum Mixing {
     Faces(fn(&Moment) -> Vec<Face>),
     /// By a filter graph whose inputs are A and B.
     Filter(fn(&Moment) -> Filter),
+    /// By moving them in a direction, which is the second member.
+    Shift(fn(&Moment, [i32; 2]) -> Shift, [i32; 2]),
 }
 
 /// A moment of a change.
@@ -95,6 +98,11 @@ impl Transition {
 
     const fn filter(mut self, filter: fn(&Moment) -> Filter) -> Self {
         self.mixing = Some(Mixing::Filter(filter));
+        self
+    }
+
+    const fn shift(mut self, shift: fn(&Moment, [i32; 2]) -> Shift, direction: [i32; 2]) -> Self {
+        self.mixing = Some(Mixing::Shift(shift, direction));
         self
     }
 
@@ -169,5 +177,30 @@ pub static TRANSITIONS: &[Transition] = &[
         .filter(wipe::color_phase),
     Transition::new("squares_wire", "A grid of squares grows diagonally.")
         .filter(wipe::squares_wire),
+    Transition::new("push_left", "B pushes A out to the left.").shift(push, [-1, 0]),
+    Transition::new("push_right", "B pushes A out to the right.").shift(push, [1, 0]),
+    Transition::new("push_up", "B pushes A out upwards.").shift(push, [0, -1]),
+    Transition::new("push_down", "B pushes A out downwards.").shift(push, [0, 1]),
+    Transition::new("slide_left", "B slides in to the left over A.").shift(slide, [-1, 0]),
+    Transition::new("slide_right", "B slides in to the right over A.").shift(slide, [1, 0]),
+    Transition::new("slide_up", "B slides in upwards over A.").shift(slide, [0, -1]),
+    Transition::new("slide_down", "B slides in downwards over A.").shift(slide, [0, 1]),
+    Transition::new(
+        "whip_left",
+        "Whip pan: a fast push to the left with motion blur.",
+    )
+    .shift(whip, [-1, 0]),
+    Transition::new(
+        "whip_right",
+        "Whip pan: a fast push to the right with motion blur.",
+    )
+    .shift(whip, [1, 0]),
+    Transition::new("whip_up", "Whip pan: a fast push upwards with motion blur.")
+        .shift(whip, [0, -1]),
+    Transition::new(
+        "whip_down",
+        "Whip pan: a fast push downwards with motion blur.",
+    )
+    .shift(whip, [0, 1]),
     Transition::new("cut", "No visual transition: only the audio is crossfaded."),
 ];

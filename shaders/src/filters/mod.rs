@@ -1,6 +1,7 @@
 //! The filters of effects, transitions and motions. Each folder has WGSL kernels, and the Rust that connects them and
 //! computes their time-dependent parameters.
 
+pub(crate) mod backdrop;
 pub(crate) mod bend;
 pub(crate) mod bloom;
 pub(crate) mod digital;
@@ -9,6 +10,7 @@ pub(crate) mod halftone;
 pub(crate) mod hud;
 pub(crate) mod light;
 pub(crate) mod motion;
+pub(crate) mod shift;
 pub(crate) mod space;
 pub(crate) mod tape;
 pub(crate) mod tone;

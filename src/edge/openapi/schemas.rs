@@ -6,7 +6,9 @@ use serde_json::{Map, Value, json};
 use crate::composition::{json_schema, probe_schema, request_schemas, webhook_schema};
 
 /// Values of an element's `type`, which are also the names of their definitions.
-const ELEMENT_TYPES: [&str; 5] = ["video", "image", "text", "audio", "shape"];
+const ELEMENT_TYPES: [&str; 7] = [
+    "video", "image", "text", "audio", "shape", "waveform", "scene",
+];
 
 /// Adds the request schemas to `components.schemas` and adapts all schemas to generators.
 pub(super) fn complete(schemas: &mut Value) {

@@ -270,7 +270,7 @@ fn open<'a>(
 type Stream<'a> = Box<dyn SoundStream + 'a>;
 
 /// What `open` opens, at 48 kHz from sample `from` on.
-fn resampled<'a, S: SoundStream + 'a>(
+pub(super) fn resampled<'a, S: SoundStream + 'a>(
     open: impl FnOnce(u64) -> Result<S, MediaError>,
     rate: u32,
     audible: Range<i64>,

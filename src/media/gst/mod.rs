@@ -219,6 +219,18 @@ impl MediaEngine for GstEngine {
         mix::mix(plan, files, out, self.stall, progress)
     }
 
+    fn read_audio(
+        &self,
+        file: &Path,
+        track: usize,
+        from: u64,
+        out: &mut [[f32; 2]],
+    ) -> Result<(), MediaError> {
+        let (rate, audible) = audio_decode::AudioReader::extent(file, track)?;
+        let decode = |from| audio_decode::AudioReader::open(file, track, from, self.stall);
+        mixer::resampled(decode, rate, audible, from)?.read(out)
+    }
+
     fn join(
         &self,
         segments: &[PathBuf],

@@ -105,7 +105,7 @@ mod tests {
         ];
         assert_eq!(
             lists.map(|list| (list.supported.len(), list.unsupported.len())),
-            [(46, 0), (43, 0), (32, 0)]
+            [(47, 0), (43, 0), (44, 0)]
         );
         assert_eq!(capabilities.photosensitive_effects, ["strobe_light"]);
     }

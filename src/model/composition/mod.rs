@@ -29,13 +29,14 @@ pub use contract::{
     Audio, BackgroundStyle, ChromaSettings, Clip, Common, Composition, ContentType, Counter,
     CounterFormat, CurveName, CustomAnimation, CustomAnimations, CustomKeyframe, Destination,
     Dialect, Duck, Easing, Effect, Element, ElementKind, ElementType, Emphasis, Encoding, Event,
-    Fill, FillRule, Fit, FontStyle, Gradient, GradientKind, GradientStop, Group, Image,
-    ImportRequest, KeyTime, Keyframes, LayoutType, LineCap, LineJoin, Motion, MotionScope, Offset,
-    PictureLook, Point, ProbeRequest, Quality, RadialGeometry, RadialSize, RelativeDuration,
-    RelativeEnd, RelativeTime, S3Destination, Shape, Share, Speed, StackAlign, StackDirection,
-    StackLayout, StyledWord, Text, TextAlign, TextDecoration, TextDirection, TextFit, TextStyle,
-    TextTransform, TextWrap, Transition, TransitionAudio, Trim, TrimKeyframe, UploadRequest,
-    VerticalAlign, Video, Visual, WebhookRequest, Word, WordAnimation, WordStyle,
+    Fill, FillRule, Fit, Focus, FontStyle, Gradient, GradientKind, GradientStop, Group, Image,
+    ImportRequest, KeyTime, Keyframes, LayoutType, Letterbox, LineCap, LineJoin, Motion,
+    MotionScope, Offset, PictureLook, Point, Primitive, ProbeRequest, Quality, RadialGeometry,
+    RadialSize, RelativeDuration, RelativeEnd, RelativeTime, S3Destination, SceneElement, Shape,
+    Share, Speed, StackAlign, StackDirection, StackLayout, StyledWord, Text, TextAlign,
+    TextDecoration, TextDirection, TextFit, TextStyle, TextTransform, TextWrap, Transition,
+    TransitionAudio, Trim, TrimKeyframe, UploadRequest, VerticalAlign, Video, Visual, Waveform,
+    WaveformStyle, WebhookRequest, Word, WordAnimation, WordStyle,
 };
 pub use fields::names::{Chosen, Named};
 #[cfg(test)]

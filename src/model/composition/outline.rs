@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::contract::{CompositionGiven, ElementGiven};
 use super::fields::object::read;
-use super::fields::report::Report;
+use super::fields::report::{Report, element_at};
 use super::time::{FrameRate, MediaTime};
 use super::{Composition, Limits};
 use crate::output::Container;
@@ -42,7 +42,7 @@ impl Outline {
         let given = read::<Composition>(request, "", &mut Report::new(&limits))?;
         let planned_seconds = given
             .duration
-            .map_or_else(|| latest_end(&given), MediaTime::as_f64);
+            .map_or_else(|| latest_end(&given, request, None), MediaTime::as_f64);
         let destination = given.destination.and_then(|destination| {
             let s3 = destination.s3?;
             Some((s3.bucket?, s3.key?))
@@ -61,20 +61,40 @@ impl Outline {
     }
 }
 
-/// When the last of the elements with an end of their own ends, in seconds.
-fn latest_end(composition: &CompositionGiven) -> f64 {
-    let end = |(_, element): &(usize, ElementGiven)| {
+/// When the last of a scene's or the top level's elements with an end of their own ends, in seconds.
+fn latest_end(composition: &CompositionGiven, request: &Value, parent: Option<usize>) -> f64 {
+    let (mut latest, mut scenes_end) = (0.0_f64, 0.0);
+    for (index, element) in composition.elements.iter().flatten() {
         let common = element.common();
+        if common.parent != parent || common.visible != Some(true) {
+            continue;
+        }
+        let is_scene = matches!(element, ElementGiven::Scene(_));
         let length = common.duration.map(MediaTime::as_f64).or_else(|| {
-            let clip = element.clip()?;
-            let trimmed = clip.out_point? - clip.in_point?;
-            Some(trimmed.as_f64() / clip.speed?)
-        })?;
-        let begins = common.time?.as_f64();
-        (common.visible == Some(true)).then_some(begins + length)
-    };
-    let elements = composition.elements.iter().flatten();
-    elements.filter_map(end).fold(0.0, f64::max)
+            if is_scene {
+                return Some(latest_end(composition, request, Some(*index)));
+            }
+            let clip = element.clip().filter(|_| {
+                common
+                    .keyframes
+                    .as_ref()
+                    .is_none_or(|keys| keys.speed.is_none())
+            })?;
+            Some((clip.out_point? - clip.in_point?).as_f64() / clip.speed?)
+        });
+        let follows = is_scene && element_at(request, element.path())["time"].is_null();
+        let start = if follows {
+            scenes_end
+        } else {
+            common.time.map_or(0.0, MediaTime::as_f64)
+        };
+        let end = length.map_or(0.0, |length| start + length);
+        if is_scene {
+            scenes_end = end;
+        }
+        latest = latest.max(end);
+    }
+    latest
 }
 
 #[cfg(test)]

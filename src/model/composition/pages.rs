@@ -14,7 +14,7 @@ use super::contract::{
 };
 use super::fields::object::{Object as _, Presence, Table};
 use super::{
-    Counter, CustomAnimation, CustomAnimations, CustomKeyframe, Duck, Emphasis, Gradient,
+    Counter, CustomAnimation, CustomAnimations, CustomKeyframe, Duck, Emphasis, Focus, Gradient,
     GradientStop, Group, KeyTime, RelativeEnd, RelativeTime, Share, StackLayout, StyledWord, Trim,
     TrimKeyframe,
 };
@@ -23,7 +23,8 @@ use super::{
 const MAX_LISTED: usize = 12;
 
 /// Every object except the elements, with a link to the section that documents it.
-const OBJECTS: [(&Table, &str); 26] = [
+const OBJECTS: [(&Table, &str); 27] = [
+    (Focus::TABLE, "image.md#focus"),
     (Trim::TABLE, "shape.md#trim"),
     (TrimKeyframe::TABLE, "shape.md#trim"),
     (Gradient::TABLE, "shape.md#gradients"),

@@ -20,7 +20,7 @@ pub struct PathData {
 }
 
 impl PathData {
-    pub(super) fn new(text: &str) -> Result<Self, String> {
+    pub(crate) fn new(text: &str) -> Result<Self, String> {
         let path = parse(text)?;
         if path
             .elements()
@@ -34,6 +34,12 @@ impl PathData {
             text: text.into(),
             bounds: [bounds.x0, bounds.y0, bounds.x1, bounds.y1],
         })
+    }
+
+    /// The data of `curves`. `None`: they are empty or out of range.
+    #[doc(hidden)]
+    pub fn of(curves: &BezPath) -> Option<Self> {
+        Self::new(&curves.to_svg()).ok()
     }
 
     /// Its geometry. Every subpath starts with a move.

@@ -81,14 +81,14 @@ impl Composition {
                     SourceKind::Font => "font_url",
                     _ => "source_url",
                 };
-                add(url, format!("elements[{}].{field}", element.index), kind);
+                add(url, format!("{}.{field}", element.path()), kind);
             }
             if let Some(url) = element.captions_url() {
-                let path = format!("elements[{}].captions_url", element.index);
+                let path = format!("{}.captions_url", element.path());
                 add(url, path, SourceKind::Captions);
             }
             if let Some(url) = element.table_url() {
-                let path = format!("elements[{}].lut_url", element.index);
+                let path = format!("{}.lut_url", element.path());
                 add(url, path, SourceKind::Table);
             }
         }
@@ -106,7 +106,7 @@ impl ElementKind {
         match self {
             Self::Video(video) => Some((&video.source_url, SourceKind::Video)),
             Self::Image(image) => Some((&image.source_url, SourceKind::Image)),
-            Self::Shape(_) => None,
+            Self::Shape(_) | Self::Waveform(_) | Self::Scene(_) => None,
             Self::Audio(audio) => Some((&audio.source_url, SourceKind::Audio)),
             Self::Text(text) => Some((text.style.font_url.as_deref()?, SourceKind::Font)),
         }
@@ -123,10 +123,7 @@ impl Element {
     pub fn captions_url(&self) -> Option<&str> {
         match &self.kind {
             ElementKind::Text(text) => text.style.captions_url.as_deref(),
-            ElementKind::Video(_)
-            | ElementKind::Image(_)
-            | ElementKind::Audio(_)
-            | ElementKind::Shape(_) => None,
+            _ => None,
         }
     }
 }

@@ -168,6 +168,17 @@ impl MediaTime {
         }
     }
 
+    /// The nearest nanosecond.
+    #[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]
+    pub(crate) fn from_f64(seconds: f64) -> Self {
+        Self::from_nanos((seconds * 1e9).round() as i64)
+    }
+
+    /// The product, to the nearest nanosecond.
+    pub(crate) fn times(self, factor: f64) -> Self {
+        Self::from_f64(self.as_f64() * factor)
+    }
+
     /// The number of frames of `rate` in this time, halves up, at least one.
     pub fn frame_count(self, rate: FrameRate) -> u64 {
         let frames = self.0 * rational(rate) + Ratio::new_raw(1, 2);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Composition, RelativeDuration};
+use super::{Composition, Element, RelativeDuration};
 
 /// A time that may depend on others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -13,39 +13,66 @@ pub(crate) enum Unknown {
 }
 
 impl Unknown {
-    pub(crate) fn path(self) -> String {
+    pub(crate) fn path(self, composition: &Composition) -> String {
         match self {
-            Self::Start(index) => format!("elements[{index}].time"),
-            Self::Duration(index) => format!("elements[{index}].duration"),
+            Self::Start(index) => format!("{}.time", composition.path_of(index)),
+            Self::Duration(index) => format!("{}.duration", composition.path_of(index)),
             Self::OutputEnd => "duration".to_owned(),
         }
     }
+}
+
+/// The elements that a scene without `duration` lasts for.
+pub(crate) fn extending<'a>(
+    composition: &'a Composition,
+    scene: &Element,
+) -> impl Iterator<Item = &'a Element> + use<'a> {
+    let children = composition.children(Some(scene.index));
+    children.filter(|child| {
+        child.is_visible() && child.common().relative_duration != Some(RelativeDuration::End)
+    })
 }
 
 /// Each relative time after those that it needs, or one that is part of a cycle. The output's end comes as late as
 /// possible, so that it can be derived from all elements that do not depend on it.
 pub(crate) fn timing_order(composition: &Composition) -> Result<Vec<Unknown>, Unknown> {
     let index_of = |id: &String| Some(composition.element(id)?.index);
-    let end_of = |id: Option<&String>| {
-        id.and_then(index_of)
+    let end_of = |index: Option<usize>| {
+        index
             .into_iter()
             .flat_map(|index| [Unknown::Start(index), Unknown::Duration(index)])
     };
     let mut needs: BTreeMap<Unknown, Vec<Unknown>> = BTreeMap::new();
-    needs.insert(
-        Unknown::OutputEnd,
-        end_of(composition.relative_end.as_ref().map(|end| &end.until)).collect(),
-    );
+    let last = composition
+        .relative_end
+        .as_ref()
+        .and_then(|end| index_of(&end.until));
+    needs.insert(Unknown::OutputEnd, end_of(last).collect());
     for element in &composition.elements {
         let (start, common) = (Unknown::Start(element.index), element.common());
-        if let Some(time) = &common.relative_time {
-            let with = time.with.as_ref().and_then(index_of).map(Unknown::Start);
-            needs.insert(start, end_of(time.after.as_ref()).chain(with).collect());
+        if element.has_relative_start() {
+            let time = common.relative_time.as_ref();
+            let after = time.and_then(|time| index_of(time.after.as_ref()?));
+            let after = after.or_else(|| element.scene()?.follows);
+            let with = time.and_then(|time| index_of(time.with.as_ref()?));
+            let starts = with.into_iter().chain(common.parent).map(Unknown::Start);
+            needs.insert(start, end_of(after).chain(starts).collect());
         }
         let inputs = match &common.relative_duration {
-            Some(RelativeDuration::End) => vec![start, Unknown::OutputEnd],
+            Some(RelativeDuration::End) if common.parent.is_none() => {
+                vec![start, Unknown::OutputEnd]
+            }
+            Some(RelativeDuration::End) => end_of(common.parent).chain([start]).collect(),
             Some(RelativeDuration::Of(share)) => {
                 Vec::from_iter(index_of(&share.of).map(Unknown::Duration))
+            }
+            Some(RelativeDuration::Until(end)) => {
+                end_of(index_of(&end.until)).chain([start]).collect()
+            }
+            None if element.scene().is_some() && common.duration.is_none() => {
+                let ends =
+                    extending(composition, element).flat_map(|child| end_of(Some(child.index)));
+                ends.chain([start]).collect()
             }
             None => continue,
         };

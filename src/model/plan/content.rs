@@ -13,7 +13,7 @@ use shaders::catalogue::{Mixing, Moment};
 use super::Plan;
 use crate::composition::{ElementKind, TextStyle};
 use crate::scene::{Change, Content, Node};
-use crate::timeline::{Evaluated, MixClip, MixPlan};
+use crate::timeline::{MixClip, MixPlan};
 
 /// Most character poses that are evaluated for one segment's digest, about 0.4 s of CPU time. Servers compute digests, so
 /// a costlier segment is not cached.
@@ -102,19 +102,18 @@ impl ContentHasher {
             if !is_wanted() {
                 return None;
             }
-            let Evaluated {
-                mut scene,
-                elements,
-            } = timeline.evaluate(frame);
-            for node in &mut scene.nodes {
+            let mut evaluated = timeline.evaluate(frame);
+            for node in &mut evaluated.scene.nodes {
                 if let Node::Change(transition) = node {
                     content.update(take_seed(transition)?);
                 }
             }
-            for (layer, element) in scene.layers().zip(&elements) {
+            let layers = evaluated.all_layers();
+            let elements: Vec<_> = layers.iter().map(|(_, element)| *element).collect();
+            for (layer, element) in layers {
                 inputs.insert(match layer.content {
                     // The scene holds all of it.
-                    Content::Shape => continue,
+                    Content::Shape | Content::Scene { .. } => continue,
                     Content::Text { text } => (text, *self.texts.get(&text)?),
                     Content::Video { source, .. } | Content::Still { source } => {
                         let (index, _) = element.map_or(timeline.background_source(), |index| {
@@ -124,7 +123,7 @@ impl ContentHasher {
                     }
                 });
             }
-            content.update(encoded(&scene)?);
+            content.update(encoded(&evaluated.scene)?);
             context.update(encoded(&elements)?);
         }
         content.update(encoded(&inputs)?);

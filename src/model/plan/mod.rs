@@ -60,20 +60,18 @@ impl Plan {
             _ => 1,
         };
         threads
-            .min(self.timeline.composition.height / MIN_SLICE_HEIGHT)
+            .min(self.timeline.composition.render_size().1 / MIN_SLICE_HEIGHT)
             .max(1)
     }
 
-    /// Width and height of the file: those of the canvas, made even where the coding needs that. Of sound alone, 0.
+    /// Width and height of the file: those of the scaled canvas, made even where the coding needs that. Of sound alone, 0.
     pub fn output_size(&self) -> (u32, u32) {
         let composition = &self.timeline.composition;
         if composition.output_format.facts().holds == Holds::Sound {
             return (0, 0);
         }
         let coding = composition.coding();
-        (
-            coding.side(composition.width),
-            coding.side(composition.height),
-        )
+        let (width, height) = composition.render_size();
+        (coding.side(width), coding.side(height))
     }
 }

@@ -82,19 +82,27 @@ fn pass_pixels(
     earlier: &Scene,
 ) -> f64 {
     let canvas = f64::from(scene.width) * f64::from(scene.height);
-    let mut earlier = earlier.layers();
-    let layers = scene
-        .layers()
-        .zip(elements)
-        .filter(|&(layer, _)| earlier.next() != Some(layer));
-    let layers = layers.map(|(layer, element)| {
+    let earlier = earlier.layers().map(Some).chain(std::iter::repeat(None));
+    let layers = scene.layers().zip(elements).zip(earlier);
+    let layers = layers.filter(|((layer, _), earlier)| *earlier != Some(layer));
+    let layers = layers.map(|((layer, element), earlier)| {
+        let nested = layer.nested.as_ref().map_or(0.0, |nested| {
+            let earlier = earlier.and_then(|layer| layer.nested.as_ref());
+            pass_pixels(
+                timeline,
+                nested,
+                earlier.map_or(scene, |earlier| &earlier.scene),
+            )
+        });
         let look = element.and_then(|index| timeline.composition.elements.get(index)?.look());
         let effects = look.map_or(&[][..], |look| &look.effects);
-        let others =
-            layer.passes.len().saturating_sub(effects.len()) + usize::from(is_rotated(layer));
+        let others = layer.passes.len().saturating_sub(effects.len())
+            + usize::from(is_rotated(layer))
+            + usize::from(layer.backdrop.is_some());
         let raster = match (&layer.graphic, layer.content) {
             (Some(graphic), _) if matches!(graphic.fill, Fill::Gradient(_)) => GRADIENT_COST,
             (_, Content::Shape | Content::Text { .. }) => RASTER_COST,
+            (_, Content::Scene { .. }) => PASS_COST,
             _ => 0.0,
         };
         let effects: f64 = effects
@@ -102,7 +110,8 @@ fn pass_pixels(
             .map(|effect| measured("effect", effect.kind.name))
             .sum();
         let area = layer.size.0 * layer.size.1 * layer.detail.powi(2);
-        area.min(canvas) * (effects + others as f64 * PASS_COST + raster)
+        nested
+            + area.min(canvas) * (effects + others as f64 * PASS_COST + raster)
             + layer.graphic.as_deref().and_then(dashes).unwrap_or(0.0) * DASH_PIXELS
             + layer.units.len() as f64 * CHARACTER_PIXELS
     });

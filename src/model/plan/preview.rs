@@ -31,6 +31,9 @@ pub fn placeholders(
         |element: &Element| element.captions_url().is_some() && element.common().duration.is_none();
     if composition.has_relative_times()
         || composition.elements.iter().any(ends_with_cues)
+        || composition.elements.iter().any(|element| {
+            element.has_speed_ramp() || matches!(element.kind, ElementKind::Waveform(_))
+        })
         || !composition.groups.is_empty()
     {
         // Any source may decide the time or position of another element.
@@ -132,7 +135,12 @@ fn requested_seconds(element: &Element) -> Option<f64> {
     } else {
         1.0
     };
-    let played = common.duration.map_or(unknown, MediaTime::as_f64) * clip.speed;
+    let speed = if element.has_speed_ramp() {
+        16.0
+    } else {
+        clip.speed
+    };
+    let played = common.duration.map_or(unknown, MediaTime::as_f64) * speed;
     Some(
         clip.out_point
             .map_or(clip.in_point.as_f64() + played, MediaTime::as_f64),
@@ -174,7 +182,7 @@ impl Placeholder {
             match &mut element.kind {
                 ElementKind::Video(video) => video.clip.audio_track = None,
                 ElementKind::Audio(audio) => audio.clip.audio_track = None,
-                ElementKind::Image(_) | ElementKind::Text(_) | ElementKind::Shape(_) => {}
+                _ => {}
             }
         }
         let info = match self.kind {

@@ -39,7 +39,7 @@ pub struct CutSettings {
 /// What each frame of `timeline` counts for in a segment, in pixels of the canvas: the canvas, or
 /// what its fullest frame shows of sources and texts if that takes longer.
 pub fn frame_pixels(timeline: &Timeline) -> u64 {
-    let (width, height) = (timeline.composition.width, timeline.composition.height);
+    let (width, height) = timeline.composition.render_size();
     let canvas = u64::from(width) * u64::from(height);
     let shown = timeline.most_pixels_shown().saturating_mul(SHOWN_EIGHTHS) / 8;
     canvas.max(shown).max(LEAST_PIXELS)

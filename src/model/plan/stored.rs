@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 10;
+pub const VERSION: u32 = 11;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -117,8 +117,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                10,
-                "666a6bc1e5c45f14f03fb319744c722bd605e1fc562a70862fa59dc261114561"
+                11,
+                "dd982786dc24881741ecaf8e805be52e6af966aff221ea0f4be7d5fc8872aef8"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );

@@ -2,9 +2,12 @@
 
 use std::borrow::Cow;
 
+use framelane_types::Digest;
 use serde::{Deserialize, Serialize};
 
-use crate::composition::{Fill, FillRule, LineCap, LineJoin, PathData, Rgba, TextStyle};
+use crate::composition::{
+    Fill, FillRule, LineCap, LineJoin, PathData, Rgba, TextStyle, WaveformStyle,
+};
 
 /// Vector graphics in a layer's box.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -21,6 +24,47 @@ pub struct Graphic {
     pub stroke: Option<Stroke>,
     /// What counts as inside the outline.
     pub fill_rule: FillRule,
+    /// The audio from which the renderer computes `path`.
+    pub wave: Option<Wave>,
+}
+
+impl Graphic {
+    pub(crate) fn rectangle(fill: Fill) -> Self {
+        Self {
+            path: None,
+            view_box: [0.0, 0.0, 1.0, 1.0],
+            corner_radius: 0.0,
+            fill,
+            stroke: None,
+            fill_rule: FillRule::NonZero,
+            wave: None,
+        }
+    }
+}
+
+/// A waveform element in one frame. Positions are samples of the source at 48 kHz, and lengths are pixels.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Wave {
+    /// SHA-256 of the file.
+    pub source: Digest,
+    /// The audio track, by its position among all tracks.
+    pub track: usize,
+    /// The position in the middle of the frame.
+    pub position: i64,
+    /// The trimmed part of the source. The rest counts as silence.
+    pub range: (i64, i64),
+    /// Amplitude factor.
+    pub gain: f64,
+    /// How it is drawn.
+    pub style: WaveformStyle,
+    /// Number of bars or points.
+    pub bars: u16,
+    /// Space between bars.
+    pub gap: f64,
+    /// The fraction of a bar that remains after 1/30 s.
+    pub smoothing: f64,
+    /// Width of the line.
+    pub stroke_width: f64,
 }
 
 /// A stroke, in view box units.

@@ -6,10 +6,12 @@
 
 mod graphics;
 
+use std::sync::Arc;
+
 use framelane_types::Digest;
-pub use graphics::{Graphic, Stroke, TextOverrides};
+pub use graphics::{Graphic, Stroke, TextOverrides, Wave};
 use serde::{Deserialize, Serialize};
-use shaders::catalogue::{Blend, Transition};
+use shaders::catalogue::{Backdrop, Blend, Transition};
 use shaders::clock::Clock;
 pub use shaders::homography::Homography;
 use shaders::pose::{Distortion, UnitPose};
@@ -33,6 +35,27 @@ pub struct Scene {
     pub background: Rgba,
     /// Back to front.
     pub nodes: Vec<Node>,
+}
+
+/// What a frame shows, and whose it is.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Evaluated {
+    /// What it shows.
+    pub scene: Scene,
+    /// The index of the element that each of the scene's layers is of; `None`: the picture under everything.
+    pub elements: Vec<Option<usize>>,
+}
+
+impl Evaluated {
+    /// Its layers with their elements. The layers of a nested scene follow the layer that shows it.
+    pub fn all_layers(&self) -> Vec<(&Layer, Option<usize>)> {
+        let mut all = Vec::new();
+        for (layer, element) in self.scene.layers().zip(&self.elements) {
+            all.push((layer, *element));
+            all.extend(layer.nested.iter().flat_map(|nested| nested.all_layers()));
+        }
+        all
+    }
 }
 
 /// Something that lies on the canvas.
@@ -144,6 +167,11 @@ pub struct Layer {
     pub opacity: f64,
     /// How it mixes with what lies under it.
     pub blend: &'static Blend,
+    /// The scene of [`Content::Scene`], which has its digest.
+    #[serde(skip)]
+    pub nested: Option<Arc<Evaluated>>,
+    /// With it, the layer is only a mask, within which the canvas below is filtered.
+    pub backdrop: Option<Backdrop>,
 }
 
 /// What a camera sees of a picture in a box.
@@ -314,6 +342,8 @@ impl Layer {
             corners: 0.0,
             opacity: 1.0,
             blend: Blend::NONE,
+            nested: None,
+            backdrop: None,
         }
     }
 }
@@ -340,6 +370,11 @@ pub enum Content {
     },
     /// The layer's `graphic`.
     Shape,
+    /// The layer's `nested` scene, composited in isolation.
+    Scene {
+        /// Of that scene.
+        digest: Digest,
+    },
 }
 
 /// What lies round a layer's picture, in units of the box.

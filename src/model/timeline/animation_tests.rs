@@ -398,19 +398,6 @@ fn a_start_after_a_relative_end_is_one_warning() {
 }
 
 #[test]
-fn only_a_hosted_image_needs_no_id() {
-    let timeline =
-        resolved(&json!({"dialect": "hosted", "elements": [image("", &json!({"id": null}))]}));
-    assert_corner(&timeline, 0, 0, (450.0, 225.0));
-    assert_rejected(
-        &json!({"id": null}),
-        &json!({}),
-        "elements[0].id",
-        ViolationCode::Required,
-    );
-}
-
-#[test]
 fn text_shapes_and_svgs_are_rasterised_at_their_displayed_size() {
     let mut svg = picture(100, 100);
     svg.container = "svg".into();

@@ -70,7 +70,7 @@ impl Timeline {
                             "in_point is {}, but the captions end at {end}; lower it or set duration",
                             style.in_point
                         ),
-                        path: format!("elements[{}].in_point", element.index),
+                        path: format!("{}.in_point", element.path()),
                     });
                 }
                 common.duration = Some(end - style.in_point);
@@ -200,7 +200,7 @@ impl Timeline {
             let source = uses.iter().position(is_it);
             let source = source.and_then(|source| self.sources.get(source));
             let cues = source.map(|source| &*source.info.cues).unwrap_or_default();
-            let path = format!("elements[{}].captions_url", element.index);
+            let path = format!("{}.captions_url", element.path());
             let notices = source.iter().flat_map(|source| &source.info.notices);
             warnings.extend(notices.map(|one| Warning::new(&path, &one.code, &one.message)));
             let pages = text
@@ -227,7 +227,7 @@ impl Timeline {
                     format!("{outside} cue(s) start after the element ends; increase its duration");
                 warnings.push(Warning::new(path, "caption_outside_element", message));
             }
-            let width = layout::text_width(&text.visual, self.composition.width);
+            let width = layout::text_width(&text.visual, self.canvas_of(element).0);
             let seen = shown
                 .into_iter()
                 .filter(|one| one.span.0 < end.min(output_end) && one.span.1 > begin);

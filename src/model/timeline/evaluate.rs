@@ -1,139 +1,54 @@
-//! One output frame as a scene. A pure function of the timeline and the frame's index.
+//! One element as a layer. A pure function of the timeline and the time.
 
-use std::cmp::Reverse;
-
-use framelane_types::FrameIndex;
+use framelane_types::{Digest, FrameIndex};
 use shaders::pose::{Distortion, Pose, UnitPose};
 
 use super::captions;
 use super::cues::Written;
 use super::drawn::drawn;
-use super::graphics;
+use super::groups::Inherited;
 use super::keyframes;
 use super::layout::{self, Natural};
 use super::looks;
 use super::motions::{self, Moving};
+use super::nesting::View;
 use super::presets;
 use super::{Source, Timeline};
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, ElementKind, Fit, PictureLook};
-use crate::scene::{Camera, Content, Decoration, Layer, Node, Rect, Scene, TextOverrides};
-
-/// Something on the canvas, and whose it is.
-pub(super) struct Placed {
-    /// By which it lies among others: of equal `z_index` the earlier element lies on top, so it is drawn later.
-    pub(super) order: (i32, Reverse<usize>),
-    /// The element of each of its layers.
-    pub(super) elements: Vec<Option<usize>>,
-    pub(super) node: Node,
-}
-
-/// What a frame shows, and whose it is.
-#[derive(Debug, Clone, PartialEq)]
-pub struct Evaluated {
-    /// What it shows.
-    pub scene: Scene,
-    /// The index of the element that each of the scene's layers is of; `None`: the picture under everything.
-    pub elements: Vec<Option<usize>>,
-}
+use crate::composition::{Element, ElementKind, Fit, PictureLook, Visual};
+use crate::scene::{Camera, Content, Decoration, Layer, Rect, TextOverrides};
 
 impl Timeline {
-    /// What is drawn in output frame `frame`. Layers that cannot touch a pixel (invisible,
-    /// empty or wholly off the canvas) are left out.
-    pub fn evaluate(&self, frame: FrameIndex) -> Evaluated {
-        self.evaluate_frame(FrameIndex(frame.0.saturating_add(self.first)))
-    }
-
-    /// The same for a frame of the composition, of which a still image is one.
-    pub(super) fn evaluate_frame(&self, frame: FrameIndex) -> Evaluated {
-        let at = MediaTime::of_frame(frame, self.composition.frame_rate);
-        let changes = |element: &Element| {
-            let mut passages = self.passages_at(frame);
-            passages.any(|passage| passage.touches(element.index))
-        };
-        let elements = self.composition.elements.iter();
-        let alone = elements.filter_map(|element| {
-            let visual = element.visual()?;
-            let at = self.drawn_at(element, at)?;
-            if changes(element) {
-                return None;
-            }
-            Some(Placed {
-                order: (
-                    visual.z_index,
-                    Reverse(self.composition.depth(element.index)),
-                ),
-                elements: vec![Some(element.index)],
-                node: Node::Layer(self.layer(element, at)?),
-            })
-        });
-        let changing = self.passages_at(frame);
-        let changing = changing.filter_map(|passage| self.change(passage, frame));
-        let under = self
-            .background_gradient()
-            .into_iter()
-            .chain(self.under_everything(at));
-        let mut stack: Vec<Placed> = under.chain(alone).chain(changing).collect();
-        stack.sort_by_key(|placed| placed.order);
-        let (elements, mut nodes): (Vec<_>, Vec<_>) = stack
-            .into_iter()
-            .map(|placed| (placed.elements, placed.node))
-            .unzip();
-        super::seams::close(&mut nodes, self.canvas());
-        let elements = elements.into_iter().flatten().collect();
-        Evaluated {
-            scene: Scene {
-                width: self.composition.width,
-                height: self.composition.height,
-                background: self.composition.background(),
-                nodes,
-            },
-            elements,
-        }
-    }
-
-    /// The picture that covers the canvas under everything.
-    fn under_everything(&self, at: MediaTime) -> Option<Placed> {
-        let source = self.sources.get(self.background?)?;
-        let video = source.info.video.as_ref()?;
-        let (width, height) = (self.composition.width, self.composition.height);
-        let size = (f64::from(width), f64::from(height));
-        let natural = (f64::from(video.width), f64::from(video.height));
-        let layer = Layer {
-            area: layout::content_rect(Fit::Cover, size, natural),
-            ..Layer::plain(picture(source, at)?, size)
-        };
-        Some(Placed {
-            order: (i32::MIN, Reverse(usize::MAX)),
-            elements: vec![None],
-            node: Node::Layer(layer),
-        })
-    }
-
     /// An element at `at`. Before and after the time that it is there, it is as at the nearest frame of that.
-    pub(super) fn layer(&self, element: &Element, at: MediaTime) -> Option<Layer> {
-        let layer = self.unclipped_layer(element, at)?;
+    pub(super) fn layer(&self, element: &Element, at: MediaTime, view: View) -> Option<Layer> {
+        let layer = self.viewed_layer(element, at, view)?;
         // Text, shapes and shadows may reach out of their box.
         let is_off = layer.is_clipped
             && layer
                 .decoration
                 .is_none_or(|decoration| decoration.shadow.is_none())
             && layer.distortion.is_none()
-            && layout::is_off_canvas(layer.size, &layer.transform, self.canvas());
-        (!is_off).then_some(layer)
+            && layout::is_off_canvas(layer.size, &layer.transform, view.pixels());
+        self.nest(element, (!is_off).then_some(layer)?, at, view)
     }
 
-    /// The same even if it is off the canvas.
+    /// The same in layout units, even if it is off the canvas, and without nested content.
     pub(super) fn unclipped_layer(&self, element: &Element, at: MediaTime) -> Option<Layer> {
+        self.viewed_layer(element, at, self.layout_view())
+    }
+
+    pub(super) fn viewed_layer(
+        &self,
+        element: &Element,
+        at: MediaTime,
+        view: View,
+    ) -> Option<Layer> {
         let element = &*self.animated(element, at)?;
         let (visual, group) = (element.visual()?, self.inherited(element, at)?);
         if visual.opacity <= 0.0 {
             return None;
         }
-        let canvas = (
-            f64::from(self.composition.width),
-            f64::from(self.composition.height),
-        );
+        let canvas = self.canvas_at(element, Some(at));
         let written = self.written(element, at);
         let lines = written.map_or(0.0, |written| written.height());
         let (content, natural) = (self.content(element, at)?, self.natural(element, lines)?);
@@ -141,6 +56,7 @@ impl Timeline {
         let (size, is_picture) = (placement.size, element.look().is_some());
         let mut decoration = looks::decoration(element, visual, size);
         let drawn = drawn(element, written, visual, size, decoration.as_ref());
+        let area = content_area(element, size, natural)?;
         let (mut pose, mut units) = (Pose::REST, Vec::new());
         let resting = placement.within(&group.rest);
         if !visual.motion.is_empty() {
@@ -151,7 +67,10 @@ impl Timeline {
                 motions: &visual.motion,
                 animations: &self.composition.custom_animations,
                 span: self.span(element)?,
-                output_end: self.composition.duration,
+                output_end: self.cut_end(element),
+                focus: element
+                    .look()
+                    .and_then(|look| focus_in_box(look, area, size)),
                 canvas,
                 bounds: resting.bounds(canvas, drawn),
             };
@@ -192,24 +111,7 @@ impl Timeline {
         };
         let transform = transform.then(&group.transform);
         let is_at_rest = is_at_rest && group.transform == group.rest;
-        let (width, height) = size;
-        let mut shown = size;
-        let area = match natural {
-            Natural::Picture(across, down) => {
-                if width <= 0.0 || height <= 0.0 {
-                    return None;
-                }
-                let area = layout::content_rect(element.fit(), size, (across, down));
-                shown = (area.width.min(width), area.height.min(height));
-                area
-            }
-            Natural::Lines(_) => Rect {
-                x: 0.0,
-                y: 0.0,
-                width,
-                height,
-            },
-        };
+        let shown = (area.width.min(size.0), area.height.min(size.1));
         let settled = keyframes::settled(element, at);
         let rest = match &settled {
             Some(settled) => Some(
@@ -219,31 +121,26 @@ impl Timeline {
             ),
             None => (!is_at_rest).then_some(resting.transform),
         };
+        let sharp = settled.as_ref().unwrap_or(visual);
         let is_vector = self
             .source_of(element.index)
             .is_some_and(|(_, info)| info.is_vector());
         let detail = if is_picture && !is_vector {
-            layout::detail(visual, group.scale, natural, drawn)
+            let visual = if element.scene().is_some() {
+                sharp
+            } else {
+                visual
+            };
+            let detail = layout::detail(visual, group.scale, natural, drawn) * view.scale;
+            detail.min(layout::MOST_DETAIL * self.composition.render_scale.max(1.0))
         } else {
             // Like text, a shape or an SVG has no resolution of its own.
-            let largest = |(x, y): (f64, f64)| x.abs().max(y.abs());
-            let characters = units
-                .iter()
-                .map(|unit| largest(unit.scale))
-                .fold(1.0, f64::max);
-            let peak = motions::peak_scale(&visual.motion, &self.composition.custom_animations);
-            let animated =
-                keyframes::raster_step(largest(pose.scale) * characters * group.animated_scale);
-            layout::detail(
-                settled.as_ref().unwrap_or(visual),
-                group.scale * animated.min(peak * group.peak_scale),
-                Natural::Lines(lines),
-                drawn,
-            )
+            let scale = self.raster_scale(visual, &pose, &units, &group);
+            layout::detail(sharp, scale, Natural::Lines(lines), drawn) * view.scale
         };
         let text_overrides = self.text_overrides(element, at);
         let setting = looks::Setting {
-            canvas_height: canvas.1,
+            canvas_height: self.canvas().1,
             size,
             shown,
             detail,
@@ -263,10 +160,10 @@ impl Timeline {
                 captions::marks(&style, visual.shadow_color, at)
             }),
             text_overrides,
-            graphic: graphics::graphic(element, at),
+            graphic: self.graphic(element, at, size),
             passes: looks::passes(element, visual, &setting),
             decoration,
-            distortion,
+            distortion: distortion.map(|distortion| distortion.scaled(view.scale)),
             content,
             size,
             part: element.look().map_or(Rect::UNIT, part_of),
@@ -276,8 +173,8 @@ impl Timeline {
                 pan: pose.pan,
             },
             is_clipped: is_picture,
-            transform,
-            rest,
+            transform: transform.then(&view.transform()),
+            rest: rest.map(|rest| rest.then(&view.transform())),
             detail,
             corners: match &element.kind {
                 ElementKind::Text(text) if text.style.background => {
@@ -287,7 +184,28 @@ impl Timeline {
             },
             opacity,
             blend: motions::blend(visual),
+            nested: None,
+            backdrop: None,
         })
+    }
+
+    /// The scale of groups and motions for which vector content is rasterised.
+    fn raster_scale(
+        &self,
+        visual: &Visual,
+        pose: &Pose,
+        units: &[UnitPose],
+        group: &Inherited,
+    ) -> f64 {
+        let largest = |(x, y): (f64, f64)| x.abs().max(y.abs());
+        let characters = units
+            .iter()
+            .map(|unit| largest(unit.scale))
+            .fold(1.0, f64::max);
+        let peak = motions::peak_scale(&visual.motion, &self.composition.custom_animations);
+        let animated =
+            keyframes::raster_step(largest(pose.scale) * characters * group.animated_scale);
+        group.scale * animated.min(peak * group.peak_scale)
     }
 
     /// What the element shows at the moments to which its effects look back, none of them before its own time.
@@ -322,7 +240,10 @@ impl Timeline {
                 let is_empty = style.text.as_deref() == Some("") && style.word_animation.is_none();
                 (!is_empty).then_some(Content::Text { text: lines.digest })?
             }
-            ElementKind::Shape(_) => Content::Shape,
+            ElementKind::Shape(_) | ElementKind::Waveform(_) => Content::Shape,
+            ElementKind::Scene(_) => Content::Scene {
+                digest: Digest([0; 32]),
+            },
             ElementKind::Audio(_) => return None,
         })
     }
@@ -342,13 +263,54 @@ impl Timeline {
                 let [_, _, width, height] = shape.view();
                 Some(Natural::Picture(width, height))
             }
+            ElementKind::Waveform(_) | ElementKind::Scene(_) => {
+                let (width, height) = self.canvas_of(element);
+                Some(Natural::Picture(width, height))
+            }
             ElementKind::Audio(_) => None,
         }
     }
 }
 
+/// Where the content lies in a box of `size`. `None`: the box is empty.
+fn content_area(element: &Element, size: (f64, f64), natural: Natural) -> Option<Rect> {
+    let Natural::Picture(width, height) = natural else {
+        return Some(layout::content_rect(Fit::Fill, size, size));
+    };
+    let mut area = layout::content_rect(element.fit(), size, (width, height));
+    if let Some((x, y)) = element
+        .look()
+        .and_then(focus)
+        .filter(|_| element.fit() == Fit::Cover)
+    {
+        // As near the centre as the source allows.
+        area.x = (size.0 / 2.0 - x * area.width)
+            .max(size.0 - area.width)
+            .min(0.0);
+        area.y = (size.1 / 2.0 - y * area.height)
+            .max(size.1 - area.height)
+            .min(0.0);
+    }
+    (size.0 > 0.0 && size.1 > 0.0).then_some(area)
+}
+
+/// The focus in fractions of the cropped source.
+fn focus(look: &PictureLook) -> Option<(f64, f64)> {
+    let ((x, y), part) = (look.focus?, part_of(look));
+    Some(((x - part.x) / part.width, (y - part.y) / part.height))
+}
+
+/// The focus in fractions of the box.
+fn focus_in_box(look: &PictureLook, area: Rect, size: (f64, f64)) -> Option<(f64, f64)> {
+    let (x, y) = focus(look)?;
+    Some((
+        ((area.x + x * area.width) / size.0).clamp(0.0, 1.0),
+        ((area.y + y * area.height) / size.1).clamp(0.0, 1.0),
+    ))
+}
+
 /// What a picture file shows, `gone` after it began. An animation begins again at its end.
-fn picture(source: &Source, gone: MediaTime) -> Option<Content> {
+pub(super) fn picture(source: &Source, gone: MediaTime) -> Option<Content> {
     let digest = source.digest;
     if !source.info.is_played() {
         return Some(Content::Still { source: digest });

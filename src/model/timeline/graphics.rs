@@ -1,33 +1,78 @@
-//! Shapes, the background gradient and counters at one time.
+//! Shapes, waveforms and counters at one time.
 
-use std::cmp::Reverse;
+use std::f64::consts::{FRAC_PI_2, TAU};
+
+use kurbo::Shape as _;
+use shaders::catalogue::{Backdrop, Blend};
 
 use super::Timeline;
-use super::evaluate::Placed;
+use super::mix::sample;
 use crate::composition::time::{FrameIndex, MediaTime};
 use crate::composition::{
-    Counter, Element, ElementKind, Fill, FillRule, KeyTime, Keyframe, Shape, TrimKeyframe, Warning,
+    Counter, Element, ElementKind, Fill, KeyTime, Keyframe, PathData, Primitive, Rgba, Shape,
+    TrimKeyframe, Warning, Waveform,
 };
-use crate::scene::{Content, Graphic, Layer, Node, Stroke, TextOverrides};
+use crate::scene::{Decoration, Graphic, Layer, Stroke, TextOverrides, Wave};
+
+/// Dashes of a primitive, whose length is unknown to validation. More are lengthened.
+const MAX_DASHES: f64 = 10_000.0;
 
 impl Timeline {
-    pub(super) fn background_gradient(&self) -> Option<Placed> {
-        let graphic = Graphic {
-            path: None,
-            view_box: [0.0, 0.0, 1.0, 1.0],
-            corner_radius: 0.0,
-            fill: Fill::Gradient(self.composition.background_gradient.clone()?),
-            stroke: None,
-            fill_rule: FillRule::NonZero,
+    /// `element` has its keyframes applied, and a box of `size`.
+    pub(super) fn graphic(
+        &self,
+        element: &Element,
+        at: MediaTime,
+        size: (f64, f64),
+    ) -> Option<Box<Graphic>> {
+        Some(Box::new(match &element.kind {
+            ElementKind::Shape(shape) => of_shape(shape, at, size),
+            ElementKind::Waveform(waveform) => Graphic {
+                view_box: [0.0, 0.0, size.0, size.1],
+                wave: Some(self.wave(waveform, at, size.0)),
+                ..Graphic::rectangle(waveform.color.clone())
+            },
+            _ => return None,
+        }))
+    }
+
+    fn wave(&self, waveform: &Waveform, at: MediaTime, width: f64) -> Wave {
+        let silent = Wave {
+            source: framelane_types::Digest([0; 32]),
+            track: 0,
+            position: 0,
+            range: (0, 0),
+            gain: 1.0,
+            style: waveform.style,
+            bars: waveform.bars,
+            gap: waveform.gap.pixels(width / f64::from(waveform.bars)),
+            smoothing: waveform.smoothing,
+            stroke_width: waveform.stroke_width,
         };
-        Some(Placed {
-            order: (i32::MIN, Reverse(usize::MAX)),
-            elements: vec![None],
-            node: Node::Layer(Layer {
-                graphic: Some(Box::new(graphic)),
-                ..Layer::plain(Content::Shape, self.canvas())
-            }),
-        })
+        let playing = || {
+            let element = self.composition.element(&waveform.audio_source)?;
+            let (clip, (source, info)) = (element.clip()?, self.source_of(element.index)?);
+            let start = element.common().time;
+            let end = start + self.played_length(element, clip)?;
+            let middle =
+                at + MediaTime::of_frame(FrameIndex(1), self.composition.frame_rate).times(0.5);
+            let is_frozen =
+                matches!(&element.kind, ElementKind::Video(video) if video.freeze_at.is_some());
+            (!is_frozen
+                && (start..self.scene_end(element).map_or(end, |cut| cut.min(end)))
+                    .contains(&middle))
+            .then_some(())?;
+            let index = |time| i64::try_from(sample(time)).unwrap_or(i64::MAX);
+            Some(Wave {
+                source: self.sources.get(source)?.digest,
+                track: info.sound(clip.audio_track.as_ref())?.track,
+                position: index(clip.in_point + self.position(element, clip, middle - start)?),
+                range: (index(clip.in_point), index(self.out_point(element, clip)?)),
+                gain: libm::exp10(clip.gain_db / 20.0),
+                ..silent
+            })
+        };
+        playing().unwrap_or(silent)
     }
 
     /// The start and the end of a count, and the last frame that shows it. A count that ends with its element ends on
@@ -39,7 +84,7 @@ impl Timeline {
     ) -> Option<(MediaTime, MediaTime, MediaTime)> {
         let rate = self.composition.frame_rate;
         let (begin, end) = self.span(element)?;
-        let output_last = MediaTime::of_frame(FrameIndex(self.last), rate);
+        let output_last = MediaTime::of_frame(FrameIndex(self.last_frame(element)), rate);
         let last = self.nearest_moment(element, end)?.min(output_last);
         let start = begin + counter.start_time;
         let available = end.min(output_last + MediaTime::of_frame(FrameIndex(2), rate))
@@ -66,7 +111,7 @@ impl Timeline {
                 "the count ends at {end}, but its last frame is at {last} and shows {shown:?}; lower length or \
                  start_time, or raise duration"
             );
-            Warning::new(format!("elements[{}].counter", element.index), "counter_unfinished", message)
+            Warning::new(format!("{}.counter", element.path()), "counter_unfinished", message)
         })
     }
 
@@ -94,19 +139,90 @@ impl Timeline {
     }
 }
 
-/// `element` has its keyframes applied.
-pub(super) fn graphic(element: &Element, at: MediaTime) -> Option<Box<Graphic>> {
+/// The layer that filters what is below the `layer` of a shape with a backdrop filter.
+pub(super) fn backdrop_mask(element: &Element, layer: &Layer) -> Option<Layer> {
     let ElementKind::Shape(shape) = &element.kind else {
         return None;
     };
+    let graphic = layer.graphic.as_deref().filter(|_| shape.has_backdrop())?;
+    let scale = layer.transform.apply((1.0, 0.0));
+    let (origin, below) = (
+        layer.transform.apply((0.0, 0.0)),
+        layer.transform.apply((0.0, 1.0)),
+    );
+    let scale = [scale, below]
+        .map(|(x, y)| libm::hypot(x - origin.0, y - origin.1))
+        .into_iter()
+        .fold(0.0, f64::max);
+    let white = Rgba {
+        r: u8::MAX,
+        g: u8::MAX,
+        b: u8::MAX,
+        a: u8::MAX,
+    };
+    Some(Layer {
+        graphic: Some(Box::new(Graphic {
+            fill: Fill::Solid(white),
+            stroke: None,
+            ..graphic.clone()
+        })),
+        decoration: layer.decoration.map(|decoration| Decoration {
+            border: None,
+            shadow: None,
+            ..decoration
+        }),
+        backdrop: Some(Backdrop {
+            sigma: shape.backdrop_blur * scale,
+            cell: shape.backdrop_pixelate * scale,
+        }),
+        blend: Blend::NONE,
+        ..layer.clone()
+    })
+}
+
+fn of_shape(shape: &Shape, at: MediaTime, (width, height): (f64, f64)) -> Graphic {
+    let (mut path, mut view_box, mut dashes) = (
+        Some(shape.path.clone()),
+        shape.view(),
+        shape.stroke_dash.clone(),
+    );
+    if let Some(primitive) = shape.primitive {
+        let frame = kurbo::Rect::new(0.0, 0.0, width, height);
+        let curves = match primitive {
+            Primitive::Rectangle => frame.to_path(1.0),
+            // From the top, where a trimmed ring starts.
+            Primitive::Ellipse => {
+                let arc = kurbo::Arc::new(
+                    frame.center(),
+                    (width / 2.0, height / 2.0),
+                    -FRAC_PI_2,
+                    TAU,
+                    0.0,
+                );
+                let mut ring = arc.to_path(1e-5 * width.max(height));
+                ring.close_path();
+                ring
+            }
+            Primitive::Line => {
+                kurbo::Line::new((0.0, height / 2.0), (width, height / 2.0)).to_path(1.0)
+            }
+        };
+        (path, view_box) = (PathData::of(&curves), [0.0, 0.0, width, height]);
+        let period: f64 = dashes.iter().sum();
+        let excess = (width + height) * dashes.len() as f64 / period / MAX_DASHES;
+        if period > 0.0 && excess > 1.0 {
+            dashes.iter_mut().for_each(|dash| *dash *= excess);
+        }
+    }
     let start = trim_at(shape, at, |key| key.start).unwrap_or(shape.trim.start);
     let end = trim_at(shape, at, |key| key.end).unwrap_or(shape.trim.end);
     let color = shape
         .stroke
         .filter(|_| shape.stroke_width > 0.0 && start < end);
-    Some(Box::new(Graphic {
-        path: Some(shape.path.clone()),
-        view_box: shape.view(),
+    Graphic {
+        path,
+        view_box,
+        wave: None,
         corner_radius: shape.corner_radius,
         fill: shape.fill.clone(),
         fill_rule: shape.fill_rule,
@@ -115,10 +231,10 @@ pub(super) fn graphic(element: &Element, at: MediaTime) -> Option<Box<Graphic>> 
             width: shape.stroke_width,
             cap: shape.stroke_linecap,
             join: shape.stroke_linejoin,
-            dashes: shape.stroke_dash.clone(),
+            dashes,
             trim: (start, end),
         }),
-    }))
+    }
 }
 
 /// Interpolates between the keyframes that set `field`.
@@ -128,6 +244,7 @@ fn trim_at(shape: &Shape, at: MediaTime, field: fn(&TrimKeyframe) -> Option<f64>
             at: KeyTime {
                 time: key.time,
                 easing: key.easing,
+                fraction: None,
             },
             value: field(key)?,
         })

@@ -37,6 +37,8 @@ struct Extent {
     /// With overflowing text and shadows: what a slide moves off the canvas.
     drawn: Edges,
     span: (MediaTime, MediaTime),
+    /// The box of the members' scene.
+    canvas: (f64, f64),
 }
 
 /// The combined effect of an element's groups.
@@ -78,7 +80,7 @@ impl Inherited {
 impl Timeline {
     /// `None`: a group's motion hides the element.
     pub(super) fn inherited(&self, element: &Element, at: MediaTime) -> Option<Inherited> {
-        let groups = &self.composition.groups;
+        let (groups, canvas) = (&self.composition.groups, self.canvas_of(element));
         let own = element
             .common()
             .id
@@ -90,14 +92,19 @@ impl Timeline {
         chain
             .take(groups.len())
             .try_fold(Inherited::NONE, |inner, member| {
-                let (group, Extent { boxes, drawn, span }) =
-                    (groups.get(member.group)?, member.extent);
+                let (
+                    group,
+                    Extent {
+                        boxes, drawn, span, ..
+                    },
+                ) = (groups.get(member.group)?, member.extent);
                 let moving = Moving {
                     motions: &group.animations,
                     animations: &self.composition.custom_animations,
                     span,
-                    output_end: self.composition.duration,
-                    canvas: self.canvas(),
+                    output_end: self.cut_end(element),
+                    focus: None,
+                    canvas,
                     bounds: drawn,
                     height: boxes[3] - boxes[1],
                     identity: group.id.clone(),
@@ -107,7 +114,7 @@ impl Timeline {
                     transform: inner.transform.then(&member.transform).then(&layout::about(
                         member.pivot,
                         &pose,
-                        self.canvas(),
+                        canvas,
                     )),
                     rest: inner.rest.then(&member.transform),
                     scale: inner.scale * group.scale,
@@ -128,7 +135,7 @@ impl Timeline {
     pub(super) fn placement(&self, element: &Element) -> Option<Placement> {
         Some(layout::place(
             element.visual()?,
-            self.canvas(),
+            self.canvas_of(element),
             self.natural(element, self.tallest(element))?,
         ))
     }
@@ -160,12 +167,12 @@ impl Timeline {
                     .filter(|element| element.is_visible())?,
             );
         };
-        let canvas = self.canvas();
         let (ids, extents): (Vec<_>, Vec<_>) = group
             .member_ids
             .iter()
             .filter_map(|id| Some((id, self.lay_out_member(id, layout)?)))
             .unzip();
+        let canvas = extents.first()?.canvas;
         let offsets = group.layout.as_ref().map_or_else(
             || vec![Homography::IDENTITY; ids.len()],
             |stack| stack_offsets(stack, &extents, canvas),
@@ -205,7 +212,7 @@ impl Timeline {
 
     /// A keyframed element counts as it is at its end.
     fn extent(&self, element: &Element) -> Option<Extent> {
-        let span = self.span(element)?;
+        let (span, canvas) = (self.span(element)?, self.canvas_of(element));
         let last = self.animated(element, span.1);
         let element = last.as_deref().unwrap_or(element);
         let (visual, placement) = (element.visual()?, self.placement(element)?);
@@ -223,8 +230,13 @@ impl Timeline {
             looks::decoration(element, visual, size).as_ref(),
         );
         let [boxes, drawn] = [both(own, background.unwrap_or(own)), drawn]
-            .map(|edges| placement.bounds(self.canvas(), edges));
-        Some(Extent { boxes, drawn, span })
+            .map(|edges| placement.bounds(canvas, edges));
+        Some(Extent {
+            boxes,
+            drawn,
+            span,
+            canvas,
+        })
     }
 }
 
@@ -234,6 +246,7 @@ impl Extent {
             boxes: both(self.boxes, other.boxes),
             drawn: both(self.drawn, other.drawn),
             span: (self.span.0.min(other.span.0), self.span.1.max(other.span.1)),
+            ..self
         }
     }
 

@@ -4,8 +4,8 @@ use framelane_types::FrameIndex;
 
 use super::mix::sample;
 use super::{Course, MixClip, Passage, SAMPLE_RATE, Timeline};
-use crate::composition::Element;
 use crate::composition::time::MediaTime;
+use crate::composition::{Clip, Element};
 
 /// Samples of the fade at a trim: 5 ms.
 const DECLICK: u64 = 240;
@@ -69,13 +69,19 @@ impl Timeline {
     /// `clips` are the audio of `elements`, in an output of `samples`.
     pub(super) fn join_clips(&self, elements: &[&Element], clips: &mut [MixClip], samples: u64) {
         for passage in &self.crossfades {
-            let clip_of = |index| elements.iter().position(|element| element.index == index);
-            self.crossfade(
-                passage,
-                clips,
-                [passage.from, passage.to].map(clip_of),
-                samples,
+            let [from, to] = [(passage.from, true), (passage.to, false)]
+                .map(|(element, is_end)| self.clips_at_edge(element, is_end, elements, clips));
+            if let ([from], [to]) = (&from[..], &to[..]) {
+                self.crossfade(passage, clips, [Some(*from), Some(*to)], samples);
+                continue;
+            }
+            let (from, to) = (
+                from.into_iter().map(|clip| [Some(clip), None]),
+                to.into_iter().map(|clip| [None, Some(clip)]),
             );
+            for pair in from.chain(to) {
+                self.crossfade(passage, clips, pair, samples);
+            }
         }
         let mut is_joined = vec![[false; 2]; clips.len()];
         let mut order: Vec<usize> = (0..clips.len()).collect();
@@ -108,6 +114,36 @@ impl Timeline {
                 clip.fade_out = clip.fade_out.max(fade);
             }
         }
+    }
+
+    /// The clips of an element, or in a scene, that play at its start or its end.
+    fn clips_at_edge(
+        &self,
+        index: usize,
+        is_end: bool,
+        elements: &[&Element],
+        clips: &[MixClip],
+    ) -> Vec<usize> {
+        let element = &self.composition.elements[index];
+        let (start, end) = self
+            .span(element)
+            .map_or((0, 0), |(start, end)| (sample(start), sample(end)));
+        let is_whole = element.scene().is_none() && !element.has_speed_ramp();
+        let plays = |clip: &usize| {
+            let (owner, clip) = (elements[*clip], &clips[*clip]);
+            let is_own = owner.index == index
+                || self
+                    .composition
+                    .ancestors(owner)
+                    .any(|scene| scene.index == index);
+            let is_at_edge = if is_end {
+                clip.end() + sample(Clip::max_hold()) >= end
+            } else {
+                clip.start <= start + FRAME_ROUNDING
+            };
+            is_own && (is_whole || is_at_edge)
+        };
+        (0..clips.len()).filter(plays).collect()
     }
 
     /// The source positions between which a clip's track has audio.

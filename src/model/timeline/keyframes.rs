@@ -24,6 +24,7 @@ impl Timeline {
             keys,
             seconds: (at - element.common().time).as_f64(),
         };
+        let canvas = self.canvas_at(element, Some(at));
         let mut element = element.clone();
         if let Some(look) = element.look_mut() {
             sample.look(look);
@@ -45,7 +46,7 @@ impl Timeline {
                 shape.fill = Fill::Solid(color);
             }
         }
-        sample.visual(element.visual_mut()?, self.canvas());
+        sample.visual(element.visual_mut()?, canvas);
         if keys.border_radius.is_some() {
             let (width, height) = self.placement(&element)?.size;
             let radius = sample.pixels(&keys.border_radius, width.min(height))?;
@@ -65,6 +66,7 @@ pub(super) fn settled(element: &Element, at: MediaTime) -> Option<Visual> {
         &keys.z_rotation,
         &keys.x_scale,
         &keys.y_scale,
+        &keys.scale,
     ];
     if keys.x.is_none() && keys.y.is_none() && numbers.iter().all(|track| track.is_none()) {
         return None;
@@ -78,8 +80,44 @@ pub(super) fn settled(element: &Element, at: MediaTime) -> Option<Visual> {
         z_rotation: last(&keys.z_rotation).unwrap_or(visual.z_rotation),
         x_scale: raster_scale(&keys.x_scale, seconds, visual.x_scale),
         y_scale: raster_scale(&keys.y_scale, seconds, visual.y_scale),
+        scale: raster_scale(&keys.scale, seconds, visual.scale),
         ..visual.clone()
     })
+}
+
+/// An element's placement at one time, or after its last keyframe.
+pub(super) fn sized(
+    element: &Element,
+    at: Option<MediaTime>,
+    canvas: (f64, f64),
+) -> Option<Cow<'_, Visual>> {
+    let mut visual = Cow::Borrowed(element.visual()?);
+    if let Some(keys) = &element.common().keyframes {
+        let seconds = at.map_or(f64::MAX, |at| (at - element.common().time).as_f64());
+        Sample { keys, seconds }.visual(visual.to_mut(), canvas);
+    }
+    Some(visual)
+}
+
+/// Sets the keyframe times that are percentages of the element's `length`. Returns a track that this left out of order,
+/// and whose times are now clamped.
+pub(super) fn resolve_percentages(
+    element: &mut Element,
+    length: MediaTime,
+) -> Option<&'static str> {
+    let mut clamped = None;
+    for (name, times) in element.common_mut().keyframes.as_mut()?.times_mut() {
+        let mut previous = MediaTime::ZERO;
+        for key in times {
+            let time = key
+                .fraction
+                .map_or(key.time, |fraction| length.times(fraction));
+            clamped = clamped.or((time < previous).then_some(name));
+            previous = previous.max(time);
+            key.time = previous;
+        }
+    }
+    clamped
 }
 
 pub(super) fn last<T: Copy>(track: &Track<T>) -> Option<T> {
@@ -150,6 +188,7 @@ impl Sample<'_> {
             [
                 (&mut visual.x_scale, &keys.x_scale),
                 (&mut visual.y_scale, &keys.y_scale),
+                (&mut visual.scale, &keys.scale),
                 (&mut visual.x_rotation, &keys.x_rotation),
                 (&mut visual.y_rotation, &keys.y_rotation),
                 (&mut visual.z_rotation, &keys.z_rotation),
@@ -159,6 +198,10 @@ impl Sample<'_> {
 
     fn look(&self, look: &mut PictureLook) {
         let keys = self.keys;
+        if let Some(track) = &keys.focus {
+            let axis = |of: fn((f64, f64)) -> f64| Keyframe::interpolate(track, self.seconds, of);
+            look.focus = axis(|point| point.0).zip(axis(|point| point.1));
+        }
         self.set(
             f64::MIN,
             f64::MAX,

@@ -12,7 +12,7 @@ use crate::scene::{Homography, Rect};
 const CAMERA: f64 = 1.5;
 
 /// Most pixels of a picture for each unit of its box.
-const MOST_DETAIL: f64 = 2.0;
+pub(super) const MOST_DETAIL: f64 = 2.0;
 
 /// Most pixels along a side of a text's box for the sake of sharpness.
 const LONGEST_TEXT: f64 = 8192.0;
@@ -218,7 +218,7 @@ fn about_anchor(visual: &Visual, size: (f64, f64)) -> Homography {
     };
     let (right, left_edge) = axis(visual.flip_horizontal, size.0);
     let (down, top_edge) = axis(visual.flip_vertical, size.1);
-    let scale = (visual.x_scale, visual.y_scale);
+    let scale = visual.scales();
     let corner = (
         (left_edge - visual.x_anchor.pixels(size.0)) * scale.0,
         (top_edge - visual.y_anchor.pixels(size.1)) * scale.1,
@@ -259,8 +259,8 @@ fn turn(visual: &Visual, canvas: (f64, f64)) -> impl Fn((f64, f64)) -> [f64; 3] 
 /// are the edges of what is drawn.
 pub(super) fn detail(visual: &Visual, group_scale: f64, natural: Natural, drawn: Edges) -> f64 {
     let (across, down) = (
-        visual.x_scale.abs() * group_scale,
-        visual.y_scale.abs() * group_scale,
+        visual.scales().0.abs() * group_scale,
+        visual.scales().1.abs() * group_scale,
     );
     let wanted = across.max(down);
     match natural {
@@ -274,8 +274,7 @@ pub(super) fn detail(visual: &Visual, group_scale: f64, natural: Natural, drawn:
 }
 
 /// The width that a text's lines are broken to.
-pub(super) fn text_width(visual: &Visual, canvas_width: u32) -> f64 {
-    let axis = f64::from(canvas_width);
+pub(super) fn text_width(visual: &Visual, axis: f64) -> f64 {
     match visual.width {
         Size::Length(length) => length.pixels(axis),
         // Until the text is fitted.
@@ -283,7 +282,7 @@ pub(super) fn text_width(visual: &Visual, canvas_width: u32) -> f64 {
     }
 }
 
-fn box_size(visual: &Visual, canvas: (f64, f64), natural: Natural) -> (f64, f64) {
+pub(super) fn box_size(visual: &Visual, canvas: (f64, f64), natural: Natural) -> (f64, f64) {
     let given = |size: Size, axis: f64| match size {
         Size::Length(length) => Some(length.pixels(axis)),
         Size::Auto => None,

@@ -1,5 +1,6 @@
 //! What is done to an element's picture before it is placed: colour adjustments, effects, a colour over it.
 
+use std::borrow::Cow;
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -202,6 +203,11 @@ pub(super) fn identity(element: &Element) -> String {
         .clone()
         .or_else(|| common.identity.clone())
         .unwrap_or_else(|| {
+            // An element has the same noise in a scene as at the same time of a flat composition.
+            let mut element = Cow::Borrowed(element);
+            if common.parent.is_some() && common.relative_time.is_none() {
+                super::relative::move_to(element.to_mut(), common.time);
+            }
             let mut fields = serde_json::to_value(&element.kind).unwrap_or_default();
             keep_seeding_fields(&mut fields, "");
             let digest = hex::encode(Sha256::digest(fields.to_string()));
@@ -211,6 +217,14 @@ pub(super) fn identity(element: &Element) -> String {
 
 /// Drops the members after those that seed noise, so that adding a field changes no existing render.
 fn keep_seeding_fields(value: &mut Value, name: &str) {
+    const LATER_FIELDS: [&str; 6] = [
+        "fill_rule",
+        "radial",
+        "primitive",
+        "backdrop_blur",
+        "backdrop_pixelate",
+        "letterbox",
+    ];
     let last = match name {
         "common" => "visible",
         "clip" | "motion" => "repeats",
@@ -227,7 +241,7 @@ fn keep_seeding_fields(value: &mut Value, name: &str) {
             let mut is_past = false;
             members.retain(|name, member| {
                 keep_seeding_fields(member, name);
-                let is_later = is_past || ["fill_rule", "radial"].contains(&name.as_str());
+                let is_later = is_past || LATER_FIELDS.contains(&name.as_str());
                 let is_kept = !is_later || name == "spacing" && !member.is_null();
                 is_past |= name == last;
                 is_kept

@@ -98,15 +98,13 @@ impl Timeline {
         let codec = facts.sound?;
         let length = MediaTime::of_frame(FrameIndex(self.frames), self.composition.frame_rate);
         let samples = sample(length);
-        let (elements, mut clips): (Vec<&Element>, Vec<MixClip>) = self
-            .composition
-            .elements
-            .iter()
-            .filter_map(|element| Some((element, self.mix_clip(element, samples)?)))
-            .unzip();
-        let ids = elements.iter().enumerate().rev();
-        let ids = ids.filter_map(|(clip, element)| Some((element.common().id.as_deref()?, clip)));
-        let ids: HashMap<&str, usize> = ids.collect();
+        let (elements, mut clips): (Vec<&Element>, Vec<MixClip>) = self.clips(samples).unzip();
+        let mut ids: HashMap<&str, Vec<usize>> = HashMap::new();
+        for (clip, element) in elements.iter().enumerate() {
+            ids.entry(element.common().id.as_deref().unwrap_or_default())
+                .or_default()
+                .push(clip);
+        }
         for (element, clip) in elements.iter().zip(&mut clips) {
             clip.duck = resolve_duck(element, &ids);
         }
@@ -126,70 +124,92 @@ impl Timeline {
     /// Indices of the elements whose sound the mix's clips are, clip by clip.
     pub fn heard_elements(&self) -> Vec<usize> {
         let samples = self.mix().map_or(0, |mix| mix.samples);
-        let elements = self.composition.elements.iter();
-        elements
-            .filter(|element| self.mix_clip(element, samples).is_some())
-            .map(|element| element.index)
+        self.clips(samples)
+            .map(|(element, _)| element.index)
             .collect()
     }
 
-    pub(super) fn mix_clip(&self, element: &Element, samples: u64) -> Option<MixClip> {
-        let clip = element.clip()?;
-        let gain = element.gain();
+    fn clips(&self, samples: u64) -> impl Iterator<Item = (&Element, MixClip)> {
+        self.composition.elements.iter().flat_map(move |element| {
+            let end = self
+                .scene_end(element)
+                .map_or(samples, |end| sample(end).min(samples));
+            self.mix_clips(element, end)
+                .into_iter()
+                .flatten()
+                .map(move |clip| (element, clip))
+        })
+    }
+
+    /// The audio of an element before output sample `samples`: one clip, unless a speed ramp splits it.
+    pub(super) fn mix_clips(&self, element: &Element, samples: u64) -> Option<Vec<MixClip>> {
+        let (clip, gain) = (element.clip()?, self.gain(element));
         let (source, info) = self.source_of(element.index)?;
         if !element.is_visible() || gain <= 0.0 {
             return None;
         }
         let sound = info.sound(clip.audio_track.as_ref())?;
-        let from = element.common().time;
-        let to = from + self.played_length(element, clip)?;
-        // Each edge is rounded once; lengths are differences of edges.
-        let (start, end) = (sample(from), sample(to));
-        if start >= end || start >= samples {
-            return None;
-        }
-        let course = Course {
-            speed: span::speed_steps(clip),
-            length: self.out_point(element, clip)? - clip.in_point,
-            repeats: clip.repeats,
+        let (time, whole) = (element.common().time, self.played_length(element, clip)?);
+        let trimmed = self.out_point(element, clip)? - clip.in_point;
+        let volume = element
+            .common()
+            .keyframes
+            .as_ref()
+            .and_then(|keys| keys.volume.as_ref());
+        let of_part = |(from, to, speed): (MediaTime, MediaTime, f64)| {
+            // Each edge is rounded once; lengths are differences of edges.
+            let (start, end) = (sample(time + from), sample(time + to));
+            let skipped = self.played(element, clip, from);
+            let course = Course {
+                speed: span::speed_steps(speed),
+                length: trimmed - skipped,
+                repeats: clip.repeats,
+            };
+            if start >= end.min(samples) || course.repeats && sample(course.length) == 0 {
+                return None;
+            }
+            let length = end.min(samples) - start;
+            let is_last = to == whole || end >= samples;
+            let mut volume = volume.cloned().unwrap_or_default();
+            volume
+                .iter_mut()
+                .for_each(|key| key.at.time = key.at.time - from);
+            Some(MixClip {
+                source,
+                track: sound.track,
+                start,
+                length,
+                source_start: sample(clip.in_point + skipped),
+                gain,
+                // A fade longer than the clip takes all of it.
+                fade_in: sample(clip.fade_in_duration - from).min(end - start),
+                fade_out: if is_last {
+                    sample(clip.fade_out_duration).min(length)
+                } else {
+                    0
+                },
+                course: (course.repeats || course.speed != Course::OWN_SPEED).then_some(course),
+                volume,
+                duck: None,
+                crossfade_in: 0,
+                crossfade_out: 0,
+            })
         };
-        if course.repeats && sample(course.length) == 0 {
-            return None;
-        }
-        let length = end.min(samples) - start;
-        // A fade longer than the clip takes all of it.
-        let fade_in = sample(clip.fade_in_duration).min(end - start);
-        let fade_out = sample(clip.fade_out_duration).min(length);
-        let keyframes = element.common().keyframes.as_ref();
-        Some(MixClip {
-            source,
-            track: sound.track,
-            start,
-            length,
-            source_start: sample(clip.in_point),
-            gain,
-            fade_in,
-            fade_out,
-            course: (course.repeats || course.speed != Course::OWN_SPEED).then_some(course),
-            volume: keyframes
-                .and_then(|keys| keys.volume.clone())
-                .unwrap_or_default(),
-            duck: None,
-            crossfade_in: 0,
-            crossfade_out: 0,
-        })
+        Some(
+            self.audible_parts(element, clip, whole)
+                .into_iter()
+                .filter_map(of_part)
+                .collect(),
+        )
     }
 }
 
-/// `clips` has the clip of each element ID. Other elements are silent, and trigger nothing.
-fn resolve_duck(element: &Element, clips: &HashMap<&str, usize>) -> Option<MixDuck> {
+/// `clips` has the clips of each element ID. Other elements are silent, and trigger nothing.
+fn resolve_duck(element: &Element, clips: &HashMap<&str, Vec<usize>>) -> Option<MixDuck> {
     let duck = element.clip()?.duck.as_ref()?;
-    let under = duck
-        .under
-        .iter()
-        .filter_map(|id| clips.get(id.as_str()).copied());
+    let under = duck.under.iter().filter_map(|id| clips.get(id.as_str()));
     Some(MixDuck {
-        under: under.collect(),
+        under: under.flatten().copied().collect(),
         db: duck.db,
         attack: duck.attack,
         release: duck.release,

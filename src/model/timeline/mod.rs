@@ -18,16 +18,22 @@ mod layout;
 mod looks;
 mod mix;
 mod motions;
+mod nesting;
 mod paging;
 mod presets;
+mod ramp;
 mod relative;
 mod resolve;
+#[cfg(test)]
+mod scene_tests;
+mod scenes;
 mod seams;
 mod sequence;
 mod shown;
 mod slips;
 mod source;
 mod span;
+mod stack;
 mod stills;
 pub mod subtitles;
 #[cfg(test)]
@@ -41,8 +47,8 @@ mod visibility;
 mod warnings;
 mod words;
 
+pub use crate::scene::Evaluated;
 pub use cues::Caption;
-pub use evaluate::Evaluated;
 pub use frame_table::FrameTable;
 pub use groups::Groups;
 pub use mix::{Course, MixClip, MixDuck, MixPlan, SAMPLE_RATE};

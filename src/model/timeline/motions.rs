@@ -17,6 +17,9 @@ const LENGTH: i128 = 1;
 /// The default period of a loop, in seconds.
 const PERIOD: i128 = 2;
 
+/// The zoom of the catalogue's Ken Burns poses, in percent.
+const KEN_BURNS_AMOUNT: f64 = 20.0;
+
 /// `spacing` is exact to thousandths.
 const SPACING_STEPS: u16 = 1000;
 
@@ -47,8 +50,10 @@ pub(super) struct Moving<'a> {
     pub(super) animations: &'a CustomAnimations,
     /// When it is there.
     pub(super) span: (MediaTime, MediaTime),
-    /// The requested end of the output, which may cut the element short.
+    /// The end of its scene or the requested end of the output, which may cut the element short.
     pub(super) output_end: Option<MediaTime>,
+    /// The point that a Ken Burns motion zooms on, in fractions of the box.
+    pub(super) focus: Option<(f64, f64)>,
     /// Width and height of the canvas.
     pub(super) canvas: (f64, f64),
     /// Left, top, right and bottom of what is drawn at rest.
@@ -117,17 +122,37 @@ impl Moving<'_> {
                 if is_at_rest(motion, &course) {
                     return Some(all);
                 }
-                Some(all.and(pose(&Course {
-                    eased: course.eased,
-                    even: course.even,
-                    leaves: course.leaves,
-                    canvas: self.canvas,
-                    bounds: self.bounds,
-                    height: self.height,
-                    seconds: course.seconds,
-                    seed,
-                })))
+                Some(all.and(self.aimed(
+                    motion,
+                    pose(&Course {
+                        eased: course.eased,
+                        even: course.even,
+                        leaves: course.leaves,
+                        canvas: self.canvas,
+                        bounds: self.bounds,
+                        height: self.height,
+                        seconds: course.seconds,
+                        seed,
+                    }),
+                )))
             })
+    }
+
+    /// Applies `amount` and `focus` to the pose of a Ken Burns motion.
+    fn aimed(&self, motion: &Motion, mut pose: Pose) -> Pose {
+        if let Some(factor) = motion.amount.map(|amount| amount / KEN_BURNS_AMOUNT) {
+            pose.zoom = 1.0 + (pose.zoom - 1.0) * factor;
+            pose.pan = (pose.pan.0 * factor, pose.pan.1 * factor);
+        }
+        if let Some((x, y)) = self
+            .focus
+            .filter(|_| motion.kind.name.starts_with("ken_burns"))
+        {
+            // The focus stays in place, so no edge of the source comes into view.
+            let share = 1.0 - 1.0 / pose.zoom;
+            pose.pan = ((x - 0.5) * share, (y - 0.5) * share);
+        }
+        pose
     }
 
     /// Where each of `count` characters is at `at`, in reading order. `em` and `line`: pixels.
@@ -202,8 +227,9 @@ impl Moving<'_> {
         output_end: Option<MediaTime>,
     ) -> (MediaTime, MediaTime) {
         let leaves = leaves(motion);
+        let requested = motion.length(to - from);
         let duration_until = |to: MediaTime| {
-            motion.duration.unwrap_or(if motion.kind.hides {
+            requested.unwrap_or(if motion.kind.hides {
                 MediaTime::new(LENGTH, 1).min(to - from)
             } else if motion.kind.loops {
                 MediaTime::new(PERIOD, 1)

@@ -155,7 +155,7 @@ impl Timeline {
                     .and_then(Option::take)
                     .is_some()
             {
-                let width = layout::text_width(&text.visual, self.composition.width);
+                let width = layout::text_width(&text.visual, self.canvas_of(element).0);
                 for (spans, style) in of_text(&text.style, animation, count, span) {
                     let lines = measure.measure(&style, width);
                     self.captions.extend(spans.into_iter().map(|span| Caption {

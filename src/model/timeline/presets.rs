@@ -90,7 +90,9 @@ impl Coming<'_> {
         let Some(motion) = self.motion else {
             return (at - self.span.0).as_f64();
         };
-        let duration = motion.duration.map_or(length, MediaTime::as_f64);
+        let duration = motion
+            .length(self.span.1 - self.span.0)
+            .map_or(length, MediaTime::as_f64);
         let usual = if motion.reversed {
             self.span.1.as_f64() - duration
         } else {

@@ -1,10 +1,11 @@
 //! Replaces relative times by seconds, once the sources' durations are known.
 
-use framelane_types::{FrameIndex, FrameRate};
+use framelane_types::FrameIndex;
 
-use super::{ResolveError, Timeline};
+use super::ramp::Ramp;
+use super::{ResolveError, Timeline, keyframes};
 use crate::composition::time::MediaTime;
-use crate::composition::timing_order::{Unknown, timing_order};
+use crate::composition::timing_order::{Unknown, extending, timing_order};
 use crate::composition::{Composition, Element, ElementKind, RelativeDuration, Warning};
 
 /// As for times in a request. It keeps chains of factors from overflowing.
@@ -19,14 +20,17 @@ impl Timeline {
         }
         for (element, resolved) in expected.elements.iter_mut().zip(&actual.elements) {
             let identity = super::looks::identity(element);
-            if element.common().relative_time.is_some() {
-                move_to(element, resolved.common().time, expected.frame_rate);
+            if element.has_relative_start() {
+                move_to(element, resolved.common().time);
             }
-            let has_cues = element.captions_url().is_some();
+            let is_open = element.captions_url().is_some() || element.scene().is_some();
             let common = element.common_mut();
             common.identity = Some(identity);
-            if common.relative_duration.take().is_some() || has_cues && common.duration.is_none() {
+            if common.relative_duration.take().is_some() || is_open && common.duration.is_none() {
                 common.duration = resolved.common().duration;
+            }
+            if let Some((start, end)) = self.span(resolved) {
+                keyframes::resolve_percentages(element, end - start);
             }
             if let (ElementKind::Text(text), ElementKind::Text(fitted)) =
                 (&mut element.kind, &resolved.kind)
@@ -39,21 +43,18 @@ impl Timeline {
 
     pub(super) fn resolve_relative_times(&mut self) -> Result<Vec<Warning>, ResolveError> {
         let mut warnings = Vec::new();
+        for index in 0..self.composition.elements.len() {
+            if self.composition.elements[index]
+                .common()
+                .relative_duration
+                .is_none()
+            {
+                warnings.extend(self.resolve_keyframes(index));
+            }
+        }
         if !self.composition.has_relative_times() {
             return Ok(warnings);
         }
-        let error = |time: Unknown, code: &str, message: String| ResolveError {
-            code: code.to_owned(),
-            message,
-            path: time.path(),
-        };
-        let unresolved = |time| {
-            error(
-                time,
-                "invalid_source",
-                "failed to resolve a relative time".to_owned(),
-            )
-        };
         // Validation has warned about those whose start and the output's end were both numbers.
         let unchecked: Vec<_> = self
             .composition
@@ -61,84 +62,165 @@ impl Timeline {
             .iter()
             .filter(|element| {
                 element.is_visible()
-                    && (element.common().relative_time.is_some()
-                        || self.composition.duration.is_none())
+                    && (element.has_relative_start() || self.composition.duration.is_none())
             })
             .map(|element| element.index)
             .collect();
         let frame = MediaTime::of_frame(FrameIndex(1), self.composition.frame_rate);
-        for unknown in timing_order(&self.composition).map_err(unresolved)? {
-            let value = self.value_of(unknown).ok_or_else(|| unresolved(unknown))?;
+        let order = timing_order(&self.composition).map_err(|unknown| self.unresolved(unknown))?;
+        for unknown in order {
+            let value = self
+                .value_of(unknown)
+                .ok_or_else(|| self.unresolved(unknown))?;
+            let path = unknown.path(&self.composition);
             if value > MediaTime::new(MAX_SECONDS, 1) {
-                return Err(error(
-                    unknown,
-                    "limit_exceeded",
-                    format!("resolves to {value}; the limit is {MAX_SECONDS} seconds"),
-                ));
+                let message = format!("resolves to {value}; the limit is {MAX_SECONDS} seconds");
+                return Err(ResolveError {
+                    code: "limit_exceeded".to_owned(),
+                    message,
+                    path,
+                });
             }
-            let min = if matches!(unknown, Unknown::Start(_)) {
-                MediaTime::ZERO
-            } else {
-                frame
+            let min = match unknown {
+                Unknown::Start(index) => self.origin(&self.composition.elements[index]),
+                Unknown::Duration(_) | Unknown::OutputEnd => frame,
             };
             let value = value.snapped(self.composition.frame_rate);
-            if value < min {
+            if value < min.snapped(self.composition.frame_rate) {
                 warnings.push(Warning::new(
-                    unknown.path(),
+                    path,
                     "clamped",
                     format!("resolves to {value}; clamped to {min}"),
                 ));
             }
             self.assign(unknown, value.max(min));
+            if let Unknown::Duration(index) = unknown {
+                warnings.extend(self.resolve_keyframes(index));
+            }
         }
-        for index in unchecked {
-            let time = self.composition.elements[index].common().time;
-            if let Some(end) = self.composition.duration.filter(|end| time >= *end) {
-                let message = format!("element starts at {time}, but the output ends at {end}");
-                warnings.push(Warning::new(
-                    format!("elements[{index}]"),
-                    "element_after_end",
-                    message,
-                ));
+        for element in unchecked
+            .into_iter()
+            .map(|index| &self.composition.elements[index])
+        {
+            let time = element.common().time;
+            if let Some(end) = self.cut_end(element).filter(|end| time >= *end) {
+                let what = if self.scene_end(element) == Some(end) {
+                    "its scene"
+                } else {
+                    "the output"
+                };
+                let message = format!("element starts at {time}, but {what} ends at {end}");
+                warnings.push(Warning::new(element.path(), "element_after_end", message));
             }
         }
         Ok(warnings)
+    }
+
+    fn unresolved(&self, unknown: Unknown) -> ResolveError {
+        ResolveError {
+            code: "invalid_source".to_owned(),
+            message: "failed to resolve a relative time".to_owned(),
+            path: unknown.path(&self.composition),
+        }
+    }
+
+    /// Resolves the percentages and the speed ramp of an element whose duration is known.
+    fn resolve_keyframes(&mut self, index: usize) -> Option<Warning> {
+        self.composition.elements[index]
+            .common()
+            .keyframes
+            .as_ref()?;
+        // A ramp in percent depends on the duration, and a clip's length on its ramp.
+        let element = &mut self.composition.elements[index];
+        if element.has_speed_ramp() {
+            let mut timed = element.clone();
+            keyframes::resolve_percentages(
+                &mut timed,
+                element.common().duration.unwrap_or(MediaTime::ZERO),
+            );
+            self.ramps
+                .extend(Ramp::of(&timed).map(|ramp| (index, ramp)));
+        }
+        let (start, end) = self.span(&self.composition.elements[index])?;
+        let element = &mut self.composition.elements[index];
+        let track = keyframes::resolve_percentages(element, end - start)?;
+        let message = format!(
+            "the times do not ascend in an element of {}; those out of order are delayed",
+            end - start
+        );
+        Some(Warning::new(
+            format!("{}.keyframes.{track}", element.path()),
+            "clamped",
+            message,
+        ))
+    }
+
+    /// The time from which an element's `time` counts.
+    fn origin(&self, element: &Element) -> MediaTime {
+        self.composition
+            .parent(element)
+            .map_or(MediaTime::ZERO, |scene| scene.common().time)
+    }
+
+    fn start_of(&self, element: &Element) -> Option<MediaTime> {
+        let (composition, origin) = (&self.composition, self.origin(element));
+        let (other, is_after, offset) = match (
+            &element.common().relative_time,
+            element.scene().and_then(|scene| scene.follows),
+        ) {
+            (Some(time), _) => (
+                composition.element(time.with.as_ref().or(time.after.as_ref())?)?,
+                time.after.is_some(),
+                time.offset,
+            ),
+            (None, Some(previous)) => (composition.elements.get(previous)?, true, 0.0),
+            (None, None) => return Some(origin + element.common().time),
+        };
+        let base = if is_after {
+            self.span(other)?.1
+        } else {
+            other.common().time
+        };
+        let mut start = base + MediaTime::from_f64(offset);
+        // The rounding errors of a cut list would add up along the chain.
+        if is_after && other.visual().is_some() && element.visual().is_some() {
+            start = start.on_frame(composition.frame_rate);
+        }
+        // Clips at different speeds would multiply the denominators along a chain.
+        Some(origin + (start - origin).times(1.0))
     }
 
     fn value_of(&self, unknown: Unknown) -> Option<MediaTime> {
         let composition = &self.composition;
         let span = |id: &str| self.span(composition.element(id)?);
         Some(match unknown {
-            Unknown::Start(index) => {
-                let time = composition.elements[index]
-                    .common()
-                    .relative_time
-                    .as_ref()?;
-                let other = composition.element(time.with.as_ref().or(time.after.as_ref())?)?;
-                let base = match &time.with {
-                    Some(_) => other.common().time,
-                    None => self.span(other)?.1,
-                };
-                let start = base + nanoseconds(time.offset);
-                // The rounding errors of a cut list would add up along the chain.
-                let is_cut = time.after.is_some() && other.visual().is_some();
-                match composition.elements[index].visual() {
-                    Some(_) if is_cut => start.on_frame(composition.frame_rate),
-                    _ => start,
-                }
-            }
+            Unknown::Start(index) => self.start_of(&composition.elements[index])?,
             Unknown::Duration(index) => {
-                let common = composition.elements[index].common();
-                match common.relative_duration.as_ref()? {
-                    RelativeDuration::End => composition.duration? - common.time,
-                    RelativeDuration::Of(share) => {
+                let element = &composition.elements[index];
+                let start = element.common().time;
+                match &element.common().relative_duration {
+                    Some(RelativeDuration::End) => match composition.parent(element) {
+                        Some(scene) => self.span(scene)?.1 - start,
+                        None => composition.duration? - start,
+                    },
+                    Some(RelativeDuration::Of(share)) => {
                         let (start, end) = span(&share.of)?;
-                        nanoseconds((end - start).as_f64() * share.factor)
+                        (end - start).times(share.factor) + MediaTime::from_f64(share.offset)
+                    }
+                    Some(RelativeDuration::Until(end)) => {
+                        span(&end.until)?.1 + MediaTime::from_f64(end.offset) - start
+                    }
+                    None => {
+                        let ends = extending(composition, element)
+                            .filter_map(|child| Some(self.span(child)?.1));
+                        // Only an invisible scene has no such element.
+                        ends.max()
+                            .map_or(MediaTime::new(1, 1), |end| (end - start).times(1.0))
                     }
                 }
             }
             Unknown::OutputEnd => match &composition.relative_end {
-                Some(end) => span(&end.until)?.1 + nanoseconds(end.offset),
+                Some(end) => span(&end.until)?.1 + MediaTime::from_f64(end.offset),
                 None => self.derived_duration(),
             },
         })
@@ -147,13 +229,7 @@ impl Timeline {
     fn assign(&mut self, unknown: Unknown, value: MediaTime) {
         let composition = &mut self.composition;
         match unknown {
-            Unknown::Start(index) => {
-                move_to(
-                    &mut composition.elements[index],
-                    value,
-                    composition.frame_rate,
-                );
-            }
+            Unknown::Start(index) => move_to(&mut composition.elements[index], value),
             Unknown::Duration(index) => {
                 let common = composition.elements[index].common_mut();
                 (common.duration, common.relative_duration) = (Some(value), None);
@@ -165,15 +241,11 @@ impl Timeline {
     }
 }
 
-#[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]
-fn nanoseconds(seconds: f64) -> MediaTime {
-    MediaTime::from_nanos((seconds * 1e9).round() as i64)
-}
-
 /// Sets the start, and moves the times that counted from it onto the output's timeline.
-fn move_to(element: &mut Element, start: MediaTime, rate: FrameRate) {
-    // Clips at different speeds would multiply the denominators along a chain.
-    let start = nanoseconds(start.as_f64()).snapped(rate);
+pub(super) fn move_to(element: &mut Element, start: MediaTime) {
+    if let ElementKind::Scene(scene) = &mut element.kind {
+        scene.follows = None;
+    }
     let common = element.common_mut();
     (common.time, common.relative_time) = (start, None);
     for motion in element

@@ -1,10 +1,13 @@
 //! A valid composition and probed sources become a timeline: every length in pixels, every
 //! time known.
 
+use std::collections::BTreeMap;
+
 use framelane_types::Digest;
 use serde::{Deserialize, Serialize};
 
 use super::layout;
+use super::ramp::Ramp;
 use super::span;
 use super::{Caption, MediaInfo, Passage, Source};
 use super::{Groups, looks};
@@ -48,6 +51,8 @@ pub struct Timeline {
     pub crossfades: Vec<Passage>,
     /// The layout of its groups.
     pub groups: Groups,
+    /// The speed ramps, by element index.
+    pub(super) ramps: BTreeMap<usize, Ramp>,
 }
 
 /// A text's lines, laid out.
@@ -125,6 +130,7 @@ impl Timeline {
             passages: Vec::new(),
             crossfades: Vec::new(),
             groups: Groups::default(),
+            ramps: BTreeMap::new(),
         };
         for element in timeline
             .composition
@@ -156,7 +162,7 @@ impl Timeline {
         timeline.last = timeline.frames - 1;
         let (width, height) = match timeline.composition.output_format.facts().holds {
             Holds::Sound => (1, 1),
-            _ => (timeline.composition.width, timeline.composition.height),
+            _ => timeline.composition.render_size(),
         };
         if let Some(message) =
             limits.refuse_render(timeline.frames, u64::from(width), u64::from(height))
@@ -175,14 +181,10 @@ impl Timeline {
                 ElementKind::Text(text)
                     if text.common.visible && text.style.captions_url.is_none() =>
                 {
-                    let width = layout::text_width(&text.visual, timeline.composition.width);
+                    let width = layout::text_width(&text.visual, timeline.canvas_of(element).0);
                     Some(measure.measure(&text.style, width))
                 }
-                ElementKind::Video(_)
-                | ElementKind::Image(_)
-                | ElementKind::Text(_)
-                | ElementKind::Shape(_)
-                | ElementKind::Audio(_) => None,
+                _ => None,
             })
             .collect();
         let outside = timeline.lay_out_captions(measure, limits)?;
@@ -191,13 +193,13 @@ impl Timeline {
         timeline.groups = timeline.lay_out_groups();
         let (passages, ignored) = timeline.find_passages();
         for passage in passages {
-            let transition = &timeline.composition.transitions[passage.transition];
-            timeline
-                .crossfades
-                .extend(transition.crossfades().then_some(passage));
-            timeline
-                .passages
-                .extend(transition.kind.is_rendered().then_some(passage));
+            let transition = &timeline
+                .composition
+                .transitions_in(timeline.list_of(&passage))[passage.transition];
+            let (crossfades, is_rendered) =
+                (transition.crossfades(), transition.kind.is_rendered());
+            timeline.crossfades.extend(crossfades.then_some(passage));
+            timeline.passages.extend(is_rendered.then_some(passage));
         }
         let mut warnings = timeline.warnings(duration);
         let cut_off = |index| timeline.cut_off(index, duration);
@@ -251,10 +253,10 @@ impl Timeline {
 
     fn check_source(&self, element: &Element) -> Result<(), ResolveError> {
         let problem = match &element.kind {
-            ElementKind::Text(_) | ElementKind::Shape(_) => return Ok(()),
             ElementKind::Video(_) => "has no video track",
             ElementKind::Image(_) => "is not an image",
             ElementKind::Audio(_) => "has no audio track",
+            _ => return Ok(()),
         };
         let fits = self
             .source_of(element.index)
@@ -265,7 +267,7 @@ impl Timeline {
                 }
                 ElementKind::Image(_) => info.is_image() && info.video.is_some(),
                 ElementKind::Audio(_) => info.audio().is_some(),
-                ElementKind::Text(_) | ElementKind::Shape(_) => true,
+                _ => true,
             });
         if !fits {
             let refusal = self
@@ -287,7 +289,7 @@ impl Timeline {
             return Err(ResolveError {
                 code: "invalid_source".into(),
                 message: refusal.unwrap_or_else(|| format!("the source {problem}{advice}")),
-                path: format!("elements[{}].source_url", element.index),
+                path: format!("{}.source_url", element.path()),
             });
         }
         let Some(clip) = element.clip() else {
@@ -299,7 +301,7 @@ impl Timeline {
             return Err(ResolveError {
                 code: "invalid_source".into(),
                 message: no_such_track(choice, info),
-                path: format!("elements[{}].audio_track", element.index),
+                path: format!("{}.audio_track", element.path()),
             });
         }
         let end = span::source_end(element, self);
@@ -311,7 +313,7 @@ impl Timeline {
                     clip.in_point,
                     end.unwrap_or(MediaTime::ZERO)
                 ),
-                path: format!("elements[{}].in_point", element.index),
+                path: format!("{}.in_point", element.path()),
             });
         }
         Ok(())
@@ -325,8 +327,7 @@ impl Timeline {
         }
         let visible = || {
             self.composition
-                .elements
-                .iter()
+                .children(None)
                 .filter(|e| e.is_visible() && !e.is_relative())
         };
         let latest = |elements: &mut dyn Iterator<Item = &Element>| {

@@ -50,13 +50,13 @@ impl Timeline {
         let Some(visual) = element.visual() else {
             return false;
         };
-        let share = |size: Size, canvas: u32| match size {
-            Size::Length(length) => Some(length.pixels(canvas.into()) / f64::from(canvas)),
+        let share = |size: Size, canvas: f64| match size {
+            Size::Length(length) => Some(length.pixels(canvas) / canvas),
             Size::Auto => None,
         };
         let shares = [
-            share(visual.width, self.composition.width),
-            share(visual.height, self.composition.height),
+            share(visual.width, self.canvas_of(element).0),
+            share(visual.height, self.canvas_of(element).1),
         ];
         !matches!(element.kind, ElementKind::Text(_))
             && shares.iter().flatten().any(|share| *share >= 1.0)

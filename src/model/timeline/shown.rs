@@ -37,14 +37,12 @@ impl Timeline {
     fn shown(&self, element: &Element) -> Option<Shown> {
         let visual = element.visual()?;
         let is_static = !self.composition.overrides(element);
-        if !element.is_visible() || is_static && visual.opacity <= 0.0 {
+        let is_plain = element.scene().is_some_and(|scene| scene.is_plain);
+        if !element.is_visible() || is_plain || is_static && visual.opacity <= 0.0 {
             return None;
         }
         let (from, to) = self.drawn_span(element)?;
-        let canvas = (
-            f64::from(self.composition.width),
-            f64::from(self.composition.height),
-        );
+        let canvas = self.canvas_of(element);
         let placement = layout::place(
             visual,
             canvas,
@@ -60,7 +58,8 @@ impl Timeline {
             clippy::cast_sign_loss,
             reason = "a part of the canvas, and no less than nothing"
         )]
-        let covered = (width * height).clamp(0.0, canvas.0 * canvas.1) as u64;
+        let covered = ((width * height).clamp(0.0, canvas.0 * canvas.1)
+            * self.composition.render_scale.powi(2)) as u64;
         let source = self.source_of(element.index);
         let decoded = source.and_then(|(_, info)| {
             let video = info.video.as_ref()?;

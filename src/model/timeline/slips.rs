@@ -64,7 +64,7 @@ impl Timeline {
         }
         for element in timed() {
             let motions = element.visual().map_or(&[][..], |visual| &visual.motion);
-            let path = format!("elements[{}].motion", element.index);
+            let path = format!("{}.motion", element.path());
             warnings.extend(self.missed_motions(motions, self.span(element), &path));
         }
         if timed().count() == visible().count() {
@@ -92,15 +92,14 @@ impl Timeline {
     fn ends_early(&self, element: &Element) -> Option<Warning> {
         let ((start, end), duration) = (self.span(element)?, element.common().duration?);
         let requested = self
-            .composition
-            .duration
+            .cut_end(element)
             .map_or(start + duration, |output| output.min(start + duration));
         ((requested - end).as_f64() > DURATION_TOLERANCE).then(|| {
             let message = format!(
                 "duration is {duration}, but the clip ends after {}; shorten duration, or set loop to repeat the clip",
                 end - start
             );
-            Warning::new(format!("elements[{}].duration", element.index), "duration_exceeds_source", message)
+            Warning::new(format!("{}.duration", element.path()), "duration_exceeds_source", message)
                 .between(end.as_f64(), requested.as_f64())
         })
     }
@@ -139,7 +138,11 @@ impl Timeline {
             .or_else(|| {
                 self.unclipped_layer(element, MediaTime::from((start + end).ratio() / 2))
             })?;
-        let width = layer.graphic?.stroke?.width;
+        let width = layer
+            .graphic
+            .filter(|_| shape.primitive.is_none())?
+            .stroke?
+            .width;
         let [_, _, view_width, view_height] = shape.view();
         let (x, y) = (
             width * layer.size.0 / view_width,
@@ -161,9 +164,10 @@ impl Timeline {
         (!is_even).then(|| {
             let message = format!(
                 "the stroke is {x:.0} px wide where it is vertical and {y:.0} px where horizontal, because view_box is \
-                 stretched onto the box; give both one aspect ratio, for example with \"height\": \"auto\""
+                 stretched onto the box; use shape instead of path, or give both one aspect ratio, for example with \
+                 \"height\": \"auto\""
             );
-            Warning::new(format!("elements[{}].stroke_width", element.index), "uneven_stroke", message)
+            Warning::new(format!("{}.stroke_width", element.path()), "uneven_stroke", message)
         })
     }
 }

@@ -78,7 +78,22 @@ impl Timeline {
     /// The output time that the trimmed source takes to play once.
     fn trimmed_length(&self, element: &Element, clip: &Clip) -> Option<MediaTime> {
         let trimmed = self.out_point(element, clip)? - clip.in_point;
-        Some(MediaTime::from(trimmed.ratio() / speed(clip)))
+        Some(self.elapsed(element, clip, trimmed))
+    }
+
+    /// How far behind its `in_point` a clip is, `elapsed` after its start.
+    pub(super) fn position(
+        &self,
+        element: &Element,
+        clip: &Clip,
+        elapsed: MediaTime,
+    ) -> Option<MediaTime> {
+        let mut played = self.played(element, clip, elapsed).ratio();
+        let length = (self.out_point(element, clip)? - clip.in_point).ratio();
+        if clip.repeats && length > Ratio::ZERO {
+            played -= (played / length).floor() * length;
+        }
+        Some(played.into())
     }
 
     /// The frame of a video's source that is shown at `at`; `None` where the source has none near enough. Before and after
@@ -112,12 +127,7 @@ impl Timeline {
         } else {
             at - first
         };
-        let mut played = elapsed.ratio() * speed(clip);
-        let length = (out_point - clip.in_point).ratio();
-        if clip.repeats && length > Ratio::ZERO {
-            played -= (played / length).floor() * length;
-        }
-        let moment = in_point + MediaTime::from(played);
+        let moment = in_point + self.position(element, clip, elapsed)?;
         if !(first..end.max(start + MediaTime::from_nanos(1))).contains(&at) {
             return frames.nearest(moment);
         }
@@ -153,17 +163,17 @@ impl Timeline {
 /// How much of the source goes by in a second. Speeds are multiples of a millionth: exact fractions of times
 /// stay small.
 pub(super) fn speed(clip: &Clip) -> Ratio<i128> {
-    Ratio::new(speed_steps(clip).into(), Course::OWN_SPEED.into())
+    Ratio::new(speed_steps(clip.speed).into(), Course::OWN_SPEED.into())
 }
 
 /// The speed in parts of a million, at least one.
-pub(super) fn speed_steps(clip: &Clip) -> u32 {
+pub(super) fn speed_steps(speed: f64) -> u32 {
     #[expect(
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,
-        reason = "0 to 4 millions"
+        reason = "0 to 16 millions"
     )]
-    let steps = (clip.speed * f64::from(Course::OWN_SPEED)).round() as u32;
+    let steps = (speed * f64::from(Course::OWN_SPEED)).round() as u32;
     steps.max(1)
 }
 
@@ -190,7 +200,7 @@ pub(super) fn source_end(element: &Element, timeline: &Timeline) -> Option<Media
             sound.filter(longer).unwrap_or(frames.end())
         }
         ElementKind::Audio(audio) => info.sound(audio.clip.audio_track.as_ref())?.end,
-        ElementKind::Image(_) | ElementKind::Text(_) | ElementKind::Shape(_) => return None,
+        _ => return None,
     };
     Some(MediaTime::from_nanos(nanos))
 }

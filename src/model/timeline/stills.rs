@@ -35,7 +35,8 @@ impl Timeline {
                 let span = self.drawn_span(element)?;
                 let (mut width, mut height) = (video.coded_width, video.coded_height);
                 if info.is_vector()
-                    && let Some(layer) = self.layer(element, element.common().time)
+                    && let Some(layer) =
+                        self.viewed_layer(element, element.common().time, self.output_view())
                 {
                     (width, height) = layer.whole_size(u64::MAX);
                 }

@@ -40,11 +40,16 @@ pub(super) fn adopt(text: &mut Text, fitted: &Text) {
 impl Timeline {
     /// Writes the fitted sizes into the elements and captions, and measures them again.
     pub(super) fn fit_texts(&mut self, measure: &dyn TextMeasure) -> Vec<Warning> {
-        let (canvas_width, canvas_height) =
-            (self.composition.width, f64::from(self.composition.height));
+        let canvases: Vec<_> = self
+            .composition
+            .elements
+            .iter()
+            .map(|element| self.canvas_of(element))
+            .collect();
         let mut warnings = Vec::new();
         for (element, lines) in self.composition.elements.iter_mut().zip(&mut self.texts) {
-            let index = element.index;
+            let (index, (canvas_width, canvas_height)) = (element.index, canvases[element.index]);
+            let path = element.path().to_owned();
             let ElementKind::Text(text) = &mut element.kind else {
                 continue;
             };
@@ -53,7 +58,10 @@ impl Timeline {
             }
             settle(text, measure);
             let Text { visual, style, .. } = text;
-            let mut width = layout::text_width(visual, canvas_width);
+            let mut width = match style.max_width {
+                Some(max) if visual.width == Size::Auto => max.pixels(canvas_width),
+                _ => layout::text_width(visual, canvas_width),
+            };
             let height = match visual.height {
                 Size::Length(height) => height.pixels(canvas_height),
                 Size::Auto => visual
@@ -89,7 +97,7 @@ impl Timeline {
             if !fits {
                 let message = "the text does not fit its box at min_font_size; lower that, enlarge the box or shorten the text";
                 warnings.push(Warning::new(
-                    format!("elements[{index}].min_font_size"),
+                    format!("{path}.min_font_size"),
                     "text_overflow",
                     message,
                 ));

@@ -32,7 +32,9 @@ fn source_frame(timeline: &Timeline, frame: u64) -> Option<u64> {
         .content
     {
         Content::Video { frame, .. } => Some(frame),
-        Content::Still { .. } | Content::Text { .. } | Content::Shape => None,
+        Content::Still { .. } | Content::Text { .. } | Content::Shape | Content::Scene { .. } => {
+            None
+        }
     }
 }
 

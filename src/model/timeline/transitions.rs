@@ -9,9 +9,10 @@ use shaders::clock::Clock;
 
 use super::Timeline;
 use super::drawn::drawn;
-use super::evaluate::Placed;
 use super::layout;
 use super::looks;
+use super::nesting::View;
+use super::stack::Placed;
 use crate::composition::time::MediaTime;
 use crate::composition::{Element, Transition, Warning};
 use crate::scene::{Change, Layer, Node, Rect};
@@ -22,7 +23,7 @@ const NEARLY_ALL: f64 = 0.98;
 /// A change on the output's timeline.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Passage {
-    /// Index in the composition's transitions.
+    /// Index in the transitions of the elements' scene, or of the composition.
     pub transition: usize,
     /// The element that leaves.
     pub from: usize,
@@ -70,21 +71,45 @@ impl Timeline {
         let at = |frame| MediaTime::of_frame(FrameIndex(frame), rate);
         let passages = self.passages.iter();
         let own = passages.filter(|passage| passage.touches(element.index));
-        Some(own.fold(self.frame_span(element)?, |(from, to), passage| {
+        let (from, to) = own.fold(self.frame_span(element)?, |(from, to), passage| {
             let FrameRange { start, end } = passage.frames;
             (from.min(at(start)), to.max(at(end)))
-        }))
+        });
+        let Some(scene) = self.composition.parent(element) else {
+            return Some((from, to));
+        };
+        // The scene cuts it off, and its transitions hold the edge frames.
+        let ((start, end), (first, last)) = (self.frame_span(scene)?, self.drawn_span(scene)?);
+        (from < end).then(|| {
+            (
+                if from <= start { first } else { from },
+                if to >= end { last } else { to.min(last) },
+            )
+        })
+    }
+
+    /// The scene whose elements a passage joins.
+    pub(super) fn list_of(&self, passage: &Passage) -> Option<usize> {
+        self.composition.elements.get(passage.from)?.common().parent
     }
 
     /// Both elements of a change at `frame`. `None`: nothing of them is seen.
-    pub(super) fn change(&self, passage: &Passage, frame: FrameIndex) -> Option<Placed> {
-        let asked = self.composition.transitions.get(passage.transition)?;
+    pub(super) fn change(
+        &self,
+        passage: &Passage,
+        frame: FrameIndex,
+        view: View,
+    ) -> Option<Placed> {
+        let asked = self
+            .composition
+            .transitions_in(self.list_of(passage))
+            .get(passage.transition)?;
         let element = |index: usize| self.composition.elements.get(index);
         let (from, to) = (element(passage.from)?, element(passage.to)?);
         let (leaving, coming) = (from.visual()?, to.visual()?);
         let at = MediaTime::of_frame(frame, self.composition.frame_rate);
         let layer = |element| {
-            let layer = self.layer(element, at)?;
+            let layer = self.layer(element, at, view)?;
             let blend = Blend::NONE;
             Some(Box::new(Layer { blend, ..layer }))
         };
@@ -98,7 +123,7 @@ impl Timeline {
                 seed: looks::seed(from, looks::identity(to), asked.kind.name),
             },
             duration: seconds(passage.frames.count()).as_f64(),
-            part: self.part_of(from, to)?,
+            part: view.of_rect(self.part_of(from, to, at)?),
             from: layer(from),
             to: layer(to),
             blend: common_blend(from, to).unwrap_or(Blend::NONE),
@@ -123,9 +148,8 @@ impl Timeline {
 
     /// The part of the canvas that both elements cover at rest; all of it, if that is nearly all, or if nothing of them is
     /// on it then.
-    fn part_of(&self, from: &Element, to: &Element) -> Option<Rect> {
-        let (width, height) = (self.composition.width, self.composition.height);
-        let canvas = (f64::from(width), f64::from(height));
+    fn part_of(&self, from: &Element, to: &Element, at: MediaTime) -> Option<Rect> {
+        let canvas = self.canvas_at(from, Some(at));
         let bounds = |element: &Element| {
             if element.captions_url().is_some()
                 || !self.captions_of(element.index).is_empty()
@@ -166,10 +190,23 @@ impl Timeline {
 
     /// All changes, with what clients should know of those that do not happen as asked.
     pub(super) fn find_passages(&self) -> (Vec<Passage>, Vec<Warning>) {
+        let is_visible = |list: &Option<usize>| {
+            list.is_none_or(|scene| self.composition.elements[scene].is_visible())
+        };
+        let lists = self
+            .composition
+            .lists()
+            .filter(is_visible)
+            .map(|list| self.passages_in(list));
+        let (passages, warnings): (Vec<_>, Vec<_>) = lists.unzip();
+        (passages.concat(), warnings.concat())
+    }
+
+    fn passages_in(&self, list: Option<usize>) -> (Vec<Passage>, Vec<Warning>) {
         let mut warnings = Vec::new();
         let mut passages: Vec<Passage> = Vec::new();
-        for pair in self.pairs() {
-            let path = format!("transitions[{}]", pair.index);
+        for pair in self.pairs(list) {
+            let path = self.composition.transition_path(list, pair.index);
             let known = |one: &Passage| (one.from, one.to) == (pair.from.index, pair.to.index);
             if passages.iter().any(known) {
                 // What is named comes first, and holds against a change between all.
@@ -193,27 +230,27 @@ impl Timeline {
                     path,
                     "transition_ignored",
                     format!(
-                        "transition is ignored: elements[{}] and elements[{}] are not adjacent, or it covers no output frame",
-                        pair.from.index, pair.to.index
+                        "transition is ignored: {} and {} are not adjacent, or it covers no output frame",
+                        pair.from.path(), pair.to.path()
                     ),
                 )),
             }
             if pair.transition.kind.is_rendered() && common_blend(pair.from, pair.to).is_none() {
                 warnings.push(Warning::new(
-                    format!("transitions[{}]", pair.index),
+                    self.composition.transition_path(list, pair.index),
                     "transition_blend_ignored",
                     "the elements have different blend modes; both are ignored during the transition",
                 ));
             }
         }
-        let between_all = self.composition.transitions.iter().enumerate();
+        let between_all = self.composition.transitions_in(list).iter().enumerate();
         let between_all = between_all.filter(|(_, one)| one.from_id.is_none());
-        if self.row().len() < 2 {
+        if self.row(list).len() < 2 {
             warnings.extend(between_all.map(|(index, _)| {
                 let message =
                     "no two consecutive elements have the lowest z_index; set from_id and to_id";
                 Warning::new(
-                    format!("transitions[{index}]"),
+                    self.composition.transition_path(list, index),
                     "transition_ignored",
                     message,
                 )
@@ -224,16 +261,16 @@ impl Timeline {
     }
 
     /// Those that are named come first: they hold against a change that is asked for between all.
-    fn pairs(&self) -> Vec<Pair<'_>> {
+    fn pairs(&self, list: Option<usize>) -> Vec<Pair<'_>> {
         let elements = &self.composition.elements;
         let seen = |element: &&Element| element.is_visible();
         let by_id = |id: &str| {
             let mut those = elements.iter().filter(seen);
             those.find(|element| element.common().id.as_deref() == Some(id))
         };
-        let row = self.row();
+        let row = self.row(list);
         let (mut named, mut between_all) = (Vec::new(), Vec::new());
-        for (index, transition) in self.composition.transitions.iter().enumerate() {
+        for (index, transition) in self.composition.transitions_in(list).iter().enumerate() {
             let pair = |from, to| Pair {
                 index,
                 transition,
@@ -251,10 +288,15 @@ impl Timeline {
         named
     }
 
-    /// The elements between which a change happens that names none: those of the lowest `z_index`, in order.
-    fn row(&self) -> Vec<&Element> {
-        let elements = self.composition.elements.iter();
-        let seen = elements.filter(|element| element.is_visible());
+    /// The elements between which a change happens that names none: those of the lowest `z_index`, in order. Among
+    /// several scenes, only scenes count.
+    fn row(&self, list: Option<usize>) -> Vec<&Element> {
+        let seen = self
+            .composition
+            .children(list)
+            .filter(|element| element.is_visible() && !element.has_backdrop());
+        let has_scenes = seen.clone().filter_map(Element::scene).count() > 1;
+        let seen = seen.filter(move |element| !has_scenes || element.scene().is_some());
         let seen = seen.filter_map(|element| Some((element.visual()?.z_index, element)));
         let lowest = seen.clone().map(|(z_index, _)| z_index).min();
         let lowest = seen.filter(|(z_index, _)| Some(*z_index) == lowest);
@@ -282,7 +324,7 @@ impl Timeline {
         let index = |time: MediaTime| {
             let frames = time.max(MediaTime::ZERO).next_frame(rate).ratio() / frame.ratio();
             let frames = u64::try_from(frames.to_integer()).unwrap_or(u64::MAX);
-            frames.min(self.frames)
+            frames.min(self.last_frame(pair.from) + 1)
         };
         FrameRange::new(index(first), index(last))
     }

@@ -48,7 +48,7 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
                 &image.source_url,
                 [image.visual.width, image.visual.height],
             ),
-            ElementKind::Audio(_) | ElementKind::Shape(_) => (true, false),
+            _ => (true, false),
         };
         known.push(Known {
             time,

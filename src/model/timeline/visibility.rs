@@ -13,7 +13,7 @@ use super::slips::Known;
 use super::{Timeline, layout};
 use crate::composition::time::MediaTime;
 use crate::composition::{Element, ElementKind, Fill, Length, Size, StackDirection, Warning};
-use crate::scene::{Content, Decoration, Layer, Node};
+use crate::scene::{Content, Decoration, Evaluated, Layer, Node};
 
 /// Evenly spaced frames at which an element that seems invisible is looked for, besides those at which anything starts,
 /// ends or has a keyframe.
@@ -59,7 +59,9 @@ impl Timeline {
         };
         let elements = self.composition.elements.iter();
         let warnings = elements
-            .filter(|element| element.is_visible())
+            .filter(|element| {
+                element.is_visible() && element.scene().is_none_or(|scene| !scene.is_plain)
+            })
             .filter_map(|element| {
                 let (visual, known) = (element.visual()?, known[element.index]);
                 let moves = self.composition.overrides(element) || !visual.motion.is_empty();
@@ -69,33 +71,47 @@ impl Timeline {
                         let remedy = self.stack_remedy(element).unwrap_or("check x and y");
                         (
                             "element_off_canvas",
-                            format!("element is entirely outside the canvas; {remedy}"),
+                            format!(
+                                "element is entirely outside {}; {remedy}",
+                                frame_of(element)
+                            ),
                         )
                     }
                     Some(Fate::Hidden(cover)) if known.time => {
-                        ("element_hidden", self.hidden_behind(cover)?)
+                        ("element_hidden", self.hidden_behind(element, cover)?)
                     }
                     _ if known.bounds => ("text_off_canvas", self.text_overflow(element)?),
                     _ => return None,
                 };
-                Some(Warning::new(
-                    format!("elements[{}]", element.index),
-                    code,
-                    message,
-                ))
+                Some(Warning::new(element.path(), code, message))
             });
         warnings.collect()
     }
 
-    fn hidden_behind(&self, cover: usize) -> Option<String> {
-        let z_index = self.composition.elements.get(cover)?.visual()?.z_index;
+    fn hidden_behind(&self, element: &Element, cover: usize) -> Option<String> {
+        // The two that are stacked in one list: the elements themselves, or their scenes.
+        let chain = |element| std::iter::once(element).chain(self.composition.ancestors(element));
+        let (own, cover) = chain(element).find_map(|own| {
+            let sibling = chain(self.composition.elements.get(cover)?)
+                .find(|other| other.common().parent == own.common().parent);
+            Some((own, sibling?))
+        })?;
+        let (z_index, subject) = (
+            cover.visual()?.z_index,
+            if own.index == element.index {
+                "it"
+            } else {
+                own.path()
+            },
+        );
+        let cover = cover.path();
         let top = if self.composition.is_hosted() {
             "last"
         } else {
             "first"
         };
         Some(format!(
-            "element is hidden behind elements[{cover}] and is never visible; give it a z_index above {z_index} (at equal \
+            "element is hidden behind {cover} and is never visible; give {subject} a z_index above {z_index} (at equal \
              z_index, the element listed {top} is on top)"
         ))
     }
@@ -116,7 +132,7 @@ impl Timeline {
     }
 
     /// The first frame from `time` on.
-    fn frame_from(&self, time: MediaTime) -> u64 {
+    pub(super) fn frame_from(&self, time: MediaTime) -> u64 {
         let rate = self.composition.frame_rate;
         time.next_frame(rate).frame_at(rate)
     }
@@ -145,11 +161,13 @@ impl Timeline {
     }
 
     /// The first and the last frame of an element within the composition.
-    fn frames_of_element(&self, element: &Element) -> Option<(u64, u64)> {
+    pub(super) fn frames_of_element(&self, element: &Element) -> Option<(u64, u64)> {
         let (start, end) = self.frame_span(element)?;
         let (first, last) = (
             self.frame_from(start),
-            self.frame_from(end).checked_sub(1)?.min(self.last),
+            self.frame_from(end)
+                .checked_sub(1)?
+                .min(self.last_frame(element)),
         );
         (first <= last).then_some((first, last))
     }
@@ -199,7 +217,7 @@ impl Timeline {
         }
         let (transform, (width, height)) = (
             layer.rest.filter(|_| at_rest).unwrap_or(layer.transform),
-            self.canvas(),
+            self.canvas_at(element, Some(at)),
         );
         let [left, top, right, bottom] = layout::bounds(&transform, (width, height), edges);
         let is_partly_on = edges[0] < edges[2]
@@ -248,8 +266,19 @@ impl Timeline {
         let remedy = self.stack_remedy(element);
         let remedy = remedy.unwrap_or("reduce font_size or the padding, let it wrap in a narrower width, or check x, y and the anchors");
         (pixels >= 1.0).then(|| {
-            format!("text runs about {pixels:.0} px off the {edge} edge of the canvas; {remedy}")
+            format!(
+                "text runs about {pixels:.0} px off the {edge} edge of {}; {remedy}",
+                frame_of(element)
+            )
         })
+    }
+}
+
+fn frame_of(element: &Element) -> &'static str {
+    if element.common().parent.is_some() {
+        "its scene"
+    } else {
+        "the canvas"
     }
 }
 
@@ -291,7 +320,10 @@ impl Survey<'_> {
             self.budget = self
                 .budget
                 .checked_sub(self.timeline.composition.elements.len())?;
-            let fates = self.evaluate(frame);
+            let evaluated = self
+                .timeline
+                .evaluate_frame(FrameIndex(frame), self.timeline.layout_view());
+            let fates = self.fates_in(&evaluated, self.timeline.time_of(frame));
             self.seen.extend(
                 fates
                     .iter()
@@ -302,10 +334,15 @@ impl Survey<'_> {
         }
         // A scene leaves out the videos and images that are off the canvas.
         let left_out = || {
-            let layer = self
-                .timeline
-                .unclipped_layer(element, self.timeline.time_of(frame))?;
-            let is_off = layer.is_clipped && self.known[element.index].bounds;
+            let at = self.timeline.time_of(frame);
+            let layer = self.timeline.unclipped_layer(element, at)?;
+            let is_off = layer.is_clipped
+                && self.known[element.index].bounds
+                && layout::is_off_canvas(
+                    layer.size,
+                    &layer.transform,
+                    self.timeline.canvas_at(element, Some(at)),
+                );
             Some(if is_off {
                 Fate::OffCanvas
             } else {
@@ -321,11 +358,13 @@ impl Survey<'_> {
     }
 
     /// The fate of each element that has ink in a frame.
-    fn evaluate(&self, frame: u64) -> BTreeMap<usize, Fate> {
-        let (timeline, canvas) = (self.timeline, self.timeline.canvas());
-        let (evaluated, at) = (
-            timeline.evaluate_frame(FrameIndex(frame)),
-            timeline.time_of(frame),
+    fn fates_in(&self, evaluated: &Evaluated, at: MediaTime) -> BTreeMap<usize, Fate> {
+        let (timeline, canvas) = (
+            self.timeline,
+            (
+                f64::from(evaluated.scene.width),
+                f64::from(evaluated.scene.height),
+            ),
         );
         let mut owners = evaluated
             .elements
@@ -369,6 +408,9 @@ impl Survey<'_> {
                     None => Fate::Visible,
                 };
                 fates.insert(element.index, fate);
+                if let Some(nested) = layer.nested.as_ref().filter(|_| element.scene().is_some()) {
+                    fates.extend(self.fates_in(nested, at));
+                }
             }
             let solids: Vec<_> = layers
                 .iter()
@@ -405,12 +447,22 @@ fn solid(layer: &Layer, known: Known) -> Option<Edges> {
     let is_plain = known.time
         && known.bounds
         && layer.opacity >= 1.0
+        && layer.backdrop.is_none()
         && layer.blend == Blend::NONE
         && (layer.distortion, decoration.wipe, decoration.mask) == (None, None, None)
         && layer.passes.iter().all(Pass::preserves_opacity);
     let (edges, radius) = match (layer.content, layer.graphic.as_deref().filter(|_| is_plain)) {
         (Content::Video { .. } | Content::Still { .. }, _) if is_plain && known.opaque => {
             (content_edges(layer), 0.0)
+        }
+        (Content::Scene { .. }, _)
+            if is_plain && layer.nested.as_ref()?.scene.background.a == u8::MAX =>
+        {
+            (content_edges(layer), 0.0)
+        }
+        (_, Some(graphic)) if graphic.path.is_none() => {
+            let is_opaque = matches!(graphic.fill, Fill::Solid(color) if color.a == u8::MAX);
+            (is_opaque && graphic.wave.is_none()).then_some((content_edges(layer), 0.0))?
         }
         (_, Some(graphic)) => {
             let is_opaque = match &graphic.fill {

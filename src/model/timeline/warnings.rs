@@ -2,7 +2,7 @@
 //! or heard than was asked for, and what was wrong with a source where it is used.
 
 use super::frame_table::{FrameTable, HOLD_NANOS};
-use super::span::{source_end, speed};
+use super::span::source_end;
 use super::{MediaInfo, Notice, Timeline};
 use crate::composition::time::MediaTime;
 use crate::composition::{Audio, Clip, Element, ElementKind, RelativeDuration, Warning};
@@ -22,8 +22,9 @@ impl Timeline {
             return Vec::new();
         }
         let visible = || composition.elements.iter().filter(|one| one.is_visible());
+        let top_level = || visible().filter(|one| one.common().parent.is_none());
         let is_open = |one: &Element| one.common().relative_duration == Some(RelativeDuration::End);
-        let has_open_visual = visible().any(|one| one.visual().is_some() && is_open(one));
+        let has_open_visual = top_level().any(|one| one.visual().is_some() && is_open(one));
         let triggers: Vec<&String> = visible()
             .filter_map(|one| one.clip()?.duck.as_ref())
             .flat_map(|duck| &duck.under)
@@ -39,7 +40,7 @@ impl Timeline {
                 clip.repeats || is_open(element) || clip.fade_out_duration > MediaTime::ZERO;
             !has_ending && element.gain() > 0.0 && (is_trigger || has_open_visual && !is_background)
         };
-        visible()
+        top_level()
             .filter(leads)
             .map(|element| element.index)
             .collect()
@@ -55,14 +56,32 @@ impl Timeline {
                  all of it, set the composition's duration to {{\"until\": {:?}}}",
                 element.common().id.as_deref().unwrap_or("an id of this element")
             );
-            Warning::new(format!("elements[{index}]"), "audio_cut_off", message)
+            Warning::new(element.path(), "audio_cut_off", message)
+        })
+    }
+
+    fn flat_waveform(&self, element: &Element) -> Option<Warning> {
+        let ElementKind::Waveform(waveform) = &element.kind else {
+            return None;
+        };
+        let source = self.composition.element(&waveform.audio_source)?;
+        self.source_of(source.index)?.1.audio().is_none().then(|| {
+            let message = format!(
+                "{} has no audio track, so the waveform stays flat",
+                source.path()
+            );
+            Warning::new(
+                format!("{}.audio_source", element.path()),
+                "field_without_effect",
+                message,
+            )
         })
     }
 
     /// Everything worth a warning once the sources are known.
     pub(super) fn warnings(&self, duration: MediaTime) -> Vec<Warning> {
         let mut warnings = Vec::new();
-        let (width, height) = (self.composition.width, self.composition.height);
+        let (width, height) = self.composition.render_size();
         let coding = self.composition.coding();
         let written = (coding.side(width), coding.side(height));
         let shows = self.composition.output_format.facts().holds != Holds::Sound;
@@ -77,7 +96,7 @@ impl Timeline {
             ));
         }
         for element in self.composition.elements.iter().filter(|e| e.is_visible()) {
-            let path = format!("elements[{}]", element.index);
+            let path = element.path().to_owned();
             let time = element.common().time;
             // With a length of the client's own, validation has reported this already.
             if self.composition.duration.is_none() && time >= duration {
@@ -88,6 +107,8 @@ impl Timeline {
                 ));
             }
             warnings.extend(self.unfinished_count(element));
+            warnings.extend(self.flat_waveform(element));
+            warnings.extend(self.isolated_backdrop(element));
             let lut = self.tables.get(element.index).copied().flatten();
             if let Some(lut) = lut.and_then(|source| self.sources.get(source)) {
                 let path = format!("{path}.lut_url");
@@ -124,6 +145,7 @@ impl Timeline {
 
 /// The part of a source that an element asks for, in nanoseconds of source time.
 struct Used<'a> {
+    timeline: &'a Timeline,
     element: &'a Element,
     clip: &'a Clip,
     info: &'a MediaInfo,
@@ -132,13 +154,13 @@ struct Used<'a> {
     to: i64,
     /// Where the source ends: the picture track, or sound that lasts longer.
     end: Option<MediaTime>,
-    /// Whether it lasts for a sample of sound at all.
-    is_heard: bool,
+    /// Its length on the output, without a hold.
+    length: MediaTime,
 }
 
 impl<'a> Used<'a> {
     fn new(
-        timeline: &Timeline,
+        timeline: &'a Timeline,
         element: &'a Element,
         clip: &'a Clip,
         info: &'a MediaInfo,
@@ -147,7 +169,7 @@ impl<'a> Used<'a> {
         let length = timeline
             .played_length(element, clip)
             .unwrap_or(MediaTime::ZERO);
-        let shown = MediaTime::from(length.ratio() * speed(clip));
+        let shown = timeline.played(element, clip, length);
         let end = source_end(element, timeline);
         let (from, to) = match &element.kind {
             ElementKind::Video(video) if video.freeze_at.is_some() => {
@@ -161,6 +183,7 @@ impl<'a> Used<'a> {
             _ => (clip.in_point, clip.in_point + shown),
         };
         Self {
+            timeline,
             element,
             clip,
             info,
@@ -168,7 +191,7 @@ impl<'a> Used<'a> {
             from: nanos(from),
             to: nanos(to),
             end,
-            is_heard: timeline.mix_clip(element, u64::MAX).is_some(),
+            length,
         }
     }
 
@@ -179,7 +202,7 @@ impl<'a> Used<'a> {
     /// A source time on the output's timeline, in seconds.
     fn output(&self, source: i64) -> f64 {
         let gone = MediaTime::from_nanos(source.saturating_sub(self.from));
-        let gone = MediaTime::from(gone.ratio() / speed(self.clip));
+        let gone = self.timeline.elapsed(self.element, self.clip, gone);
         seconds(nanos(self.element.common().time + gone))
     }
 
@@ -247,11 +270,38 @@ impl<'a> Used<'a> {
         let Some(sound) = self
             .info
             .sound(self.clip.audio_track.as_ref())
-            .filter(|_| self.element.gain() > 0.0)
+            .filter(|_| self.timeline.gain(self.element) > 0.0)
         else {
             return found;
         };
-        if !self.is_heard {
+        let parts = self
+            .timeline
+            .audible_parts(self.element, self.clip, self.length);
+        let audible = parts
+            .iter()
+            .fold(MediaTime::ZERO, |sum, (start, end, _)| sum + *end - *start);
+        if audible < self.length {
+            let field = if self.element.has_speed_ramp() {
+                "keyframes.speed"
+            } else {
+                "speed"
+            };
+            let message = format!(
+                "the audio is muted for {}, where speed changes or is outside 0.25 to 4; set muted to silence all of it",
+                self.length - audible
+            );
+            found.push(Warning::new(
+                format!("{}.{field}", self.path),
+                "audio_muted",
+                message,
+            ));
+            return found;
+        }
+        if self
+            .timeline
+            .mix_clips(self.element, u64::MAX)
+            .is_none_or(|clips| clips.is_empty())
+        {
             let message = "element is shorter than one audio sample and is silent".into();
             found.extend(self.between("audio_ends_early", message, self.from, self.to));
             return found;

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use framelane_media::{Frame, PlaneBuffer};
 use shaders::cpu::Rows;
+use shaders::filter::Filter;
 use shaders::programs::blend::Mode;
 use shaders::programs::composite::cpu::{pack, unpack};
 
@@ -67,10 +68,34 @@ impl CpuCompositor {
         for draw in graph.visible(pictures) {
             if let Some(rect) = draw.bounds.cut(region) {
                 let layer = self.layer(draw, pictures, rect);
-                blend(&mut canvas, rect.offset_in(region), layer, draw.blend);
+                match &draw.backdrop {
+                    Some(filter) => {
+                        filter_backdrop(&mut canvas, rect.offset_in(region), layer, filter);
+                    }
+                    None => blend(&mut canvas, rect.offset_in(region), layer, draw.blend),
+                }
             }
         }
         frames::rgba(region.size(), canvas)
+    }
+}
+
+fn filter_backdrop(
+    canvas: &mut PlaneBuffer,
+    (left, top): (usize, usize),
+    mask: Rows,
+    filter: &Filter,
+) {
+    let (size, bytes) = (mask.size(), left * 4..(left + mask.width) * 4);
+    let copy: Vec<Vec<u8>> = (0..mask.height)
+        .map(|y| canvas.row(top + y)[bytes.clone()].to_vec())
+        .collect();
+    let below = Rows::new(size, 4, move |y, row| unpack(&copy[y], row));
+    let mut rows = filter.apply(vec![below, mask.quantized()]).with_alpha();
+    let mut row = rows.buffer();
+    for y in 0..rows.height {
+        rows.read(y, &mut row);
+        pack(&row, &mut canvas.row(top + y)[bytes.clone()]);
     }
 }
 

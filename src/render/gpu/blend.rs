@@ -4,10 +4,11 @@ use shaders::programs::blend::Blend;
 
 use super::device::Gpu;
 use super::draw::{self, Prepared};
+use super::passes::Bench;
 use super::pipelines::{CANVAS, Pipelines};
 use super::pool::Image;
 use crate::graph::Draw;
-use crate::{PixelRect, RenderError};
+use crate::{PixelRect, RenderError, change};
 
 /// Mixes `draw`, whose picture is `picture`, into `target`, which shows `region` of the canvas.
 ///
@@ -42,6 +43,40 @@ pub(super) fn record(
     let copy = backdrop.texture();
     encoder.copy_texture_to_texture(below, copy.as_image_copy(), copy.size());
 
+    if let Some(filter) = &draw.backdrop {
+        let mut bench = Bench {
+            gpu,
+            passes: pipelines.passes(gpu),
+            encoder,
+        };
+        let filtered = bench.filter(filter, &[backdrop, layer])?;
+        // Drawing would blend it with the canvas, so it is converted and copied.
+        let result = texture(
+            "filtered",
+            wgpu::TextureUsages::RENDER_ATTACHMENT | wgpu::TextureUsages::COPY_SRC,
+        )?;
+        let call = change::at(touched).map(|placement| {
+            (
+                Prepared::new(
+                    &Draw {
+                        placement,
+                        bounds: touched,
+                        opacity: 1.0,
+                        ..draw.clone()
+                    },
+                    touched,
+                ),
+                filtered,
+            )
+        });
+        draw::record(gpu, pipelines, encoder, &result, nothing, call.as_slice());
+        encoder.copy_texture_to_texture(
+            result.texture().as_image_copy(),
+            below,
+            result.texture().size(),
+        );
+        return Ok(());
+    }
     let column = |at: u32| i32::try_from(at).unwrap_or(i32::MAX);
     let params = Blend {
         origin: [column(x), column(y)],

@@ -24,7 +24,6 @@ use draw::Prepared;
 use offscreen::Beside;
 use pipelines::{CANVAS, Pipelines};
 use pool::Image;
-use shaders::programs::blend::Mode;
 use shaders::programs::table::Table;
 use textures::Textures;
 
@@ -142,6 +141,7 @@ impl GpuCompositor {
         let region = graph.region;
         let usage = wgpu::TextureUsages::RENDER_ATTACHMENT
             | wgpu::TextureUsages::COPY_SRC
+            | wgpu::TextureUsages::COPY_DST
             | wgpu::TextureUsages::TEXTURE_BINDING;
         let size = (region.width, region.height);
         let target = self.gpu.texture("target", size, CANVAS, usage)?;
@@ -174,7 +174,7 @@ impl GpuCompositor {
             }
             let image = self.finished(draw, region, pictures, &mut before, encoder)?;
             let (gpu, pipelines) = (&self.gpu, &self.pipelines);
-            if draw.blend == Mode::Normal {
+            if !draw.reads_canvas() {
                 calls.push((Prepared::new(draw, region), image));
                 continue;
             }

@@ -9,7 +9,6 @@ mod video;
 use framelane_media::{Frame, Plane};
 use framelane_model::timeline::YuvColor;
 use shaders::cpu::simd::single;
-use shaders::programs::blend::Mode;
 use shaders::programs::ramp::Shape;
 
 use crate::cache::{FrameCache, PictureKey};
@@ -53,11 +52,40 @@ impl PlanarCompositor {
         pictures: &[Picture],
         gpu: Option<DrawOnGpu<'_>>,
     ) -> Result<Option<(Path, Frame)>, RenderError> {
+        let drawn = self.draw_nested(graph, pictures, gpu);
+        self.overlays.end_frame();
+        self.cpu.end_frame();
+        drawn
+    }
+
+    /// Draws a nested scene as RGBA on the CPU, sharing the caches of [`Self::draw`].
+    ///
+    /// # Errors
+    /// [`RenderError::Picture`] for a missing or truncated frame.
+    pub fn draw_nested_rgba(
+        &mut self,
+        graph: &Graph,
+        pictures: &[Picture],
+    ) -> Result<Frame, RenderError> {
+        cpu::check(graph, pictures)?;
+        Ok(self.cpu.compose(graph, pictures))
+    }
+
+    /// Like [`Self::draw`], for an opaque nested scene: nothing is evicted, because the frame is not finished.
+    ///
+    /// # Errors
+    /// As [`Self::draw`].
+    pub fn draw_nested(
+        &mut self,
+        graph: &Graph,
+        pictures: &[Picture],
+        gpu: Option<DrawOnGpu<'_>>,
+    ) -> Result<Option<(Path, Frame)>, RenderError> {
         cpu::check(graph, pictures)?;
         let draws: Vec<&Draw> = graph.visible(pictures).collect();
         // The draws from the first to the last of these are drawn together, in RGB.
         let needs_rgb =
-            |draw: &&Draw| draw.blend != Mode::Normal || gpu.is_some() && !is_cheap(draw, pictures);
+            |draw: &&Draw| draw.reads_canvas() || gpu.is_some() && !is_cheap(draw, pictures);
         let first = draws.iter().position(needs_rgb).unwrap_or(draws.len());
         let end = draws
             .iter()
@@ -78,10 +106,8 @@ impl PlanarCompositor {
             .map(|draw| draw.bounds)
             .reduce(PixelRect::union)
         {
-            // Blend modes read their backdrop, so it is drawn again with them.
-            let has_backdrop = draws[first..end]
-                .iter()
-                .any(|draw| draw.blend != Mode::Normal);
+            // Blend modes and backdrop filters read the canvas, so it is drawn again with them.
+            let has_backdrop = draws[first..end].iter().any(|draw| draw.reads_canvas());
             let (start, background) = if has_backdrop {
                 (0, graph.background)
             } else {
@@ -101,8 +127,6 @@ impl PlanarCompositor {
         for draw in &draws[end..] {
             self.paint(&mut canvas, draw, pictures);
         }
-        self.overlays.end_frame();
-        self.cpu.end_frame();
         let frame = canvas.finish();
         let is_decoded = |own: &Plane| {
             let mut decoded = pictures.iter().flat_map(|picture| &picture.frame.planes);
@@ -118,6 +142,17 @@ impl PlanarCompositor {
     }
 
     fn paint(&mut self, canvas: &mut Canvas, draw: &Draw, pictures: &[Picture]) {
+        if let Some(sides) = shifted(draw) {
+            for (side, offset, clip) in sides {
+                if let Some(overlay) = self
+                    .overlay(side, pictures, canvas.rect)
+                    .moved(offset, clip)
+                {
+                    canvas.blend(&overlay, single(side.opacity));
+                }
+            }
+            return;
+        }
         let Some((sides, progress)) = dissolve(draw) else {
             let overlay = self.overlay(draw, pictures, canvas.rect);
             return canvas.blend(&overlay, single(draw.opacity));
@@ -241,7 +276,55 @@ fn dissolve(draw: &Draw) -> Option<([Option<&Draw>; 2], f64)> {
     is_dissolve.then_some(([change.from.as_ref(), change.to.as_ref()], mixture.ramp.way))
 }
 
+/// The sides of a push or slide on even pixels, each with its offset and the rectangle in which it shows.
+fn shifted(draw: &Draw) -> Option<Vec<(&Draw, [i32; 2], PixelRect)>> {
+    let Source::Change(change) = &draw.source else {
+        return None;
+    };
+    let (area, shift) = (
+        change.area,
+        change.shift.filter(|_| change.area == change.area.even())?,
+    );
+    // B's offset is the length that remains of A, which is before B if that is positive.
+    let split = |start: u32, length: u32, offset: i32| {
+        let rest = offset.unsigned_abs();
+        match offset.signum() {
+            1 => [(start, rest), (start + rest, length - rest)],
+            -1 => [(start + length - rest, rest), (start, length - rest)],
+            _ => [(start, length); 2],
+        }
+    };
+    let (columns, rows) = (
+        split(area.x, area.width, shift.to[0]),
+        split(area.y, area.height, shift.to[1]),
+    );
+    let sides = [
+        (
+            change.from.as_ref().filter(|_| shift.to != [0; 2]),
+            shift.from,
+        ),
+        (change.to.as_ref(), shift.to),
+    ];
+    let sides = sides.into_iter().zip(columns.into_iter().zip(rows));
+    let placed = sides.filter_map(|((side, offset), ((x, width), (y, height)))| {
+        Some((
+            side?,
+            offset,
+            PixelRect {
+                x,
+                y,
+                width,
+                height,
+            },
+        ))
+    });
+    Some(placed.collect())
+}
+
 fn stays_in_yuv(draw: &Draw, pictures: &[Picture]) -> bool {
+    if let Some(sides) = shifted(draw) {
+        return sides.iter().all(|(side, ..)| stays_in_yuv(side, pictures));
+    }
     match dissolve(draw) {
         Some((sides, _)) => sides
             .iter()

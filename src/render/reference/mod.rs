@@ -36,11 +36,13 @@ pub fn draw(scene: &Scene, pictures: &[Picture], region: PixelRect) -> Result<Fr
     let mut pictures = pictures.iter();
     for node in &scene.nodes {
         match node {
-            Node::Layer(layer) => {
-                if let Some(picture) = pictures.next() {
-                    canvas.draw(scene, layer, picture);
+            Node::Layer(layer) => match pictures.next() {
+                Some(picture) if layer.backdrop.is_some() => {
+                    _ = canvas.filter(scene, layer, picture);
                 }
-            }
+                Some(picture) => canvas.draw(scene, layer, picture),
+                None => {}
+            },
             Node::Change(change) => canvas.mix(scene, change, &mut pictures),
         }
     }
@@ -98,6 +100,41 @@ impl Canvas {
             });
             self.lay_over(scene, layer, &placement, &texels);
         }
+    }
+
+    /// Applies the backdrop filter of a layer.
+    fn filter(&mut self, scene: &Scene, layer: &Layer, picture: &Picture) -> Option<()> {
+        let draw = super::graph::draw(scene, layer, 0, picture, self.region)?;
+        let area = draw.bounds.cut(self.region)?;
+        let mut mask = Self::filled(area, [0; 4]);
+        mask.draw(scene, layer, picture);
+        let pixels = (0..area.height).flat_map(|y| (0..area.width).map(move |x| (x, y)));
+        let pixels: Vec<_> = pixels
+            .filter_map(|(x, y)| Some((x, y, self.offset(area.x + x, area.y + y)?)))
+            .collect();
+        let below = Texels::new(
+            area.width,
+            pixels
+                .iter()
+                .flat_map(|(.., offset)| &self.pixels[*offset..offset + 4]),
+        );
+        let filtered = Texels::filtered(
+            &draw.backdrop?,
+            [&below, &Texels::new(area.width, mask.pixels.iter())],
+            area,
+        );
+        for (x, y, offset) in pixels {
+            let pixel = &mut self.pixels[offset..offset + 4];
+            pixel.fill(0);
+            lay_over(
+                pixel,
+                filtered
+                    .pixel(x, y)
+                    .map(|channel| (channel + TIES_UP).floor()),
+                draw.blend,
+            );
+        }
+        Some(())
     }
 
     /// Lays two layers over what is there, each drawn alone before both are mixed.

@@ -9,6 +9,11 @@ use crate::media::{Frame, FrameSource, MediaEngine, MediaError};
 use crate::render::image::Animation;
 use crate::timeline::MediaInfo;
 
+/// Samples of audio that are decoded at a time: 4 s. Lossy decoders depend on where they start, so that is a fixed grid.
+const BLOCK: usize = 192_000;
+/// Cached blocks, 25 MB.
+const MAX_BLOCKS: usize = 32;
+
 /// Decoders by what they are for.
 pub(super) struct Decoders {
     engine: Arc<dyn MediaEngine>,
@@ -17,6 +22,8 @@ pub(super) struct Decoders {
     max_pixels: u64,
     is_single: bool,
     open: BTreeMap<Use, Open>,
+    /// Mono audio by source, track and block number; the latest is last.
+    blocks: Vec<((usize, usize, u64), Vec<f32>)>,
 }
 
 /// What a decoder is for.
@@ -45,6 +52,7 @@ impl Decoders {
             max_pixels,
             is_single: false,
             open: BTreeMap::new(),
+            blocks: Vec::new(),
         }
     }
 
@@ -121,6 +129,45 @@ impl Decoders {
         open.read = Some(index);
         open.recent.insert(index, frame.clone());
         Ok(frame)
+    }
+
+    /// Fills `out` with the mono samples of a source's audio track, from sample `from` on.
+    pub(super) fn audio(
+        &mut self,
+        source: usize,
+        track: usize,
+        mut from: u64,
+        mut out: &mut [f32],
+    ) -> Result<(), MediaError> {
+        while !out.is_empty() {
+            let (key, offset) = (
+                (source, track, from / BLOCK as u64),
+                usize::try_from(from % BLOCK as u64).unwrap_or(0),
+            );
+            let block =
+                if let Some(position) = self.blocks.iter().position(|(known, _)| *known == key) {
+                    self.blocks.remove(position).1
+                } else {
+                    let file = self
+                        .files
+                        .get(source)
+                        .ok_or_else(|| MediaError::Invalid("no audio track".to_owned()))?;
+                    let mut stereo = vec![[0.0; 2]; BLOCK];
+                    self.engine
+                        .read_audio(file, track, key.2 * BLOCK as u64, &mut stereo)?;
+                    stereo
+                        .iter()
+                        .map(|[left, right]| left.midpoint(*right))
+                        .collect()
+                };
+            let (now, rest) = out.split_at_mut((BLOCK - offset).min(out.len()));
+            now.copy_from_slice(&block[offset..offset + now.len()]);
+            (from, out) = (from + now.len() as u64, rest);
+            self.blocks.push((key, block));
+            self.blocks
+                .drain(..self.blocks.len().saturating_sub(MAX_BLOCKS));
+        }
+        Ok(())
     }
 
     /// Whether the picture that an element was given last is damaged.

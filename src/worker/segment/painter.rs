@@ -2,7 +2,8 @@
 //! right pixels. The path is a function of the frame's scene and the sources alone, never
 //! of what was drawn before: any cut of the timeline gives the same bytes.
 
-use std::collections::BTreeMap;
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use cluster::model::{Failure, FrameIndex};
@@ -15,8 +16,8 @@ use crate::media::{Frame, MediaError, cpu_time};
 use crate::memory::Budget;
 use crate::render::path::{Path, PathCounts};
 use crate::render::planar::{DrawOnGpu, PlanarCompositor};
-use crate::render::{Backend, Graph, Picture, RenderError, Stage, Unfinished, occlusion};
-use crate::scene::{Content, Layer, Node, Scene};
+use crate::render::{Backend, Graph, Picture, RenderError, Stage, Unfinished, occlusion, waveform};
+use crate::scene::{Content, Graphic, Layer, Node, Scene};
 use crate::stages::StageTimes;
 use crate::timeline::{Evaluated, Timeline};
 use crate::tools::Tools;
@@ -36,8 +37,10 @@ pub(super) struct Painter<'a> {
     decoded: BTreeMap<Content, (Frame, bool)>,
     /// This thread's CPU time in decoders.
     reading: Duration,
-    /// Layers of the last scene whose pictures are damaged.
-    damaged: Vec<usize>,
+    /// The nested scenes of the current and the previous frame, each with its damaged elements.
+    nested: [BTreeMap<Content, (Frame, BTreeSet<usize>)>; 2],
+    /// Elements of the last scene whose pictures are damaged.
+    damaged: BTreeSet<usize>,
     damage: Damage,
     paths: PathCounts,
 }
@@ -81,7 +84,8 @@ impl<'a> Painter<'a> {
             finished: None,
             decoded: BTreeMap::new(),
             reading: Duration::ZERO,
-            damaged: Vec::new(),
+            nested: Default::default(),
+            damaged: BTreeSet::new(),
             damage: Damage::default(),
             paths: PathCounts::default(),
         }
@@ -111,7 +115,7 @@ impl<'a> Painter<'a> {
             self.draw(&shown)?
         };
         self.paths.add(path);
-        self.note_damage(frame, &shown.elements);
+        self.note_damage(frame);
         self.last = Some(shown.scene);
         Ok(begun)
     }
@@ -131,17 +135,16 @@ impl<'a> Painter<'a> {
     }
 
     fn draw(&mut self, shown: &Evaluated) -> Result<(Path, Begun), Failure> {
-        let scene = &shown.scene;
         self.stage.begin_frame();
         self.decoded.clear();
-        let (hidden, visible) = scene.nodes.split_at(self.hidden_nodes(shown)?);
         self.damaged.clear();
-        let first = hidden.iter().flat_map(Node::layers).count();
-        let budget = Budget(self.tools.settings().memory);
-        let read = || scene.layers().zip(0..).skip(first);
-        budget.check_videos(self.timeline, shown, read())?;
-        let videos: Vec<_> = read()
-            .filter_map(|(layer, index)| Some((video(layer)?, *shown.elements.get(index)?)))
+        self.nested = [BTreeMap::new(), std::mem::take(&mut self.nested[0])];
+        let visible = self.unoccluded(shown)?;
+        let layers = visible.all_layers();
+        Budget(self.tools.settings().memory).check_layers(self.timeline, &layers)?;
+        let videos: Vec<_> = layers
+            .iter()
+            .filter_map(|(layer, element)| Some((video(layer)?, *element)))
             .collect();
         self.decoders.keep(|at| {
             let mut own = videos.iter().filter(|(_, element)| *element == at.element);
@@ -149,20 +152,69 @@ impl<'a> Painter<'a> {
                 !at.is_round_before || earlier.iter().any(|frame| frame > now)
             })
         });
-        let pictures = read().map(|(layer, index)| self.picture(shown, layer, index));
-        let pictures = pictures.collect::<Result<Vec<_>, _>>()?;
-        let visible = Scene {
-            nodes: visible.to_vec(),
-            ..*scene
-        };
-        let graph = Graph::whole(&visible, &pictures);
-        budget.check_draws(
-            &graph,
-            &pictures,
-            shown.elements.get(first..).unwrap_or_default(),
-        )?;
+        let (graph, pictures) = self.compile(&visible)?;
         self.composite(&graph, &pictures)
             .map_err(|error| self.undrawn(&error))
+    }
+
+    fn compile(&mut self, shown: &Evaluated) -> Result<(Graph, Vec<Picture>), Failure> {
+        let layers = shown.scene.layers().zip(&shown.elements);
+        let pictures = layers.map(|(layer, element)| self.picture(&shown.scene, layer, *element));
+        let pictures = pictures.collect::<Result<Vec<_>, _>>()?;
+        let graph = Graph::whole(&shown.scene, &pictures);
+        Budget(self.tools.settings().memory).check_draws(
+            self.timeline,
+            &graph,
+            &pictures,
+            &shown.elements,
+        )?;
+        Ok((graph, pictures))
+    }
+
+    /// The frame of a layer's nested scene.
+    fn draw_nested(&mut self, content: Content, nested: &Evaluated) -> Result<Frame, Failure> {
+        let cached = self
+            .nested
+            .iter()
+            .find_map(|frames| frames.get(&content))
+            .cloned();
+        let (frame, damaged) = if let Some(cached) = cached {
+            cached
+        } else {
+            let outer = std::mem::take(&mut self.damaged);
+            let visible = self.unoccluded(nested)?;
+            let (graph, pictures) = self.compile(&visible)?;
+            let frame = self
+                .composite_nested(&graph, &pictures)
+                .map_err(|error| self.undrawn(&error))?;
+            (frame, std::mem::replace(&mut self.damaged, outer))
+        };
+        self.damaged.extend(&damaged);
+        self.nested[0].insert(content, (frame.clone(), damaged));
+        Ok(frame)
+    }
+
+    /// I420 if it is opaque and the encoder takes that, otherwise RGBA.
+    fn composite_nested(
+        &mut self,
+        graph: &Graph,
+        pictures: &[Picture],
+    ) -> Result<Frame, RenderError> {
+        let has_gpu = self.tools.backend() == Backend::Gpu;
+        if self.timeline.composition.coding().takes_planes() {
+            let gpu: DrawOnGpu<'_> = &mut |part| self.tools.compositor()?.draw(part, pictures);
+            if graph.is_opaque(pictures)
+                && let Some((_, frame)) =
+                    self.planar
+                        .draw_nested(graph, pictures, has_gpu.then_some(gpu))?
+            {
+                return Ok(frame);
+            }
+            if !has_gpu {
+                return self.planar.draw_nested_rgba(graph, pictures);
+            }
+        }
+        self.tools.compositor()?.draw(graph, pictures)
     }
 
     fn composite(
@@ -185,21 +237,20 @@ impl<'a> Painter<'a> {
         Ok((Path::Composite, Begun::Drawing(drawing)))
     }
 
-    /// Adds the damaged layers of `frame`, which are of `elements`, to what is reported.
-    fn note_damage(&mut self, frame: FrameIndex, elements: &[Option<usize>]) {
+    /// Adds the damaged elements of `frame` to what is reported.
+    fn note_damage(&mut self, frame: FrameIndex) {
         let rate = self.timeline.composition.frame_rate;
         let nanos = |frame: u64| {
             let time = MediaTime::of_frame(FrameIndex(frame), rate);
             i64::try_from(time.floor_nanos()).unwrap_or(i64::MAX)
         };
-        let damaged = self.damaged.iter();
-        for element in damaged.filter_map(|layer| *elements.get(*layer)?) {
+        for &element in &self.damaged {
             self.damage.add(element, nanos(frame.0), nanos(frame.0 + 1));
         }
     }
 
-    /// How many of the bottom nodes an opaque video hides. They are never decoded.
-    fn hidden_nodes(&mut self, shown: &Evaluated) -> Result<usize, Failure> {
+    /// `shown` without the bottom nodes that an opaque video hides. They are never decoded.
+    fn unoccluded<'s>(&mut self, shown: &'s Evaluated) -> Result<Cow<'s, Evaluated>, Failure> {
         let sources = &self.timeline.sources;
         let is_plain = |layer: &Layer| {
             let mut sources = sources
@@ -216,24 +267,79 @@ impl<'a> Painter<'a> {
                     .iter()
                     .flat_map(Node::layers)
                     .count();
-                if occlusion::is_opaque(&self.picture(shown, layer, index)?.frame) {
-                    return Ok(node);
+                let elements = shown.elements.get(index..).unwrap_or_default();
+                if occlusion::is_opaque(
+                    &self
+                        .picture(&shown.scene, layer, elements.first().copied().flatten())?
+                        .frame,
+                ) {
+                    let scene = Scene {
+                        nodes: shown.scene.nodes[node..].to_vec(),
+                        ..shown.scene
+                    };
+                    return Ok(Cow::Owned(Evaluated {
+                        scene,
+                        elements: elements.to_vec(),
+                    }));
                 }
             }
         }
-        Ok(0)
+        Ok(Cow::Borrowed(shown))
     }
 
-    /// What `layer` shows, which has this index among all layers.
+    /// The layer of a waveform with its outline. `None`: it is no waveform.
+    fn outlined(&mut self, layer: &Layer) -> Result<Option<Layer>, MediaError> {
+        let Some((graphic, wave)) = layer
+            .graphic
+            .as_deref()
+            .and_then(|graphic| Some((graphic, graphic.wave?)))
+        else {
+            return Ok(None);
+        };
+        let source = self
+            .timeline
+            .sources
+            .iter()
+            .position(|source| source.digest == wave.source);
+        let read = |from, out: &mut [f32]| {
+            self.decoders
+                .audio(source.unwrap_or(usize::MAX), wave.track, from, out)
+        };
+        let graphic = Graphic {
+            path: waveform::outline(&wave, layer.size, read)?,
+            wave: None,
+            ..graphic.clone()
+        };
+        Ok(Some(Layer {
+            graphic: graphic.path.is_some().then(|| Box::new(graphic)),
+            ..layer.clone()
+        }))
+    }
+
+    /// What `layer` of `scene` shows.
     fn picture(
         &mut self,
-        shown: &Evaluated,
+        scene: &Scene,
         layer: &Layer,
-        index: usize,
+        element: Option<usize>,
     ) -> Result<Picture, Failure> {
-        let Some(&element) = shown.elements.get(index) else {
-            return Err(failure::engine("the scene is missing a layer"));
+        let composition = &self.timeline.composition;
+        let is_drawn = matches!(layer.content, Content::Shape | Content::Scene { .. });
+        let path = || match element.map(|element| composition.path_of(element)) {
+            Some(path) if is_drawn => path.to_owned(),
+            None if is_drawn => "background_gradient".to_owned(),
+            Some(path) => format!("{path}.source_url"),
+            None => "background_image_url".to_owned(),
         };
+        let outlined = self
+            .outlined(layer)
+            .map_err(|error| failure::of_media(&error, Some(&path())))?;
+        let layer = outlined.as_ref().unwrap_or(layer);
+        let nested = layer
+            .nested
+            .as_ref()
+            .map(|nested| self.draw_nested(layer.content, nested))
+            .transpose()?;
         let (decoders, timeline) = (&mut self.decoders, self.timeline);
         let (now, mut frames) = video(layer).unwrap_or_default();
         if !frames.is_empty() {
@@ -246,7 +352,7 @@ impl<'a> Painter<'a> {
             .filter(|_| frames.is_empty())
             .cloned();
         let decode = |frame| {
-            if let Some((frame, _)) = &shared {
+            if let Some(frame) = nested.as_ref().or(shared.as_ref().map(|(frame, _)| frame)) {
                 return Ok(frame.clone());
             }
             let is_round_before = frame > now;
@@ -257,7 +363,7 @@ impl<'a> Painter<'a> {
                 None => timeline.background_source(),
             };
             let Some((source, info)) = source else {
-                let message = format!("layer {index} has no source");
+                let message = "a layer has no source".to_owned();
                 return Err(Unseen::Media(MediaError::Engine(message)));
             };
             let at = Use {
@@ -269,28 +375,20 @@ impl<'a> Painter<'a> {
             self.reading += cpu_time::thread().saturating_sub(start);
             decoded.map_err(Unseen::Media)
         };
-        let picture = self.stage.picture(&shown.scene, layer, decode);
+        let picture = self.stage.picture(scene, layer, decode);
         let is_damaged = match layer.content {
             Content::Video { .. } => shared.map_or_else(
                 || self.decoders.is_damaged(element),
                 |(_, is_damaged)| is_damaged,
             ),
             Content::Still { source } => self.stage.is_damaged(source),
-            Content::Text { .. } | Content::Shape => false,
+            Content::Text { .. } | Content::Shape | Content::Scene { .. } => false,
         };
-        if is_damaged {
-            self.damaged.push(index);
-        }
+        self.damaged.extend(element.filter(|_| is_damaged));
         if let (Content::Video { .. }, Ok(picture)) = (layer.content, &picture) {
             self.decoded
                 .insert(layer.content, (picture.frame.clone(), is_damaged));
         }
-        let path = || match element {
-            Some(element) if layer.content == Content::Shape => format!("elements[{element}]"),
-            None if layer.content == Content::Shape => "background_gradient".to_owned(),
-            Some(element) => format!("elements[{element}].source_url"),
-            None => "background_image_url".to_owned(),
-        };
         picture.map_err(|error| match error {
             Unseen::Media(error) => failure::of_media(&error, Some(&path())),
             Unseen::Render(error) => failure::of_render(&error, Some(&path())),

@@ -101,6 +101,11 @@ fn base(origin: &Origin) -> Value {
             "fill": {"stops": [{"offset": 0, "color": "blue"}, {"offset": 1, "color": "lime"}]}, "time": 2,
             "duration": 0.5, "z_index": 2, "width": 20, "motion": [{"custom": "a"}],
             "keyframes": {"x": [{"time": 0, "value": 9}, {"time": 1, "value": 50}]}}),
+        json!({"type": "scene", "time": 2, "duration": 1, "z_index": 1, "width": 40, "height": 24, "elements": [
+            {"type": "waveform", "audio_source": "b", "bars": 4, "height": 20},
+            {"type": "shape", "shape": "ellipse", "duration": "end", "width": 20, "backdrop_blur": 2},
+            {"type": "image", "source_url": url("logo.png"), "duration": "end", "letterbox": "blur",
+                "motion": [{"type": "ken_burns_in"}]}]}),
     ];
     json!({"width": 64, "height": 36, "frame_rate": 10, "duration": 3, "background_image_url": url("background.png"),
         "encoding": {}, "elements": elements, "groups": [{"id": "group", "member_ids": ["bar"]}],

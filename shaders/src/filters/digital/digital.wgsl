@@ -19,6 +19,28 @@ fn kernel_glitch(at: Site, image: Image, strength: f32, slice_height: f32, tear:
     return shade(color, 1.0 + select(0.0, 0.25 * strength * (2.0 * line.y - 1.0), line.x < 1.0 / 24.0));
 }
 
+fn kernel_signal_glitch(at: Site, image: Image, strength: f32, band_height: f32, jitter: vec2f, split: f32, noise: u32) -> vec4f {
+    // Wide bands, thin slices and single lines tear independently.
+    let band = random(vec2f(cell(at.q.y, band_height), 0.0), noise);
+    let slice = random(vec2f(cell(at.q.y, 0.17 * band_height), 1.0), noise);
+    let row = cell(at.q.y, 2.0 * line_pitch(at));
+    let line = random(vec2f(row, 2.0), noise);
+    let is_torn = band.x < 0.45 * strength;
+    let is_sliced = slice.x < 0.2 * strength;
+    let tear = select(0.0, 260.0 * (band.y - 0.5) + 30.0 * (line.x - 0.5), is_torn) + select(0.0, 420.0 * (slice.y - 0.5), is_sliced);
+    let position = at.q + jitter + vec2f(tear * at.u * strength, 0.0);
+    let aside = vec2f(select(split, 2.5 * split, is_torn | is_sliced), 0.0);
+    // Red against cyan, as on a misconverged display.
+    let red = nearest(image, floor(position + aside + 0.0137));
+    let cyan = nearest(image, floor(position - aside + 0.0137));
+    var color = split_channels(red, cyan, cyan);
+    let static_noise = random(vec2f(cell(at.q.x, 3.0 * line_pitch(at)), row), salted(noise, 1u)).x;
+    color = paint(color, vec3f(static_noise), strength * select(0.06, 0.5, is_sliced & (slice.z < 0.3)));
+    let cast_color = select(vec3f(0.0, 0.5, 0.45), vec3f(0.55, 0.0, 0.4), band.z < 0.15);
+    color = screen(color, cast_color * select(0.0, 0.6 * strength, is_torn & (band.z < 0.3)));
+    return shade(color, 1.0 - 0.5 * strength * fract(0.5 * row));
+}
+
 // Runs once per quarter of a macroblock of `side` pixels. Red: whether it is corrupt. Green: whether it is split.
 fn kernel_corruption(at: Site, side: f32, threshold: f32, noise: u32) -> vec3f {
     let block = floor(at.q / side);

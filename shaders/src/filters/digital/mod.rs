@@ -29,6 +29,29 @@ pub(crate) fn glitch(look: &Look) -> Filter {
     .finish()
 }
 
+pub(crate) fn signal_glitch(look: &Look) -> Filter {
+    const RATE: f64 = 15.0;
+    // Bursts last several ticks, and their pattern changes with every tick.
+    let [burst, ..] = look.clock.random(RATE / 4.0, 1, 0);
+    let [[level, height, side], [x, y, _]] = [2, 3].map(|salt| look.clock.random(RATE, salt, 0));
+    let strength = look.intensity
+        * if burst < 0.55 {
+            0.55 + 0.45 * level
+        } else {
+            0.15 + 0.15 * level
+        };
+    let unit = look.unit * strength;
+    kernels::SignalGlitch {
+        image: Node::source(),
+        strength,
+        band_height: look.size[1] * (0.04 + 0.1 * height),
+        jitter: [24.0 * unit * signed(x), 10.0 * unit * signed(y)],
+        split: (26.0 * unit).copysign(signed(side)),
+        noise: look.clock.stream(RATE, 4),
+    }
+    .finish()
+}
+
 /// The frames that corrupt macroblocks are predicted from.
 pub(crate) const REFERENCE_AGES: &[u16] = &[120, 300];
 

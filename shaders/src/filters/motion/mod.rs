@@ -72,6 +72,26 @@ impl Distortion {
         }
     }
 
+    /// The same on a canvas that is `factor` times as large.
+    #[must_use]
+    pub fn scaled(self, factor: f64) -> Self {
+        let breakup = |breakup: Breakup| Breakup {
+            canvas: (breakup.canvas.0 * factor, breakup.canvas.1 * factor),
+            ..breakup
+        };
+        Self {
+            blur: self.blur * factor,
+            smear: self.smear * factor,
+            glitch: self.glitch.map(|Glitch { split, slices }| Glitch {
+                split: split * factor,
+                slices: slices.map(|(top, bottom, offset)| (top, bottom, offset * factor)),
+            }),
+            evaporation: self.evaporation.map(breakup),
+            explosion: self.explosion.map(breakup),
+            ..self
+        }
+    }
+
     /// The motion blur is a Gaussian with the variance of a box.
     fn sigma(&self, down: [f64; 2]) -> [f64; 2] {
         down.map(|share| libm::hypot(self.blur, share * self.smear / 12_f64.sqrt()))

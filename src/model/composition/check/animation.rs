@@ -6,19 +6,24 @@ use shaders::catalogue::{MOTIONS, PRESETS, Preset};
 use super::element_rules::motion_allows;
 use crate::composition::ViolationCode;
 use crate::composition::contract::{CompositionGiven, ElementGiven, Elements, MotionGiven};
-use crate::composition::fields::report::{Report, item, member};
+use crate::composition::fields::report::{Report, element_at, member};
 use crate::composition::fields::suggest::nearest;
 
 /// Also replaces a `preset` that names a motion by that `type`.
 pub(super) fn check(composition: &mut CompositionGiven, request: &Value, report: &mut Report<'_>) {
-    for (index, element) in composition.elements.iter_mut().flatten() {
-        let (path, fields) = (item("elements", *index), &request["elements"][*index]);
+    for (_, element) in composition.elements.iter_mut().flatten() {
+        let (path, fields) = (
+            element.path().to_owned(),
+            element_at(request, element.path()),
+        );
         keyframed_fields(fields, &member(&path, "keyframes"), report);
         let (visual, is_text) = match element {
             ElementGiven::Video(video) => (&mut video.visual, false),
             ElementGiven::Image(image) => (&mut image.visual, false),
             ElementGiven::Text(text) => (&mut text.visual, true),
             ElementGiven::Shape(shape) => (&mut shape.visual, false),
+            ElementGiven::Waveform(waveform) => (&mut waveform.visual, false),
+            ElementGiven::Scene(scene) => (&mut scene.visual, false),
             ElementGiven::Audio(_) => continue,
         };
         for (index, motion) in visual.motion.iter_mut().flatten() {
@@ -70,7 +75,9 @@ fn keyframed_fields(element: &Value, path: &str, report: &mut Report<'_>) {
     let fields = table.fields();
     for (name, _) in tracks.iter().filter(|(_, track)| !track.is_null()) {
         // On text, `stroke` is a flag.
-        let exists = fields.iter().any(|field| field.name == name)
+        let exists = fields
+            .iter()
+            .any(|field| field.name == name && field.is_rendered)
             && (table.name, name.as_str()) != ("text", "stroke");
         let path = member(path, name);
         if !exists && !report.has_at(&path) {

@@ -118,7 +118,7 @@ mod tests {
                 &[],
             ),
             (
-                text(json!({"text_fit": "shrink", "height": "auto"})),
+                text(json!({"text_fit": "shrink", "height": "auto", "text": "a b"})),
                 &["text_fit"],
             ),
             (

@@ -1,11 +1,17 @@
 //! Rules between the fields of one element.
 
+use serde_json::Value;
+
 use crate::composition::ViolationCode;
 use crate::composition::contract::{ElementGiven, MotionGiven, MotionScope, TextGiven};
 use crate::composition::fields::report::{Report, item, member};
 
 /// Checks one element as a whole.
-pub(super) fn check(element: &ElementGiven, path: &str, report: &mut Report<'_>) {
+pub(super) fn check(element: &ElementGiven, fields: &Value, report: &mut Report<'_>) {
+    let path = element.path();
+    if matches!(element, ElementGiven::Shape(_)) {
+        outline(fields, path, report);
+    }
     trim(element, path, report);
     play(element, path, report);
     crop(element, path, report);
@@ -19,6 +25,23 @@ pub(super) fn check(element: &ElementGiven, path: &str, report: &mut Report<'_>)
     for (index, motion) in motions.into_iter().flatten() {
         let path = item(&member(path, "motion"), *index);
         motion_allows(motion, is_text, &path, report);
+    }
+}
+
+/// A shape has either a path or a primitive.
+fn outline(fields: &Value, path: &str, report: &mut Report<'_>) {
+    if fields["shape"].is_null() && fields["path"].is_null() {
+        let message = "shape requires the field path, or shape: rectangle, ellipse or line";
+        report.violation(&member(path, "path"), ViolationCode::Required, message);
+    }
+    for field in ["path", "view_box"] {
+        if !fields["shape"].is_null() && !fields[field].is_null() {
+            report.violation(
+                &member(path, field),
+                ViolationCode::Conflict,
+                format!("{field} cannot be combined with shape; remove one"),
+            );
+        }
     }
 }
 
@@ -138,18 +161,15 @@ fn text(text: &TextGiven, path: &str, report: &mut Report<'_>) {
             );
         }
     }
-    let flags = [
-        ("background", style.background),
-        ("stroke", style.stroke),
-        ("shadow", style.shadow),
-    ];
-    let mut set = flags.iter().filter(|(_, flag)| *flag == Some(true));
-    if let (Some((first, _)), Some((second, _))) = (set.next(), set.next()) {
-        report.violation(
-            &member(path, second),
-            ViolationCode::Conflict,
-            format!("only one of background, stroke and shadow may be true; {first} is also set"),
+    let others = [("background", style.background), ("shadow", style.shadow)];
+    if let Some((other, _)) = others.iter().find(|(_, flag)| *flag == Some(true))
+        && style.stroke == Some(true)
+    {
+        let field = if *other == "shadow" { other } else { "stroke" };
+        let message = format!(
+            "stroke and {other} cannot both be true; for an outline, set stroke_color and stroke_width"
         );
+        report.violation(&member(path, field), ViolationCode::Conflict, message);
     }
 }
 
@@ -173,6 +193,13 @@ pub(super) fn motion_allows(
             &member(path, "scope"),
             ViolationCode::UnsupportedCombination,
             message,
+        );
+    }
+    if motion.amount.is_some() && !kind.name.starts_with("ken_burns") {
+        report.violation(
+            &member(path, "amount"),
+            ViolationCode::UnsupportedCombination,
+            "amount requires a Ken Burns motion",
         );
     }
     if motion.spacing.is_some() && (!by_character || kind.loops) {

@@ -12,7 +12,7 @@ const MAX_DASHES: f64 = 10_000.0;
 
 pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
     for element in &composition.elements {
-        let path = item("elements", element.index);
+        let path = element.path();
         match &element.kind {
             ElementKind::Shape(shape) => {
                 if let Some((field, code, message)) = shape_violation(shape) {
@@ -20,8 +20,8 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
                 }
             }
             ElementKind::Text(text) => {
-                counter(text, &path, report);
-                words(text, &member(&path, "words"), report);
+                counter(text, path, report);
+                words(text, &member(path, "words"), report);
             }
             _ => {}
         }
@@ -51,8 +51,8 @@ fn shape_violation(shape: &Shape) -> Option<(&'static str, ViolationCode, String
     }
     // As in SVG, a pattern without length is a solid stroke.
     let period: f64 = shape.stroke_dash.iter().sum();
-    let length =
-        (period > 0.0).then(|| shape.path.curves().perimeter(width.max(height) / 1000.0))?;
+    let length = (period > 0.0 && shape.primitive.is_none())
+        .then(|| shape.path.curves().perimeter(width.max(height) / 1000.0))?;
     (length / period * shape.stroke_dash.len() as f64 / 2.0 > MAX_DASHES).then(|| {
         let message = format!(
             "the stroke exceeds the limit of {MAX_DASHES} dashes; use longer dashes or gaps"

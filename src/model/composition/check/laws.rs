@@ -27,10 +27,12 @@ fn body_of(object: &Table, extra: &[(&str, Value)]) -> Value {
         "video" => json!({"type": "video", "source_url": "https://a.example/v.mp4"}),
         "audio" => json!({"type": "audio", "source_url": "https://a.example/v.mp3"}),
         "image" => {
-            json!({"type": "image", "id": "i", "duration": 1, "source_url": "http://a.example/i"})
+            json!({"type": "image", "duration": 1, "source_url": "http://a.example/i"})
         }
         "shape" => json!({"type": "shape", "path": "M0 0H1V1Z", "duration": 1}),
         "text" => json!({"type": "text", "text": "x", "duration": 1}),
+        "waveform" => json!({"type": "waveform", "audio_source": "a"}),
+        "scene" => json!({"type": "scene", "duration": 1}),
         _ => json!({}),
     };
     for (name, value) in extra {
@@ -38,6 +40,9 @@ fn body_of(object: &Table, extra: &[(&str, Value)]) -> Value {
         // One of both is shown.
         if *name == "captions_url" && !value.is_null() {
             fields["text"] = Value::Null;
+        }
+        if *name == "shape" && !value.is_null() {
+            fields["path"] = Value::Null;
         }
         // What has no end of its own needs one.
         if ["freeze_at", "loop"].contains(name) && !value.is_null() && *value != json!(false) {
@@ -47,6 +52,9 @@ fn body_of(object: &Table, extra: &[(&str, Value)]) -> Value {
     match object.name {
         "composition" => fields,
         "encoding" => json!({ "encoding": fields }),
+        "waveform" => {
+            json!({"elements": [fields, {"type": "audio", "id": "a", "source_url": "http://a.example/a"}]})
+        }
         _ => json!({ "elements": [fields] }),
     }
 }
@@ -63,7 +71,10 @@ fn a_field_at_its_default_means_what_its_absence_means() {
         for field in object.fields() {
             // null equals absent, whether there is a default or not. A text or its captions are always there.
             if field.presence != Presence::Required
-                && !matches!((object.name, field.name), ("text", "text" | "duration"))
+                && !matches!(
+                    (object.name, field.name),
+                    ("text", "text" | "duration") | ("shape", "path") | ("scene", "duration")
+                )
             {
                 let nulled = check(&body_of(object, &[(field.name, Value::Null)]));
                 assert_eq!(
@@ -138,7 +149,7 @@ fn a_value_that_renders_changes_the_composition() {
                 "motion" => json!([{"type": "fade"}]),
                 // They go with some formats, words or references: the check's own tests have the rules.
                 "alpha" | "at" | "video_codec" | "word_animation" | "spacing" | "groups"
-                | "duck" | "preset" | "custom" => continue,
+                | "duck" | "audio_source" | "preset" | "custom" => continue,
                 _ => field.kind.another(),
             };
             let default = match field.presence {

@@ -5,11 +5,13 @@
 
 mod animation;
 mod animation_slips;
+mod defaults;
 mod element_rules;
 mod graphics;
 mod hosted;
 mod references;
 mod rules;
+mod scenes;
 mod slips;
 mod warnings;
 
@@ -27,7 +29,7 @@ pub fn validate(
     limits: &Limits,
 ) -> Result<(Composition, Vec<Warning>), Vec<Violation>> {
     let mut report = Report::new(limits);
-    let given = read::<Composition>(&hosted::with_default_ids(json.value()), "", &mut report);
+    let given = read::<Composition>(json.value(), "", &mut report);
     let Some(mut given) = given else {
         return Err(report.violations);
     };
@@ -39,6 +41,8 @@ pub fn validate(
         return Err(report.violations);
     }
     let mut composition = whole(given);
+    defaults::apply(&mut composition, json.value());
+    scenes::check(&composition, &mut report);
     graphics::check(&composition, &mut report);
     references::check(&composition, &mut report);
     if !report.violations.is_empty() {

@@ -3,8 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::composition::fields::report::Report;
-use crate::composition::timing_order::timing_order;
-use crate::composition::{Composition, Element, Motion, RelativeDuration, ViolationCode};
+use crate::composition::timing_order::{Unknown, timing_order};
+use crate::composition::{
+    Composition, Element, ElementKind, Motion, RelativeDuration, ViolationCode,
+};
 
 const MAX_GROUP_DEPTH: usize = 16;
 
@@ -13,16 +15,23 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
         composition,
         report,
     };
-    for (index, transition) in composition.transitions.iter().enumerate() {
-        for (field, id) in ["from_id", "to_id"]
-            .iter()
-            .zip(transition.from_id.iter().chain(&transition.to_id))
-        {
-            references.find(id, &format!("transitions[{index}].{field}"));
+    for parent in composition.lists() {
+        for (index, transition) in composition.transitions_in(parent).iter().enumerate() {
+            let ids = transition.from_id.iter().chain(&transition.to_id);
+            for (field, id) in ["from_id", "to_id"].iter().zip(ids) {
+                let path = format!("{}.{field}", composition.transition_path(parent, index));
+                if references
+                    .find(id, &path)
+                    .is_some_and(Element::has_backdrop)
+                {
+                    references.conflict(&path, "a shape with a backdrop filter cannot be in a transition; put it in a scene with what it covers");
+                }
+            }
         }
     }
     for element in &composition.elements {
-        let path = format!("elements[{}]", element.index);
+        let path = element.path().to_owned();
+        references.audio_source(element, &path);
         references.timing(element, &path);
         references.duck(element, &path);
         references.motions(
@@ -34,13 +43,27 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
         references.find_timed(&end.until, "duration.until");
     }
     if let Err(time) = timing_order(composition) {
-        references.conflict(
-            &time.path(),
-            "relative times form a cycle; give one of them in seconds",
-        );
+        let is_scene = matches!(time, Unknown::Duration(index) | Unknown::Start(index) if composition.elements[index].scene().is_some());
+        let message = if is_scene {
+            "relative times form a cycle: an element refers to this scene or a later one, whose time depends on that \
+             element; give the scene a duration"
+        } else {
+            "relative times form a cycle; give one of them in seconds"
+        };
+        references.conflict(&time.path(composition), message);
     }
     references.groups();
     references.animation_names();
+}
+
+pub(super) fn unknown_id(id: &str, is_group: bool) -> String {
+    if is_group {
+        format!(
+            "{id:?} is a group, which has no time of its own; put its members in a scene and refer to that"
+        )
+    } else {
+        format!("no element has the id {id:?}")
+    }
 }
 
 struct References<'a, 'l> {
@@ -65,7 +88,10 @@ impl<'a> References<'a, '_> {
             (None, _) => self.report.violation(
                 path,
                 ViolationCode::UnknownReference,
-                format!("no element has the id {id:?}"),
+                unknown_id(
+                    id,
+                    self.composition.groups.iter().any(|group| group.id == id),
+                ),
             ),
             _ => self.report.violation(
                 path,
@@ -80,6 +106,7 @@ impl<'a> References<'a, '_> {
     fn find_timed(&mut self, id: &str, path: &str) {
         let needs_probe = |element: &Element| {
             element.captions_url().is_some()
+                || element.scene().is_some() && element.common().duration.is_none()
                 || element.clip().is_some_and(|clip| clip.out_point.is_none())
         };
         if self
@@ -108,8 +135,32 @@ impl<'a> References<'a, '_> {
             ),
             None => {}
         }
-        if let Some(RelativeDuration::Of(share)) = &common.relative_duration {
-            self.find_timed(&share.of, &format!("{path}.duration.of"));
+        match &common.relative_duration {
+            Some(RelativeDuration::Of(share)) => {
+                self.find_timed(&share.of, &format!("{path}.duration.of"));
+            }
+            // The default of a waveform, whose source is checked already.
+            Some(RelativeDuration::Until(_))
+                if self.report.has_at(&format!("{path}.audio_source")) => {}
+            Some(RelativeDuration::Until(end)) => {
+                self.find_timed(&end.until, &format!("{path}.duration.until"));
+            }
+            Some(RelativeDuration::End) | None => {}
+        }
+    }
+
+    fn audio_source(&mut self, element: &Element, path: &str) {
+        if let ElementKind::Waveform(waveform) = &element.kind {
+            let path = format!("{path}.audio_source");
+            match self.find(&waveform.audio_source, &path) {
+                Some(source) if source.clip().is_none() => {
+                    self.conflict(&path, "must be the id of a video or audio element");
+                }
+                Some(source) if element.is_visible() && !source.is_visible() => {
+                    self.conflict(&path, "the source has visible: false; to show it without playing it, set muted instead");
+                }
+                _ => {}
+            }
         }
     }
 
@@ -187,6 +238,26 @@ impl<'a> References<'a, '_> {
                 {
                     self.conflict(&path, "an audio element cannot be in a group");
                 }
+            }
+        }
+        // The list that the members of each outermost group are in.
+        let mut lists = BTreeMap::new();
+        for element in &self.composition.elements {
+            let own = element
+                .common()
+                .id
+                .as_ref()
+                .and_then(|id| parents.get(id).copied());
+            let chain =
+                std::iter::successors(own, |group| parents.get(&groups[*group].id).copied());
+            if let Some((own, root)) = own.zip(chain.take(groups.len()).last())
+                && *lists.entry(root).or_insert(element.common().parent) != element.common().parent
+            {
+                let message = format!(
+                    "the members of a group must be in one scene or all at the top level, unlike {}",
+                    element.path()
+                );
+                self.conflict(&format!("groups[{own}].member_ids"), message);
             }
         }
         for number in 0..groups.len() {

@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use super::element_rules;
+use super::references::unknown_id;
 use crate::composition::ViolationCode;
 use crate::composition::contract::{
     CompositionGiven, ElementGiven, EncodingGiven, TransitionGiven,
 };
 use crate::composition::fields::names::Named;
-use crate::composition::fields::report::{Report, item, member};
+use crate::composition::fields::report::{Report, element_at, item, member};
 use crate::composition::time::{FrameIndex, MediaTime};
 use crate::composition::{Clip, Dialect};
 use crate::output::{Container, Holds, VideoCodec};
@@ -27,13 +28,19 @@ pub(super) fn check(composition: &CompositionGiven, request: &Value, report: &mu
     output(composition, report);
     destination(composition, report);
     let ids = ids(composition, report);
+    let mut lists = vec![(None, String::new(), &composition.transitions)];
     for (index, element) in elements(composition) {
-        element_rules::check(element, &item("elements", *index), report);
+        element_rules::check(element, element_at(request, element.path()), report);
+        if let ElementGiven::Scene(scene) = element {
+            lists.push((Some(*index), element.path().to_owned(), &scene.transitions));
+        }
     }
-    for (index, transition) in composition.transitions.iter().flatten() {
-        let path = item("transitions", *index);
-        transition_ends(transition, &path, &ids, report);
-        transition_meets(composition, transition, &path, &ids, report);
+    for (parent, path, transitions) in lists {
+        for (index, transition) in transitions.iter().flatten() {
+            let path = item(&member(&path, "transitions"), *index);
+            transition_ends(composition, transition, &path, &ids, report);
+            transition_meets(composition, transition, (parent, &path), &ids, report);
+        }
     }
 }
 
@@ -49,16 +56,26 @@ fn canvas(composition: &CompositionGiven, request: &Value, report: &mut Report<'
             report.violation(missing, ViolationCode::Required, message);
         }
     }
-    let (Some(width), Some(height)) = (composition.width, composition.height) else {
+    let Some((width, height)) = composition.render_size() else {
         return;
     };
+    let field = if is_given("render_scale") {
+        "render_scale"
+    } else {
+        "width"
+    };
+    if width.min(height) < 16 || width.max(height) > 8192 {
+        let message =
+            format!("the scaled canvas is {width}x{height}; each side must be from 16 to 8192");
+        report.violation(field, ViolationCode::Range, message);
+    }
     let pixels = u64::from(width) * u64::from(height);
     if pixels > report.limits.pixels {
         let message = format!(
             "canvas {width}x{height} has {pixels} pixels; the limit is {}",
             report.limits.pixels
         );
-        report.violation("width", ViolationCode::LimitExceeded, message);
+        report.violation(field, ViolationCode::LimitExceeded, message);
     }
 }
 
@@ -66,7 +83,7 @@ fn canvas(composition: &CompositionGiven, request: &Value, report: &mut Report<'
 fn own_end(element: &ElementGiven) -> Option<MediaTime> {
     let common = element.common();
     let is_seen = element.visual().is_some() && common.visible == Some(true);
-    let counts = element.lasts_as_asked() && is_seen;
+    let counts = element.lasts_as_asked() && is_seen && common.parent.is_none();
     counts.then_some(common.time? + common.duration?)
 }
 
@@ -80,10 +97,10 @@ fn length(composition: &CompositionGiven, report: &mut Report<'_>) {
         return;
     }
     // Without a length of its own the output lasts as long as its latest element.
-    for (index, element) in elements(composition) {
+    for (_, element) in elements(composition) {
         if let Some(end) = own_end(element).filter(|end| *end > limit) {
             report.violation(
-                &member(&item("elements", *index), "duration"),
+                &member(element.path(), "duration"),
                 ViolationCode::LimitExceeded,
                 format!("element ends at {end}; the output duration limit is {limit}"),
             );
@@ -98,7 +115,7 @@ fn size(composition: &CompositionGiven, report: &mut Report<'_>) {
     let (Some(duration), Some(rate)) = (known, composition.frame_rate) else {
         return;
     };
-    let (Some(width), Some(height)) = (composition.width, composition.height) else {
+    let Some((width, height)) = composition.render_size() else {
         return;
     };
     let frames = duration.frame_count(rate);
@@ -174,7 +191,7 @@ fn output(composition: &CompositionGiven, report: &mut Report<'_>) {
 /// x265 needs a frame of at least one CTU, so a side under 32 pixels forces 16×16 CTUs.
 fn h265_size(composition: &CompositionGiven, report: &mut Report<'_>) {
     let limit = VideoCodec::H265_MAX_SIDE_WITH_SMALL_CTU;
-    if let (Some(width), Some(height)) = (composition.width, composition.height)
+    if let Some((width, height)) = composition.render_size()
         && width.min(height).next_multiple_of(2) < 32
         && width.max(height) > limit
     {
@@ -233,10 +250,12 @@ fn destination(composition: &CompositionGiven, report: &mut Report<'_>) {
     );
 }
 
-/// The elements' ids with their positions.
-fn ids<'a>(composition: &'a CompositionGiven, report: &mut Report<'_>) -> BTreeMap<&'a str, usize> {
-    let mut ids = BTreeMap::new();
-    for (index, element) in elements(composition) {
+type Ids<'a> = BTreeMap<&'a str, &'a ElementGiven>;
+
+/// The elements by their ids.
+fn ids<'a>(composition: &'a CompositionGiven, report: &mut Report<'_>) -> Ids<'a> {
+    let mut ids = Ids::new();
+    for (_, element) in elements(composition) {
         let Some(id) = element.common().id.as_deref() else {
             continue;
         };
@@ -246,21 +265,22 @@ fn ids<'a>(composition: &'a CompositionGiven, report: &mut Report<'_>) -> BTreeM
             .filter(|_| composition.dialect != Some(Dialect::Hosted))
         {
             report.violation(
-                &member(&item("elements", *index), "id"),
+                &member(element.path(), "id"),
                 ViolationCode::DuplicateId,
-                format!("id {id:?} is already used by elements[{first}]"),
+                format!("id {id:?} is already used by {}", first.path()),
             );
         } else {
-            ids.insert(id, *index);
+            ids.insert(id, element);
         }
     }
     ids
 }
 
 fn transition_ends(
+    composition: &CompositionGiven,
     transition: &TransitionGiven,
     path: &str,
-    ids: &BTreeMap<&str, usize>,
+    ids: &Ids<'_>,
     report: &mut Report<'_>,
 ) {
     let ends = [
@@ -272,7 +292,14 @@ fn transition_ends(
             Some(id) if !ids.contains_key(id) => report.violation(
                 &member(path, name),
                 ViolationCode::UnknownReference,
-                format!("no element has the id {id:?}"),
+                unknown_id(
+                    id,
+                    composition
+                        .groups
+                        .iter()
+                        .flatten()
+                        .any(|(_, group)| group.id.as_deref() == Some(id)),
+                ),
             ),
             Some(_) if other_id.is_none() => report.violation(
                 &member(path, other),
@@ -288,34 +315,40 @@ fn transition_ends(
 fn transition_meets(
     composition: &CompositionGiven,
     transition: &TransitionGiven,
-    path: &str,
-    ids: &BTreeMap<&str, usize>,
+    (parent, path): (Option<usize>, &str),
+    ids: &Ids<'_>,
     report: &mut Report<'_>,
 ) {
-    let named = |id: &Option<String>| {
-        let index = *ids.get(id.as_deref()?)?;
-        elements(composition).find(|(other, _)| *other == index)
-    };
+    let named = |id: &Option<String>| ids.get(id.as_deref()?).copied();
     let (from, to) = (named(&transition.from_id), named(&transition.to_id));
     for (name, end) in [("from_id", from), ("to_id", to)] {
-        let is_visual = transition.kind.is_some_and(|kind| kind.is_rendered());
-        if is_visual && end.is_some_and(|(_, element)| element.visual().is_none()) {
+        let is_visual = transition
+            .kind
+            .is_some_and(shaders::catalogue::Transition::is_rendered);
+        if is_visual && end.is_some_and(|element| element.visual().is_none()) {
             let message =
                 "a transition requires a visual element; use the type cut to crossfade audio";
             report.violation(&member(path, name), ViolationCode::Conflict, message);
         }
+        if let Some(element) = end.filter(|element| element.common().parent != parent) {
+            let message = format!(
+                "a transition joins elements of the list beside it, but this is {}",
+                element.path()
+            );
+            report.violation(&member(path, name), ViolationCode::Conflict, message);
+            return;
+        }
     }
-    let Some(((first, from), (second, to))) = from.zip(to) else {
+    let Some((from, to)) = from.zip(to) else {
         return;
     };
-    if first == second {
+    if from.path() == to.path() {
         let message = "from_id and to_id must refer to different elements";
         report.violation(&member(path, "to_id"), ViolationCode::Conflict, message);
     }
-    if [from, to]
-        .iter()
-        .any(|element| element.common().relative_time.is_some())
-    {
+    if [from, to].iter().any(|element| {
+        element.common().relative_time.is_some() || matches!(element, ElementGiven::Scene(_))
+    }) {
         return;
     }
     let begin = |element: &ElementGiven| element.common().time;
@@ -335,7 +368,11 @@ fn transition_meets(
 /// When an element ends, as far as that does not depend on its source.
 fn known_end(element: &ElementGiven) -> Option<MediaTime> {
     let common = element.common();
-    let trimmed = element.clip().and_then(|clip| {
+    let is_steady = common
+        .keyframes
+        .as_ref()
+        .is_none_or(|keys| keys.speed.is_none());
+    let trimmed = element.clip().filter(|_| is_steady).and_then(|clip| {
         let length = (clip.out_point? - clip.in_point?).as_f64() / clip.speed?;
         MediaTime::from_json_number(length)
     });

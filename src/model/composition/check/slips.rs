@@ -2,20 +2,22 @@
 
 use serde_json::Value;
 
-use crate::composition::fields::report::{Report, item, member};
+use crate::composition::fields::report::{Report, element_at, item, member};
 use crate::composition::{
-    BackgroundStyle, Composition, Element, ElementKind, Group, Length, Size, StackDirection, Text,
-    TextFit, TextStyle, TextWrap, Visual, WordStyle,
+    BackgroundStyle, Composition, Element, ElementKind, Fit, Group, Length, Letterbox, Size,
+    StackDirection, Text, TextFit, TextStyle, TextWrap, Visual, WordStyle,
 };
 use crate::output::{Container, Holds};
 
 /// Percent fields, with the largest bare number that is more likely a factor.
-const PERCENTAGES: [(&str, f64); 7] = [
+const PERCENTAGES: [(&str, f64); 9] = [
+    ("amount", 0.99),
     ("opacity", 1.0),
     ("background_opacity", 1.0),
     ("volume", 1.0),
     ("lut_intensity", 1.0),
     ("intensity", 1.0),
+    ("scale", 4.0),
     ("x_scale", 4.0),
     ("y_scale", 4.0),
 ];
@@ -39,23 +41,17 @@ pub(super) fn check(composition: &Composition, json: &Value, report: &mut Report
         .iter()
         .filter(|element| element.is_visible())
     {
-        let (path, fields) = (
-            item("elements", element.index),
-            &json["elements"][element.index],
-        );
+        let (path, fields) = (element.path().to_owned(), element_at(json, element.path()));
         fractions(fields, &path, report);
         fractions(
             &peaks(&fields["keyframes"]),
             &member(&path, "keyframes"),
             report,
         );
-        for (index, effect) in fields["effects"]
-            .as_array()
-            .into_iter()
-            .flatten()
-            .enumerate()
-        {
-            fractions(effect, &item(&member(&path, "effects"), index), report);
+        for list in ["effects", "motion"] {
+            for (index, entry) in fields[list].as_array().into_iter().flatten().enumerate() {
+                fractions(entry, &item(&member(&path, list), index), report);
+            }
         }
         super::animation_slips::check(element, fields, &path, report);
         if let ElementKind::Text(text) = &element.kind {
@@ -186,7 +182,33 @@ fn lacking_companions(element: &Element) -> impl Iterator<Item = (&'static str, 
     decoration
         .chain(style.into_iter().flat_map(of_text))
         .chain(of_graphics(element))
+        .chain(of_box(element))
         .filter_map(|(field, companion, is_lacking)| is_lacking.then_some((field, companion)))
+}
+
+fn of_box(element: &Element) -> [Dependency; 3] {
+    let is_cover = element.fit() == Fit::Cover;
+    let has_camera = element.visual().is_some_and(|visual| {
+        visual
+            .motion
+            .iter()
+            .any(|motion| motion.kind.name.starts_with("ken_burns"))
+    });
+    let has_focus = element.look().is_some_and(|look| look.focus.is_some());
+    let has_both_widths = matches!(&element.kind, ElementKind::Text(text) if text.style.max_width.is_some() && text.visual.width != Size::Auto);
+    [
+        (
+            "letterbox",
+            "\"fit\": \"contain\"",
+            element.letterbox() == Letterbox::Blur && element.fit() != Fit::Contain,
+        ),
+        (
+            "focus",
+            "\"fit\": \"cover\" or a Ken Burns motion",
+            has_focus && !is_cover && !has_camera,
+        ),
+        ("max_width", "\"width\": \"auto\"", has_both_widths),
+    ]
 }
 
 fn of_graphics(element: &Element) -> Vec<Dependency> {

@@ -2,8 +2,9 @@
 
 use shaders::catalogue::{PRESETS, Preset};
 
-use crate::composition::fields::report::{Report, item, member};
+use crate::composition::fields::report::{Report, member};
 use crate::composition::fields::suggest::nearest;
+use crate::composition::time::MediaTime;
 use crate::composition::{Composition, Element, ElementKind, Word};
 
 /// Warns about a composition without violations.
@@ -14,14 +15,17 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
         report.warning("", "no_visible_element", message);
     }
     for element in elements.iter().filter(|element| element.is_visible()) {
-        let path = item("elements", element.index);
+        let path = element.path();
         let time = element.common().time;
-        if let Some(end) = composition.duration.filter(|end| time >= *end) {
+        if let Some(end) = composition
+            .duration
+            .filter(|end| time >= *end && element.common().parent.is_none())
+        {
             let message = format!("element starts at {time}, but the output ends at {end}");
-            report.warning(&path, "element_after_end", message);
+            report.warning(path, "element_after_end", message);
         }
-        words(element, &path, report);
-        preset(element, &path, report);
+        words(element, path, report);
+        preset(element, path, report);
     }
 }
 
@@ -41,7 +45,11 @@ fn words(element: &Element, path: &str, report: &mut Report<'_>) {
         let message = "word_animation.words do not match text; the words are drawn instead";
         report.warning(&path, "words_differ", message);
     }
-    let begin = text.common.time;
+    let (begin, base) = if element.has_relative_start() {
+        (MediaTime::ZERO, "count from its start")
+    } else {
+        (text.common.time, "are on the output timeline")
+    };
     let end = text.common.duration.map(|duration| begin + duration);
     // A word of zero length on an edge is inside.
     let is_outside = |word: &&Word| {
@@ -50,9 +58,7 @@ fn words(element: &Element, path: &str, report: &mut Report<'_>) {
     };
     let outside = animation.words.iter().filter(is_outside).count();
     if outside > 0 {
-        let message = format!(
-            "{outside} word(s) fall outside the element; word times are on the output timeline"
-        );
+        let message = format!("{outside} word(s) fall outside the element; word times {base}");
         report.warning(&path, "caption_outside_element", message);
     }
 }

@@ -1,12 +1,13 @@
 //! Keyframes, custom animations and groups.
 
-use super::Motion;
+use super::{Motion, SPEED};
 use crate::composition::fields::adapters::Array;
-use crate::composition::fields::animated::{Curves, ascending, track};
+use crate::composition::fields::animated::{Curves, FocusPoint, ascending, track};
 use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::nested::Nested;
 use crate::composition::fields::numbers::{Clamped, Number, Percent, Seconds};
 use crate::composition::fields::object::object;
+use crate::composition::fields::percentages::{Fraction, SecondsOrPercent};
 use crate::composition::fields::spelled::{ANGLE, COLOR, DISTANCE, FACTOR, NAME, POSITION};
 use crate::composition::time::MediaTime;
 use crate::composition::{Curve, Keyframe, Length, Rgba};
@@ -72,10 +73,12 @@ names! {
 object! {
     /// The timing of a keyframe.
     KeyTime / KeyTimeGiven = "keyframe" {
-        /// Seconds from the element's start, ascending.
-        time: MediaTime, required = Seconds::MOMENT;
+        /// Seconds from the element's start, or a percentage of its duration such as `"100%"`. Ascending.
+        time: MediaTime, required = SecondsOrPercent(Seconds::MOMENT);
         /// Easing from the previous keyframe to this one: a name, or Bézier control points `[x1, y1, x2, y2]`.
         easing: Curve, or "\"linear\"" = Curves;
+        /// A percentage as a fraction, from which the timeline computes `time`.
+        fraction ["time"]: f64, optional = Fraction;
     }
 
     /// The animated fields of an element.
@@ -152,6 +155,12 @@ object! {
         fill: Vec<Keyframe<Rgba>>, optional = track("color_keyframe", COLOR);
         /// Keyframes of `stroke`.
         stroke: Vec<Keyframe<Rgba>>, optional = track("color_keyframe", COLOR);
+        /// Keyframes of `scale`.
+        scale: Vec<Keyframe<f64>>, optional = track("scale_keyframe", FACTOR);
+        /// Keyframes of `speed`.
+        speed: Vec<Keyframe<f64>>, optional = track("speed_keyframe", SPEED);
+        /// Keyframes of `focus`.
+        focus: Vec<Keyframe<(f64, f64)>>, optional = track("focus_keyframe", FocusPoint);
     }
 
     /// Reusable animations, which a motion names in `custom`.
@@ -247,5 +256,23 @@ impl CustomAnimations {
             .iter()
             .chain(&self.text)
             .find(|animation| animation.name == name)
+    }
+}
+
+impl Keyframes {
+    /// The times of each track, with its name.
+    pub(crate) fn times_mut(&mut self) -> Vec<(&'static str, Vec<&mut KeyTime>)> {
+        macro_rules! tracks {
+            ($($name:ident)*) => {{
+                let Self { $($name),* } = self;
+                vec![$((stringify!($name), $name.iter_mut().flatten().map(|key| &mut key.at).collect())),*]
+            }};
+        }
+        tracks!(
+            x y width height border_radius x_scale y_scale x_rotation y_rotation z_rotation hue_rotate opacity volume
+            lut_intensity crop_top crop_bottom crop_left crop_right exposure brightness contrast saturation temperature tint
+            sharpness blur noise vignette color_overlay border_color shadow_color text_color stroke_color background_color
+            fill stroke scale speed focus
+        )
     }
 }

@@ -21,6 +21,9 @@ use crate::composition::fields::spelled::{
 use crate::composition::time::{FrameRate, MediaTime};
 use crate::output::{Coding, Container, Holds, SAMPLE_RATE, VideoCodec};
 
+pub(super) const TRANSITIONS: Limited<Transition> =
+    Limited(List::NEW, |limits| limits.elements.saturating_mul(4));
+
 object! {
     /// A composition that passed validation. Lengths are still relative: sources are not probed yet.
     Composition / CompositionGiven = "composition" {
@@ -46,10 +49,10 @@ object! {
         background_image_url: String, optional = URL;
         /// Writes an alpha channel. Requires `webm` (codec `vp9`) or `mov` (codec `prores`).
         alpha: bool, or "false" = Bool;
-        /// Video, image, text, shape and audio elements. At equal `z_index`, the earlier element is drawn on top.
+        /// Video, image, text, shape, waveform, audio and scene elements. At equal `z_index`, the earlier element is drawn on top.
         elements: Vec<Element>, or "[]" = Elements;
         /// Transitions between visual elements.
-        transitions: Vec<Transition>, or "[]" = Limited(List::<Transition>::NEW, |limits| limits.elements.saturating_mul(4));
+        transitions: Vec<Transition>, or "[]" = TRANSITIONS;
         /// Custom strings returned with the render: up to 50 keys of up to 40 characters, values of up to 500.
         metadata: BTreeMap<String, String>, or "{}" = Labels;
         /// HTTP(S) URL that receives this render's events instead of the registered webhook endpoints.
@@ -74,6 +77,8 @@ object! {
         watermark_url: bool, optional = Anything, unsupported;
         /// A relative `duration`, until the timeline has resolved it.
         relative_end ["duration"]: RelativeEnd, optional = Relative(Nested::<RelativeEnd>::NEW);
+        /// Factor of the output resolution, 0.1 to 4. The layout stays the same, and the size is rounded to even.
+        render_scale: f64, or "1" = Number { min: 0.1, max: 4.0, above: false };
     }
 
     /// Codec, quality and bitrate settings.
@@ -127,7 +132,7 @@ object! {
         /// Duration in seconds. The transition is centred on the cut, or ends with the overlap if the elements overlap.
         duration: MediaTime, required = Seconds::LENGTH;
         /// `id` of the outgoing element. Omit both IDs to apply the transition between all consecutive elements with
-        /// the lowest `z_index`.
+        /// the lowest `z_index`, or between the scenes of a list that has several.
         from_id: String, optional = NAME;
         /// `id` of the incoming element. Set together with `from_id`.
         to_id: String, optional = NAME;
@@ -139,7 +144,33 @@ object! {
     }
 }
 
+/// A canvas's size in output pixels.
+#[expect(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "validated to be small"
+)]
+pub(crate) fn scaled_size(width: u32, height: u32, render_scale: f64) -> (u32, u32) {
+    let even = |side: u32| 2 * (f64::from(side) * render_scale / 2.0).round() as u32;
+    if render_scale == 1.0 {
+        (width, height)
+    } else {
+        (even(width), even(height))
+    }
+}
+
+impl CompositionGiven {
+    pub(crate) fn render_size(&self) -> Option<(u32, u32)> {
+        Some(scaled_size(self.width?, self.height?, self.render_scale?))
+    }
+}
+
 impl Composition {
+    /// Width and height of its frames in pixels: the canvas times `render_scale`.
+    pub fn render_size(&self) -> (u32, u32) {
+        scaled_size(self.width, self.height, self.render_scale)
+    }
+
     pub(crate) fn is_hosted(&self) -> bool {
         self.dialect == Some(Dialect::Hosted)
     }

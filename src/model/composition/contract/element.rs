@@ -1,28 +1,24 @@
 //! The kinds of elements.
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value, json};
 
-use super::names::Fit;
+use super::names::{Fit, Letterbox};
 use super::picture::PictureLook;
+use super::scene::{SceneElement, SceneElementGiven};
 use super::shape::{Shape, ShapeGiven};
 use super::typography::TextStyle;
 use super::visual::Visual;
-use super::{Duck, Keyframes, RelativeDuration, RelativeTime};
+use super::waveform::{Waveform, WaveformGiven};
+use super::{Duck, Keyframes, RelativeDuration, RelativeTime, SPEED};
+use crate::composition::TrackChoice;
 use crate::composition::fields::adapters::{Anything, Computed, Synonym};
 use crate::composition::fields::animated::{EndOrShare, Relative, SecondsOr};
-use crate::composition::fields::names::{Choice, Named, names};
-use crate::composition::fields::nested::{Items, Nested, each};
+use crate::composition::fields::names::{Choice, names};
+use crate::composition::fields::nested::Nested;
 use crate::composition::fields::numbers::{Bool, Fade, Integer, Number, Percent, Seconds};
-use crate::composition::fields::object::{
-    Change, Described, Kind, Object, Part, Table, object, read,
-};
-use crate::composition::fields::report::{Report, member};
-use crate::composition::fields::schema::{define, reference};
+use crate::composition::fields::object::{Change, Part, object};
 use crate::composition::fields::spelled::{NAME, TRACK, URL};
-use crate::composition::fields::type_name;
 use crate::composition::time::{FrameRate, MediaTime};
-use crate::composition::{TrackChoice, ViolationCode};
 
 object! {
     /// A video clip, with its audio.
@@ -35,6 +31,8 @@ object! {
         volume: f64, or "100" = Percent::FROM_ZERO;
         /// Freeze frame: source time, in seconds, of the frame to hold. Requires `duration` and mutes the audio.
         freeze_at: MediaTime, optional = Seconds::MOMENT;
+        /// With `fit: "contain"`, `blur` fills the rest of the box with a blurred copy.
+        letterbox: Letterbox, or "\"none\"" = Choice::<Letterbox>::NEW;
     } including {
         /// When it is there.
         common: Common;
@@ -52,9 +50,11 @@ object! {
         source_url: String, required = URL;
         /// How the image is scaled to its box: `cover` crops, `contain` shows the whole image, `fill` stretches.
         fit: Fit, or "\"contain\"" = Choice::<Fit>::NEW;
+        /// With `fit: "contain"`, `blur` fills the rest of the box with a blurred copy.
+        letterbox: Letterbox, or "\"none\"" = Choice::<Letterbox>::NEW;
     } including {
         /// When it is there.
-        common: Common [Change::required("id"), Change::required("duration")];
+        common: Common [Change::required("duration")];
         /// Where it lies.
         visual: Visual;
         /// What becomes of the picture.
@@ -98,10 +98,12 @@ object! {
         name: String, optional = NAME;
         /// Track number, 0 to 255, for the client's own use. It does not affect stacking: see `z_index`.
         track: u8, or "0" = Integer { min: u8::MIN, max: u8::MAX };
-        /// Start time on the output timeline, in seconds.
+        /// Start time in seconds, on the output timeline or from the start of its scene. A scene defaults to the end of the
+        /// previous one.
         time: MediaTime, or "0" = SecondsOr(Seconds::MOMENT, Nested::<RelativeTime>::NEW);
         /// Duration in seconds. For video and audio it defaults to the length of the trimmed source. A clip up to 0.25 s
-        /// shorter holds its last frame; a longer `duration` needs `loop` or `freeze_at`. Text requires it, except that captions default to the end of the last cue.
+        /// shorter holds its last frame; a longer `duration` needs `loop` or `freeze_at`. Text requires it, except that
+        /// captions default to the end of the last cue. A scene defaults to the end of its last element.
         duration: MediaTime, optional = SecondsOr(Seconds::LENGTH, EndOrShare);
         /// `false` disables the element: it is not drawn or mixed, and its media is not fetched.
         visible: bool, or "true" = Bool;
@@ -113,6 +115,10 @@ object! {
         relative_duration ["duration"]: RelativeDuration, optional = Relative(EndOrShare);
         /// What seeds its noise, once the timeline has pinned it.
         identity: String, optional = Computed::<String>(None);
+        /// The index of its scene.
+        parent: usize, optional = Computed::<usize>(None);
+        /// Its position in the request.
+        path: String, optional = Computed::<String>(None);
     }
 
     /// Trimming and playback of a video or audio source.
@@ -124,8 +130,8 @@ object! {
         /// Audio track to play: a zero-based index among the source's audio tracks, or a language tag such as `eng`.
         /// Defaults to the track flagged as default, otherwise the first.
         audio_track: TrackChoice, optional = TRACK;
-        /// Playback speed multiplier, 0.25 to 4. Audio pitch is preserved.
-        speed: f64, or "1" = Number { min: 0.25, max: 4.0, above: false };
+        /// Playback speed multiplier, 0.1 to 16. Audio keeps its pitch from 0.25 to 4, and is muted beyond.
+        speed: f64, or "1" = SPEED;
         /// Duration of the linear audio fade-in, in seconds. To fade video, use a `fade` motion.
         fade_in_duration: MediaTime, or "0" = Fade;
         /// Duration of the linear audio fade-out in seconds. It ends with the element, or with the output if earlier.
@@ -138,7 +144,7 @@ object! {
         gain_db: f64, or "0" = Number { min: -60.0, max: 24.0, above: false };
         /// Lowers the audio while other elements are audible.
         duck: Duck, optional = Nested::<Duck>::NEW;
-        /// Not supported: use several clips with different `speed`.
+        /// Not supported: use keyframes of `speed`.
         speed_ramp: bool, optional = Anything, unsupported;
     }
 }
@@ -172,13 +178,17 @@ names! {
         Audio = "audio";
         /// A vector path.
         Shape = "shape";
+        /// A visualisation of audio.
+        Waveform = "waveform";
+        /// A container of elements.
+        Scene = "scene";
     }
 }
 
 /// Something placed on the timeline.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Element {
-    /// Position in the request's list; `elements[index]` in messages.
+    /// Position in the composition's flat list. Messages use [`Self::path`].
     pub index: usize,
     /// What it is.
     pub kind: ElementKind,
@@ -197,6 +207,10 @@ pub enum ElementKind {
     Audio(Audio),
     /// A vector path.
     Shape(Shape),
+    /// A visualisation of audio.
+    Waveform(Waveform),
+    /// A container of elements.
+    Scene(SceneElement),
 }
 
 impl Element {
@@ -206,6 +220,8 @@ impl Element {
             ElementKind::Image(image) => &mut image.common,
             ElementKind::Text(text) => &mut text.common,
             ElementKind::Shape(shape) => &mut shape.common,
+            ElementKind::Waveform(waveform) => &mut waveform.common,
+            ElementKind::Scene(scene) => &mut scene.common,
             ElementKind::Audio(audio) => &mut audio.common,
         }
     }
@@ -216,6 +232,8 @@ impl Element {
             ElementKind::Image(image) => Some(&mut image.visual),
             ElementKind::Text(text) => Some(&mut text.visual),
             ElementKind::Shape(shape) => Some(&mut shape.visual),
+            ElementKind::Waveform(waveform) => Some(&mut waveform.visual),
+            ElementKind::Scene(scene) => Some(&mut scene.visual),
             ElementKind::Audio(_) => None,
         }
     }
@@ -224,13 +242,42 @@ impl Element {
         match &mut self.kind {
             ElementKind::Video(video) => Some(&mut video.look),
             ElementKind::Image(image) => Some(&mut image.look),
+            ElementKind::Scene(scene) => Some(&mut scene.look),
             _ => None,
         }
     }
 
     /// Whether its `time` or `duration` is relative and not resolved yet.
     pub(crate) fn is_relative(&self) -> bool {
-        self.common().relative_time.is_some() || self.common().relative_duration.is_some()
+        let common = self.common();
+        self.has_relative_start()
+            || common.relative_duration.is_some()
+            || self.scene().is_some() && common.duration.is_none()
+    }
+
+    /// Whether its start depends on another element. Then the times of its motions and words count from that start.
+    pub(crate) fn has_relative_start(&self) -> bool {
+        let follows = self.scene().is_some_and(|scene| scene.follows.is_some());
+        follows || self.common().relative_time.is_some() || self.common().parent.is_some()
+    }
+
+    pub(crate) fn has_speed_ramp(&self) -> bool {
+        self.common()
+            .keyframes
+            .as_ref()
+            .is_some_and(|keys| keys.speed.is_some())
+    }
+
+    pub(crate) fn has_backdrop(&self) -> bool {
+        matches!(&self.kind, ElementKind::Shape(shape) if shape.has_backdrop())
+    }
+
+    pub(crate) fn letterbox(&self) -> Letterbox {
+        match &self.kind {
+            ElementKind::Video(video) => video.letterbox,
+            ElementKind::Image(image) => image.letterbox,
+            _ => Letterbox::None,
+        }
     }
 
     /// Moves its beginning and its end to the frames of `rate` that they miss by less than a microsecond.
@@ -248,6 +295,8 @@ impl Element {
             ElementKind::Image(image) => &image.common,
             ElementKind::Text(text) => &text.common,
             ElementKind::Shape(shape) => &shape.common,
+            ElementKind::Waveform(waveform) => &waveform.common,
+            ElementKind::Scene(scene) => &scene.common,
             ElementKind::Audio(audio) => &audio.common,
         }
     }
@@ -264,6 +313,8 @@ impl Element {
             ElementKind::Image(image) => Some(&image.visual),
             ElementKind::Text(text) => Some(&text.visual),
             ElementKind::Shape(shape) => Some(&shape.visual),
+            ElementKind::Waveform(waveform) => Some(&waveform.visual),
+            ElementKind::Scene(scene) => Some(&scene.visual),
             ElementKind::Audio(_) => None,
         }
     }
@@ -273,7 +324,8 @@ impl Element {
         match &self.kind {
             ElementKind::Video(video) => Some(&video.look),
             ElementKind::Image(image) => Some(&image.look),
-            ElementKind::Text(_) | ElementKind::Shape(_) | ElementKind::Audio(_) => None,
+            ElementKind::Scene(scene) => Some(&scene.look),
+            _ => None,
         }
     }
 
@@ -282,7 +334,7 @@ impl Element {
         match &self.kind {
             ElementKind::Video(video) => Some(&video.clip),
             ElementKind::Audio(audio) => Some(&audio.clip),
-            ElementKind::Image(_) | ElementKind::Text(_) | ElementKind::Shape(_) => None,
+            _ => None,
         }
     }
 
@@ -312,7 +364,7 @@ impl Element {
         match &self.kind {
             ElementKind::Video(video) => video.fit,
             ElementKind::Image(image) => image.fit,
-            ElementKind::Text(_) | ElementKind::Shape(_) | ElementKind::Audio(_) => Fit::Fill,
+            _ => Fit::Fill,
         }
     }
 }
@@ -325,15 +377,35 @@ pub(crate) enum ElementGiven {
     Text(TextGiven),
     Audio(AudioGiven),
     Shape(ShapeGiven),
+    Waveform(WaveformGiven),
+    Scene(SceneElementGiven),
 }
 
 impl ElementGiven {
+    pub(crate) fn path(&self) -> &str {
+        self.common().path.as_deref().unwrap_or_default()
+    }
+
+    pub(super) fn common_mut(&mut self) -> &mut CommonGiven {
+        match self {
+            Self::Video(video) => &mut video.common,
+            Self::Image(image) => &mut image.common,
+            Self::Text(text) => &mut text.common,
+            Self::Shape(shape) => &mut shape.common,
+            Self::Waveform(waveform) => &mut waveform.common,
+            Self::Scene(scene) => &mut scene.common,
+            Self::Audio(audio) => &mut audio.common,
+        }
+    }
+
     pub(crate) fn common(&self) -> &CommonGiven {
         match self {
             Self::Video(video) => &video.common,
             Self::Image(image) => &image.common,
             Self::Text(text) => &text.common,
             Self::Shape(shape) => &shape.common,
+            Self::Waveform(waveform) => &waveform.common,
+            Self::Scene(scene) => &scene.common,
             Self::Audio(audio) => &audio.common,
         }
     }
@@ -344,6 +416,8 @@ impl ElementGiven {
             Self::Image(image) => Some(&image.visual),
             Self::Text(text) => Some(&text.visual),
             Self::Shape(shape) => Some(&shape.visual),
+            Self::Waveform(waveform) => Some(&waveform.visual),
+            Self::Scene(scene) => Some(&scene.visual),
             Self::Audio(_) => None,
         }
     }
@@ -352,7 +426,7 @@ impl ElementGiven {
         match self {
             Self::Video(video) => Some(&video.clip),
             Self::Audio(audio) => Some(&audio.clip),
-            Self::Image(_) | Self::Text(_) | Self::Shape(_) => None,
+            _ => None,
         }
     }
 
@@ -360,14 +434,18 @@ impl ElementGiven {
         match self {
             Self::Video(video) => Some(&video.look),
             Self::Image(image) => Some(&image.look),
-            Self::Text(_) | Self::Shape(_) | Self::Audio(_) => None,
+            _ => None,
         }
     }
 
     /// Whether its length is its own, not that of a source.
     pub(crate) fn lasts_as_asked(&self) -> bool {
         match self {
-            Self::Image(_) | Self::Text(_) | Self::Shape(_) => true,
+            Self::Image(_)
+            | Self::Text(_)
+            | Self::Shape(_)
+            | Self::Waveform(_)
+            | Self::Scene(_) => true,
             Self::Video(video) => video.freeze_at.is_some() || video.clip.repeats == Some(true),
             Self::Audio(audio) => audio.clip.repeats == Some(true),
         }
@@ -383,88 +461,9 @@ impl Part for ElementKind {
             ElementGiven::Image(given) => Self::Image(Image::build(given)?),
             ElementGiven::Text(given) => Self::Text(Text::build(given)?),
             ElementGiven::Shape(given) => Self::Shape(Shape::build(given)?),
+            ElementGiven::Waveform(given) => Self::Waveform(Waveform::build(given)?),
+            ElementGiven::Scene(given) => Self::Scene(SceneElement::build(given)?),
             ElementGiven::Audio(given) => Self::Audio(Audio::build(given)?),
         })
     }
-}
-
-impl Part for Vec<Element> {
-    type Given = Items<ElementGiven>;
-
-    fn build(given: Self::Given) -> Option<Self> {
-        let elements = given.into_iter().map(|(index, given)| {
-            Some(Element {
-                index,
-                kind: ElementKind::build(given)?,
-            })
-        });
-        elements.collect()
-    }
-}
-
-/// The list of elements; which object each is depends on its `type`.
-pub(crate) struct Elements;
-
-impl Elements {
-    /// The objects there are.
-    pub(crate) const TABLES: [&'static Table; 5] = [
-        Video::TABLE,
-        Image::TABLE,
-        Text::TABLE,
-        Audio::TABLE,
-        Shape::TABLE,
-    ];
-}
-
-impl Described for Elements {
-    fn schema(&self, definitions: &mut Map<String, Value>) -> Value {
-        for table in Self::TABLES {
-            define(table, definitions);
-        }
-        let element = Self::TABLES.map(|table| reference(table.name));
-        definitions.insert("element".into(), json!({ "oneOf": element }));
-        json!({ "type": "array", "items": reference("element") })
-    }
-
-    #[cfg(test)]
-    fn another(&self) -> Value {
-        json!([{ "type": "text", "text": "other", "duration": 1 }])
-    }
-}
-
-impl Kind for Elements {
-    type Given = Items<ElementGiven>;
-
-    fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<Self::Given> {
-        let limit = report.limits.elements;
-        if let Some(items) = value.as_array().filter(|items| items.len() > limit) {
-            let message = format!("{} elements exceed the limit of {limit}", items.len());
-            report.violation(path, ViolationCode::LimitExceeded, message);
-            return None;
-        }
-        each(value, path, report, element)
-    }
-}
-
-fn element(value: &Value, path: &str, report: &mut Report<'_>) -> Option<ElementGiven> {
-    let Value::Object(map) = value else {
-        let message = format!("must be an object, not {}", type_name(value));
-        report.violation(path, ViolationCode::Type, message);
-        return None;
-    };
-    let type_path = member(path, "type");
-    let Some(kind) = map.get("type").filter(|kind| !kind.is_null()) else {
-        let names: Vec<_> = ElementType::all().map(Named::name).collect();
-        let message = format!("element requires a type: one of {}", names.join(", "));
-        report.violation(&type_path, ViolationCode::Required, message);
-        return None;
-    };
-    let kind = Choice::<ElementType>::NEW.read(kind, &type_path, report)?;
-    Some(match kind {
-        ElementType::Video => ElementGiven::Video(read::<Video>(value, path, report)?),
-        ElementType::Image => ElementGiven::Image(read::<Image>(value, path, report)?),
-        ElementType::Text => ElementGiven::Text(read::<Text>(value, path, report)?),
-        ElementType::Shape => ElementGiven::Shape(read::<Shape>(value, path, report)?),
-        ElementType::Audio => ElementGiven::Audio(read::<Audio>(value, path, report)?),
-    })
 }

@@ -6,14 +6,17 @@ mod animation;
 mod composition;
 mod content_type;
 mod element;
+mod element_list;
 mod names;
 mod picture;
 mod relative;
 mod requests;
+mod scene;
 mod shape;
 mod text_options;
 mod typography;
 mod visual;
+mod waveform;
 
 pub use animation::{
     CurveName, CustomAnimation, CustomAnimations, CustomKeyframe, Group, KeyTime, Keyframes,
@@ -23,18 +26,20 @@ pub use composition::{Composition, Destination, Encoding, S3Destination, Transit
 pub(super) use composition::{CompositionGiven, EncodingGiven, TransitionGiven};
 pub use content_type::ContentType;
 pub use element::{Audio, Clip, Common, Element, ElementKind, ElementType, Image, Text, Video};
-pub(super) use element::{ElementGiven, Elements, TextGiven};
+pub(super) use element::{ElementGiven, TextGiven};
+pub(super) use element_list::Elements;
 pub use names::{
-    Dialect, Easing, Event, Fit, FontStyle, MotionScope, Quality, Speed, TextAlign, TextDecoration,
-    TextWrap, TransitionAudio, VerticalAlign, WordStyle,
+    Dialect, Easing, Event, Fit, FontStyle, Letterbox, MotionScope, Quality, Speed, TextAlign,
+    TextDecoration, TextWrap, TransitionAudio, VerticalAlign, WordStyle,
 };
-pub use picture::{ChromaSettings, Effect, PictureLook};
+pub use picture::{ChromaSettings, Effect, Focus, PictureLook};
 pub use relative::{Duck, RelativeDuration, RelativeEnd, RelativeTime, Share};
 pub(super) use requests::UploadGiven;
 pub use requests::{ImportRequest, ProbeRequest, UploadRequest, WebhookRequest};
+pub use scene::SceneElement;
 pub use shape::{
-    Fill, FillRule, Gradient, GradientKind, GradientStop, LineCap, LineJoin, RadialGeometry,
-    RadialSize, Shape, Trim, TrimKeyframe,
+    Fill, FillRule, Gradient, GradientKind, GradientStop, LineCap, LineJoin, Primitive,
+    RadialGeometry, RadialSize, Shape, Trim, TrimKeyframe,
 };
 pub use text_options::{
     BackgroundStyle, Counter, CounterFormat, Emphasis, StyledWord, TextDirection, TextFit,
@@ -43,8 +48,15 @@ pub use text_options::{
 pub use typography::{TextStyle, Word, WordAnimation};
 pub(super) use visual::MotionGiven;
 pub use visual::{Motion, Visual};
+pub use waveform::{Waveform, WaveformStyle};
 
-use super::fields::numbers::Integer;
+use super::fields::numbers::{Integer, Number};
+
+const SPEED: Number = Number {
+    min: 0.1,
+    max: 16.0,
+    above: false,
+};
 
 /// Where an element lies among others.
 const Z_INDEX: Integer<i32> = Integer {

@@ -8,6 +8,14 @@ use crate::composition::fields::object::Part;
 use crate::output::{Container, VideoCodec};
 
 names! {
+    /// What fills the part of a box that `contain` leaves.
+    Letterbox {
+        /// Nothing.
+        None = "none";
+        /// A blurred copy of the source.
+        Blur = "blur";
+    }
+
     /// Whose behaviour applies where framelane and the hosted API differ.
     Dialect {
         /// framelane's own.

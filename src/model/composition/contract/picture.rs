@@ -3,6 +3,7 @@
 use shaders::catalogue;
 
 use crate::composition::fields::adapters::Computed;
+use crate::composition::fields::animated::FocusPoint;
 use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{Limited, List, Nested};
 use crate::composition::fields::numbers::{Clamped, Number, Percent};
@@ -57,6 +58,16 @@ object! {
         tint: f64, or "0" = Clamped::BOTH_WAYS;
         /// Hosted dialect: colour adjustments apply after the effects.
         adjusts_last: bool, implied = Computed(Some(false));
+        /// The point of the source that `cover` keeps in view and that Ken Burns motions move towards.
+        focus: (f64, f64), optional = FocusPoint;
+    }
+
+    /// A point of a source.
+    Focus / FocusGiven = "focus" {
+        /// Fraction of the width from the left, 0 to 1.
+        x: f64, or "0.5" = Number::UNIT;
+        /// Fraction of the height from the top, 0 to 1.
+        y: f64, or "0.5" = Number::UNIT;
     }
 
     /// An effect on a video or image.

@@ -35,9 +35,11 @@ object! {
         of: String, required = NAME;
         /// Factor of its duration.
         factor: f64, or "1" = Number { min: 0.0, max: 1000.0, above: true };
+        /// Seconds to add; may be negative.
+        offset: f64, or "0" = OFFSET;
     }
 
-    /// The output's end, relative to an element's end.
+    /// The end of the output or of an element, relative to another element's end.
     RelativeEnd / RelativeEndGiven = "relative_end" {
         /// ID of that element.
         until: String, required = NAME;
@@ -63,8 +65,10 @@ object! {
 /// An element's duration, relative to the output or another element.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum RelativeDuration {
-    /// Until the output ends.
+    /// Until its scene or the output ends.
     End,
     /// A multiple of another element's duration.
     Of(Share),
+    /// Until another element ends.
+    Until(RelativeEnd),
 }

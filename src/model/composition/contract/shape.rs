@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Common, Point, Visual};
-use crate::composition::fields::adapters::{Anything, Array, Computed, Synonym};
+use crate::composition::fields::adapters::{Anything, Array, Computed, Replaceable, Synonym};
 use crate::composition::fields::animated::{Curves, ascending};
 use crate::composition::fields::graphics::{Fills, Paths};
 use crate::composition::fields::names::{Choice, names};
@@ -20,8 +20,23 @@ const COORDINATE: Number = Number {
     max: MAX_COORDINATE,
     above: false,
 };
+const BACKDROP: Number = Number {
+    min: 0.0,
+    max: 500.0,
+    above: false,
+};
 
 names! {
+    /// A figure that needs no path.
+    Primitive {
+        /// The box.
+        Rectangle = "rectangle";
+        /// The ellipse in the box.
+        Ellipse = "ellipse";
+        /// A horizontal line.
+        Line = "line";
+    }
+
     /// The end of a stroke or dash.
     LineCap {
         /// Ends at the end point.
@@ -96,21 +111,21 @@ pub enum Fill {
 object! {
     /// A filled or stroked vector path.
     Shape / ShapeGiven = "shape", tagged {
-        /// SVG path data of up to 65,536 bytes, in view box units.
-        path: PathData, required = Paths;
+        /// SVG path data of up to 65,536 bytes, in view box units. A shape has either `path` or `shape`.
+        path: PathData, implied = Replaceable(Paths, || PathData::new("M0 0H100V100H0Z").ok());
         /// `[x, y, width, height]`: the region of the path's coordinates that is stretched onto the box.
         view_box: Vec<f64>, or "[0, 0, 100, 100]" = Array { of: COORDINATE, min: 4, max: 4 };
-        /// Fill: a CSS colour, `"none"`, a gradient object or a CSS gradient.
+        /// Fill: a CSS colour, `"none"`, a gradient object or a CSS gradient. With a backdrop filter it defaults to none.
         fill: Fill, or "\"#ffffff\"" = Fills;
         /// Stroke colour in CSS notation, or `"none"`.
         stroke: Rgba, optional = Synonym { kind: COLOR, spelling: "none", meaning: None };
-        /// Stroke width in view box units, 0 to 10,000.
+        /// Stroke width in view box units, or in pixels with `shape`; 0 to 10,000.
         stroke_width: f64, or "1" = Number { min: 0.0, max: 10_000.0, above: false };
         /// Shape of the ends of strokes and dashes.
         stroke_linecap: LineCap, or "\"butt\"" = Choice::<LineCap>::NEW;
         /// Shape of the stroke's corners. The miter limit is 4.
         stroke_linejoin: LineJoin, or "\"miter\"" = Choice::<LineJoin>::NEW;
-        /// Up to 16 alternating dash and gap lengths, in view box units. A list of odd length is repeated.
+        /// Up to 16 alternating dash and gap lengths, in the unit of `stroke_width`. A list of odd length is repeated.
         stroke_dash: Vec<f64>, or "[]" =
             Array { of: Number { min: 0.0, max: MAX_COORDINATE, above: false }, min: 0, max: 16 };
         /// Radius of the corners between straight lines, 0 to 1 times half the box's shorter side.
@@ -123,6 +138,12 @@ object! {
         path_keyframes: bool, optional = Anything, unsupported;
         /// Which parts of a path that overlaps itself are filled, as in SVG. With `evenodd`, inner subpaths are holes.
         fill_rule: FillRule, or "\"nonzero\"" = Choice::<FillRule>::NEW;
+        /// A figure that fills the box, instead of `path`. A `line` runs from left to right through its middle.
+        primitive ["shape"]: Primitive, optional = Choice::<Primitive>::NEW;
+        /// Blurs what is below the shape: the Gaussian sigma in pixels, 0 to 500.
+        backdrop_blur: f64, or "0" = BACKDROP;
+        /// Pixelates what is below the shape: the cell size in pixels, 0 to 500.
+        backdrop_pixelate: f64, or "0" = BACKDROP;
     } including {
         /// Its timing.
         common: Common [Change::required("duration")];
@@ -176,6 +197,24 @@ object! {
 }
 
 impl Shape {
+    pub(crate) fn has_backdrop(&self) -> bool {
+        self.backdrop_blur > 0.0 || self.backdrop_pixelate > 0.0
+    }
+
+    /// How far a stroke reaches beyond the path.
+    pub(crate) fn half_stroke(&self) -> f64 {
+        let is_keyframed = self
+            .common
+            .keyframes
+            .as_ref()
+            .is_some_and(|keys| keys.stroke.is_some());
+        if self.stroke.is_some() || is_keyframed {
+            self.stroke_width / 2.0
+        } else {
+            0.0
+        }
+    }
+
     /// `view_box`, which has four numbers after validation.
     pub(crate) fn view(&self) -> [f64; 4] {
         self.view_box
@@ -184,18 +223,14 @@ impl Shape {
             .unwrap_or([0.0, 0.0, 1.0, 1.0])
     }
 
-    /// Left, top, right and bottom of the path with half its stroke, as fractions of the view box.
+    /// Left, top, right and bottom of the path with half its stroke, as fractions of the view box. The stroke of a
+    /// primitive, which is in pixels, is left out.
     pub(crate) fn extent(&self) -> [f64; 4] {
         let ([x, y, width, height], [left, top, right, bottom]) = (self.view(), self.path.bounds);
-        let is_keyframed = self
-            .common
-            .keyframes
-            .as_ref()
-            .is_some_and(|keys| keys.stroke.is_some());
-        let half = if self.stroke.is_some() || is_keyframed {
-            self.stroke_width / 2.0
-        } else {
+        let half = if self.primitive.is_some() {
             0.0
+        } else {
+            self.half_stroke()
         };
         [
             (left - half - x) / width,

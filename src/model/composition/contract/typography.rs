@@ -104,6 +104,9 @@ object! {
         x_inset: f64, implied = Computed(Some(0.0));
         /// The same above and below the lines.
         y_inset: f64, implied = Computed(Some(0.0));
+        /// Width at which a box with `"width": "auto"` wraps, in pixels or percent of the canvas width. With it, `width`
+        /// defaults to `"auto"`.
+        max_width: Length, optional = DISTANCE;
     }
 
     /// Word-by-word (karaoke) caption animation.

@@ -10,6 +10,7 @@ use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{Limited, List};
 use crate::composition::fields::numbers::{Bool, Number, Percent, Seconds};
 use crate::composition::fields::object::object;
+use crate::composition::fields::percentages::{Fraction, SecondsOrPercent};
 use crate::composition::fields::spelled::{ANGLE, COLOR, DISTANCE, EXTENT, FACTOR, NAME, POSITION};
 use crate::composition::time::MediaTime;
 use crate::composition::{Length, Rgba, Size};
@@ -80,6 +81,8 @@ object! {
         is_centered: bool, implied = Computed(Some(false));
         /// Masks the element to a shape in the largest centred square of its box. Border and shadow follow the mask.
         mask_shape: MaskShape, optional = Choice::<MaskShape>::NEW;
+        /// Scale around the anchor, in percent. It multiplies `x_scale` and `y_scale`.
+        scale: f64, or "\"100%\"" = FACTOR;
     }
 
     /// An entrance, exit, loop or Ken Burns animation.
@@ -87,12 +90,12 @@ object! {
         /// Motion type. A motion has exactly one of `type`, `preset` and `custom`.
         kind ["type"]: &'static catalogue::Motion, implied =
             Replaceable(Choice::<&'static catalogue::Motion>::NEW, || catalogue::MOTIONS.first());
-        /// Start time in seconds on the output timeline (not relative to the element). By default an entrance starts
-        /// with the element and an exit ends with it.
+        /// Start time in seconds on the output timeline; from the element's start if that is relative or in a scene. By
+        /// default an entrance starts with the element and an exit ends with it.
         time: MediaTime, optional = Seconds::MOMENT;
-        /// Duration in seconds. Defaults to 1, or the element's duration if shorter. Ken Burns motions default to the
-        /// element's duration. For `loop_*` types it is the period, 2 by default.
-        duration: MediaTime, optional = Seconds::LENGTH;
+        /// Duration in seconds, or a percentage of the element's. Defaults to 1, or the element's duration if shorter. Ken
+        /// Burns motions default to the element's duration. For `loop_*` types it is the period, 2 by default.
+        duration: MediaTime, optional = SecondsOrPercent(Seconds::LENGTH);
         /// Easing curve, as in CSS. Types with their own curve, such as springs and most loops, ignore it.
         easing: Easing, or "\"ease_in_out\"" = Choice::<Easing>::NEW;
         /// Plays the motion as an exit instead of an entrance.
@@ -110,5 +113,24 @@ object! {
         preset: String, optional = NAME;
         /// The name of one of the composition's `custom_animations`.
         custom: String, optional = NAME;
+        /// Zoom of a Ken Burns motion in percent, 0 to 300. Defaults to 20.
+        amount: f64, optional = Number { min: 0.0, max: 300.0, above: false };
+        /// A `duration` in percent, as a fraction.
+        fraction ["duration"]: f64, optional = Fraction;
+    }
+}
+
+impl Visual {
+    /// The horizontal and the vertical scale factor.
+    pub(crate) fn scales(&self) -> (f64, f64) {
+        (self.x_scale * self.scale, self.y_scale * self.scale)
+    }
+}
+
+impl Motion {
+    /// Its requested duration, if what it moves lasts for `length`.
+    pub(crate) fn length(&self, length: MediaTime) -> Option<MediaTime> {
+        let share = |fraction| length.times(fraction).max(MediaTime::from_nanos(1));
+        self.duration.or(self.fraction.map(share))
     }
 }

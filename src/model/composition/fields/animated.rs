@@ -8,11 +8,12 @@ use super::names::Choice;
 use super::nested::Nested;
 use super::numbers::{Number, Seconds};
 use super::object::{Described, Kind, Object, Part, read};
+use super::percentages::percentage;
 use super::report::{Report, item, member};
 use super::schema::{object_schema, reference};
 use crate::composition::time::MediaTime;
 use crate::composition::{
-    Curve, CurveName, KeyTime, Keyframe, RelativeDuration, Share, ViolationCode,
+    Curve, CurveName, Focus, KeyTime, Keyframe, RelativeDuration, RelativeEnd, Share, ViolationCode,
 };
 
 /// Keyframes per composition.
@@ -107,8 +108,9 @@ impl<K: Kind> Kind for Ascending<K> {
     fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<Self::Given> {
         let keyframes = self.0.read(value, path, report)?;
         for (index, pair) in (1..).zip(value.as_array()?.windows(2)) {
-            if let (Some(previous), Some(time)) =
-                (pair[0]["time"].as_f64(), pair[1]["time"].as_f64())
+            let (first, second) = (&pair[0]["time"], &pair[1]["time"]);
+            let times = first.as_f64().zip(second.as_f64());
+            if let Some((previous, time)) = times.or(percentage(first).zip(percentage(second)))
                 && time <= previous
             {
                 let message = format!("keyframe times must ascend: {time} follows {previous}");
@@ -234,12 +236,12 @@ impl<K: Kind> Kind for Relative<K> {
     }
 }
 
-/// `"end"`, or a share of another element's duration.
+/// `"end"`, a share of another element's duration, or the time until another element ends.
 pub(crate) struct EndOrShare;
 
 impl Described for EndOrShare {
     fn schema(&self, definitions: &mut Map<String, Value>) -> Value {
-        json!({"anyOf": [{"const": "end"}, Nested::<Share>::NEW.schema(definitions)]})
+        json!({"anyOf": [{"const": "end"}, Nested::<Share>::NEW.schema(definitions), Nested::<RelativeEnd>::NEW.schema(definitions)]})
     }
 
     #[cfg(test)]
@@ -255,6 +257,37 @@ impl Kind for EndOrShare {
         if value == "end" {
             return Some(RelativeDuration::End);
         }
+        // A misspelt `until` gets its suggestion too.
+        if value
+            .as_object()
+            .is_some_and(|fields| fields.keys().any(|name| name.starts_with("un")))
+        {
+            return RelativeEnd::build(read::<RelativeEnd>(value, path, report)?)
+                .map(RelativeDuration::Until);
+        }
         Share::build(read::<Share>(value, path, report)?).map(RelativeDuration::Of)
+    }
+}
+
+/// A [`Focus`] as its x and y.
+pub(crate) struct FocusPoint;
+
+impl Described for FocusPoint {
+    fn schema(&self, definitions: &mut Map<String, Value>) -> Value {
+        Nested::<Focus>::NEW.schema(definitions)
+    }
+
+    #[cfg(test)]
+    fn another(&self) -> Value {
+        json!({"x": 0.25})
+    }
+}
+
+impl Kind for FocusPoint {
+    type Given = (f64, f64);
+
+    fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<(f64, f64)> {
+        let focus = Focus::build(read::<Focus>(value, path, report)?)?;
+        Some((focus.x, focus.y))
     }
 }

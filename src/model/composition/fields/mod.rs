@@ -11,6 +11,7 @@ pub(crate) mod nested;
 mod notation;
 pub(crate) mod numbers;
 pub(crate) mod object;
+pub(crate) mod percentages;
 pub(super) mod report;
 pub(crate) mod schema;
 pub(crate) mod spelled;
@@ -49,6 +50,8 @@ whole![
     u16,
     u32,
     u64,
+    usize,
+    (f64, f64),
     f64,
     String,
     MediaTime,

@@ -5,7 +5,8 @@ use serde_json::{Map, Value, json};
 
 use super::misfit::type_name;
 use super::report::{Report, member};
-use super::suggest::nearest;
+use super::suggest::field_for;
+use crate::composition::contract::Elements;
 use crate::composition::{Limits, ViolationCode};
 
 /// What a field takes, as documents show it.
@@ -128,6 +129,15 @@ impl Change {
             name,
             presence: Presence::Required,
             is_rendered: true,
+        }
+    }
+
+    /// Values of `name` other than its default, `json`, are rejected.
+    pub(crate) const fn fixed(name: &'static str, json: &'static str) -> Self {
+        Self {
+            name,
+            presence: Presence::Default(json),
+            is_rendered: false,
         }
     }
 
@@ -283,10 +293,12 @@ pub(crate) fn read<T: Object>(
         if report.is_full() {
             return None;
         }
-        let suggestion = nearest(name, names.clone());
+        let suggestion = field_for(name, names.clone());
         let mut message = format!("unknown field in {}", T::TABLE.name);
         if let Some(meant) = suggestion {
             message = format!("{message}; did you mean {meant}?");
+        } else if let Some(others) = T::TABLE.tag.and_then(|_| Elements::types_with(name)) {
+            message = format!("{message}; {name} is a field of {others}");
         }
         let path = member(path, name);
         report.suggesting(&path, ViolationCode::UnknownField, message, suggestion);

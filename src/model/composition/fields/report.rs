@@ -96,3 +96,11 @@ pub(crate) fn member(path: &str, name: &str) -> String {
 pub(crate) fn item(path: &str, index: usize) -> String {
     format!("{path}[{index}]")
 }
+
+/// The part of `request` at the path of an element.
+pub(crate) fn element_at<'a>(request: &'a serde_json::Value, path: &str) -> &'a serde_json::Value {
+    let pointer = format!("/{}", path.replace(['[', '.'], "/").replace(']', ""));
+    request
+        .pointer(&pointer)
+        .unwrap_or(&serde_json::Value::Null)
+}

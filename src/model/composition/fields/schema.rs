@@ -12,6 +12,8 @@ pub(crate) fn reference(name: &str) -> Value {
 /// Adds an object and all that it refers to.
 pub(crate) fn define(table: &Table, definitions: &mut Map<String, Value>) {
     if !definitions.contains_key(table.name) {
+        // A scene refers to itself.
+        definitions.insert(table.name.into(), Value::Null);
         let schema = object_schema(table, definitions);
         definitions.insert(table.name.into(), Value::Object(schema));
     }

@@ -3,6 +3,17 @@
 /// Slips that every client makes sooner or later, whatever their distance.
 const SLIPS: &[(&str, &str)] = &[
     ("color", "text_color"),
+    ("color", "fill"),
+    ("color", "background_color"),
+    ("background", "background_color"),
+    ("background_color", "fill"),
+    ("fill", "color"),
+    ("radius", "border_radius"),
+    ("rotation", "z_rotation"),
+    ("rotate", "z_rotation"),
+    ("blur", "backdrop_blur"),
+    ("pixelate", "backdrop_pixelate"),
+    ("children", "elements"),
     ("start", "time"),
     ("length", "duration"),
     ("lenght", "duration"),
@@ -26,11 +37,13 @@ pub(crate) fn nearest(
     if given.len() > LONGEST {
         return None;
     }
-    let given = given.to_ascii_lowercase().replace(['-', ' '], "_");
-    let slip = SLIPS.iter().find(|(slip, _)| *slip == given);
-    if let Some((_, meant)) = slip
-        && names.clone().any(|name| name == *meant)
-    {
+    let given = given
+        .to_ascii_lowercase()
+        .replace(['-', ' '], "_")
+        .replace("colour", "color");
+    let is_meant =
+        |(slip, meant): &&(&str, &str)| *slip == given && names.clone().any(|name| name == *meant);
+    if let Some((_, meant)) = SLIPS.iter().find(is_meant) {
         return Some(meant);
     }
     let allowed = (given.chars().count() / 3).max(1);
@@ -42,6 +55,28 @@ pub(crate) fn nearest(
     alike
         .map(|(_, name)| name)
         .or_else(|| longer(&given, names))
+}
+
+/// Like [`nearest`], but never the field of an accessory for a property of the element: `blur` is not `shadow_blur`.
+pub(crate) fn field_for(
+    given: &str,
+    names: impl Iterator<Item = &'static str> + Clone,
+) -> Option<&'static str> {
+    const ACCESSORIES: [&str; 7] = [
+        "shadow",
+        "border",
+        "background",
+        "stroke",
+        "crop",
+        "lut",
+        "fade",
+    ];
+    let meant = nearest(given, names)?;
+    let is_slip = SLIPS.contains(&(given, meant));
+    let is_accessory = meant
+        .split_once('_')
+        .is_some_and(|(first, rest)| ACCESSORIES.contains(&first) && rest == given);
+    (is_slip || !is_accessory).then_some(meant)
 }
 
 /// The shortest of `names` that `given` is a part of: `format` stands for `output_format`, `fadeOut` for

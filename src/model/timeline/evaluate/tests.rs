@@ -11,6 +11,7 @@ use super::super::{FrameTable, MediaInfo, Notice};
 use super::*;
 use crate::plan::{CutSettings, cut};
 use crate::scene::Homography;
+use crate::scene::Node;
 
 fn clip(fields: &Value) -> Value {
     let mut clip = json!({"type": "video", "source_url": "https://a.example/v.mp4"});

@@ -278,3 +278,31 @@ fn the_back_of_the_page_shows_a_mirrored_and_faint() {
             .all(|pixel| pixel[3] == 255)
     }));
 }
+
+#[test]
+fn a_push_moves_both_a_slide_only_b_and_a_whip_blurs() {
+    let blue = flat(200, 120, [0, 0, 255]);
+    // Half way: a pixel of A with the source position that it shows, and a pixel of B.
+    for (direction, of_a, pushed, of_b) in [
+        ("left", (99, 7), [199, 7], (100, 7)),
+        ("right", (100, 7), [0, 7], (99, 7)),
+        ("up", (7, 59), [7, 119], (7, 60)),
+        ("down", (7, 60), [7, 0], (7, 59)),
+    ] {
+        let [push, slide] = ["push", "slide"]
+            .map(|kind| between(&format!("{kind}_{direction}"), &coordinates(), &blue).frame(500));
+        assert_eq!(
+            [push[of_a].0, push[of_b].0],
+            [[pushed[0], pushed[1], 0, 255], [0, 0, 255, 255]]
+        );
+        assert_eq!(
+            [slide[of_a], slide[of_b]],
+            [coordinates()[of_a], blue[of_b]]
+        );
+        let whip = black_to_white(&format!("whip_{direction}")).frame(500);
+        assert!(
+            0 < whip[of_a][0] && whip[of_a][0] < whip[of_b][0] && whip[of_b][0] < 255,
+            "{direction}"
+        );
+    }
+}

@@ -80,3 +80,15 @@ fn compression_glitch_corrupts_whole_blocks() {
     });
     assert_in(share(corrupt), 0.3..=0.6);
 }
+
+#[test]
+fn signal_glitch_splits_red_from_cyan_in_every_frame() {
+    let stripes = chart(960, 540, |x, _| [if x / 20 % 2 == 0 { 0 } else { 255 }; 3]);
+    let clip = effect("signal_glitch").frame_rate(15).on(&stripes);
+    let shares =
+        (0..24).map(|tick| share(clip.frame(tick).pixels().map(|p| p[0].abs_diff(p[1]) > 100)));
+    let (quiet, burst) = shares.fold((1.0, 0.0), |(min, max), share| {
+        (share.min(min), share.max(max))
+    });
+    assert!(quiet > 0.1 && burst > 0.6, "{quiet}, {burst}");
+}

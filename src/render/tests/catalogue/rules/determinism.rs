@@ -51,7 +51,7 @@ fn frame_rates_agree_at_common_times() {
 fn has_noise(case: &Case) -> bool {
     let names = "vintage polaroid portra super8 filmic add_grain thermal displacement_map vhs vhs_overlay \
         television night_vision glitch compression_glitch lens_flare light_leaks film_burn snow explode \
-        evaporate glitch_pop glitch_memories burn crosshatch";
+        evaporate glitch_pop glitch_memories signal_glitch burn crosshatch";
     names.split(' ').any(|name| name == case.name) || case.name == "bounce_motion" && case.is_text()
 }
 

@@ -1,0 +1,185 @@
+//! Reads nested elements into one list, in which each scene precedes its elements.
+
+use serde_json::{Map, Value, json};
+
+use super::{
+    Audio, Element, ElementGiven, ElementKind, ElementType, Image, SceneElement, Shape, Text,
+    Video, Waveform,
+};
+use crate::composition::ViolationCode;
+use crate::composition::fields::names::{Choice, Named};
+use crate::composition::fields::nested::{Items, each};
+use crate::composition::fields::object::{Described, Kind, Object, Part, Table, read};
+use crate::composition::fields::report::{Report, item, member};
+use crate::composition::fields::schema::{define, reference};
+use crate::composition::fields::type_name;
+
+/// Levels of scenes.
+const MAX_DEPTH: usize = 8;
+
+impl Part for Vec<Element> {
+    type Given = Items<ElementGiven>;
+
+    fn build(given: Self::Given) -> Option<Self> {
+        let elements = given.into_iter().map(|(index, given)| {
+            Some(Element {
+                index,
+                kind: ElementKind::build(given)?,
+            })
+        });
+        elements.collect()
+    }
+}
+
+/// The list of elements; which object each is depends on its `type`.
+pub(crate) struct Elements;
+
+impl Elements {
+    /// The objects there are.
+    pub(crate) const TABLES: [&'static Table; 7] = [
+        Video::TABLE,
+        Image::TABLE,
+        Text::TABLE,
+        Audio::TABLE,
+        Shape::TABLE,
+        Waveform::TABLE,
+        SceneElement::TABLE,
+    ];
+
+    /// The element types that have a field, as a phrase.
+    pub(crate) fn types_with(field: &str) -> Option<String> {
+        let has_field = |table: &&Table| {
+            table
+                .fields()
+                .iter()
+                .any(|known| known.name == field && known.is_rendered)
+        };
+        let names: Vec<_> = Self::TABLES
+            .into_iter()
+            .filter(has_field)
+            .map(|table| table.name)
+            .collect();
+        (!names.is_empty()).then(|| format!("{} elements", names.join(", ")))
+    }
+}
+
+impl Described for Elements {
+    fn schema(&self, definitions: &mut Map<String, Value>) -> Value {
+        for table in Self::TABLES {
+            define(table, definitions);
+        }
+        let element = Self::TABLES.map(|table| reference(table.name));
+        definitions.insert("element".into(), json!({ "oneOf": element }));
+        json!({ "type": "array", "items": reference("element") })
+    }
+
+    #[cfg(test)]
+    fn another(&self) -> Value {
+        json!([{ "type": "text", "text": "other", "duration": 1 }])
+    }
+}
+
+impl Kind for Elements {
+    type Given = Items<ElementGiven>;
+
+    fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<Self::Given> {
+        let (count, limit) = (count(value), report.limits.elements);
+        if count > limit {
+            let message = format!("{count} elements exceed the limit of {limit}");
+            report.violation(path, ViolationCode::LimitExceeded, message);
+            return None;
+        }
+        let mut flat = Vec::new();
+        flatten(value, path, (None, 0), &mut flat, report)?;
+        Some(flat)
+    }
+}
+
+/// The elements of a scene, which [`Elements`] reads. The member is their number.
+pub(super) struct Children;
+
+impl Described for Children {
+    fn schema(&self, definitions: &mut Map<String, Value>) -> Value {
+        Elements.schema(definitions)
+    }
+
+    #[cfg(test)]
+    fn another(&self) -> Value {
+        Elements.another()
+    }
+}
+
+impl Kind for Children {
+    type Given = usize;
+
+    fn read(&self, value: &Value, _: &str, _: &mut Report<'_>) -> Option<usize> {
+        Some(value.as_array().map_or(0, Vec::len))
+    }
+}
+
+fn count(list: &Value) -> usize {
+    list.as_array()
+        .into_iter()
+        .flatten()
+        .map(|element| 1 + count(&element["elements"]))
+        .sum()
+}
+
+/// Appends `list`, which is in `depth` scenes.
+fn flatten(
+    list: &Value,
+    path: &str,
+    (parent, depth): (Option<usize>, usize),
+    flat: &mut Items<ElementGiven>,
+    report: &mut Report<'_>,
+) -> Option<()> {
+    for (position, mut given) in each(list, path, report, element)? {
+        let (index, path, children) = (
+            flat.len(),
+            item(path, position),
+            &list[position]["elements"],
+        );
+        let common = given.common_mut();
+        (common.parent, common.path) = (parent, Some(path.clone()));
+        let is_scene = matches!(given, ElementGiven::Scene(_));
+        flat.push((index, given));
+        if is_scene && depth == MAX_DEPTH {
+            let message = format!("scenes are nested deeper than the limit of {MAX_DEPTH}");
+            report.violation(&path, ViolationCode::LimitExceeded, message);
+        } else if is_scene && !children.is_null() {
+            flatten(
+                children,
+                &member(&path, "elements"),
+                (Some(index), depth + 1),
+                flat,
+                report,
+            );
+        }
+    }
+    Some(())
+}
+
+fn element(value: &Value, path: &str, report: &mut Report<'_>) -> Option<ElementGiven> {
+    let Value::Object(map) = value else {
+        let message = format!("must be an object, not {}", type_name(value));
+        report.violation(path, ViolationCode::Type, message);
+        return None;
+    };
+    let type_path = member(path, "type");
+    let Some(kind) = map.get("type").filter(|kind| !kind.is_null()) else {
+        let names: Vec<_> = ElementType::all().map(Named::name).collect();
+        let message = format!("element requires a type: one of {}", names.join(", "));
+        report.violation(&type_path, ViolationCode::Required, message);
+        return None;
+    };
+    let kind = Choice::<ElementType>::NEW.read(kind, &type_path, report)?;
+    Some(match kind {
+        ElementType::Video => ElementGiven::Video(read::<Video>(value, path, report)?),
+        ElementType::Image => ElementGiven::Image(read::<Image>(value, path, report)?),
+        ElementType::Text => ElementGiven::Text(read::<Text>(value, path, report)?),
+        ElementType::Shape => ElementGiven::Shape(read::<Shape>(value, path, report)?),
+        ElementType::Waveform => ElementGiven::Waveform(read::<Waveform>(value, path, report)?),
+        ElementType::Scene => ElementGiven::Scene(read::<SceneElement>(value, path, report)?),
+        ElementType::Audio => ElementGiven::Audio(read::<Audio>(value, path, report)?),
+    })
+}

@@ -1,0 +1,109 @@
+//! The scene element. Its elements follow it in the composition's flat list.
+
+use super::composition::TRANSITIONS;
+use super::element_list::Children;
+use super::{Common, Composition, Element, ElementKind, PictureLook, Transition, Visual};
+use crate::composition::Rgba;
+use crate::composition::fields::adapters::Computed;
+use crate::composition::fields::numbers::Percent;
+use crate::composition::fields::object::{Change, object};
+use crate::composition::fields::spelled::COLOR;
+
+object! {
+    /// Elements that are timed, transformed and joined by transitions as one.
+    SceneElement / SceneElementGiven = "scene", tagged {
+        /// Its elements. Their `time` counts from the scene's start, and their percentages refer to its box.
+        element_count ["elements"]: usize, or "[]" = Children;
+        /// Transitions between its elements.
+        transitions: Vec<Transition>, or "[]" = TRANSITIONS;
+        /// Background colour, in CSS notation.
+        background_color: Rgba, or "\"transparent\"" = COLOR;
+        /// Volume of all its audio in percent, 0 to 100.
+        volume: f64, or "100" = Percent::FROM_ZERO;
+        /// The index of the scene at whose end it starts, until the timeline has resolved that.
+        follows: usize, optional = Computed::<usize>(None);
+        /// Whether it needs no layer of its own outside transitions.
+        is_plain: bool, implied = Computed(Some(false));
+    } including {
+        /// Its timing.
+        common: Common;
+        /// Its position.
+        visual: Visual;
+        /// Its colour correction and effects.
+        look: PictureLook [
+            Change::fixed("crop_top", "0"),
+            Change::fixed("crop_bottom", "0"),
+            Change::fixed("crop_left", "0"),
+            Change::fixed("crop_right", "0"),
+        ];
+    }
+}
+
+impl Element {
+    /// Its position in the request, such as `elements[1].elements[0]`.
+    pub fn path(&self) -> &str {
+        self.common().path.as_deref().unwrap_or_default()
+    }
+
+    pub(crate) fn scene(&self) -> Option<&SceneElement> {
+        match &self.kind {
+            ElementKind::Scene(scene) => Some(scene),
+            _ => None,
+        }
+    }
+}
+
+impl Composition {
+    /// The [`Element::path`] of the element with this index.
+    pub fn path_of(&self, element: usize) -> &str {
+        self.elements.get(element).map_or("elements", Element::path)
+    }
+
+    /// The elements of the scene with this index, or of the top level.
+    pub(crate) fn children(&self, parent: Option<usize>) -> impl Iterator<Item = &Element> + Clone {
+        let later = self
+            .elements
+            .iter()
+            .skip(parent.map_or(0, |scene| scene + 1));
+        // The descendants of a scene are consecutive.
+        let descendants = later.take_while(move |element| element.common().parent >= parent);
+        descendants.filter(move |element| element.common().parent == parent)
+    }
+
+    pub(crate) fn parent(&self, element: &Element) -> Option<&Element> {
+        // A worker writes plans, so an index could form a cycle.
+        self.elements.get(
+            element
+                .common()
+                .parent
+                .filter(|parent| *parent < element.index)?,
+        )
+    }
+
+    /// The scenes around an element, innermost first.
+    pub(crate) fn ancestors(&self, element: &Element) -> impl Iterator<Item = &Element> {
+        std::iter::successors(self.parent(element), |scene| self.parent(scene))
+    }
+
+    /// The transitions of the scene with this index, or of the top level.
+    pub(crate) fn transitions_in(&self, parent: Option<usize>) -> &[Transition] {
+        let scene = parent.and_then(|index| self.elements.get(index)?.scene());
+        scene.map_or(&self.transitions, |scene| &scene.transitions)
+    }
+
+    pub(crate) fn transition_path(&self, parent: Option<usize>, index: usize) -> String {
+        match parent {
+            Some(scene) => format!("{}.transitions[{index}]", self.path_of(scene)),
+            None => format!("transitions[{index}]"),
+        }
+    }
+
+    /// The top level and every scene.
+    pub(crate) fn lists(&self) -> impl Iterator<Item = Option<usize>> {
+        let scenes = self
+            .elements
+            .iter()
+            .filter(|element| element.scene().is_some());
+        std::iter::once(None).chain(scenes.map(|scene| Some(scene.index)))
+    }
+}

@@ -1,0 +1,252 @@
+//! Layers that are composited in isolation first, and the pixel grids that layouts are drawn on.
+
+use std::sync::Arc;
+
+use framelane_types::{Digest, FrameIndex};
+use sha2::{Digest as _, Sha256};
+use shaders::catalogue::Blend;
+use shaders::raster::Pass;
+
+use super::stack::Placed;
+use super::{Timeline, layout};
+use crate::composition::time::MediaTime;
+use crate::composition::{Element, Fit, Letterbox, Rgba};
+use crate::scene::{Camera, Content, Evaluated, Homography, Layer, Rect};
+
+/// A nested canvas that would be larger is drawn at a lower resolution.
+const MAX_SIDE: f64 = 8192.0;
+const MAX_PIXELS: f64 = 8192.0 * 4352.0;
+/// The shorter side at which a letterbox's background is blurred, and the blur's sigma, in pixels.
+const LETTERBOX_SIDE: f64 = 135.0;
+const LETTERBOX_SIGMA: f64 = 5.0;
+
+/// How a layout maps to pixels.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct View {
+    /// Pixels per layout unit.
+    pub(super) scale: f64,
+    /// The pixel position of the layout's origin.
+    origin: (f64, f64),
+    pub(super) size: (u32, u32),
+    /// Whether it is evaluated for warnings, which need hidden layers too.
+    pub(super) is_survey: bool,
+}
+
+impl View {
+    pub(super) fn pixels(self) -> (f64, f64) {
+        (f64::from(self.size.0), f64::from(self.size.1))
+    }
+
+    pub(super) fn transform(self) -> Homography {
+        Homography {
+            a: self.scale,
+            d: self.scale,
+            e: self.origin.0,
+            f: self.origin.1,
+            ..Homography::IDENTITY
+        }
+    }
+
+    pub(super) fn of_rect(self, rect: Rect) -> Rect {
+        let (x, y) = self.transform().apply((rect.x, rect.y));
+        Rect {
+            x,
+            y,
+            width: rect.width * self.scale,
+            height: rect.height * self.scale,
+        }
+    }
+
+    /// A layer at the layout's origin, in pixels.
+    pub(super) fn of_background(self, layer: Layer) -> Layer {
+        Layer {
+            transform: self.transform(),
+            detail: self.scale,
+            ..layer
+        }
+    }
+
+    /// The canvas on which the content of `layer` is composited. Sets the layer's `area` and `detail` to match.
+    fn inside(self, layer: &mut Layer) -> Self {
+        let (
+            Homography {
+                a, b, c, d, e, f, ..
+            },
+            (width, height),
+        ) = (layer.transform, layer.size);
+        let max_scale = |width: f64, height: f64| {
+            (MAX_SIDE / width.max(height)).min((MAX_PIXELS / (width * height)).sqrt())
+        };
+        let mut edges = [e, f, e + a * width, f + d * height];
+        if layer.decoration.is_none() && !self.is_survey {
+            edges = super::drawn::clipped(edges, self.pixels());
+        }
+        // On the outer pixel grid, the content is resampled only once. A layer that just moves has a grid of its own, so
+        // that its frames can share one result.
+        let is_aligned = layer.transform.is_affine()
+            && (b, c, a) == (0.0, 0.0, d)
+            && a > 0.0
+            && (layer.distortion, layer.camera) == (None, Camera::STILL)
+            && layer.passes.is_empty()
+            && (layer.rest.is_none() || a > self.scale * (1.0 + 1e-9))
+            && max_scale(edges[2] - edges[0] + 4.0, edges[3] - edges[1] + 4.0) >= 1.0;
+        let (scale, origin, extent) = if is_aligned {
+            let [left, top] = [edges[0], edges[1]].map(|edge| 2.0 * (edge / 2.0 + 1e-9).floor());
+            layer.detail = a;
+            (a, (e - left, f - top), (edges[2] - left, edges[3] - top))
+        } else {
+            // Steps, so that the frames of a Ken Burns motion share a result.
+            let zoom = (2.0 * layer.camera.zoom).ceil() / 2.0;
+            let scale = (layer.detail * zoom).min(max_scale(width, height));
+            (scale, (0.0, 0.0), (width * scale, height * scale))
+        };
+        #[expect(
+            clippy::cast_possible_truncation,
+            clippy::cast_sign_loss,
+            reason = "at most MAX_SIDE"
+        )]
+        let even = |length: f64| 2 * (length / 2.0 - 1e-9).ceil().max(1.0) as u32;
+        let view = Self {
+            scale,
+            origin,
+            size: (even(extent.0), even(extent.1)),
+            ..self
+        };
+        let (width, height) = view.pixels();
+        layer.area = Rect {
+            x: -origin.0 / scale,
+            y: -origin.1 / scale,
+            width: width / scale,
+            height: height / scale,
+        };
+        view
+    }
+}
+
+impl Timeline {
+    /// One pixel per layout unit.
+    pub(super) fn layout_view(&self) -> View {
+        View {
+            scale: 1.0,
+            origin: (0.0, 0.0),
+            size: (self.composition.width, self.composition.height),
+            is_survey: true,
+        }
+    }
+
+    /// The layout covers the output, whose rounding to even crops up to two pixels.
+    pub(super) fn output_view(&self) -> View {
+        let (size, (width, height)) = (self.composition.render_size(), self.canvas());
+        let scale = (f64::from(size.0) / width).max(f64::from(size.1) / height);
+        View {
+            scale,
+            origin: (0.0, 0.0),
+            size,
+            is_survey: false,
+        }
+    }
+
+    /// Completes the layer of a scene or of a letterboxed element.
+    pub(super) fn nest(
+        &self,
+        element: &Element,
+        mut layer: Layer,
+        at: MediaTime,
+        view: View,
+    ) -> Option<Layer> {
+        let nested = if let Some(scene) = element.scene() {
+            // A transition holds the edge frames.
+            let (first, last) = self.frames_of_element(element)?;
+            let frame = FrameIndex(at.frame_at(self.composition.frame_rate).clamp(first, last));
+            let view = view.inside(&mut layer);
+            self.finish(
+                self.stack(Some(element.index), frame, view),
+                scene.background_color,
+                view,
+            )
+        } else if element.letterbox() == Letterbox::Blur && leaves_bars(&layer) {
+            self.letterboxed(element, &mut layer, at, view)?
+        } else {
+            return Some(layer);
+        };
+        let bytes =
+            bincode::serde::encode_to_vec(&nested.scene, bincode::config::standard()).ok()?;
+        let content = Content::Scene {
+            digest: Digest(Sha256::digest(bytes).into()),
+        };
+        Some(Layer {
+            content,
+            nested: Some(Arc::new(nested)),
+            ..layer
+        })
+    }
+
+    /// The content of `outer` over its blurred copy. `outer` keeps only its placement and decoration.
+    fn letterboxed(
+        &self,
+        element: &Element,
+        outer: &mut Layer,
+        at: MediaTime,
+        view: View,
+    ) -> Option<Evaluated> {
+        let (sharp, size) = (outer.clone(), outer.size);
+        *outer = Layer {
+            decoration: sharp.decoration,
+            distortion: sharp.distortion,
+            transform: sharp.transform,
+            rest: sharp.rest,
+            detail: sharp.detail,
+            opacity: sharp.opacity,
+            blend: sharp.blend,
+            ..Layer::plain(sharp.content, size)
+        };
+        let small = View {
+            scale: LETTERBOX_SIDE / size.0.min(size.1) * view.scale / sharp.detail,
+            ..view
+        };
+        let mut blurred = self.viewed_layer(element, at, small)?;
+        blurred.area =
+            layout::content_rect(Fit::Cover, size, (sharp.area.width, sharp.area.height));
+        blurred.passes.push(Pass::Blur {
+            sigma: LETTERBOX_SIGMA,
+        });
+        blurred.camera = Camera::STILL;
+        let view = view.inside(outer);
+        let stack = [blurred, sharp].map(|layer| {
+            let (transform, blend) = (view.transform(), Blend::NONE);
+            let layer = Layer {
+                decoration: None,
+                distortion: None,
+                transform,
+                rest: None,
+                opacity: 1.0,
+                blend,
+                ..layer
+            };
+            Placed::of(layer, Some(element.index))
+        });
+        // An opaque background lets the renderer work in YUV.
+        let is_jpeg = self
+            .source_of(element.index)
+            .is_some_and(|(_, info)| info.container == "jpeg");
+        let is_opaque = is_jpeg
+            && stack
+                .iter()
+                .flat_map(|placed| placed.node.layers())
+                .flat_map(|layer| &layer.passes)
+                .all(Pass::preserves_opacity);
+        Some(self.finish(
+            stack.into(),
+            if is_opaque {
+                Rgba::BLACK
+            } else {
+                Rgba::NOTHING
+            },
+            view,
+        ))
+    }
+}
+
+fn leaves_bars(layer: &Layer) -> bool {
+    layer.area.x.max(layer.area.y) > 0.01
+}

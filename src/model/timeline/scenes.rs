@@ -1,0 +1,111 @@
+//! What a scene element means for its elements: their canvas, their end and their volume.
+
+use std::cmp::Reverse;
+
+use super::layout::{self, Natural};
+use super::{Timeline, keyframes};
+use crate::composition::time::MediaTime;
+use crate::composition::{Element, Warning};
+
+impl Timeline {
+    /// The box of the element's scene, or the canvas. An animated box counts with its final size.
+    pub(super) fn canvas_of(&self, element: &Element) -> (f64, f64) {
+        self.canvas_at(element, None)
+    }
+
+    /// The same at one time.
+    pub(super) fn canvas_at(&self, element: &Element, at: Option<MediaTime>) -> (f64, f64) {
+        let parent = self.composition.parent(element);
+        parent
+            .and_then(|scene| self.scene_box(scene, at))
+            .unwrap_or(self.canvas())
+    }
+
+    pub(super) fn scene_box(&self, scene: &Element, at: Option<MediaTime>) -> Option<(f64, f64)> {
+        let canvas = self.canvas_at(scene, at);
+        let visual = keyframes::sized(scene, at, canvas)?;
+        Some(layout::box_size(
+            &visual,
+            canvas,
+            Natural::Picture(canvas.0, canvas.1),
+        ))
+    }
+
+    /// When the element's scenes cut it off, if it is in any.
+    pub(super) fn scene_end(&self, element: &Element) -> Option<MediaTime> {
+        let scenes = self.composition.ancestors(element);
+        scenes.filter_map(|scene| Some(self.span(scene)?.1)).min()
+    }
+
+    /// When its scenes or the requested duration of the output cut the element off.
+    pub(super) fn cut_end(&self, element: &Element) -> Option<MediaTime> {
+        self.scene_end(element)
+            .into_iter()
+            .chain(self.composition.duration)
+            .min()
+    }
+
+    /// The last frame of the composition that can show the element.
+    pub(super) fn last_frame(&self, element: &Element) -> u64 {
+        let end = self.scene_end(element).map(|end| self.frame_from(end));
+        end.map_or(self.last, |end| end.saturating_sub(1).min(self.last))
+    }
+
+    /// A warning if a backdrop filter has nothing below it while one of its scenes is isolated: a redaction would fail.
+    pub(super) fn isolated_backdrop(&self, element: &Element) -> Option<Warning> {
+        let composition = &self.composition;
+        let order = |element: &Element| {
+            Some((
+                element.visual()?.z_index,
+                Reverse(composition.depth(element.index)),
+            ))
+        };
+        let mut inner = Some(element).filter(|element| element.has_backdrop())?;
+        for outer in composition.ancestors(element) {
+            let scene = outer.scene()?;
+            let is_below = |other: &Element| {
+                other.is_visible()
+                    && !other.has_backdrop()
+                    && order(other).is_some()
+                    && order(other) < order(inner)
+            };
+            if scene.background_color.a > 0 || composition.children(Some(outer.index)).any(is_below)
+            {
+                return None;
+            }
+            if !scene.is_plain
+                || self
+                    .passages
+                    .iter()
+                    .any(|passage| passage.touches(outer.index))
+            {
+                let when = if scene.is_plain {
+                    "during its transitions"
+                } else {
+                    "because it is not plain"
+                };
+                let message = format!(
+                    "the backdrop filter does not reach what is below {}, which is isolated {when}; move that into the \
+                     scene, or the shape out of it",
+                    outer.path()
+                );
+                return Some(Warning::new(
+                    element.path(),
+                    "field_without_effect",
+                    message,
+                ));
+            }
+            inner = outer;
+        }
+        None
+    }
+
+    /// The element's amplitude factor, with the volume of its scenes.
+    pub(super) fn gain(&self, element: &Element) -> f64 {
+        let scenes = self
+            .composition
+            .ancestors(element)
+            .filter_map(Element::scene);
+        scenes.fold(element.gain(), |gain, scene| gain * scene.volume)
+    }
+}

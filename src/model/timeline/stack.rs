@@ -1,0 +1,179 @@
+//! The elements of one frame, back to front.
+
+use std::cmp::Reverse;
+
+use framelane_types::FrameIndex;
+
+use super::layout;
+use super::nesting::View;
+use super::{Timeline, evaluate};
+use crate::composition::time::MediaTime;
+use crate::composition::{Element, Fill, Fit, Rgba};
+use crate::scene::{Content, Evaluated, Graphic, Layer, Node, Scene};
+
+/// Something on the canvas, and whose it is.
+pub(super) struct Placed {
+    /// By which it lies among others: of equal `z_index` the earlier element lies on top, so it is drawn later.
+    pub(super) order: (i32, Reverse<usize>),
+    /// The element of each of its layers.
+    pub(super) elements: Vec<Option<usize>>,
+    pub(super) node: Node,
+}
+
+impl Placed {
+    /// The lowest layer.
+    pub(super) fn of(layer: Layer, element: Option<usize>) -> Self {
+        Self {
+            order: (i32::MIN, Reverse(usize::MAX)),
+            elements: vec![element],
+            node: Node::Layer(layer),
+        }
+    }
+}
+
+impl Timeline {
+    /// What is drawn in output frame `frame`. Layers that cannot touch a pixel (invisible,
+    /// empty or wholly off the canvas) are left out.
+    pub fn evaluate(&self, frame: FrameIndex) -> Evaluated {
+        self.evaluate_frame(
+            FrameIndex(frame.0.saturating_add(self.first)),
+            self.output_view(),
+        )
+    }
+
+    /// The same for a frame of the composition, of which a still image is one.
+    pub(super) fn evaluate_frame(&self, frame: FrameIndex, view: View) -> Evaluated {
+        let at = MediaTime::of_frame(frame, self.composition.frame_rate);
+        let gradient = self.composition.background_gradient.clone();
+        let gradient = gradient.map(|gradient| filled(Fill::Gradient(gradient), self.canvas()));
+        let backgrounds = gradient.into_iter().chain(self.background_image(at));
+        let backgrounds = backgrounds.map(|layer| Placed::of(view.of_background(layer), None));
+        self.finish(
+            backgrounds.chain(self.stack(None, frame, view)).collect(),
+            self.composition.background(),
+            view,
+        )
+    }
+
+    /// The scene that shows `stack` over `background`.
+    pub(super) fn finish(
+        &self,
+        mut stack: Vec<Placed>,
+        mut background: Rgba,
+        view: View,
+    ) -> Evaluated {
+        let opaque_background = |(position, placed): (usize, &Placed)| {
+            let scene = self
+                .composition
+                .elements
+                .get((*placed.elements.first()?)?)?
+                .scene()?;
+            let is_background =
+                matches!(&placed.node, Node::Layer(layer) if layer.content == Content::Shape);
+            (is_background && scene.background_color.a == u8::MAX)
+                .then_some((position, scene.background_color))
+        };
+        // The opaque background of a plain scene becomes the canvas's.
+        let topmost = stack.iter().enumerate().rev().find_map(opaque_background);
+        if let Some((position, color)) = topmost.filter(|_| !view.is_survey) {
+            stack.drain(..=position);
+            background = color;
+        }
+        let (elements, mut nodes): (Vec<_>, Vec<_>) = stack
+            .into_iter()
+            .map(|placed| (placed.elements, placed.node))
+            .unzip();
+        super::seams::close(&mut nodes, view.pixels());
+        Evaluated {
+            scene: Scene {
+                width: view.size.0,
+                height: view.size.1,
+                background,
+                nodes,
+            },
+            elements: elements.concat(),
+        }
+    }
+
+    /// The elements of the scene with this index, or of the top level.
+    pub(super) fn stack(
+        &self,
+        parent: Option<usize>,
+        frame: FrameIndex,
+        view: View,
+    ) -> Vec<Placed> {
+        let at = MediaTime::of_frame(frame, self.composition.frame_rate);
+        let passages: Vec<_> = self.passages_at(frame).collect();
+        let mut stack = Vec::new();
+        for element in self.composition.children(parent) {
+            let Some((visual, at)) = element
+                .visual()
+                .and_then(|visual| Some((visual, self.drawn_at(element, at)?)))
+            else {
+                continue;
+            };
+            if !passages
+                .iter()
+                .any(|passage| passage.touches(element.index))
+            {
+                let order = (
+                    visual.z_index,
+                    Reverse(self.composition.depth(element.index)),
+                );
+                let parts = self.parts(element, (frame, at), view).into_iter();
+                stack.extend(parts.map(|placed| Placed { order, ..placed }));
+            }
+        }
+        let own = passages
+            .into_iter()
+            .filter(|passage| self.list_of(passage) == parent);
+        stack.extend(own.filter_map(|passage| self.change(passage, frame, view)));
+        stack.sort_by_key(|placed| placed.order);
+        stack
+    }
+
+    /// The nodes of an element that is in no transition.
+    fn parts(
+        &self,
+        element: &Element,
+        (frame, at): (FrameIndex, MediaTime),
+        view: View,
+    ) -> Vec<Placed> {
+        let own = |layer| Placed::of(layer, Some(element.index));
+        let Some(scene) = element.scene().filter(|scene| scene.is_plain) else {
+            let layer = self.layer(element, at, view);
+            let mask = layer
+                .as_ref()
+                .and_then(|layer| super::graphics::backdrop_mask(element, layer));
+            return mask.into_iter().chain(layer).map(own).collect();
+        };
+        let background = (scene.background_color.a > 0).then(|| {
+            view.of_background(filled(
+                Fill::Solid(scene.background_color),
+                self.canvas_at(element, Some(at)),
+            ))
+        });
+        background
+            .map(own)
+            .into_iter()
+            .chain(self.stack(Some(element.index), frame, view))
+            .collect()
+    }
+
+    fn background_image(&self, at: MediaTime) -> Option<Layer> {
+        let source = self.sources.get(self.background?)?;
+        let video = source.info.video.as_ref()?;
+        let natural = (f64::from(video.width), f64::from(video.height));
+        Some(Layer {
+            area: layout::content_rect(Fit::Cover, self.canvas(), natural),
+            ..Layer::plain(evaluate::picture(source, at)?, self.canvas())
+        })
+    }
+}
+
+fn filled(fill: Fill, size: (f64, f64)) -> Layer {
+    Layer {
+        graphic: Some(Box::new(Graphic::rectangle(fill))),
+        ..Layer::plain(Content::Shape, size)
+    }
+}

@@ -1,0 +1,131 @@
+//! Nested scenes, letterboxes and waveforms, which only a worker draws.
+
+use std::path::Path;
+
+use anyhow::Result;
+use image::RgbImage;
+use serde_json::{Value, json};
+
+use crate::support::clips::ffmpeg;
+use crate::support::server::{node, shared_turn};
+
+const SIZE: (u32, u32) = (160, 90);
+
+fn canvas(elements: &Value) -> Value {
+    json!({"width": SIZE.0, "height": SIZE.1, "frame_rate": 10, "encoding": {"crf": 1}, "elements": elements})
+}
+
+fn frames(file: &Path) -> Vec<RgbImage> {
+    let raw = file.with_extension("rgb");
+    ffmpeg(
+        &[
+            "-i",
+            &file.to_string_lossy(),
+            "-f",
+            "rawvideo",
+            "-pix_fmt",
+            "rgb24",
+        ],
+        &[],
+        &raw,
+    );
+    let bytes = std::fs::read(raw).unwrap_or_default();
+    let frames = bytes.chunks(3 * (SIZE.0 * SIZE.1) as usize);
+    frames
+        .filter_map(|frame| RgbImage::from_raw(SIZE.0, SIZE.1, frame.to_vec()))
+        .collect()
+}
+
+#[track_caller]
+fn assert_color(frame: &RgbImage, at: (u32, u32), color: [u8; 3]) {
+    let found = frame[at].0;
+    assert!(
+        found.iter().zip(color).all(|(a, b)| a.abs_diff(b) <= 6),
+        "{at:?} is {found:?}, not {color:?}"
+    );
+}
+
+#[tokio::test]
+async fn scenes_and_letterboxes_are_drawn_as_one_layer_on_both_backends() -> Result<()> {
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    let tags = ["-colorspace", "smpte170m"];
+    ffmpeg(
+        &[
+            &["-f", "lavfi", "-i", "color=red:s=46x90:r=10:d=1"][..],
+            &tags,
+        ]
+        .concat(),
+        &[],
+        &bench.file("red.mp4"),
+    );
+    let origin = bench.origin().await?;
+    let square = |color, side| json!({"type": "shape", "shape": "rectangle", "fill": color, "width": side, "height": side, "duration": "end"});
+    let mut body = canvas(&json!([
+        {"type": "scene", "elements": [{"type": "video", "source_url": origin.url("red.mp4"), "fit": "contain", "letterbox": "blur"}]},
+        {"type": "scene", "duration": 1, "background_color": "blue", "elements": [
+            {"type": "scene", "duration": "end", "width": 40, "height": 40, "opacity": 50, "elements": [square("lime", 20), square("red", 80)]},
+        ]},
+    ]));
+    body["transitions"] = json!([{"type": "push_left", "duration": 0.4}]);
+    for backend in ["cpu", "gpu"] {
+        let node = node()
+            .slots(1)
+            .with("RENDER__BACKEND", &backend)
+            .start()
+            .await?;
+        let frames = frames(&bench.rendered(&node.api()?, &body).await?.file);
+        assert_eq!(frames.len(), 20);
+        assert_color(&frames[0], (4, 45), [255, 0, 0]);
+        assert_color(&frames[10], (76, 4), [255, 0, 0]);
+        assert_color(&frames[10], (84, 4), [0, 0, 255]);
+        // Red does not show through the lime square, and the scene clips it.
+        assert_color(&frames[15], (80, 45), [0, 128, 127]);
+        assert_color(&frames[15], (65, 45), [128, 0, 127]);
+        assert_color(&frames[15], (54, 45), [0, 0, 255]);
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_tone_raises_its_bar_in_the_same_frames_of_any_segmentation() -> Result<()> {
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    let signal = "aevalsrc='0.5*sin(2000*PI*t)*between(t,3,5)+0.2*(random(0)-0.5)*gt(t,7)':d=15";
+    ffmpeg(&["-f", "lavfi", "-i", signal], &[], &bench.file("a.m4a"));
+    let (origin, node) = (bench.origin().await?, node().slots(1).start().await?);
+    let api = node.api()?;
+    let body = canvas(&json!([
+        {"type": "waveform", "audio_source": "a", "bars": 16, "width": "100%", "height": "100%"},
+        {"type": "audio", "id": "a", "source_url": origin.url("a.m4a"), "in_point": 1},
+    ]));
+    let frames = frames(&bench.rendered(&api, &body).await?.file);
+    let raised = |frame: usize| {
+        (0..16)
+            .filter(|bar| frames[frame][(10 * bar + 5, 70)][0] > 128)
+            .collect::<Vec<_>>()
+    };
+    // 16 × log(1000 / 60) / log(12000 / 60) is 8.5.
+    assert_eq!(
+        [19, 20, 39, 40].map(raised),
+        [vec![], vec![8], vec![8], vec![]]
+    );
+
+    let client = reqwest::Client::builder().no_proxy().build()?;
+    let mut digests = Vec::new();
+    for at in [json!([5.0, 9.0, 11.5]), json!([11.5])] {
+        let mut body = body.clone();
+        body["at"] = at;
+        let request = client
+            .post(format!("{}/v1/preview", api.edge()))
+            .header("accept", "application/json")
+            .json(&body);
+        let preview: Value = request.send().await?.json().await?;
+        digests.extend(chaos::api::list(&preview["frame_digests"]).to_vec());
+    }
+    assert!(
+        digests[2] == digests[3] && digests[1] != digests[2],
+        "{digests:?}"
+    );
+    Ok(())
+}
