@@ -13,10 +13,17 @@ export interface Element {
   source_url?: string;
   visible?: boolean | null;
   time?: number | { after?: string | null; with?: string | null; offset?: number | null } | null;
-  duration?: number | "end" | { of: string; factor?: number | null } | null;
+  duration?: number | "end" | { of?: string; until?: string; factor?: number | null; offset?: number | null } | null;
+  elements?: Element[] | null;
+  audio_source?: string;
   in_point?: number | null;
   out_point?: number | null;
   speed?: number | null;
+}
+
+/** The elements with those of their scenes. */
+export function flattened(elements?: Element[] | null): Element[] {
+  return (elements ?? []).flatMap((element) => [element, ...flattened(element.elements)]);
 }
 
 export function asCurl(text: string, needsKey: boolean): string {

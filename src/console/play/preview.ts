@@ -3,7 +3,7 @@ import type { Diagnostic } from "@codemirror/lint";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { type ApiError, type Problem, asApiError, request } from "../shared/api";
 import { sleep } from "../shared/hooks";
-import type { Composition } from "./composition";
+import { type Composition, flattened } from "./composition";
 import type { Lengths } from "./timing";
 import { type Violation, locate, syntaxError } from "./diagnostics";
 
@@ -121,10 +121,10 @@ export function useLengths(composition?: Composition): Lengths {
   const [lengths, setLengths] = useState<Lengths>({});
   useLatest(
     async () => {
-      const clips = composition?.elements?.filter(
+      const clips = flattened(composition?.elements).filter(
         (clip) => ["video", "audio"].includes(clip.type) && !clip.duration && !clip.out_point,
       );
-      for (const source_url of new Set(clips?.map((clip) => clip.source_url))) {
+      for (const source_url of new Set(clips.map((clip) => clip.source_url))) {
         if (!source_url || source_url in lengths) continue;
         const { report } = await request<{ report: { duration: number | null } | null }>("POST", "v1/probe", {
           source_url,
