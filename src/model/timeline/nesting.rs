@@ -25,6 +25,8 @@ const LETTERBOX_SIGMA: f64 = 5.0;
 pub(super) struct View {
     /// Pixels per layout unit.
     pub(super) scale: f64,
+    /// The same along each axis. One is smaller if `render_scale` gave a size that had to be rounded.
+    scales: (f64, f64),
     /// The pixel position of the layout's origin.
     origin: (f64, f64),
     pub(super) size: (u32, u32),
@@ -39,8 +41,8 @@ impl View {
 
     pub(super) fn transform(self) -> Homography {
         Homography {
-            a: self.scale,
-            d: self.scale,
+            a: self.scales.0,
+            d: self.scales.1,
             e: self.origin.0,
             f: self.origin.1,
             ..Homography::IDENTITY
@@ -52,8 +54,8 @@ impl View {
         Rect {
             x,
             y,
-            width: rect.width * self.scale,
-            height: rect.height * self.scale,
+            width: rect.width * self.scales.0,
+            height: rect.height * self.scales.1,
         }
     }
 
@@ -108,6 +110,7 @@ impl View {
         let even = |length: f64| 2 * (length / 2.0 - 1e-9).ceil().max(1.0) as u32;
         let view = Self {
             scale,
+            scales: (scale, scale),
             origin,
             size: (even(extent.0), even(extent.1)),
             ..self
@@ -128,18 +131,19 @@ impl Timeline {
     pub(super) fn layout_view(&self) -> View {
         View {
             scale: 1.0,
+            scales: (1.0, 1.0),
             origin: (0.0, 0.0),
             size: (self.composition.width, self.composition.height),
             is_survey: true,
         }
     }
 
-    /// The layout covers the output, whose rounding to even crops up to two pixels.
     pub(super) fn output_view(&self) -> View {
         let (size, (width, height)) = (self.composition.render_size(), self.canvas());
-        let scale = (f64::from(size.0) / width).max(f64::from(size.1) / height);
+        let scales = (f64::from(size.0) / width, f64::from(size.1) / height);
         View {
-            scale,
+            scale: scales.0.max(scales.1),
+            scales,
             origin: (0.0, 0.0),
             size,
             is_survey: false,
