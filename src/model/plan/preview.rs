@@ -1,24 +1,12 @@
 //! Which sources a preview can do without. They are neither fetched nor probed: a placeholder keeps their elements on the
 //! timeline, so that transitions and the output's duration stay as they are.
 
-use framelane_types::{Digest, FrameIndex};
-use serde::{Deserialize, Serialize};
+use framelane_types::FrameIndex;
 
 use crate::composition::time::MediaTime;
-use crate::composition::{Clip, Composition, Element, ElementKind, SourceKind, SourceUse};
-use crate::timeline::{AudioInfo, FrameTable, MediaInfo, Source, VideoInfo, YuvColor};
-
-/// Stands in for a source that none of a preview's frames shows.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Placeholder {
-    /// Index in [`Composition::source_urls`].
-    pub index: usize,
-    /// What the composition takes the source for.
-    pub kind: SourceKind,
-    /// The elements that use it.
-    pub elements: Vec<usize>,
-    seconds: f64,
-}
+use crate::composition::{Clip, Composition, Element, ElementKind};
+pub use crate::timeline::placeholder::Placeholder;
+use crate::timeline::placeholder::{is_used_by, requested_seconds};
 
 /// The placeholders for a preview at `times`, in order. `length` gives a source's duration in seconds, if that is known
 /// without reading it.
@@ -90,17 +78,6 @@ pub fn placeholders(
     .collect()
 }
 
-fn is_used_by(used: &SourceUse, element: &Element) -> bool {
-    let lut = element.table_url().map(|url| (url, SourceKind::Table));
-    let captions = element
-        .captions_url()
-        .map(|url| (url, SourceKind::Captions));
-    [element.kind.source(), lut, captions]
-        .into_iter()
-        .flatten()
-        .any(|(url, kind)| used.is_of(url, kind))
-}
-
 /// The earliest and the latest time at which the element can end, if its source is at most `length` seconds long.
 fn end_bounds(element: &Element, length: Option<f64>) -> (f64, f64) {
     let start = element.common().time.as_f64();
@@ -122,114 +99,6 @@ fn end_bounds(element: &Element, length: Option<f64>) -> (f64, f64) {
     match clip.out_point.map(|out_point| trimmed(out_point.as_f64())) {
         Some(end) => (end, held(end)),
         None => (start, length.map_or(end, |length| held(trimmed(length)))),
-    }
-}
-
-/// How far into its source a clip reads, as far as the request tells.
-fn requested_seconds(element: &Element) -> Option<f64> {
-    let clip = element.clip()?;
-    let common = element.common();
-    // A relative duration may turn out to be any.
-    let unknown = if common.relative_duration.is_some() {
-        1e6
-    } else {
-        1.0
-    };
-    let speed = if element.has_speed_ramp() {
-        16.0
-    } else {
-        clip.speed
-    };
-    let played = common.duration.map_or(unknown, MediaTime::as_f64) * speed;
-    Some(
-        clip.out_point
-            .map_or(clip.in_point.as_f64() + played, MediaTime::as_f64),
-    )
-}
-
-impl Placeholder {
-    /// One for every source, each as long as its clips ask for.
-    pub(crate) fn for_all(composition: &Composition) -> Vec<Self> {
-        let of_use = |(index, used): (usize, SourceUse)| {
-            let users = || {
-                composition
-                    .elements
-                    .iter()
-                    .filter(|element| is_used_by(&used, element))
-            };
-            Self {
-                index,
-                kind: used.kind,
-                elements: users().map(|element| element.index).collect(),
-                seconds: users().filter_map(requested_seconds).fold(1.0, f64::max),
-            }
-        };
-        composition
-            .source_urls()
-            .into_iter()
-            .enumerate()
-            .map(of_use)
-            .collect()
-    }
-
-    /// A source that satisfies its elements; `None` for a font. Clears their `audio_track`, which it cannot satisfy.
-    pub fn stand_in(&self, composition: &mut Composition) -> Option<Source> {
-        for element in composition
-            .elements
-            .iter_mut()
-            .filter(|element| self.elements.contains(&element.index))
-        {
-            match &mut element.kind {
-                ElementKind::Video(video) => video.clip.audio_track = None,
-                ElementKind::Audio(audio) => audio.clip.audio_track = None,
-                _ => {}
-            }
-        }
-        let info = match self.kind {
-            SourceKind::Font => return None,
-            SourceKind::Table => MediaInfo::of_table(),
-            SourceKind::Captions => MediaInfo::of_captions(Vec::new()),
-            SourceKind::Image => self.media("png"),
-            SourceKind::Video | SourceKind::Audio => self.media("mp4"),
-        };
-        Some(Source {
-            digest: Digest([0; 32]),
-            info,
-        })
-    }
-
-    fn media(&self, container: &str) -> MediaInfo {
-        #[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]
-        let end = (self.seconds * 1e9).round() as i64;
-        let video = VideoInfo {
-            track: 0,
-            codec: String::new(),
-            width: 2,
-            height: 2,
-            coded_width: 2,
-            coded_height: 2,
-            rotation: 0,
-            mirrored: false,
-            plain: false,
-            color: YuvColor::OUTPUT,
-            frames: FrameTable::from_nanos(&[0], end),
-        };
-        let audio = AudioInfo {
-            track: 1,
-            codec: String::new(),
-            sample_rate: 48_000,
-            channels: 2,
-            start: 0,
-            end,
-            language: None,
-            is_default: true,
-        };
-        MediaInfo {
-            container: container.to_owned(),
-            video: Some(video),
-            sounds: vec![audio],
-            ..MediaInfo::of_table()
-        }
     }
 }
 

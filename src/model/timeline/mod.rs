@@ -20,6 +20,7 @@ mod mix;
 mod motions;
 mod nesting;
 mod paging;
+pub(crate) mod placeholder;
 mod presets;
 mod ramp;
 mod relative;

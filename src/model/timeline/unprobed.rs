@@ -1,13 +1,13 @@
 //! The layout warnings of a request whose sources are not probed yet. It is resolved with stand-ins, and whatever
 //! depends on those is left to the render.
 
+use super::placeholder::Placeholder;
 use super::slips::Known;
 use super::{TextMeasure, Timeline, text_fit};
 use crate::composition::time::MediaTime;
 use crate::composition::{
     Composition, Element, ElementKind, Fit, Limits, Size, Text, TextFit, TextStyle, Warning,
 };
-use crate::plan::Placeholder;
 
 /// Bytes of text that are shaped. Further text is checked by the render.
 const SHAPING_BUDGET: usize = 4096;
