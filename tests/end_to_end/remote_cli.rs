@@ -89,7 +89,7 @@ async fn errors_list_every_violation() -> Result<()> {
     let turn = shared_turn().await?;
     let node = node().start().await?;
     let server = node.api()?.edge().to_owned();
-    let composition = json!({"elements": [{"type": "video", "source_url": "absent.mp4", "speed": 9, "opacity": -1}]});
+    let composition = json!({"elements": [{"type": "video", "source_url": "absent.mp4", "speed": 99, "opacity": -1}]});
     let error = failure(render(&server, &composition, &turn.bench.file("out.mp4"))?).await?;
     for field in ["source_url", "speed", "opacity"] {
         ensure!(

@@ -67,6 +67,17 @@ test("the timeline resolves relative times", async ({ page }) => {
   await corner(page).toBe("0011");
 });
 
+test("scenes are timed, and a warning of the preview has its message", async ({ page, server }) => {
+  await page.goto(server.playground);
+  const scene = (duration) => ({
+    type: "scene",
+    elements: [{ type: "text", text: "Hi", duration, font_family: "Absent" }],
+  });
+  await replace(page, { elements: [scene(2), scene(3)] });
+  await expect(page.getByRole("log")).toContainText("font family `Absent` is not installed");
+  await expect(page.getByRole("slider")).toHaveAttribute("max", "5");
+});
+
 test("a dropped file is uploaded, scrubbed, rendered and played", async ({ page }, testInfo) => {
   const clip = testInfo.outputPath("clip.mp4");
   execSync(`ffmpeg -v error -filter_complex 'color=red:64x36:d=2[a];color=blue:64x36:d=1[b];[a][b]concat' '${clip}'`);

@@ -69,7 +69,7 @@ fn video_frames(timeline: &Timeline, frame: u64) -> Vec<u64> {
 fn scenes_follow_each_other_and_last_as_long_as_their_elements() {
     let body = json!({"elements": [
         scene(json!({"id": "a"}), &[media("audio", json!({"id": "voice", "time": 0.5})), block(json!({"id": "bar"}))]),
-        scene(json!({"visible": false, "duration": 9}), &[media("video", json!({}))]),
+        scene(json!({"visible": false, "duration": 9}), &[media("video", json!({"id": "off"})), block(json!({"time": {"after": "off"}}))]),
         scene(json!({"id": "b", "duration": 3}), &[
             block(json!({"id": "late", "time": {"after": "voice", "offset": 1}})),
             scene(json!({"id": "inner", "time": 1}), &[block(json!({"id": "half", "duration": {"of": "voice", "factor": 0.5, "offset": 0.25}}))]),

@@ -10,7 +10,7 @@ const SHUTTER: f64 = 1.0 / 30.0;
 /// One moment of a push, slide or whip. B replaces A where it has arrived.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Shift {
-    /// The offset of A in pixels. It is even, so that chroma planes move by whole samples.
+    /// The offset of A in pixels. It is even if the size is, so that chroma planes move by whole samples.
     pub from: [i32; 2],
     /// The offset of B.
     pub to: [i32; 2],
@@ -21,8 +21,8 @@ pub struct Shift {
 #[expect(clippy::cast_possible_truncation, reason = "at most the canvas's size")]
 fn at(moment: &Moment, [x, y]: [i32; 2], progress: f64) -> Shift {
     let length = moment.size()[usize::from(x == 0)].round();
-    let moved = (2.0 * (length * progress / 2.0).round()).min(length) as i32;
-    let left = length as i32 - moved;
+    let left = (2.0 * (length * (1.0 - progress) / 2.0).round()).min(length) as i32;
+    let moved = length as i32 - left;
     Shift {
         from: [x * moved, y * moved],
         to: [-x * left, -y * left],

@@ -62,6 +62,15 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
             ElementKind::Shape(shape) => of_shape(shape, fields),
             _ => {}
         }
+        // Nothing in an invisible scene is probed, so its times could not be resolved.
+        if is_hidden {
+            let common = element.common_mut();
+            common.relative_time = None;
+            common.relative_duration = common
+                .relative_duration
+                .take()
+                .map(|_| RelativeDuration::End);
+        }
     }
 }
 

@@ -106,6 +106,7 @@ impl<'a> References<'a, '_> {
     fn find_timed(&mut self, id: &str, path: &str) {
         let needs_probe = |element: &Element| {
             element.captions_url().is_some()
+                || element.common().parent.is_some()
                 || element.scene().is_some() && element.common().duration.is_none()
                 || element.clip().is_some_and(|clip| clip.out_point.is_none())
         };
