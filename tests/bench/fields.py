@@ -51,7 +51,7 @@ def cases(capabilities: Json) -> Iterator[tuple[str, Json]]:
     }
     for name, field in fields.items():
         yield name, canvas(video(**field), duration=HISTORY_SECONDS.get(name, SECONDS), background_color="#806040")
-    for name in names("transitions"):
+    for name in sorted(set(names("transitions")) - {"cut"}):
         clips = video(id="a", duration=SECONDS), video("1080b.mp4", id="b", time=0.01)
         transition = {"type": name, "duration": SECONDS, "from_id": "a", "to_id": "b"}
         yield f"transition:{name}", canvas(*clips, duration=SECONDS, transitions=[transition])

@@ -7,6 +7,7 @@ from rows import Json, canvas, text
 from server import serve
 
 BOUND = 2
+DRAFT_BOUND = 0.4
 SQUARE = "M0 0H100V100H0Z"
 CIRCLE = "M50 5A45 45 0 0 1 50 95A45 45 0 0 1 50 5Z"
 
@@ -33,12 +34,14 @@ def element(index: int) -> Json:
 
 
 def measure(binary: Path, media: Path) -> bool:
-    """Returns whether the ratio is within its bound."""
+    """Returns whether the ratios are within their bounds."""
     sources.copy_originals(media)
     composition = canvas(*map(element, range(50)), background_gradient="linear-gradient(135deg, #1e1b4b, #0f172a)")
     with serve(binary, media) as server:
         run = server.render(composition, media / "graphics.mp4")
+        draft = server.render({**composition, "render_scale": 0.5}, media / "graphics-draft.mp4")
     composite, encode = run.stages["composite"], run.stages["encode"]
     print("| Composition | Wall | Compositing CPU | Encoding CPU | Ratio |\n| --- |" + " --: |" * 4)
     print(f"| 50 shapes and texts | {run.wall:.2f} | {composite:.2f} | {encode:.2f} | **{composite / encode:.2f}** |")
-    return composite <= BOUND * encode
+    print(f"\nAt render_scale 0.5: {draft.cpu / run.cpu:.2f} × the CPU time")
+    return composite <= BOUND * encode and draft.cpu <= DRAFT_BOUND * run.cpu

@@ -216,6 +216,7 @@ ROWS = [
 
 # Our transitions and their names in ffmpeg's xfade.
 XFADE = {
+    "push_left": "slideleft",
     "wipe_left": "wipeleft",
     "dip_to_black": "fadeblack",
     "circle_open": "circleopen",
@@ -246,6 +247,20 @@ def xfade(ours: str, theirs: str) -> Row:
 # Not in the table; run by name.
 EXTRA_ROWS = [
     *(xfade(ours, theirs) for ours, theirs in XFADE.items()),
+    Row(
+        "audiogram",
+        "Spectrum over a still, against showfreqs",
+        canvas(
+            {"type": "waveform", "audio_source": "a", "width": 1536, "height": 270, "duration": 5},
+            {"type": "audio", "id": "a", "source_url": "1080.mp4"},
+            photo(),
+        ),
+        "-vn -i 1080.mp4 -framerate 30 -i photo.jpg",
+        f"[1:v]{scale(1920, 1080)}:out_color_matrix=bt709:out_range=tv,format=yuv420p,loop=149:1[still];"
+        "[0:a]aformat=cl=mono,showfreqs=s=1536x270:r=30:fscale=log:colors=white[bars];[still][bars]overlay=192:404",
+        has_video=False,
+        is_same=False,
+    ),
     Row(
         "rotated4k",
         "4K source rotated by 5°",

@@ -24,7 +24,11 @@ const composition: components["schemas"]["Composition"] = {
   height: 360,
   elements: [
     { type: "video", source_url: upload.source_url },
-    { type: "text", text: "Hello", text_color: "#ffcc00", duration: 2 },
+    {
+      type: "scene",
+      z_index: 1,
+      elements: [{ type: "scene", elements: [{ type: "text", text: "Hello", text_color: "#ffcc00", duration: 2 }] }],
+    },
   ],
 };
 let render = checked(await client.POST("/v1/renders", { body: composition }));

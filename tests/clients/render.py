@@ -24,9 +24,10 @@ upload = checked(create_upload.sync(client=client, body=request))
 with open("clip.mp4", "rb") as file:
     httpx.put(upload.upload_url, headers=upload.headers.to_dict(), content=file, timeout=60).raise_for_status()
 
+text = models.TextElement(type_="text", text="Hello", text_color="#ffcc00", duration=2)
 elements = [
     models.VideoElement(type_="video", source_url=upload.source_url),
-    models.TextElement(type_="text", text="Hello", text_color="#ffcc00", duration=2),
+    models.SceneElement(type_="scene", z_index=1, elements=[models.SceneElement(type_="scene", elements=[text])]),
 ]
 render = checked(create_render.sync(client=client, body=models.Composition(width=640, height=360, elements=elements)))
 while render.status in ("queued", "processing"):

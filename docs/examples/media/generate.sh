@@ -8,6 +8,7 @@ cp ../../../tests/media/bigbuckbunny.mp4 clip.mp4
 ffmpeg -ss 0.6 -i clip.mp4 -frames:v 1 -q:v 5 photo-1.jpg
 ffmpeg -ss 2.8 -i clip.mp4 -frames:v 1 -q:v 4 -vf crop=800:450:60:20 photo-2.jpg
 ffmpeg -i clip.mp4 -frames:v 1 -q:v 4 -vf crop=704:396:576:90 photo-3.jpg
+ffmpeg -ss 4.6 -i clip.mp4 -frames:v 1 -q:v 4 -vf crop=500:720:200:0 portrait.jpg
 
 # A plucked arpeggio and bass over C, G, Am, F at 120 BPM.
 bar='mod(floor(t/2),4)'
@@ -21,6 +22,12 @@ ffmpeg -f lavfi -i "aevalsrc='0.3*$(pluck "$note" 0.25)+0.3*$(pluck "$root" 1)':
 espeak-ng -m -v en-gb -s 150 --stdout 'Morning comes to the meadow. <break time="1200ms"/>
     A big rabbit wakes and stretches. <break time="1200ms"/> It is going to be a fine day.' |
     ffmpeg -i - -b:a 32k voice-over.mp3
+
+say() { espeak-ng -m -v en-gb -s 155 --stdout "$2" | ffmpeg -i - -b:a 32k "$1"; }
+say question-1.mp3 'What is the capital of Australia? <break time="1500ms"/>'
+say answer-1.mp3 'Canberra.'
+say question-2.mp3 'Which planet in our solar system has the shortest day? <break time="1500ms"/>'
+say answer-2.mp3 'Jupiter.'
 
 # A 9-point teal and orange LUT with an S-curve.
 awk 'function curve(v) { v = v < 0 ? 0 : v > 1 ? 1 : v; return 0.6 * v + 0.4 * v * v * (3 - 2 * v) }
@@ -37,4 +44,34 @@ framelane render - -o green-screen.mp4 <<'JSON'
   {"type": "text", "text": "SUBSCRIBE 🔔", "duration": 4, "font_size": 64, "font_weight": 800,
    "background": true, "background_color": "#e11d48", "x_padding": 36, "y_padding": 20, "border_radius": 28,
    "motion": [{"type": "bounce"}]}]}
+JSON
+
+framelane render - -o screen.mp4 <<'JSON'
+{"width": 1920, "height": 1080, "duration": 14, "background_color": "#eef2f7", "encoding": {"crf": 24, "speed": "slow"}, "elements": [
+  {"type": "text", "text": "Export your data", "duration": "end", "x": 640, "x_anchor": 0, "y": 250, "width": "auto",
+   "font_size": 56, "font_weight": 700, "text_color": "#0f172a"},
+  {"type": "text", "text": "Send the archive to", "duration": "end", "x": 640, "x_anchor": 0, "y": 370, "width": "auto",
+   "font_size": 28, "text_color": "#475569"},
+  {"type": "text", "text": "billing@example.com", "time": 1, "duration": "end", "x": 664, "x_anchor": 0, "y": 440,
+   "width": "auto", "font_size": 34, "text_color": "#0f172a", "animation_preset": "typewriter"},
+  {"type": "text", "text": "Start export", "duration": "end", "x": 800, "y": 570, "font_size": 32, "font_weight": 600},
+  {"type": "text", "time": 4, "duration": "end", "x": 640, "x_anchor": 0, "y": 700, "width": "auto", "text_align": "left",
+   "font_size": 28, "text_color": "#475569", "counter": {"to_value": 100, "prefix": "Exported ", "suffix": " %", "length": 8}},
+  {"type": "text", "text": "Done. Check your inbox.", "time": 12, "duration": "end", "x": 640, "x_anchor": 0, "y": 830,
+   "width": "auto", "font_size": 34, "font_weight": 600, "text_color": "#15803d", "motion": [{"type": "fade", "duration": 0.3}]},
+  {"type": "text", "text": "Overview\nProjects\nMembers\nBilling\nExport", "duration": "end", "x": 60, "x_anchor": 0, "y": 140,
+   "y_anchor": 0, "width": 260, "text_align": "left", "font_size": 30, "leading": 2.2, "text_color": "#cbd5e1"},
+  {"type": "shape", "shape": "ellipse", "duration": 5, "z_index": 2, "width": 34, "height": 34, "fill": "#0f172a66", "keyframes": {
+    "x": [{"time": 0, "value": 1500}, {"time": 0.9, "value": 1300, "easing": "ease_out"}, {"time": 3, "value": 1300},
+          {"time": 3.8, "value": 900, "easing": "ease_in_out"}],
+    "y": [{"time": 0, "value": 800}, {"time": 0.9, "value": 445, "easing": "ease_out"}, {"time": 3, "value": 445},
+          {"time": 3.8, "value": 580, "easing": "ease_in_out"}]}},
+  {"type": "shape", "shape": "rectangle", "time": 4, "duration": "end", "x": 640, "x_anchor": 0, "y": 750, "height": 16,
+   "corner_radius": 1, "fill": "#2563eb", "keyframes": {"width": [{"time": 0, "value": 0}, {"time": 8, "value": 960}]}},
+  {"type": "shape", "shape": "rectangle", "duration": "end", "x": 800, "y": 570, "width": 320, "height": 76,
+   "corner_radius": 0.35, "fill": "#2563eb"},
+  {"type": "shape", "shape": "rectangle", "duration": "end", "x": 1120, "y": 440, "width": 960, "height": 76,
+   "corner_radius": 0.35, "stroke": "#94a3b8", "stroke_width": 2},
+  {"type": "shape", "shape": "rectangle", "duration": "end", "x": 1120, "width": 1140, "height": 780, "corner_radius": 0.06},
+  {"type": "shape", "shape": "rectangle", "duration": "end", "x": 170, "width": 340, "fill": "#0f172a"}]}
 JSON
