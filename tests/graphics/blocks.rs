@@ -7,7 +7,7 @@ use super::{canvas, frame, on_all_backends, shape, with};
 fn primitive(name: &str, fields: &Value) -> Value {
     with(
         json!({"type": "shape", "shape": name, "duration": 2}),
-        &fields,
+        fields,
     )
 }
 
