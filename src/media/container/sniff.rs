@@ -130,7 +130,7 @@ fn bare_pictures(head: &[u8]) -> Option<&'static str> {
     }
 }
 
-/// Where the file goes on behind the `ID3v2` tags at `start`.
+/// The offset after the `ID3v2` tags at `start`.
 pub(super) fn behind_tags(input: &mut Input, mut start: u64) -> Result<u64, MediaError> {
     for _ in 0..MAX_TAGS {
         let &[b'I', b'D', b'3', _, _, flags, a, b, c, d] = input.available(start, 10)? else {

@@ -36,7 +36,7 @@ const JITTER: i64 = 40_000_000;
 /// At least so much, however short packets are.
 const LEAST_JITTER: i64 = 8_000_000;
 
-/// Sound that ends earlier than its packets by no more than this many nanoseconds has lost nothing that was
+/// Audio that ends earlier than its packets by no more than this many nanoseconds has lost nothing that was
 /// meant to be heard.
 const ENDING: i64 = 50_000_000;
 

@@ -219,7 +219,7 @@ fn open<'a>(
     let (rate, audible) = AudioReader::extent(file, clip.track)?;
     let decode = move |from| AudioReader::open(file, clip.track, from, stall);
     let stream: Stream<'a> = match clip.course.filter(|course| course.repeats) {
-        // It loops before it is resampled, where a seamless file has a whole number of samples.
+        // Loops before resampling: at its own rate, a seamless file has an integer sample count.
         Some(course) => {
             let first = Ratio::new(
                 i128::from(clip.source_start) * i128::from(rate),

@@ -1,6 +1,6 @@
 //! Converts audio to 48 kHz with `audioresample`, which is driven without a pipeline.
 //!
-//! A resampler takes silence for what lies beyond its input, and so rings at a file's edges. The input is therefore
+//! A resampler zero-pads its input, and so rings at a file's edges. The input is therefore
 //! extended by point reflection. Output sample positions are exact, wherever reading starts.
 
 use std::collections::VecDeque;

@@ -2,9 +2,9 @@
 
 use super::Stereo;
 
-/// Samples on each side of a joint that tell how steep the sound is there.
+/// Samples on each side of a joint over which the waveform's slope is measured.
 pub(super) const NEAR: usize = 32;
-/// Samples in which a step at a joint is worn off: 5 ms at 48 kHz.
+/// Samples over which a step at a joint decays: 5 ms at 48 kHz.
 pub(super) const WEAR: usize = 240;
 
 /// A step that is steeper than the waveform around it is added to the new piece, and decays. Audio that was cut to fit is
@@ -45,8 +45,7 @@ impl Joint {
     }
 }
 
-/// By how much `tail` ends above the begin of `head`, on one side; nothing where the sound itself is as
-/// steep near there.
+/// The step from `head` to the end of `tail` in one channel; 0 if the nearby waveform is as steep.
 fn step(tail: &[Stereo], head: &[Stereo], side: usize) -> f32 {
     let (Some(last), Some(first)) = (tail.last(), head.first()) else {
         return 0.0;
@@ -65,7 +64,7 @@ fn step(tail: &[Stereo], head: &[Stereo], side: usize) -> f32 {
     }
 }
 
-/// What is left of a step `place` samples behind it: half a wave of a cosine.
+/// The remainder of a step after `place` samples: a raised cosine.
 fn worn(place: usize) -> f32 {
     let part = |count: usize| u16::try_from(count).map_or(1.0, f64::from);
     let turn = std::f64::consts::PI * part(place) / part(WEAR);

@@ -74,13 +74,7 @@ fn latest_end(composition: &CompositionGiven, request: &Value, parent: Option<us
             if is_scene {
                 return Some(latest_end(composition, request, Some(*index)));
             }
-            let clip = element.clip().filter(|_| {
-                common
-                    .keyframes
-                    .as_ref()
-                    .is_none_or(|keys| keys.speed.is_none())
-            })?;
-            Some((clip.out_point? - clip.in_point?).as_f64() / clip.speed?)
+            element.trimmed_seconds()
         });
         let follows = is_scene && element_at(request, element.path())["time"].is_null();
         let start = if follows {

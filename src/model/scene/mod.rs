@@ -37,7 +37,7 @@ pub struct Scene {
     pub nodes: Vec<Node>,
 }
 
-/// What a frame shows, and whose it is.
+/// A frame's scene, with the element of each layer.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Evaluated {
     /// What it shows.

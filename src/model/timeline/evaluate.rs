@@ -19,7 +19,7 @@ use crate::composition::{Element, ElementKind, Fit, PictureLook, Visual};
 use crate::scene::{Camera, Content, Decoration, Layer, Rect, TextOverrides};
 
 impl Timeline {
-    /// An element at `at`. Before and after the time that it is there, it is as at the nearest frame of that.
+    /// An element's layer at `at`. Outside its span, it holds its first or last frame.
     pub(super) fn layer(&self, element: &Element, at: MediaTime, view: View) -> Option<Layer> {
         let layer = self.viewed_layer(element, at, view)?;
         // Text, shapes and shadows may reach out of their box.
@@ -272,7 +272,7 @@ impl Timeline {
     }
 }
 
-/// Where the content lies in a box of `size`. `None`: the box is empty.
+/// The content's rectangle in a box of `size`. `None`: the box is empty.
 fn content_area(element: &Element, size: (f64, f64), natural: Natural) -> Option<Rect> {
     let Natural::Picture(width, height) = natural else {
         return Some(layout::content_rect(Fit::Fill, size, size));

@@ -164,7 +164,7 @@ impl Timeline {
         })
     }
 
-    /// Whether `after` goes on with the waveform of `before`, within `slack` samples.
+    /// Whether `after` continues the waveform of `before`, within `slack` samples.
     fn continues(&self, before: &MixClip, after: &MixClip, slack: u64) -> bool {
         let signal =
             |clip: &MixClip| Some((self.sources.get(clip.source)?.digest, clip.track, clip.gain));
@@ -182,7 +182,7 @@ impl Timeline {
             && signal(before) == signal(after)
     }
 
-    /// Like the video, the audio goes on beyond the trim points. Where the sources lack that, the crossfade takes the
+    /// Like the video, the audio uses handles beyond the trim points. Where the sources lack them, the crossfade takes the
     /// part of the transition that both have; if that is little, one fades out before the other fades in.
     fn crossfade(
         &self,

@@ -22,6 +22,24 @@ impl Timeline {
         Some((first, if last > first { last } else { end }))
     }
 
+    /// The first frame from `time` on.
+    pub(super) fn frame_from(&self, time: MediaTime) -> u64 {
+        let rate = self.composition.frame_rate;
+        time.next_frame(rate).frame_at(rate)
+    }
+
+    /// The first and the last frame of an element within the composition.
+    pub(super) fn frames_of_element(&self, element: &Element) -> Option<(u64, u64)> {
+        let (start, end) = self.frame_span(element)?;
+        let (first, last) = (
+            self.frame_from(start),
+            self.frame_from(end)
+                .checked_sub(1)?
+                .min(self.last_frame(element)),
+        );
+        (first <= last).then_some((first, last))
+    }
+
     /// `start`, or the frame just before it if that would otherwise fall into a rounding gap.
     fn gapless_start(&self, start: MediaTime) -> MediaTime {
         let rate = self.composition.frame_rate;

@@ -11,9 +11,9 @@ use crate::composition::time::MediaTime;
 use crate::composition::{Element, Fill, Fit, Rgba};
 use crate::scene::{Content, Evaluated, Graphic, Layer, Node, Scene};
 
-/// Something on the canvas, and whose it is.
+/// A node with its elements and stacking order.
 pub(super) struct Placed {
-    /// By which it lies among others: of equal `z_index` the earlier element lies on top, so it is drawn later.
+    /// Stacking order. At equal `z_index`, the earlier element is on top, so it is drawn later.
     pub(super) order: (i32, Reverse<usize>),
     /// The element of each of its layers.
     pub(super) elements: Vec<Option<usize>>,

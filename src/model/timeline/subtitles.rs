@@ -179,7 +179,7 @@ impl Defects {
     }
 }
 
-/// Blanks the lines outside Markdown code fences, if the captions start in one, as in a language model's answer.
+/// Blanks the lines outside Markdown code fences, if the captions start in one, as in a language model's response.
 fn unfenced(text: &str) -> String {
     let is_fence = |line: &str| line.trim_start().starts_with("```");
     let mut header = text

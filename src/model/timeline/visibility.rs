@@ -131,12 +131,6 @@ impl Timeline {
         MediaTime::of_frame(FrameIndex(frame), self.composition.frame_rate)
     }
 
-    /// The first frame from `time` on.
-    pub(super) fn frame_from(&self, time: MediaTime) -> u64 {
-        let rate = self.composition.frame_rate;
-        time.next_frame(rate).frame_at(rate)
-    }
-
     /// The frames around each start, end, and keyframe of position or opacity.
     fn changes(&self) -> BTreeSet<u64> {
         let moments = self.composition.elements.iter().flat_map(|other| {
@@ -158,18 +152,6 @@ impl Timeline {
         frames
             .flat_map(|frame| [frame.saturating_sub(1), frame, frame + 1])
             .collect()
-    }
-
-    /// The first and the last frame of an element within the composition.
-    pub(super) fn frames_of_element(&self, element: &Element) -> Option<(u64, u64)> {
-        let (start, end) = self.frame_span(element)?;
-        let (first, last) = (
-            self.frame_from(start),
-            self.frame_from(end)
-                .checked_sub(1)?
-                .min(self.last_frame(element)),
-        );
-        (first <= last).then_some((first, last))
     }
 
     /// The bounds of what a layer draws, in its box. `None`: nothing.

@@ -68,7 +68,7 @@ impl Page {
     }
 }
 
-/// Takes the link of a chain at `start` apart.
+/// Parses the link of a chained file at `start`.
 pub(super) fn read(input: &mut Input, start: u64) -> Result<Link, MediaError> {
     let length = input.length();
     let mut streams: BTreeMap<u32, Stream> = BTreeMap::new();

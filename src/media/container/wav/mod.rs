@@ -13,7 +13,7 @@ const FRAMES: u64 = 4096;
 /// Chunks that are looked at.
 const MAX_CHUNKS: usize = 100_000;
 
-/// Takes the file at `offset` apart.
+/// Parses the file at `offset`.
 pub(super) fn read(input: &mut Input, offset: u64) -> Result<Link, MediaError> {
     let length = input.length();
     let mut at = offset + 12;

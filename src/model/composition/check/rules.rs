@@ -368,14 +368,9 @@ fn transition_meets(
 /// When an element ends, as far as that does not depend on its source.
 fn known_end(element: &ElementGiven) -> Option<MediaTime> {
     let common = element.common();
-    let is_steady = common
-        .keyframes
-        .as_ref()
-        .is_none_or(|keys| keys.speed.is_none());
-    let trimmed = element.clip().filter(|_| is_steady).and_then(|clip| {
-        let length = (clip.out_point? - clip.in_point?).as_f64() / clip.speed?;
-        MediaTime::from_json_number(length)
-    });
+    let trimmed = element
+        .trimmed_seconds()
+        .and_then(MediaTime::from_json_number);
     let length = if element.lasts_as_asked() {
         common.duration
     } else {

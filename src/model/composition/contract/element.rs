@@ -430,6 +430,15 @@ impl ElementGiven {
         }
     }
 
+    /// Seconds that a clip plays, if its trim and a constant speed determine that.
+    pub(crate) fn trimmed_seconds(&self) -> Option<f64> {
+        let keyframes = self.common().keyframes.as_ref();
+        let clip = self
+            .clip()
+            .filter(|_| keyframes.is_none_or(|keys| keys.speed.is_none()))?;
+        Some((clip.out_point? - clip.in_point?).as_f64() / clip.speed?)
+    }
+
     pub(crate) fn look(&self) -> Option<&super::picture::PictureLookGiven> {
         match self {
             Self::Video(video) => Some(&video.look),

@@ -33,7 +33,7 @@ object! {
         gap: Length, or "\"30%\"" = DISTANCE;
         /// A CSS colour, a gradient object or a CSS gradient.
         color: Fill, or "\"#ffffff\"" = Fills;
-        /// The fraction of its height that a bar retains after 1/30 s of silence, 0 to 0.9. Bars always rise at once.
+        /// The fraction of its height that a bar retains after 1/30 s of silence, 0 to 0.9. Bars always rise immediately.
         smoothing: f64, or "0" = Number { min: 0.0, max: 0.9, above: false };
         /// Width of the `line` in pixels, up to 100.
         stroke_width: f64, or "4" = Number { min: 0.0, max: 100.0, above: true };
