@@ -281,6 +281,8 @@ pub struct Limits {
     /// Most renders that a workspace may have waiting, and most uploads, imports and probes that it
     /// may have under way.
     pub queued_per_workspace: u32,
+    /// Projects that a workspace may have.
+    pub projects_per_workspace: u32,
     /// Most renders of a workspace at once; 0: no limit.
     pub concurrent_per_workspace: u32,
     /// Requests a minute of one API key, or of all that come without one; 0: no limit.
@@ -469,6 +471,7 @@ impl Default for Limits {
             text_chars: 10_000,
             source_bytes: ByteSize::gib(5),
             queued_per_workspace: 1000,
+            projects_per_workspace: 1000,
             concurrent_per_workspace: 0,
             requests_per_minute: 0,
             burst: 0,

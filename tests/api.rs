@@ -3,6 +3,7 @@
 
 mod access;
 mod admin;
+mod batches;
 mod connections;
 mod contract;
 mod deleting;
@@ -20,6 +21,7 @@ mod log;
 mod memory_store;
 mod openapi;
 mod outage;
+mod projects;
 mod renders;
 mod reservations;
 mod retention;

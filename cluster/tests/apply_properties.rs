@@ -103,7 +103,8 @@ proptest! {
                 // Events are written only if there is a receiver.
                 let has_receiver = job.webhook_url.is_some()
                     || before.endpoints.values().any(|endpoint| endpoint.disabled.is_none());
-                let is_event = job.is_render() && job.status != now.status && has_receiver;
+                let is_event = job.is_render() && job.status != now.status && has_receiver
+                    && after.sends_events(*id);
                 let is_announced = after.deliveries.values().any(|delivery| {
                     delivery.event.subject == Subject::Job(*id)
                         && delivery.event.kind == EventKind::of_status(now.status)

@@ -67,10 +67,27 @@ fn write(path: &PathBuf, level: Level) {
             is_typical = queued.any(|deletion| match deletion {
                 Deletion::Render { .. } => kept.len() < 4,
                 Deletion::Asset { source, .. } => kept.len() >= 4 && source.is_some(),
+                Deletion::Batch { .. } => false,
             });
         }
         if level == Level(9) {
             is_typical = !state.secrets.is_empty();
+        }
+        if level == Level(10) {
+            let library = &state.library;
+            let has_deletion = state
+                .deletions
+                .queued
+                .values()
+                .any(|deletion| matches!(deletion, Deletion::Batch { .. }));
+            let has_all = !library.projects.is_empty()
+                && !library.origins.is_empty()
+                && !library.keys.is_empty();
+            is_typical = if kept.len() < 6 {
+                has_all
+            } else {
+                has_deletion
+            };
         }
         if is_typical && state.level == level {
             let snapshot = cluster::state::encode(&state).expect("a state encodes");
@@ -96,7 +113,7 @@ fn read(level: Level) -> Vec<Kept> {
 
 #[test]
 fn a_log_of_an_earlier_level_replays_to_the_snapshot_of_its_time() {
-    for level in (0..=5).chain([8, 9]).map(Level) {
+    for level in (0..=5).chain([8, 9, 10]).map(Level) {
         let kept = read(level);
         assert_eq!(kept.len(), count(level));
         for (number, (entries, snapshot)) in kept.into_iter().enumerate() {

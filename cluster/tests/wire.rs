@@ -5,6 +5,8 @@
 #[path = "support/fixture_names.rs"]
 mod fixture_names;
 
+#[path = "support/level_10.rs"]
+mod level_10;
 #[path = "support/level_9.rs"]
 mod level_9;
 
@@ -559,6 +561,7 @@ fn old_bytes_of_every_command_decode_and_are_what_we_still_write() {
         .chain(commands_of_level_1())
         .chain(commands_of_level_8())
         .chain(level_9::commands())
+        .chain(level_10::commands(&cluster::State::default(), [0; 4]))
     {
         // One command may have several files, one for each of its shapes.
         assert!(fixture.starts_with(name(&command)), "{fixture}");

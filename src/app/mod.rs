@@ -229,6 +229,10 @@ impl App {
                     &stopped,
                 ));
             }
+            background.push(tokio::spawn(edge::feed_batches(
+                edge.clone(),
+                stopped.clone(),
+            )));
             let memory = edge::remember_jobs(edge.clone(), stopped.clone());
             background.push(tokio::spawn(memory));
             let forgetting = edge::forget_jobs(edge.clone(), stopped.clone());

@@ -20,16 +20,16 @@ use crate::store::fetch::{LOOK, Sniffed, sniff};
 const ELEMENT_FIELDS: [&str; 4] = ["source_url", "font_url", "lut_url", "captions_url"];
 const CHUNK_BYTES: usize = 256 << 10;
 /// Replaces paths that are not uploaded. It is never fetched.
-const PLACEHOLDER: &str = "https://local.invalid/file";
+pub(super) const PLACEHOLDER: &str = "https://local.invalid/file";
 
 /// A media field that names a local file.
-struct LocalField<'a> {
+pub(super) struct LocalField<'a> {
     /// Such as `elements[0].source_url`.
     name: String,
-    value: &'a mut Value,
-    file: PathBuf,
+    pub(super) value: &'a mut Value,
+    pub(super) file: PathBuf,
     /// The files of invisible elements need not exist.
-    is_used: bool,
+    pub(super) is_used: bool,
 }
 
 /// Uploads the local files of `body`, the content of the file `composition`, and returns the body to submit.
@@ -119,7 +119,7 @@ pub(super) fn check(composition: &Path, json: &Json) -> anyhow::Result<(Json, Ve
     Ok((Json::parse(&serde_json::to_vec(&tree)?)?, violations))
 }
 
-fn local_fields<'a>(tree: &'a mut Value, composition: &Path) -> Vec<LocalField<'a>> {
+pub(super) fn local_fields<'a>(tree: &'a mut Value, composition: &Path) -> Vec<LocalField<'a>> {
     let directory = composition.parent().unwrap_or(Path::new(""));
     let mut fields = Vec::new();
     let mut add = |name: String, value: &'a mut Value, is_used: bool| {
@@ -157,7 +157,7 @@ fn local_fields<'a>(tree: &'a mut Value, composition: &Path) -> Vec<LocalField<'
 }
 
 /// `None` for empty text and for URLs of other schemes than `file`.
-fn local_path(text: &str) -> Option<PathBuf> {
+pub(super) fn local_path(text: &str) -> Option<PathBuf> {
     match Url::parse(text) {
         Ok(url) if url.scheme() == "file" => {
             Some(url.to_file_path().unwrap_or_else(|()| text.into()))

@@ -17,6 +17,7 @@ macro_rules! errln {
 
 mod admin_api;
 mod api;
+mod batch;
 mod cluster;
 mod doctor;
 mod fonts;
@@ -34,6 +35,7 @@ mod progress;
 mod render;
 mod serve;
 mod validate;
+mod values;
 
 use std::fmt::Arguments;
 use std::io::{self, Write as _};
@@ -51,6 +53,7 @@ const LAST_CALLS: Duration = Duration::from_secs(1);
 const EXAMPLES: &str = "Examples:
   framelane render composition.json -o out.mp4
   framelane preview composition.json --at 0,1,2 -o sheet.png
+  framelane batch template.json rows.csv -o videos
   framelane serve
 
 Exit status: 0 success, 1 failure, 2 usage error.";
@@ -86,7 +89,11 @@ enum Command {
         json: bool,
         #[command(flatten)]
         flags: api::ApiFlags,
+        #[command(flatten)]
+        values: values::ValueFlags,
     },
+    /// Render a template once for each row of a CSV or JSON file.
+    Batch(batch::BatchCall),
     /// Render one frame of a composition, or a contact sheet.
     Preview {
         /// Composition JSON file, or `-` for stdin. Media fields may be paths relative to it.
@@ -99,6 +106,8 @@ enum Command {
         output: PathBuf,
         #[command(flatten)]
         flags: api::ApiFlags,
+        #[command(flatten)]
+        values: values::ValueFlags,
     },
     /// Validate a composition and list its violations and warnings.
     Validate {
@@ -109,6 +118,8 @@ enum Command {
         json: bool,
         #[command(flatten)]
         flags: ConfigFlags,
+        #[command(flatten)]
+        values: values::ValueFlags,
     },
     /// Write an HTML page with a loop of every effect, motion and transition on your clip.
     Gallery {
@@ -227,14 +238,22 @@ pub fn run() -> ExitCode {
             output,
             json,
             flags,
-        } => report(render::run(&file, &output, json, &flags)),
+            values,
+        } => report(render::run(&file, &output, json, &flags, &values)),
+        Command::Batch(call) => report(batch::run(&call)),
         Command::Preview {
             file,
             at,
             output,
             flags,
-        } => report(preview::run(&file, &at, &output, &flags)),
-        Command::Validate { file, json, flags } => report(validate::run(&file, json, &flags)),
+            values,
+        } => report(preview::run(&file, &at, &output, &flags, &values)),
+        Command::Validate {
+            file,
+            json,
+            flags,
+            values,
+        } => report(validate::run(&file, json, &flags, &values)),
         Command::Probe {
             subject,
             json,

@@ -7,17 +7,20 @@ use std::process::ExitCode;
 use anyhow::Context;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use framelane_model::template::Missing;
 use serde_json::{Value, json};
 
 use super::api::{ApiFlags, describe};
+use super::values::{ValueFlags, blame};
 
 pub(super) fn run(
     file: &Path,
     at: &[f64],
     output: &Path,
     flags: &ApiFlags,
+    values: &ValueFlags,
 ) -> anyhow::Result<ExitCode> {
-    let body = super::read(file)?;
+    let (body, expanded) = values.load(file, Missing::Example)?;
     super::render::check_place(output, &super::local_files::inputs(file, &body))?;
     let mut body: Value =
         serde_json::from_slice(&body).context("the composition is not valid JSON")?;
@@ -40,26 +43,29 @@ pub(super) fn run(
     } else {
         "application/json, image/png;q=0.5"
     };
-    flags.run(async |api| {
-        let body = super::local_files::upload(api, file, serde_json::to_vec(&body)?, false).await?;
-        let response = api
-            .send(api.post("/v1/preview", body).header("accept", accept))
-            .await?;
-        let mut image = response.bytes().await?.to_vec();
-        // An older server responds with the image alone.
-        if let Ok(preview) = serde_json::from_slice::<Value>(&image) {
-            for warning in preview["warnings"].as_array().into_iter().flatten() {
-                errln!("warning: {}", describe(warning));
+    flags
+        .run(async |api| {
+            let body =
+                super::local_files::upload(api, file, serde_json::to_vec(&body)?, false).await?;
+            let response = api
+                .send(api.post("/v1/preview", body).header("accept", accept))
+                .await?;
+            let mut image = response.bytes().await?.to_vec();
+            // An older server responds with the image alone.
+            if let Ok(preview) = serde_json::from_slice::<Value>(&image) {
+                for warning in preview["warnings"].as_array().into_iter().flatten() {
+                    errln!("warning: {}", describe(warning));
+                }
+                image = STANDARD.decode(
+                    preview["image"]
+                        .as_str()
+                        .context("the response has no image")?,
+                )?;
             }
-            image = STANDARD.decode(
-                preview["image"]
-                    .as_str()
-                    .context("the response has no image")?,
-            )?;
-        }
-        super::render::create(output)
-            .and_then(|mut file| file.write_all(&image))
-            .with_context(|| format!("failed to write `{}`", output.display()))?;
-        Ok(ExitCode::SUCCESS)
-    })
+            super::render::create(output)
+                .and_then(|mut file| file.write_all(&image))
+                .with_context(|| format!("failed to write `{}`", output.display()))?;
+            Ok(ExitCode::SUCCESS)
+        })
+        .map_err(|error| blame(error, expanded.as_ref()))
 }

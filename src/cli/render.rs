@@ -8,10 +8,12 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::{Context, bail, ensure};
+use framelane_model::template::Missing;
 use serde_json::Value;
 
 use super::api::{Api, ApiError, ApiFlags, describe};
 use super::progress::{self, RenderProgress};
+use super::values::{ValueFlags, blame};
 use crate::output::Container;
 
 pub(super) fn run(
@@ -19,17 +21,23 @@ pub(super) fn run(
     output: &Path,
     json: bool,
     flags: &ApiFlags,
+    values: &ValueFlags,
 ) -> anyhow::Result<ExitCode> {
     ensure!(
         !json || !is_stdout(output),
         "--json and -o - both write to stdout; write the output to a file"
     );
-    let body = with_format(super::read(file)?, output)?;
-    check_place(output, &super::local_files::inputs(file, &body))?;
-    let outcome = flags.run(async |api| {
-        let body = super::local_files::upload(api, file, body, json).await?;
-        render(api, body, output, json).await
-    });
+    let outcome = values
+        .load(file, Missing::Reject)
+        .and_then(|(body, expanded)| {
+            let body = with_format(body, output)?;
+            check_place(output, &super::local_files::inputs(file, &body))?;
+            let outcome = flags.run(async |api| {
+                let body = super::local_files::upload(api, file, body, json).await?;
+                render(api, body, output, json).await
+            });
+            outcome.map_err(|error| blame(error, expanded.as_ref()))
+        });
     if json
         && let Err(error) = &outcome
         && let Some(ApiError(body)) = error.downcast_ref()
@@ -169,7 +177,12 @@ pub(super) async fn render_to(
     Ok(render)
 }
 
-async fn save(api: &Api, url: &Value, output: &Path, is_quiet: bool) -> anyhow::Result<()> {
+pub(super) async fn save(
+    api: &Api,
+    url: &Value,
+    output: &Path,
+    is_quiet: bool,
+) -> anyhow::Result<()> {
     let mut response = api.send(api.transfer(reqwest::Method::GET, url)?).await?;
     let bar = progress::transfer(
         "downloading",

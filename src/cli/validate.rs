@@ -3,16 +3,39 @@
 use std::path::Path;
 use std::process::ExitCode;
 
+use framelane_model::template::Missing;
 use serde_json::json;
 
 use super::ConfigFlags;
-use crate::composition;
+use super::api::ApiError;
+use super::values::ValueFlags;
+use crate::composition::{self, Violation, Warning};
 use crate::render::text::TextEngine;
 use crate::timeline::layout_warnings;
 
-pub(super) fn run(file: &Path, as_json: bool, flags: &ConfigFlags) -> anyhow::Result<ExitCode> {
+fn findings(
+    file: &Path,
+    flags: &ConfigFlags,
+    values: &ValueFlags,
+) -> anyhow::Result<(Vec<Violation>, Vec<Warning>)> {
     let settings = flags.load()?;
-    let tree = composition::Json::parse(&super::read(file)?)?;
+    let (body, expanded) = match values.load(
+        file,
+        if values.is_empty() {
+            Missing::Sample
+        } else {
+            Missing::Example
+        },
+    ) {
+        Ok(loaded) => loaded,
+        Err(error) => {
+            return Ok((
+                serde_json::from_value(error.downcast::<ApiError>()?.0["error"]["details"].take())?,
+                Vec::new(),
+            ));
+        }
+    };
+    let tree = composition::Json::parse(&body)?;
     let (tree, unreadable) = super::local_files::check(file, &tree)?;
     let tree = tree.with_default_dialect(settings.api.dialect);
     let (mut violations, warnings) =
@@ -25,6 +48,19 @@ pub(super) fn run(file: &Path, as_json: bool, flags: &ConfigFlags) -> anyhow::Re
             Err(violations) => (violations, Vec::new()),
         };
     violations.extend(unreadable);
+    if let Some(expanded) = expanded {
+        violations = expanded.blame(violations);
+    }
+    Ok((violations, warnings))
+}
+
+pub(super) fn run(
+    file: &Path,
+    as_json: bool,
+    flags: &ConfigFlags,
+    values: &ValueFlags,
+) -> anyhow::Result<ExitCode> {
+    let (violations, warnings) = findings(file, flags, values)?;
     let is_valid = violations.is_empty();
     if as_json {
         outln!(

@@ -3,11 +3,10 @@
 
 use std::sync::Arc;
 
-use axum::Json;
 use axum::extract::{FromRequestParts, Path};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use cluster::command::{Command, Outcome, Rejection};
 use cluster::model::{Asset, AssetId, AssetKind, AssetStatus, NewAsset};
 use serde::Serialize;
@@ -15,7 +14,7 @@ use utoipa::ToSchema;
 
 use super::access::reserve_asset;
 use super::context::{Edge, Shared};
-use super::creation::{conflict, replayed};
+use super::creation::{conflict, created, replayed};
 use super::error::{ApiError, Code};
 use crate::plan::Probe;
 use crate::plan::asset_url;
@@ -186,8 +185,8 @@ impl Created {
     /// The answer: `status` for a new one, 200 and a header for a replay.
     pub(super) fn respond(&self, status: StatusCode, body: impl Serialize) -> Response {
         match self {
-            Self::New(_) => (status, Json(body)).into_response(),
-            Self::Replayed(_) => (StatusCode::OK, replayed(), Json(body)).into_response(),
+            Self::New(_) => created(status, body),
+            Self::Replayed(_) => replayed(body),
         }
     }
 }

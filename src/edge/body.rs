@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use cluster::model::ProjectId;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -71,6 +72,41 @@ pub(crate) struct RenderBody {
     pub(crate) progress_stage: Option<&'static str>,
     /// Always null.
     pub(crate) task_type: Option<String>,
+    /// The project that it was made from, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) project: Option<ProjectRefBody>,
+    /// The batch that it belongs to, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) batch: Option<BatchRefBody>,
+}
+
+/// A version of a project.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
+#[schema(as = ProjectRef)]
+pub(crate) struct ProjectRefBody {
+    /// Project ID.
+    id: String,
+    /// Version number.
+    version: u32,
+}
+
+impl From<(ProjectId, u32)> for ProjectRefBody {
+    fn from((id, version): (ProjectId, u32)) -> Self {
+        Self {
+            id: id.to_string(),
+            version,
+        }
+    }
+}
+
+/// A row of a batch.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
+#[schema(as = BatchRef)]
+pub(crate) struct BatchRefBody {
+    /// Batch ID.
+    pub(crate) id: String,
+    /// Row number, from 1.
+    pub(crate) row: u32,
 }
 
 /// Frame counts.

@@ -103,6 +103,8 @@ pub struct EdgeLimits {
     /// Renders of one workspace that may be queued, and uploads, imports and probes of it that
     /// may be under way.
     pub queued_per_workspace: usize,
+    /// Projects that one workspace may have.
+    pub projects_per_workspace: u32,
     /// Renders of one workspace that may go on at once; 0: no limit. The scheduler keeps it.
     pub concurrent_per_workspace: u32,
     /// Requests a minute of one key, or in open mode of one workspace; 0: no limit.

@@ -17,6 +17,7 @@ use ulid::Ulid;
 
 use super::access::{ComingAsset, ComingRender, Limiter, Reservations};
 use super::admin::{self, JobMemory};
+use super::batches::Inputs;
 use super::body_memory::BodyMemory;
 use super::changes::Watchers;
 use super::config::EdgeConfig;
@@ -86,6 +87,8 @@ pub struct Shared {
     pub(super) signer: Signer,
     /// Requests and what prepare found out, by render.
     pub(super) details: DetailCache,
+    /// The parsed inputs of recent batches.
+    pub(super) inputs: Inputs,
     /// The furthest progress reported, by render.
     pub(super) high_water: HighWater,
     /// Who waits for which render.
@@ -139,7 +142,7 @@ impl Edge {
     /// Like [`Self::new`], with installed fonts in addition to the bundled ones.
     #[doc(hidden)]
     pub fn with_fonts(parts: Parts, fonts: &FontFiles) -> Result<Self, reqwest::Error> {
-        let signer = Signer::new(parts.config.signing_keys.clone(), parts.config.url_ttl);
+        let signer = Signer::new(parts.config.signing_keys.clone());
         let sender = Sender::new(parts.guard.clone(), parts.sealer.clone())?;
         let limiter = Limiter::of(&parts);
         let longest = parts.config.limits.body_bytes;
@@ -153,6 +156,7 @@ impl Edge {
             signer,
             limiter,
             details: DetailCache::new(),
+            inputs: Inputs::default(),
             high_water: HighWater::new(),
             watchers: Watchers::default(),
             key_changes: watch::channel(0).0,

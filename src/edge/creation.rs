@@ -1,14 +1,17 @@
 //! What every request that makes something has in common, before anything is proposed: its
-//! idempotency key may have made it before, else its body is checked. Renders, uploads and
-//! imports differ in what they look up and what they check.
+//! idempotency key may have made it before, else its body is checked. Routes differ in what they look up and check.
 
-use axum::http::{HeaderMap, HeaderName, HeaderValue};
+use axum::extract::{FromRequestParts, Request};
+use axum::http::{HeaderMap, HeaderName, StatusCode};
+use axum::response::{IntoResponse, Response};
 use cluster::State;
 use cluster::model::{AssetId, Digest, IdempotencyRow, JobId, LogTime};
+use serde::Serialize;
 
 use super::context::Edge;
 use super::error::{ApiError, Code};
-use super::extract::{JsonBody, idempotency_key};
+use super::extract::{Accepts, JsonBody, Workspace, idempotency_key, parse};
+use super::params::Params;
 use crate::composition::{Json, body_digest};
 
 const REPLAYED: HeaderName = HeaderName::from_static("idempotent-replayed");
@@ -34,16 +37,24 @@ impl MadeByKey for AssetId {
     }
 }
 
+/// The ULID of a project or batch.
+impl MadeByKey for u128 {
+    fn row<'a>(state: &'a State, place: &KeyPlace) -> Option<&'a (Self, Digest, LogTime)> {
+        state.library.keys.get(place)
+    }
+}
+
 /// A request that is to make something.
 #[derive(Debug)]
-pub(super) struct Creation<'a> {
+pub(super) struct Creation {
     /// Whose it will be.
-    pub(super) workspace: &'a str,
+    pub(super) workspace: String,
+    /// The base of its links.
+    pub(super) base: String,
+    pub(super) params: Params,
     /// Method and path: a key counts for these only.
-    pub(super) scope: &'static str,
-    /// Its headers, with the key.
-    pub(super) headers: &'a HeaderMap,
-    /// Its body.
+    scope: String,
+    key: Option<String>,
     pub(super) body: JsonBody,
 }
 
@@ -56,40 +67,72 @@ pub(super) enum Prologue<T, Id> {
     Made(Id),
 }
 
-impl Creation<'_> {
+impl Creation {
+    /// Authenticates a request and receives its body. Only CSV has query parameters, which the caller checks.
+    pub(super) async fn read(
+        edge: &Edge,
+        request: Request,
+        accepts: Accepts,
+    ) -> Result<Self, ApiError> {
+        let (mut parts, body) = request.into_parts();
+        let Workspace(workspace) = Workspace::from_request_parts(&mut parts, edge).await?;
+        let params = Params::from_request_parts(&mut parts, edge).await?;
+        let body = JsonBody::read(edge, &parts, body, accepts).await?;
+        Ok(Self {
+            workspace,
+            base: edge.lasting_url(&parts.headers, &parts.uri),
+            params: if body.is_csv {
+                params
+            } else {
+                params.only(&[])?
+            },
+            scope: format!("POST {}", parts.uri.path()),
+            key: idempotency_key(&parts.headers)?,
+            body,
+        })
+    }
+
     /// Looks the key up and, if it is new, has `check` judge the body.
     ///
     /// # Errors
-    /// 400 for a key or body that cannot be read, 409 for a key that was used with another
+    /// 400 for a body that cannot be read, 409 for a key that was used with another
     /// body, what `check` refuses, and 503 once this process is about to stop.
-    pub(super) async fn begin<T, Id>(
+    pub(super) async fn begin<T: Send + 'static, Id: MadeByKey>(
         self,
         edge: &Edge,
-        check: impl FnOnce(&Json) -> Result<T, ApiError> + Send + 'static,
-    ) -> Result<Prologue<T, Id>, ApiError>
-    where
-        T: Send + 'static,
-        Id: MadeByKey,
-    {
-        let key = idempotency_key(self.headers)?;
-        let (scope, workspace) = (self.scope, self.workspace.to_owned());
-        let shared = edge.clone();
-        let judge = move |json: Json| {
+        check: impl FnOnce(Json) -> Result<T, ApiError> + Send + 'static,
+    ) -> Result<Prologue<T, Id>, ApiError> {
+        self.begin_as(edge, |bytes| parse(&bytes), body_digest, check)
+            .await
+    }
+
+    /// The same for a body that `read` parses and `digest` identifies.
+    pub(super) async fn begin_as<B, T: Send + 'static, Id: MadeByKey>(
+        self,
+        edge: &Edge,
+        read: impl FnOnce(Vec<u8>) -> Result<B, ApiError> + Send + 'static,
+        digest: impl FnOnce(&B) -> Digest + Send + 'static,
+        check: impl FnOnce(B) -> Result<T, ApiError> + Send + 'static,
+    ) -> Result<Prologue<T, Id>, ApiError> {
+        let (shared, workspace, scope, key) =
+            (edge.clone(), self.workspace.clone(), self.scope, self.key);
+        let judge = move |bytes| {
+            let body = read(bytes)?;
             let row = key.map(|key| IdempotencyRow {
                 key,
-                scope: scope.to_owned(),
-                body: body_digest(&json),
+                scope,
+                body: digest(&body),
             });
             if let Some(row) = &row
                 && let Some(made) = made(&shared.state(), workspace, row)?
             {
                 return Ok(Prologue::Made(made));
             }
-            let checked = check(&json)?;
+            let checked = check(body)?;
             shared.refuse_if_draining()?;
             Ok(Prologue::New(checked, row))
         };
-        self.body.judge(edge, self.workspace, judge).await
+        self.body.judge_bytes(edge, &self.workspace, judge).await
     }
 }
 
@@ -119,9 +162,14 @@ pub(super) fn is_replayable(state: &State, place: &KeyPlace) -> bool {
     job.or_else(asset).is_some_and(|at| state.is_replayable(at))
 }
 
-/// The header of an answer that repeats an earlier one.
-pub(super) fn replayed() -> [(HeaderName, HeaderValue); 1] {
-    [(REPLAYED, HeaderValue::from_static("true"))]
+/// The response for something new.
+pub(super) fn created(status: StatusCode, body: impl Serialize) -> Response {
+    (status, axum::Json(body)).into_response()
+}
+
+/// The response for something that the idempotency key created earlier.
+pub(super) fn replayed(body: impl Serialize) -> Response {
+    ([(REPLAYED, "true")], axum::Json(body)).into_response()
 }
 
 /// Whether an answer with these headers repeats an earlier one.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::{Asset, AssetId, Subject};
+use cluster::model::{Asset, AssetId, Level, Subject};
 
 use super::assets::kind_name;
 use super::context::Edge;
@@ -16,7 +16,13 @@ impl Edge {
         operation: &str,
         command: Command,
     ) -> Result<Outcome, ApiError> {
-        let (level, needed) = (self.state().level, *command.levels().start());
+        self.require_level(operation, *command.levels().start())?;
+        Ok(self.propose(command).await?)
+    }
+
+    /// A 503 below the level `needed`.
+    pub(super) fn require_level(&self, operation: &str, needed: Level) -> Result<(), ApiError> {
+        let level = self.state().level;
         if level < needed {
             let message = format!(
                 "Cannot {operation}: the cluster is at level {level}, and this needs level {needed}. \
@@ -28,7 +34,7 @@ impl Edge {
                 message,
             ));
         }
-        Ok(self.propose(command).await?)
+        Ok(())
     }
 
     /// Deletes a ready or failed asset. Returns its last state.
@@ -89,6 +95,16 @@ fn rejected(id: AssetId, outcome: &Outcome) -> ApiError {
             Code::InvalidState,
             format!(
                 "Cannot delete the {kind}: {render} uses it. Cancel that render or wait for it to finish."
+            ),
+        ),
+        Outcome::Rejected(Rejection::AssetInProject(project)) => ApiError::new(
+            Code::InvalidState,
+            format!("Cannot delete the {kind}: {project} uses it. Edit or delete that project."),
+        ),
+        Outcome::Rejected(Rejection::AssetInBatch(batch)) => ApiError::new(
+            Code::InvalidState,
+            format!(
+                "Cannot delete the {kind}: {batch} uses it. Cancel that batch or wait for it to finish."
             ),
         ),
         _ => {

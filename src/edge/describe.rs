@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use cluster::model::{
     Artifact, DestinationStatus, Failure, FrameIndex, FrameRate, JobError, JobStatus, LogTime,
@@ -11,8 +12,8 @@ use cluster::state::Job;
 
 use super::accepted::AcceptedRequest;
 use super::body::{
-    CompositionBody, DestinationBody, FramesBody, OutputBody, RenderBody, RenderErrorBody,
-    TimingBody, WarningBody,
+    BatchRefBody, CompositionBody, DestinationBody, FramesBody, OutputBody, RenderBody,
+    RenderErrorBody, TimingBody, WarningBody,
 };
 use super::context::Shared;
 use super::details::Details;
@@ -73,6 +74,13 @@ impl Shared {
             }),
         );
         let request = details.request.as_deref();
+        let origin = self
+            .state()
+            .library
+            .origins
+            .get(&job.id)
+            .copied()
+            .unwrap_or_default();
         Ok(RenderBody {
             id: job.id.to_string(),
             object: "render",
@@ -104,6 +112,11 @@ impl Shared {
             progress_percent: percent(reached.fraction),
             progress_stage: stage(job),
             task_type: None,
+            project: origin.project.map(Into::into),
+            batch: origin.batch.map(|(id, index)| BatchRefBody {
+                id: id.to_string(),
+                row: index + 1,
+            }),
         })
     }
 
@@ -187,11 +200,23 @@ impl Shared {
         part: FilePart,
         details: &Details,
     ) -> Result<SignedLink, ApiError> {
+        self.link_for(self.config().url_ttl, job, artifact, part, details)
+            .await
+    }
+
+    /// The same, valid for `ttl`.
+    pub(super) async fn link_for(
+        &self,
+        ttl: Duration,
+        job: &Job,
+        artifact: &Artifact,
+        part: FilePart,
+        details: &Details,
+    ) -> Result<SignedLink, ApiError> {
         let object = match (part, &artifact.thumbnail) {
             (FilePart::Thumbnail, Some(thumbnail)) => thumbnail,
             (FilePart::Thumbnail | FilePart::Output, _) => &artifact.object,
         };
-        let ttl = self.config().url_ttl;
         let presign = Presign::Get {
             key: object.key.clone(),
             ttl,
@@ -217,7 +242,7 @@ impl Shared {
             part,
             filename,
         };
-        self.signer.link(base, file, self.now())
+        self.signer.link(base, file, self.now(), ttl)
     }
 
     /// The time, for links.
@@ -309,7 +334,7 @@ fn destination(job: &Job, details: &Details) -> Option<DestinationBody> {
     })
 }
 
-fn warnings(details: &Details) -> Vec<WarningBody> {
+pub(super) fn warnings(details: &Details) -> Vec<WarningBody> {
     let request = details.request.as_deref();
     let accepted = request.map_or(&[][..], |request| request.warnings.as_slice());
     merged_warnings(accepted, details.warnings.as_deref().unwrap_or_default())

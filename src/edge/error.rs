@@ -193,6 +193,20 @@ impl ApiError {
         Self::new(Code::Internal, "The server failed to handle the request.")
     }
 
+    /// Logs why an operation failed in a way that is no client's fault.
+    pub(crate) fn unexpected(operation: &str, cause: impl std::fmt::Debug) -> Self {
+        tracing::error!(?cause, "failed to {operation}");
+        Self::internal()
+    }
+
+    /// The message, with the first detail.
+    pub(crate) fn reason(&self) -> String {
+        self.details.first().map_or_else(
+            || self.message.clone(),
+            |detail| format!("{}: {}", detail.path, detail.message),
+        )
+    }
+
     /// The key that the client was let in by is no more.
     pub(crate) fn revoked() -> Self {
         Self::new(Code::Unauthorized, "Invalid or revoked API key.")

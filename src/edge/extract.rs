@@ -23,6 +23,9 @@ const BODY_DEADLINE: Duration = Duration::from_secs(60);
 /// can be called so.
 pub(super) const OPERATORS: &str = "/admin";
 
+/// The body of a batch, unless `limits.body_bytes` is higher.
+const BATCH_BYTES: usize = 16 << 20;
+
 const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 const MAX_IDEMPOTENCY_KEY: usize = 255;
 
@@ -71,13 +74,24 @@ impl FromRequestParts<Edge> for RenderId {
     }
 }
 
-/// A body that is declared as JSON and not too large. Its syntax and meaning are checked by
+/// The bodies that a route takes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Accepts {
+    Json,
+    /// An empty body is `{}`.
+    OptionalJson,
+    /// JSON or CSV, with a higher limit.
+    Rows,
+}
+
+/// A body that is declared as JSON, or as CSV where that is accepted, and not too large. Its syntax and meaning are checked by
 /// [`JsonBody::judge`].
 #[derive(Debug)]
 pub(super) struct JsonBody {
     bytes: Vec<u8>,
     /// The memory it takes, if it is large.
     memory: Option<ReservedMemory>,
+    pub(super) is_csv: bool,
 }
 
 impl JsonBody {
@@ -92,41 +106,73 @@ impl JsonBody {
         workspace: &str,
         judge: impl FnOnce(Json) -> Result<T, ApiError> + Send + 'static,
     ) -> Result<T, ApiError> {
-        let Self { bytes, memory } = self;
+        let read = move |bytes: Vec<u8>| {
+            let json = parse(&bytes)?;
+            // The text is not needed beside its tree.
+            drop(bytes);
+            judge(json)
+        };
+        self.judge_bytes(edge, workspace, read).await
+    }
+
+    /// The same without parsing.
+    pub(super) async fn judge_bytes<T: Send + 'static>(
+        self,
+        edge: &Edge,
+        workspace: &str,
+        judge: impl FnOnce(Vec<u8>) -> Result<T, ApiError> + Send + 'static,
+    ) -> Result<T, ApiError> {
+        let Self { bytes, memory, .. } = self;
         let length = bytes.len();
         let read = move || {
-            let json = Json::parse(&bytes).map_err(|error| {
-                let message = format!("The body is not valid JSON: {error}.");
-                ApiError::new(Code::InvalidJson, message)
-            })?;
-            // The text is not needed beside its tree.
-            drop((bytes, memory));
-            judge(json)
+            let _memory = memory;
+            judge(bytes)
         };
         edge.pool.read(workspace, length, read).await?
     }
-}
 
-impl FromRequest<Edge> for JsonBody {
-    type Rejection = ApiError;
-
-    async fn from_request(request: Request, edge: &Edge) -> Result<Self, ApiError> {
+    /// Receives a body.
+    pub(super) async fn read(
+        edge: &Edge,
+        parts: &Parts,
+        body: Body,
+        accepts: Accepts,
+    ) -> Result<Self, ApiError> {
         let limit = edge.config().limits.body_bytes;
-        let is_json = is_json(request.headers().get(header::CONTENT_TYPE));
-        let declared = request
-            .headers()
+        let limit = if accepts == Accepts::Rows {
+            limit.max(BATCH_BYTES)
+        } else {
+            limit
+        };
+        let essence = essence(parts.headers.get(header::CONTENT_TYPE));
+        let is_csv = accepts == Accepts::Rows
+            && matches!(essence.as_str(), "text/csv" | "text/tab-separated-values");
+        let is_json = essence == "application/json"
+            || essence.starts_with("application/") && essence.ends_with("+json");
+        let declared = parts
+            .headers
             .get(header::CONTENT_LENGTH)
             .and_then(|length| length.to_str().ok()?.parse::<usize>().ok());
+        let unsupported = || {
+            let or_csv = if accepts == Accepts::Rows {
+                " or `text/csv`"
+            } else {
+                ""
+            };
+            ApiError::new(
+                Code::UnsupportedMediaType,
+                format!("The body must be declared as `Content-Type: application/json`{or_csv}."),
+            )
+        };
         if declared.is_some_and(|length| length > limit) {
             return Err(too_large(limit));
         }
-        // A body that is not JSON is refused without being read, unless its size alone is
+        // A body of another type is refused without being read, unless its size alone is
         // reason enough.
-        if declared.is_some() && !is_json {
-            return Err(not_json());
+        if declared.is_some_and(|length| length > 0) && !is_json && !is_csv {
+            return Err(unsupported());
         }
-        let (parts, body) = request.into_parts();
-        let workspace = match access::client(edge, &parts) {
+        let workspace = match access::client(edge, parts) {
             Ok(client) => client.workspace,
             Err(_) => OPERATORS.to_owned(),
         };
@@ -138,14 +184,38 @@ impl FromRequest<Edge> for JsonBody {
             Ok::<_, ApiError>((read(body, limit).await?, memory))
         };
         let arrived = tokio::time::timeout(BODY_DEADLINE, arrival).await;
-        let (bytes, memory) = arrived.map_err(|_| {
+        let (mut bytes, memory) = arrived.map_err(|_| {
             ApiError::new(Code::RequestTimeout, "Timed out reading the request body.")
         })??;
-        if !is_json {
-            return Err(not_json());
+        if bytes.is_empty() && accepts == Accepts::OptionalJson {
+            bytes.extend(b"{}");
+        } else if !is_json && !is_csv {
+            return Err(unsupported());
         }
-        Ok(Self { bytes, memory })
+        Ok(Self {
+            bytes,
+            memory,
+            is_csv,
+        })
     }
+}
+
+impl FromRequest<Edge> for JsonBody {
+    type Rejection = ApiError;
+
+    async fn from_request(request: Request, edge: &Edge) -> Result<Self, ApiError> {
+        let (parts, body) = request.into_parts();
+        Self::read(edge, &parts, body, Accepts::Json).await
+    }
+}
+
+pub(super) fn parse(bytes: &[u8]) -> Result<Json, ApiError> {
+    Json::parse(bytes).map_err(|error| {
+        ApiError::new(
+            Code::InvalidJson,
+            format!("The body is not valid JSON: {error}."),
+        )
+    })
 }
 
 async fn read(body: Body, limit: usize) -> Result<Vec<u8>, ApiError> {
@@ -169,22 +239,16 @@ fn too_large(limit: usize) -> ApiError {
     )
 }
 
-fn not_json() -> ApiError {
-    ApiError::new(
-        Code::UnsupportedMediaType,
-        "The body must be declared as `Content-Type: application/json`.",
-    )
-}
-
-/// `application/json`, with whatever parameters, or a type built on it.
-fn is_json(content_type: Option<&axum::http::HeaderValue>) -> bool {
-    let Some(Ok(text)) = content_type.map(|value| value.to_str()) else {
-        return false;
-    };
-    let essence = text.split(';').next().unwrap_or_default().trim();
-    let essence = essence.to_ascii_lowercase();
-    essence == "application/json"
-        || (essence.starts_with("application/") && essence.ends_with("+json"))
+/// A content type without its parameters, in lower case.
+fn essence(content_type: Option<&axum::http::HeaderValue>) -> String {
+    let text = content_type
+        .and_then(|value| value.to_str().ok())
+        .unwrap_or_default();
+    text.split(';')
+        .next()
+        .unwrap_or_default()
+        .trim()
+        .to_ascii_lowercase()
 }
 
 /// The `Idempotency-Key` header as sent, its format checked.

@@ -8,6 +8,7 @@ mod admin;
 mod api_keys;
 mod asset_pages;
 mod assets;
+mod batches;
 mod body;
 mod body_memory;
 mod capabilities;
@@ -40,6 +41,7 @@ mod pool;
 mod ports;
 mod preview;
 mod probes;
+mod projects;
 mod range;
 mod renders;
 mod router;
@@ -55,7 +57,7 @@ mod workspace;
 mod write_probe;
 
 use framelane_media as media;
-use framelane_model::{composition, output, plan, timeline};
+use framelane_model::{composition, output, plan, template, timeline};
 use framelane_render as render;
 use framelane_store as store;
 use framelane_telemetry as telemetry;
@@ -63,6 +65,8 @@ use framelane_webhook as webhook;
 
 pub use access::{DrawnKey, Quota, RedisAddress, RedisError, WorkspaceQuota, draw_key};
 pub use admin::{key_description, remember_jobs};
+#[doc(hidden)]
+pub use batches::feed_batches;
 pub use changes::publish_changes;
 pub use config::{Access, EdgeConfig, EdgeLimits, SigningKey};
 pub use context::{Edge, Parts};

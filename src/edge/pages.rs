@@ -13,6 +13,8 @@ use cluster::state::Job;
 use futures::{Stream, StreamExt, TryStreamExt};
 use serde::Serialize;
 
+use super::access::Client;
+use super::context::Edge;
 use super::cursor::List;
 use super::error::ApiError;
 use super::params::Params;
@@ -39,7 +41,77 @@ pub(super) struct Page<T> {
     next_cursor: Option<String>,
 }
 
+/// A request for a page of one of a workspace's lists.
+#[derive(Debug)]
+pub(super) struct Listing {
+    edge: Edge,
+    client: Client,
+    page: PageRequest,
+    pub(super) params: Params,
+}
+
+impl Listing {
+    /// Reads the parameters of the list called `name`: `limit`, `cursor` and `filters`.
+    pub(super) fn new(
+        edge: Edge,
+        client: Client,
+        name: &str,
+        params: Params,
+        filters: &[&str],
+    ) -> Result<Self, ApiError> {
+        let params = params.only(&[&["limit", "cursor"], filters].concat())?;
+        let page = PageRequest::read(name, &client.workspace, &params, filters)?;
+        Ok(Self {
+            edge,
+            client,
+            page,
+            params,
+        })
+    }
+
+    /// Responds with the page that `select` finds for the workspace, as [`Page::respond`] does.
+    pub(super) async fn respond<T, B, F>(
+        self,
+        select: impl FnOnce(&State, &str, &PageRequest) -> Page<T> + Send + 'static,
+        describe: impl Fn(Edge, T) -> F + Send + 'static,
+    ) -> Result<Response, ApiError>
+    where
+        T: Send + 'static,
+        B: Serialize + Send + 'static,
+        F: Future<Output = Result<Option<B>, ApiError>> + Send + 'static,
+    {
+        let Self {
+            edge, client, page, ..
+        } = self;
+        let (standing, owner, shared) = (client.standing(), client.workspace.clone(), edge.clone());
+        let page = edge
+            .in_turn(&client.workspace, move |edge| {
+                select(&edge.state(), &owner, &page)
+            })
+            .await?;
+        page.respond(
+            move || standing.holds(&shared),
+            move |item| describe(edge.clone(), item),
+        )
+        .await
+    }
+}
+
 impl PageRequest {
+    /// The page of `items`, which are all of the list, oldest first.
+    pub(super) fn newest<T>(
+        &self,
+        items: impl DoubleEndedIterator<Item = T>,
+        id: impl Fn(&T) -> u128,
+    ) -> Page<T> {
+        self.of(
+            items
+                .rev()
+                .skip_while(|item| self.after.is_some_and(|after| id(item) >= after)),
+            &id,
+        )
+    }
+
     /// Reads `limit` and `cursor`, of the list called `name` that belongs to `owner` and is
     /// filtered by the parameters `filters`.
     ///

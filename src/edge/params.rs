@@ -14,7 +14,7 @@ const SUGGEST_FROM: f64 = 0.7;
 
 /// The query of a request, as name and value pairs.
 #[derive(Debug, Default)]
-pub(super) struct Params(Vec<(String, String)>);
+pub(super) struct Params(pub(super) Vec<(String, String)>);
 
 impl Params {
     /// The same, once every name is known to be one of `known` and to come once.
@@ -42,6 +42,18 @@ impl Params {
             .iter()
             .find(|(found, _)| found == name)
             .map(|(_, value)| value.as_str())
+    }
+
+    /// Removes `name`, and returns its value.
+    pub(super) fn take(&mut self, name: &str) -> Option<String> {
+        let index = self.0.iter().position(|(found, _)| found == name)?;
+        Some(self.0.remove(index).1)
+    }
+
+    /// The value of `name` as an ID.
+    pub(super) fn id<T: FromStr>(&self, name: &str) -> Result<Option<T>, ApiError> {
+        let id = self.text(name).map(str::parse).transpose();
+        id.map_err(|_| ApiError::parameter(name, "type", format!("`{name}` is not a valid ID.")))
     }
 
     /// The value of `name` as a whole number in `range`.

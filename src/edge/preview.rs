@@ -22,6 +22,7 @@ use crate::composition::time::MediaTime;
 use crate::composition::{Composition, Json, Violation, ViolationCode, Warning};
 use crate::output::{Container, Holds};
 use crate::plan::{Probe, asset_of, assets_used, placeholders};
+use crate::template::{Missing, Template, Values};
 use framelane_model::preview::{PreviewError, PreviewRequest};
 
 /// Moments that one sheet can show.
@@ -42,12 +43,16 @@ pub(crate) struct DryRunBody {
     valid: bool,
     /// All errors and warnings.
     violations: Vec<JudgedBody>,
+    /// The composition that a template expands to. The paths of warnings refer to it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    expanded: Option<Value>,
 }
 
 /// A preview with its warnings.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = PreviewImage)]
-struct ImageBody {
+pub(crate) struct ImageBody {
     /// The image file, in Base64.
     image: String,
     /// `image/png` or `image/jpeg`.
@@ -62,7 +67,7 @@ struct ImageBody {
 #[derive(Debug, Serialize, ToSchema)]
 #[serde(untagged)]
 #[schema(as = PreviewResult)]
-enum JsonResult {
+pub(crate) enum JsonResult {
     DryRun(DryRunBody),
     Image(ImageBody),
 }
@@ -70,9 +75,9 @@ enum JsonResult {
 /// A validation error or warning.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Violation)]
-struct JudgedBody {
+pub(crate) struct JudgedBody {
     /// `error` or `warning`.
-    severity: &'static str,
+    pub(super) severity: &'static str,
     /// Field path, such as `elements[1].text_color`.
     path: String,
     /// Machine-readable code.
@@ -86,7 +91,7 @@ struct JudgedBody {
 /// Preview or validate a composition.
 ///
 /// The body is a composition plus `at`: a time in seconds for one frame, or up to 36 times for a
-/// contact sheet. The frames are identical to those of a render; `X-Frame-Digest` has their
+/// contact sheet. `contact_sheet` spaces them evenly instead. The frames are identical to those of a render; `X-Frame-Digest` has their
 /// digests. With `Accept: application/json`, the response is JSON with the image and the full
 /// warnings. With `dry_run: true`, nothing is rendered and the response is the validation result as
 /// JSON.
@@ -131,8 +136,28 @@ pub(crate) async fn preview(
 ) -> Result<Response, ApiError> {
     params.only(&[])?;
     let (shared, owner) = (edge.clone(), workspace.clone());
-    let judged = body.judge(&edge, &workspace, move |json| judge(json, &owner, &shared));
-    let (composition, at, validated) = match judged.await? {
+    let check = move |mut json: Json| {
+        let options = Options::take(&mut json)?;
+        judge(
+            &shared,
+            &owner,
+            Template::new(json.into_value(), shared.config().dialect),
+            &[],
+            options,
+        )
+    };
+    let judged = body.judge(&edge, &workspace, check).await?;
+    respond(&edge, workspace, &headers, judged).await
+}
+
+/// Draws the frames, or returns the findings of a dry run.
+pub(super) async fn respond(
+    edge: &Edge,
+    workspace: String,
+    headers: &HeaderMap,
+    judged: Judged,
+) -> Result<Response, ApiError> {
+    let (composition, at, validated) = match judged {
         Judged::Findings(findings) => {
             return Ok(JsonResponse(JsonResult::DryRun(findings)).into_response());
         }
@@ -147,19 +172,24 @@ pub(crate) async fn preview(
     let as_json = prefers_json(accepted());
     let as_jpeg = composition.output_format == Container::Jpg
         || accepted().any(|accept| accept.contains("image/jpeg") && !accept.contains("image/png"));
-    let assets = assets(&edge, &workspace, &composition)?;
-    let placeholders = placeholders(&composition, &at, |url| {
+    let assets = assets(edge, &workspace, &composition)?;
+    let length = |url: &str| {
         let asset = edge.asset(&workspace, asset_of(url)?).ok()?;
         serde_json::from_str::<Probe>(&asset.ingested.as_ref()?.probe)
             .ok()?
             .duration
-    });
+    };
+    let (placeholders, at, is_spread) = match at {
+        Frames::At(at) => (placeholders(&composition, &at, length), at, false),
+        Frames::Spread(count) => (Vec::new(), vec![MediaTime::ZERO; count], true),
+    };
     let request = PreviewRequest {
         placeholders,
         workspace,
         composition: *composition,
         assets,
         at,
+        is_spread,
         as_jpeg,
     };
     let drawn = edge.parts.previewer.draw(request).await.map_err(refused)?;
@@ -295,26 +325,80 @@ fn refused(error: PreviewError) -> ApiError {
 }
 
 /// What a request comes to.
-enum Judged {
+pub(super) enum Judged {
     Findings(DryRunBody),
-    Frames(Box<Composition>, Vec<MediaTime>, Vec<Warning>),
+    Frames(Box<Composition>, Frames, Vec<Warning>),
 }
 
-fn judge(mut json: Json, workspace: &str, edge: &Edge) -> Result<Judged, ApiError> {
-    // Both belong to preview, not to the composition.
-    let at = json.take("at");
-    let is_dry = match json.take("dry_run") {
-        Some(Value::Bool(flag)) => flag,
-        None | Some(Value::Null) => false,
-        Some(_) => {
-            return Err(violation(
+pub(super) enum Frames {
+    At(Vec<MediaTime>),
+    /// This many, evenly spaced.
+    Spread(usize),
+}
+
+/// The fields that belong to a preview, not to its composition.
+pub(super) struct Options {
+    at: Option<Value>,
+    sheet: Option<usize>,
+    is_dry: bool,
+}
+
+impl Options {
+    pub(super) fn take(json: &mut Json) -> Result<Self, ApiError> {
+        let mut take = |name| json.take(name).filter(|value| !value.is_null());
+        let is_dry = take("dry_run").map_or(Some(false), |flag| flag.as_bool());
+        let is_dry = is_dry.ok_or_else(|| {
+            violation(
                 "dry_run",
                 ViolationCode::Type,
                 "`dry_run` must be true or false.",
+            )
+        })?;
+        let sheet = match take("contact_sheet") {
+            None | Some(Value::Bool(false)) => None,
+            Some(Value::Bool(true)) => Some(9),
+            Some(count) => {
+                let count = serde_json::from_value(count)
+                    .ok()
+                    .filter(|count| (2..=MOST).contains(count));
+                let message = format!(
+                    "`contact_sheet` must be true, or a number of frames from 2 to {MOST}."
+                );
+                Some(
+                    count
+                        .ok_or_else(|| violation("contact_sheet", ViolationCode::Range, message))?,
+                )
+            }
+        };
+        let at = take("at");
+        if at.is_some() && sheet.is_some() {
+            return Err(violation(
+                "contact_sheet",
+                ViolationCode::Conflict,
+                "`contact_sheet` excludes `at`.",
             ));
         }
-    };
-    let judged = edge.validate(workspace, &json.with_default_dialect(edge.config().dialect));
+        Ok(Self { at, sheet, is_dry })
+    }
+}
+
+pub(super) fn judge(
+    edge: &Edge,
+    workspace: &str,
+    template: Result<Template, Vec<Violation>>,
+    values: &[&Values],
+    options: Options,
+) -> Result<Judged, ApiError> {
+    let Options { at, sheet, is_dry } = options;
+    let mut shown = None;
+    let judged = template.and_then(|template| {
+        let expanded = edge.expand(&template, values, Missing::Example)?;
+        let judged = edge
+            .validate(workspace, &expanded.json)
+            .map_err(|violations| expanded.blame(violations));
+        shown = template.has_variables().then(|| expanded.json.into_value());
+        judged
+    });
     if is_dry {
         let judged = match judged {
             Ok((_, warnings)) => Ok(warnings.into_iter().map(JudgedBody::from).collect()),
@@ -323,6 +407,7 @@ fn judge(mut json: Json, workspace: &str, edge: &Edge) -> Result<Judged, ApiErro
         return Ok(Judged::Findings(DryRunBody {
             valid: judged.is_ok(),
             violations: judged.unwrap_or_else(|violations| violations),
+            expanded: shown,
         }));
     }
     let (composition, warnings) = judged.map_err(ApiError::validation)?;
@@ -335,7 +420,7 @@ fn judge(mut json: Json, workspace: &str, edge: &Edge) -> Result<Judged, ApiErro
         ));
     }
     let at = match at {
-        None | Some(Value::Null) => vec![composition.encoding.at.unwrap_or(MediaTime::ZERO)],
+        None => vec![composition.encoding.at.unwrap_or(MediaTime::ZERO)],
         Some(Value::Array(several)) if several.is_empty() || several.len() > MOST => {
             let message = format!("`at` must contain 1 to {MOST} timestamps.");
             return Err(violation("at", ViolationCode::Range, message));
@@ -347,7 +432,11 @@ fn judge(mut json: Json, workspace: &str, edge: &Edge) -> Result<Judged, ApiErro
         }
         Some(one) => vec![moment(&one, "at")?],
     };
-    Ok(Judged::Frames(Box::new(composition), at, warnings))
+    Ok(Judged::Frames(
+        Box::new(composition),
+        sheet.map_or(Frames::At(at), Frames::Spread),
+        warnings,
+    ))
 }
 
 fn moment(value: &Value, path: &str) -> Result<MediaTime, ApiError> {
@@ -369,7 +458,7 @@ fn moment(value: &Value, path: &str) -> Result<MediaTime, ApiError> {
     })
 }
 
-fn violation(path: &str, code: ViolationCode, message: impl Into<String>) -> ApiError {
+pub(super) fn violation(path: &str, code: ViolationCode, message: impl Into<String>) -> ApiError {
     ApiError::validation(vec![Violation {
         path: path.to_owned(),
         code,

@@ -13,8 +13,9 @@ use super::context::Edge;
 use super::error::ApiError;
 use super::openapi::Document;
 use super::{
-    access, admin, api_keys, capabilities, console, cors, envelope, files, imports, openapi, ops,
-    preview, probes, renders, sources, unread, uploads, webhooks, workspace,
+    access, admin, api_keys, batches, capabilities, console, cors, envelope, files, imports,
+    openapi, ops, preview, probes, projects, renders, sources, unread, uploads, webhooks,
+    workspace,
 };
 
 /// The client API and, if it is configured so, the admin API.
@@ -51,6 +52,17 @@ fn client_routes(edge: &Edge) -> OpenApiRouter<Edge> {
         .routes(routes!(renders::download))
         .routes(routes!(renders::purge))
         .routes(routes!(preview::preview))
+        .routes(routes!(projects::store::create, projects::read::list))
+        .routes(routes!(projects::read::read, projects::store::delete))
+        .routes(routes!(projects::store::edit))
+        .routes(routes!(projects::render::render))
+        .routes(routes!(projects::render::preview))
+        .routes(routes!(batches::create::create, batches::read::list))
+        .routes(routes!(batches::read::read, batches::stop::cancel))
+        .routes(routes!(batches::rows::rows))
+        .routes(routes!(batches::rows::manifest))
+        .routes(routes!(batches::create::retry))
+        .routes(routes!(batches::stop::purge))
         .routes(routes!(workspace::read))
         .routes(routes!(workspace::assets))
         .routes(routes!(access::usage))

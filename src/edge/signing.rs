@@ -70,19 +70,15 @@ pub(crate) struct SignedLink {
 #[derive(Debug)]
 pub(crate) struct Signer {
     keys: Vec<SigningKey>,
-    ttl_seconds: u64,
 }
 
 impl Signer {
     /// Signs with the first of `keys`, accepts all of them.
-    pub(crate) fn new(keys: Vec<SigningKey>, ttl: std::time::Duration) -> Self {
-        Self {
-            keys,
-            ttl_seconds: ttl.as_secs().max(1),
-        }
+    pub(crate) fn new(keys: Vec<SigningKey>) -> Self {
+        Self { keys }
     }
 
-    /// A link under `base` to the file, good from `now` for the configured time.
+    /// A link under `base` to the file, good from `now` for `ttl`.
     ///
     /// # Errors
     /// An internal [`ApiError`] if no key is configured.
@@ -91,12 +87,13 @@ impl Signer {
         base: &str,
         file: FileName<'_>,
         now: LogTime,
+        ttl: std::time::Duration,
     ) -> Result<SignedLink, ApiError> {
         let Some(key) = self.keys.first() else {
             tracing::error!("no URL signing key is configured");
             return Err(ApiError::internal());
         };
-        let expires = (now.0 / 1000).saturating_add(self.ttl_seconds);
+        let expires = (now.0 / 1000).saturating_add(ttl.as_secs().max(1));
         let signature = hex::encode(mac(key, file, expires).finalize().into_bytes());
         let query = url::form_urlencoded::Serializer::new(String::new())
             .append_pair("expires", &expires.to_string())
@@ -242,7 +239,7 @@ mod tests {
                 secret: format!("the secret of key {id}, long enough").into_bytes(),
             })
             .collect();
-        Signer::new(keys, std::time::Duration::from_secs(60))
+        Signer::new(keys)
     }
 
     const FILE: FileName<'_> = FileName {
@@ -250,6 +247,7 @@ mod tests {
         part: FilePart::Output,
         filename: "holiday film.mp4",
     };
+    const TTL: std::time::Duration = std::time::Duration::from_secs(60);
     const NOW: LogTime = LogTime(1_000_000);
 
     /// The query of a link, as a claim's parts.
@@ -269,7 +267,7 @@ mod tests {
     #[test]
     fn a_link_is_good_for_exactly_the_file_key_and_time_it_names() {
         let signer = signer(&["k1"]);
-        let link = signer.link("http://host", FILE, NOW).expect("a key");
+        let link = signer.link("http://host", FILE, NOW, TTL).expect("a key");
         let (expires, key, signature) = parts(&link);
         assert_eq!(expires, 1060);
         assert!(
@@ -323,7 +321,7 @@ mod tests {
 
     #[test]
     fn links_of_a_key_that_was_replaced_stay_good_until_it_is_removed() {
-        let link = signer(&["old"]).link("", FILE, NOW).expect("a key");
+        let link = signer(&["old"]).link("", FILE, NOW, TTL).expect("a key");
         let (expires, key, signature) = parts(&SignedLink {
             url: format!("http://host{}", link.url),
             ..link

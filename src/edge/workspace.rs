@@ -7,11 +7,12 @@ use cluster::model::{Asset, AssetKind, AssetStatus};
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use super::asset_pages::asset_page;
 use super::assets::ProbeBody;
 use super::context::Edge;
 use super::error::{ApiError, ErrorBody};
 use super::extract::{Caller, Workspace};
-use super::pages::PageRequest;
+use super::pages::Listing;
 use super::params::Params;
 use super::timestamp::rfc3339;
 
@@ -105,25 +106,17 @@ pub(super) async fn assets(
     Caller(client): Caller,
     params: Params,
 ) -> Result<Response, ApiError> {
-    let params = params.only(&["limit", "cursor"])?;
-    let (standing, workspace) = (client.standing(), client.workspace);
-    let page = PageRequest::read("assets", &workspace, &params, &[])?;
+    let listing = Listing::new(edge, client, "assets", params, &[])?;
     let filter = |asset: &Asset| {
         asset.status == AssetStatus::Ready
             && (has_type(asset, "video/") || has_type(asset, "audio/"))
     };
-    let page = edge
-        .asset_page(&workspace, AssetKind::Upload, filter, page)
-        .await?;
-    let admitted = {
-        let edge = edge.clone();
-        move || standing.holds(&edge)
-    };
-    page.respond(admitted, move |asset| {
-        let body = describe(&edge, &asset);
-        async move { Ok(Some(body)) }
-    })
-    .await
+    listing
+        .respond(
+            asset_page(AssetKind::Upload, filter),
+            |edge, asset| async move { Ok(Some(describe(&edge, &asset))) },
+        )
+        .await
 }
 
 /// Whether the detected MIME type starts with `prefix`.

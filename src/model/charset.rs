@@ -22,6 +22,14 @@ pub struct Decoded {
 /// Decodes UTF-8, UTF-16 or a legacy encoding. Returns `None` for binary data.
 pub fn decode(bytes: &[u8]) -> Option<Decoded> {
     let (encoding, is_guess) = detect(bytes);
+    decode_as(bytes, encoding, is_guess)
+}
+
+pub(crate) fn decode_as(
+    bytes: &[u8],
+    encoding: &'static Encoding,
+    is_guess: bool,
+) -> Option<Decoded> {
     let (text, has_errors) = encoding.decode_without_bom_handling(bytes);
     let text = text.trim_end_matches(['\0', '\x1a']);
     if text.contains('\0') {

@@ -2,6 +2,7 @@
 //!
 //! - [`output`]: output containers and codecs.
 //! - [`composition`]: the client's JSON: parsing, validation, identity.
+//! - [`template`]: variables, project ops and batch rows, which all become compositions.
 //! - [`scene`]: the content of one frame, as data.
 //! - [`timeline`]: a composition resolved against its sources, evaluated to scenes.
 //! - [`plan`]: a timeline cut into segments.
@@ -13,4 +14,5 @@ pub mod output;
 pub mod plan;
 pub mod preview;
 pub mod scene;
+pub mod template;
 pub mod timeline;

@@ -28,6 +28,9 @@ pub struct PreviewRequest {
     /// The sources that none of the frames shows. They are not read.
     #[serde(default)]
     pub placeholders: Vec<Placeholder>,
+    /// Spaces as many frames as `at` has evenly over the output, and labels them with their times.
+    #[serde(default)]
+    pub is_spread: bool,
 }
 
 impl PreviewRequest {

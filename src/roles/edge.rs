@@ -195,6 +195,7 @@ pub(crate) fn config(
             min_rate: settings.media.min_rate.as_u64(),
             queued_per_workspace: usize::try_from(limits.queued_per_workspace)
                 .unwrap_or(usize::MAX),
+            projects_per_workspace: limits.projects_per_workspace,
             concurrent_per_workspace: limits.concurrent_per_workspace,
             requests_per_minute: limits.requests_per_minute,
             burst: limits.burst,

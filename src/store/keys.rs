@@ -3,13 +3,57 @@
 
 use std::sync::LazyLock;
 
-use framelane_types::{AssetId, Digest, Epoch, EventId, JobId, ObjectKey, ObjectRef, TaskKind};
+use framelane_types::{
+    AssetId, BatchId, Digest, Epoch, EventId, JobId, ObjectKey, ObjectRef, ProjectId, TaskKind,
+};
 
 /// Where everything of jobs is.
 pub const JOBS: &str = "jobs/";
 
 /// Where uploads are as they arrive.
 pub const UPLOADS: &str = "uploads/";
+
+/// The prefix of projects' documents.
+pub const PROJECTS: &str = "projects/";
+
+/// The prefix of batches' objects.
+pub const BATCHES: &str = "batches/";
+
+/// The prefix of one project's documents.
+pub fn project_prefix(project: ProjectId) -> String {
+    format!("{PROJECTS}{project}/")
+}
+
+/// A version of a project. Edits that race for one version differ in `ulid`, whose time dates an orphan.
+pub fn project_version(project: ProjectId, version: u32, ulid: u128) -> ObjectKey {
+    ObjectKey(format!(
+        "{}{version}-{ulid:032x}.json",
+        project_prefix(project)
+    ))
+}
+
+/// The template and rows of a batch.
+pub fn batch_input(batch: BatchId) -> ObjectKey {
+    ObjectKey(format!("{BATCHES}{batch}/input.json"))
+}
+
+/// The metadata and warnings of a batch.
+pub fn batch_details(batch: BatchId) -> ObjectKey {
+    ObjectKey(format!("{BATCHES}{batch}/details.json"))
+}
+
+/// The ULID that was drawn for an object of a project or batch.
+pub fn ulid_of(key: &ObjectKey) -> Option<u128> {
+    match key.0.strip_prefix(BATCHES) {
+        Some(name) => name
+            .split_once('/')?
+            .0
+            .parse()
+            .ok()
+            .map(|BatchId(ulid)| ulid),
+        None => u128::from_str_radix(key.0.strip_suffix(".json")?.rsplit_once('-')?.1, 16).ok(),
+    }
+}
 
 /// Where markers are.
 pub const MARKERS: &str = "markers/";

@@ -48,6 +48,7 @@ impl Purpose {
     pub fn of(key: &ObjectKey) -> Self {
         match key.0.split('/').next() {
             Some("jobs") if key.0.ends_with(COMPOSITION) => Self::Request,
+            Some("projects" | "batches") => Self::Request,
             Some("jobs" | "webhooks") => Self::Render,
             Some("uploads" | "sources" | "segments") => Self::Source,
             _ => Self::Record,

@@ -13,6 +13,7 @@ mod ids;
 mod job;
 mod node;
 mod object;
+mod project;
 mod size_limit;
 mod task;
 mod ulids;
@@ -33,11 +34,12 @@ pub use job::{
 };
 pub use node::{Fingerprint, NodeInfo, NodeState, Registration, Roles};
 pub use object::{Digest, ObjectKey, ObjectRef, longest_transfer};
+pub use project::{NewBatch, Origin, Project, ProjectVersion};
 pub use size_limit::SizeLimit;
 pub use task::{
     Attempt, AttemptOutcome, Failure, PlanFacts, SegmentMark, TaskKind, TaskOutput, TaskRef,
 };
-pub use ulids::{DeliveryId, EndpointId, EventId, KeyId};
+pub use ulids::{BatchId, DeliveryId, EndpointId, EventId, KeyId, ProjectId};
 pub use webhook::{
     Delivery, DeliveryAttempt, DeliveryLease, DeliveryStatus, Disabled, Endpoint, Event, EventKind,
     Sealed, Secret, Subject, Target,

@@ -62,6 +62,14 @@ ulid_id! {
     /// One API key, `key_` and a ULID in text; not the key itself.
     KeyId, "key"
 }
+ulid_id! {
+    /// One project, `proj_` and a ULID in text.
+    ProjectId, "proj"
+}
+ulid_id! {
+    /// One batch of renders, `batch_` and a ULID in text.
+    BatchId, "batch"
+}
 
 #[cfg(test)]
 mod tests {

@@ -5,8 +5,8 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AssetId, DeliveryId, EndpointId, EventId, Incarnation, JobId, JobStatus, LogTime, NodeId,
-    RanTime, Seq,
+    AssetId, BatchId, DeliveryId, EndpointId, EventId, Incarnation, JobId, JobStatus, LogTime,
+    NodeId, RanTime, Seq,
 };
 
 /// What can happen. The order is that of API.md §7.
@@ -28,10 +28,23 @@ pub enum EventKind {
     AssetFailed,
     /// A render's progress. Sent by the leader from memory, never in the log.
     RenderProgress,
+    /// Every row of a batch has finished.
+    BatchCompleted,
+    /// A batch was stopped by an error.
+    BatchFailed,
+    /// A batch was cancelled.
+    BatchCancelled,
 }
 
 impl EventKind {
-    /// Every kind.
+    /// The kinds about batches, which exist from level 10 on.
+    pub const OF_BATCHES: [Self; 3] = [
+        Self::BatchCompleted,
+        Self::BatchFailed,
+        Self::BatchCancelled,
+    ];
+
+    /// The kinds about renders and assets.
     pub const ALL: [Self; 8] = [
         Self::RenderQueued,
         Self::RenderProcessing,
@@ -54,6 +67,9 @@ impl EventKind {
             Self::AssetReady => "asset.ready",
             Self::AssetFailed => "asset.failed",
             Self::RenderProgress => "render.progress",
+            Self::BatchCompleted => "batch.completed",
+            Self::BatchFailed => "batch.failed",
+            Self::BatchCancelled => "batch.cancelled",
         }
     }
 
@@ -145,6 +161,8 @@ pub enum Subject {
     Job(JobId),
     /// An upload or import.
     Asset(AssetId),
+    /// A batch.
+    Batch(BatchId),
 }
 
 /// Something that happened, once.

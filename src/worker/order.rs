@@ -73,6 +73,9 @@ pub struct PreviewOrder {
     pub at: Vec<MediaTime>,
     /// A JPEG instead of a PNG.
     pub as_jpeg: bool,
+    /// Spaces as many frames as `at` has evenly over the output, and labels them with their times.
+    #[serde(default)]
+    pub is_spread: bool,
     /// The sources that `sources` leaves out.
     #[serde(default)]
     pub placeholders: Vec<Placeholder>,

@@ -2,9 +2,10 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::thread;
 
-use cluster::model::Failure;
+use cluster::model::{Failure, FrameIndex};
 
 use super::child::Run;
 use super::failure;
@@ -13,9 +14,13 @@ use super::order::{Made, PreviewOrder};
 use super::prepare::{Known, resolve};
 use super::segment::single_frames;
 use super::tools::Tools;
+use crate::composition::time::MediaTime;
+use crate::composition::{ElementKind, Json, Limits, validate};
 use crate::media::{Frame, PixelFormat, Plane, stills};
 use crate::output::{Container, Holds};
 use crate::render::rgba_frame;
+use crate::render::text::{Drawing, TextEngine};
+use crate::scene::Rect;
 use crate::timeline::Timeline;
 
 /// Quality of a picture as JPEG.
@@ -55,18 +60,25 @@ pub(super) fn preview(
     )?;
     let rate = timeline.composition.frame_rate;
     let last = timeline.frames.saturating_sub(1);
-    let mut draw = single_frames(tools, &timeline, text, &files)?;
+    let mut draw = single_frames(tools, &timeline, Arc::clone(&text), &files)?;
     let image = Image {
         timeline: &timeline,
         out: &order.out,
         frames: order.at.len(),
         as_jpeg: order.as_jpeg,
+        labels: order.is_spread.then_some(&text),
     };
     for (output, (index, at)) in (0..).zip(order.at.iter().enumerate().skip(order.frames_done)) {
         if !run.begin(output) {
             break;
         }
-        let (frame, damage) = draw(at.frame_at(rate).min(last))?;
+        let middle = timeline.frames * (2 * index as u64 + 1) / (2 * order.at.len() as u64);
+        let number = if order.is_spread {
+            middle
+        } else {
+            at.frame_at(rate).min(last)
+        };
+        let (frame, damage) = draw(number)?;
         warnings.extend(damage.warnings(|element| timeline.composition.path_of(element)));
         // Both take a while, and neither needs the other.
         let (digests, file) = thread::scope(|scope| {
@@ -75,7 +87,7 @@ pub(super) fn preview(
                 digests.add(&frame);
                 digests.hex()
             });
-            let file = image.add(index, &frame);
+            let file = image.add(index, &frame, MediaTime::of_frame(FrameIndex(number), rate));
             (digests.join(), file)
         });
         run.made(&Made::Preview {
@@ -93,11 +105,13 @@ struct Image<'a> {
     out: &'a Path,
     frames: usize,
     as_jpeg: bool,
+    /// Draws the time on each tile.
+    labels: Option<&'a TextEngine>,
 }
 
 impl Image<'_> {
     /// Adds a frame in the encoder's format. Returns the file written: a tile, or the image after the last frame.
-    fn add(&self, index: usize, frame: &Frame) -> Result<PathBuf, Failure> {
+    fn add(&self, index: usize, frame: &Frame, time: MediaTime) -> Result<PathBuf, Failure> {
         let composition = &self.timeline.composition;
         let of_media = |error| failure::of_media(&error, None);
         let mut image = stills::rgba(&Frame {
@@ -114,7 +128,11 @@ impl Image<'_> {
         .map_err(of_media)?;
         if self.frames > 1 {
             let (_, size) = grid(self.frames, (image.width, image.height));
-            let tile = self.write(&format!("tile-{index}"), &reduced(&image, size))?;
+            let mut pixels = reduced(&image, size);
+            if let Some(text) = self.labels {
+                label(text, &mut pixels, size, time);
+            }
+            let tile = self.write(&format!("tile-{index}"), &pixels)?;
             if index + 1 < self.frames {
                 return Ok(tile);
             }
@@ -143,6 +161,64 @@ impl Image<'_> {
         fs::write(&file, bytes).map_err(|error| failure::of_io(&error))?;
         Ok(file)
     }
+}
+
+/// Writes the time in the top left corner of a tile, white on black.
+fn label(
+    text: &TextEngine,
+    pixels: &mut [u8],
+    (width, height): (u32, u32),
+    time: MediaTime,
+) -> Option<()> {
+    const MARGIN: usize = 4;
+    let size = (width.max(height) / 20).max(12);
+    let request = format!(
+        r#"{{"elements": [{{"type": "text", "text": "{:.2} s", "font_size": {size}, "duration": 1}}]}}"#,
+        time.as_f64()
+    );
+    let (composition, _) =
+        validate(&Json::parse(request.as_bytes()).ok()?, &Limits::default()).ok()?;
+    let ElementKind::Text(element) = &composition.elements.first()?.kind else {
+        return None;
+    };
+    let side = f64::from(size) * 10.0;
+    let drawing = Drawing {
+        size: (side, side),
+        detail: 1.0,
+        corners: 0.0,
+        fraction: (0.0, 0.0),
+        window: Rect {
+            x: 0.0,
+            y: 0.0,
+            width: side,
+            height: side,
+        },
+        units: &[],
+        light: None,
+        marks: &[],
+    };
+    let ink = text.draw(&element.style, &drawing).ok()??.frame;
+    let plane = ink.planes.first()?;
+    for (y, row) in pixels
+        .chunks_exact_mut(width as usize * 4)
+        .take(ink.height as usize + 2 * MARGIN)
+        .enumerate()
+    {
+        for (x, pixel) in row
+            .chunks_exact_mut(4)
+            .take(ink.width as usize + 2 * MARGIN)
+            .enumerate()
+        {
+            let inside = y
+                .checked_sub(MARGIN)
+                .zip(x.checked_sub(MARGIN).filter(|x| *x < ink.width as usize));
+            let alpha = inside
+                .and_then(|(y, x)| plane.data.get(y * plane.stride + x * 4 + 3))
+                .map_or(0, |alpha| *alpha);
+            pixel.copy_from_slice(&[alpha, alpha, alpha, u8::MAX]);
+        }
+    }
+    Some(())
 }
 
 /// Columns and rows of a sheet of `count` frames, and the size of a tile.

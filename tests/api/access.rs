@@ -95,8 +95,12 @@ async fn another_workspaces_ids_are_not_found_on_any_route() {
     let probe = made("/v1/probe?wait=0", probe).await;
     let webhook = json!({"url": "https://example.com/hook"});
     let webhook = made("/v1/webhooks", webhook).await;
+    let project = made("/v1/projects", json!({"render_request": composition()})).await;
+    let batch = made("/v1/batches", json!({"project_id": project, "rows": [{}]})).await;
 
     let ids = [
+        ("/v1/projects/{id}", &project),
+        ("/v1/batches/{id}", &batch),
         ("/v1/renders/{id}", &render),
         ("/v1/uploads/{id}", &upload),
         ("/v1/imports/{id}", &import),
@@ -122,7 +126,13 @@ async fn another_workspaces_ids_are_not_found_on_any_route() {
         tried += 1;
     }
     assert!(tried >= 14, "{tried} operations were tried");
-    for list in ["/v1/renders", "/v1/imports", "/v1/webhooks"] {
+    for list in [
+        "/v1/renders",
+        "/v1/imports",
+        "/v1/webhooks",
+        "/v1/projects",
+        "/v1/batches",
+    ] {
         let data = world.ask("GET", list, Some(&ours)).await.json()["data"].clone();
         assert_eq!(data, json!([]), "{list}");
         let data = world.ask("GET", list, Some(&theirs)).await.json()["data"].clone();

@@ -6,6 +6,7 @@ use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
 
+use super::projects::{project, template};
 use super::world::World;
 
 fn entries(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
@@ -112,10 +113,13 @@ async fn every_json_body_has_examples_that_the_server_accepts() {
         assert!(content["examples"].is_object(), "{path} has no example");
         for (name, example) in entries(&content["examples"]) {
             let mut body = example["value"].clone();
-            let mut uri = path.clone();
+            let (world, mut uri) = (World::new(), path.clone());
+            if path.starts_with("/v1/projects/") {
+                uri = path.replace("/v1/projects/{id}", &project(&world, &template()).await);
+            }
             // No render node runs here, and no job exists.
             match path.as_str() {
-                "/v1/preview" => body["dry_run"] = json!(true),
+                "/v1/preview" | "/v1/projects/{id}/preview" => body["dry_run"] = json!(true),
                 "/v1/probe" => uri.push_str("?wait=0"),
                 "/admin/v1/jobs/{id}" => continue,
                 _ => {}
@@ -125,7 +129,7 @@ async fn every_json_body_has_examples_that_the_server_accepts() {
                 .uri(uri)
                 .header("content-type", "application/json")
                 .body(Body::from(body.to_string()));
-            let response = World::new().send(request.unwrap()).await;
+            let response = world.send(request.unwrap()).await;
             assert!(response.status.is_success(), "{path} {name}: {response:?}");
             assert_ne!(response.json()["valid"], false, "{name}: {response:?}");
         }

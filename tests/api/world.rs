@@ -122,6 +122,7 @@ impl World {
                 source_bytes: 64 << 20,
                 min_rate: 64 << 10,
                 queued_per_workspace: 1000,
+                projects_per_workspace: 1000,
                 concurrent_per_workspace: 0,
                 requests_per_minute: 0,
                 burst: 0,

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use chaos::measure::probe;
-use framelane::composition::{Json, Limits, validate};
+use framelane::composition::{Dialect, Limits, validate};
+use framelane_model::template::{Missing, Template};
 use serde_json::{Value, json};
 use tokio::process::Command;
 
@@ -47,7 +48,9 @@ fn replace_paths(value: &mut Value) {
         .for_each(replace_paths);
     for (key, field) in value.as_object_mut().into_iter().flatten() {
         match field.as_str() {
-            Some(path) if key.ends_with("_url") && !path.contains("://") => {
+            Some(path)
+                if key.ends_with("_url") && !path.contains("://") && !path.contains("{{") =>
+            {
                 *field = format!("https://example.com/{path}").into();
             }
             _ => replace_paths(field),
@@ -72,8 +75,10 @@ fn json_blocks_are_valid_compositions() -> Result<()> {
                 value = json!({"elements": [value]});
             }
             replace_paths(&mut value);
-            let json = Json::parse(value.to_string().as_bytes())?;
-            let warnings = validate(&json, &Limits::default()).map(|(_, warnings)| warnings);
+            let warnings = Template::new(value, Dialect::Native)
+                .and_then(|template| template.expand(&[], Missing::Sample, 500, 1 << 20))
+                .and_then(|expanded| validate(&expanded.json, &Limits::default()))
+                .map(|(_, warnings)| warnings);
             ensure!(
                 warnings.as_ref().is_ok_and(Vec::is_empty),
                 "{page:?}: {warnings:?}"

@@ -44,6 +44,7 @@ mod scenes;
 mod slow_sources;
 mod source_kinds;
 mod stops;
+mod templates;
 mod thumbnails;
 mod untidy;
 mod upgrade;

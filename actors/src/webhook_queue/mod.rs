@@ -255,7 +255,7 @@ impl WebhookQueueState {
             let Some(job) = applied.jobs.get(&id) else {
                 continue;
             };
-            if !is_due || progress.frames_done == 0 {
+            if !is_due || progress.frames_done == 0 || !applied.sends_events(id) {
                 continue;
             }
             self.last_progress.insert(id, (now, progress.frames_done));

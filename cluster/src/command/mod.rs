@@ -25,9 +25,10 @@ pub(crate) use stamped::WithoutRan;
 pub use webhooks::{DeliveryResult, DeliveryRound, DeliveryVerdict, Resealed};
 
 use crate::model::{
-    Admission, ApiKey, Arrival, AssetId, DeliveryId, Endpoint, EndpointId, Generation, Incarnation,
-    JobError, JobId, KeyId, Level, LogIndex, LogTime, NewAsset, NewRender, NodeId, NodeInfo,
-    NodeState, Registration, Sealed, Seq, Submission, TaskKind,
+    Admission, ApiKey, Arrival, AssetId, BatchId, DeliveryId, Endpoint, EndpointId, EventKind,
+    Generation, Incarnation, JobError, JobId, KeyId, Level, LogIndex, LogTime, NewAsset, NewBatch,
+    NewRender, NodeId, NodeInfo, NodeState, Origin, ProjectId, ProjectVersion, Registration,
+    Sealed, Seq, Submission, TaskKind,
 };
 
 /// A change of the replicated state.
@@ -213,6 +214,35 @@ pub enum Command {
         /// How long the previous secret also signs, from the commit.
         overlap_millis: u64,
     },
+    /// Creates a project, or adds a version if it follows the newest.
+    PutProject(ProjectVersion),
+    /// Removes a project. Its renders and batches remain.
+    DeleteProject {
+        /// The project.
+        project: ProjectId,
+        /// The workspace of the request.
+        workspace: String,
+    },
+    /// Creates a batch, or finds the one that its idempotency key created.
+    CreateBatch(NewBatch),
+    /// Admits the render of a project, or that of a batch's next row.
+    AdmitFrom(NewRender, Origin),
+    /// Cancels a batch, or fails it.
+    StopBatch {
+        /// The batch.
+        batch: BatchId,
+        /// Its workspace.
+        workspace: String,
+        /// Why its rows cannot be admitted; `None` cancels it.
+        error: Option<JobError>,
+    },
+    /// Purges a finished batch with all its renders.
+    PurgeBatch {
+        /// The batch.
+        batch: BatchId,
+        /// The workspace of the request.
+        workspace: String,
+    },
 }
 
 impl Command {
@@ -234,6 +264,11 @@ impl Command {
                 | Self::KeepSecret { .. }
                 | Self::Register(_)
                 | Self::PurgeRender { .. }
+                | Self::PutProject(_)
+                | Self::CreateBatch(_)
+                | Self::AdmitFrom(..)
+                | Self::StopBatch { .. }
+                | Self::PurgeBatch { .. }
                 | Self::Reseal(_)
         )
     }
@@ -277,6 +312,20 @@ impl Command {
             }
             Self::CreateWorkspaceKey { .. } | Self::RotateWorkspaceSecret { .. } => {
                 Level(9)..=Level::NEWEST
+            }
+            Self::PutProject(_)
+            | Self::DeleteProject { .. }
+            | Self::CreateBatch(_)
+            | Self::AdmitFrom(..)
+            | Self::StopBatch { .. }
+            | Self::PurgeBatch { .. } => Level(10)..=Level::NEWEST,
+            Self::CreateEndpoint(endpoint)
+                if endpoint
+                    .events
+                    .iter()
+                    .any(|kind| EventKind::OF_BATCHES.contains(kind)) =>
+            {
+                Level(10)..=Level::NEWEST
             }
             _ => Level(0)..=Level::NEWEST,
         }

@@ -2,7 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::{AssetId, Epoch, FrameRange, Generation, JobId, RunNumber, TaskRef};
+use crate::model::{
+    AssetId, BatchId, Epoch, FrameRange, Generation, JobId, ProjectId, RunNumber, TaskRef,
+};
 
 /// Outcome of applying a command. A rejection is an answer, not an error.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,6 +27,8 @@ pub enum Outcome {
     Leased(Vec<bool>),
     /// A round, part by part.
     Round(RoundOutcome),
+    /// The idempotency key already created the project or batch with this ULID, with the same body.
+    Exists(u128),
 }
 
 /// What came of each part of a [`Batch`](super::Batch), in its order.
@@ -137,4 +141,25 @@ pub enum Rejection {
     /// The workspace has as many keys as it may create.
     #[error("workspace has reached its API key limit")]
     EnoughKeys,
+    /// No such project (for this workspace).
+    #[error("unknown project")]
+    UnknownProject,
+    /// The project has a newer version than the one that was edited.
+    #[error("stale project version")]
+    StaleVersion,
+    /// The workspace has as many projects, or unfinished batches, as it may.
+    #[error("workspace has reached its limit")]
+    WorkspaceFull,
+    /// No such batch (for this workspace).
+    #[error("unknown batch")]
+    UnknownBatch,
+    /// The row has been admitted already, or its batch has finished.
+    #[error("row is not the batch's next")]
+    RowNotOpen,
+    /// The newest version of this project uses the asset.
+    #[error("asset is used by {0}")]
+    AssetInProject(ProjectId),
+    /// This unfinished batch uses the asset.
+    #[error("asset is used by {0}")]
+    AssetInBatch(BatchId),
 }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::State;
 use crate::command::{Outcome, Rejection};
-use crate::model::{AssetId, DestinationStatus, JobId, JobStatus, LogIndex, ObjectRef};
+use crate::model::{AssetId, BatchId, DestinationStatus, JobId, JobStatus, LogIndex, ObjectRef};
 
 /// What clients have deleted.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -34,6 +34,15 @@ pub enum Deletion {
         /// Its ingested copy. That of an older asset is shared by all sources with the same content.
         source: Option<ObjectRef>,
     },
+    /// The input of a batch, and the files of its renders.
+    Batch {
+        /// The batch.
+        batch: BatchId,
+        /// Its renders.
+        jobs: Vec<JobId>,
+        /// Its workspace.
+        workspace: String,
+    },
 }
 
 impl State {
@@ -54,13 +63,19 @@ impl State {
         {
             return Outcome::Rejected(Rejection::DestinationPending);
         }
-        if self.deletions.purged.insert(id, ()).is_none() {
+        if self.mark_purged(id) {
             self.queue_deletion(Deletion::Render { job: id, workspace });
-            if let Some((job, mut editor)) = self.open_job(id) {
-                editor.touch(job);
-            }
         }
         Outcome::Accepted
+    }
+
+    /// Returns whether the render had not been purged before.
+    pub(super) fn mark_purged(&mut self, id: JobId) -> bool {
+        let is_new = self.deletions.purged.insert(id, ()).is_none();
+        if is_new && let Some((job, mut editor)) = self.open_job(id) {
+            editor.touch(job);
+        }
+        is_new
     }
 
     pub(super) fn delete_asset(&mut self, id: AssetId, workspace: &str) -> Outcome {
@@ -77,6 +92,9 @@ impl State {
             .find(|job| job.assets.iter().any(|used| used.asset == id));
         if let Some(job) = user {
             return Outcome::Rejected(Rejection::AssetInUse(job.id));
+        }
+        if let Some(rejection) = self.library.user_of(id) {
+            return Outcome::Rejected(rejection);
         }
         let source = asset
             .ingested
@@ -98,7 +116,7 @@ impl State {
         Outcome::Accepted
     }
 
-    fn queue_deletion(&mut self, deletion: Deletion) {
+    pub(super) fn queue_deletion(&mut self, deletion: Deletion) {
         self.deletions.queued.insert(self.applied, deletion);
     }
 }

@@ -88,6 +88,48 @@ pub fn check(state: &State) -> Result<(), Violation> {
     }
     check_assets(state)?;
     check_deliveries(state)?;
+    check_batches(state)
+}
+
+fn check_batches(state: &State) -> Result<(), Violation> {
+    let library = &state.library;
+    for (id, batch) in &library.batches {
+        let count = |status| batch.rows.values().filter(|row| row.1 == status).count();
+        let counted = [JobStatus::Completed, JobStatus::Failed].map(count);
+        require(
+            counted == [batch.completed as usize, batch.failed as usize],
+            "a batch's counters match its rows",
+            id,
+        )?;
+        let running = count(JobStatus::Queued) + count(JobStatus::Processing);
+        require(
+            running == batch.running.len()
+                && batch
+                    .running
+                    .iter()
+                    .all(|job| state.active.contains_key(job)),
+            "a batch lists its unfinished renders",
+            id,
+        )?;
+        let is_open = batch.has_waiting_rows() || !batch.running.is_empty();
+        require(
+            is_open != batch.status.is_terminal()
+                && is_open == library.open_batches.contains_key(id),
+            "a batch is unfinished while a row is",
+            id,
+        )?;
+    }
+    for (job, origin) in &library.origins {
+        let row = origin
+            .batch
+            .and_then(|(id, row)| Some(library.batches.get(&id)?.rows.get(&row)));
+        let is_own = row.is_none_or(|row| row.is_some_and(|row| row.0 == *job));
+        require(
+            state.jobs.contains_key(job) && is_own,
+            "a row has one render",
+            job,
+        )?;
+    }
     Ok(())
 }
 

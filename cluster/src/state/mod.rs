@@ -5,6 +5,7 @@
 //! view) is cheap and never stops `apply`.
 
 mod assets;
+mod batches;
 mod cancel;
 mod complete;
 mod deletions;
@@ -21,6 +22,7 @@ mod level;
 mod node;
 mod plan;
 mod priority;
+mod projects;
 mod queues;
 mod release;
 mod reopen;
@@ -46,11 +48,13 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
+pub use batches::{MAX_OPEN_BATCHES, RenderBatch};
 pub use deletions::{Deletion, Deletions};
 pub use endpoints::MAX_ENDPOINTS;
 pub use fail::{MAX_FAILURES, MAX_LOSSES};
 pub use job::{HISTORY_LEN, Job, PlanState, Task, TaskPhase, Tasks};
 pub use keys::MAX_WORKSPACE_KEYS;
+pub use projects::Library;
 pub use queues::Queues;
 pub use stored_bytes::ARRIVED_KEPT_MILLIS;
 pub use submit::IDEMPOTENCY_WINDOW_MILLIS;
@@ -123,6 +127,9 @@ pub struct State {
     /// For each key that a key created, the operator's key that it descends from. Snapshots append it from level 9 on.
     #[serde(skip)]
     pub(crate) key_roots: OrdMap<KeyId, KeyId>,
+    /// Projects and batches. Snapshots append it from level 10 on.
+    #[serde(skip)]
+    pub library: Library,
     /// Recent events, for observers.
     #[serde(skip)]
     pub(crate) journal: Journal,
@@ -230,6 +237,18 @@ impl State {
             Command::DeleteAsset { asset, workspace } => self.delete_asset(asset, &workspace),
             Command::FinishDeletions(finished) => self.finish_deletions(&finished),
             Command::AdmitRender(new) => self.submit(new.admission, new.has_remote_sources),
+            Command::PutProject(version) => self.put_project(version),
+            Command::DeleteProject { project, workspace } => {
+                self.delete_project(project, &workspace)
+            }
+            Command::CreateBatch(new) => self.create_batch(new),
+            Command::AdmitFrom(render, origin) => self.admit_from(render, origin),
+            Command::StopBatch {
+                batch,
+                workspace,
+                error,
+            } => self.stop_batch(batch, &workspace, error),
+            Command::PurgeBatch { batch, workspace } => self.purge_batch(batch, workspace),
         };
         self.carry_out_side_effects();
         self.file_jobs();

@@ -24,7 +24,9 @@ impl State {
         for id in old {
             self.jobs.remove(&id);
             self.deletions.purged.remove(&id);
+            self.library.origins.remove(&id);
         }
+        self.sweep_batches(jobs_before);
         // A row must never lead to a job that is not there.
         let rows: Vec<_> = self
             .idempotency

@@ -57,13 +57,16 @@ impl State {
         let is_completed = status == JobStatus::Completed;
         let wants_delivery = is_completed && job.destination.is_some();
         let kind = EventKind::of_status(status);
-        self.announce(
-            &workspace,
-            kind,
-            Subject::Job(id),
-            sequence,
-            own_url.map(Target::Url),
-        );
+        if self.sends_events(id) {
+            self.announce(
+                &workspace,
+                kind,
+                Subject::Job(id),
+                sequence,
+                own_url.map(Target::Url),
+            );
+        }
+        self.row_reached(id, status);
         if is_completed {
             self.count_render(id, Day::of(self.now));
         }

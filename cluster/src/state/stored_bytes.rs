@@ -10,8 +10,8 @@ pub const ARRIVED_KEPT_MILLIS: u64 = 10 * 60 * 1000;
 
 impl State {
     /// Bytes that `workspace` keeps in the store: its uploads and imports, those that are still
-    /// to arrive by their declared length, those that failed until what arrived is removed; and
-    /// the files of its renders. Those of renders that ended before `artifacts_before` are not
+    /// to arrive by their declared length, those that failed until what arrived is removed; its
+    /// projects and batches; and the files of its renders. Those of renders that ended before `artifacts_before` are not
     /// kept any more and do not count.
     ///
     /// Looks at every asset and job.
@@ -66,7 +66,7 @@ impl State {
             .filter(move |event| last.replace(event.id) != Some(event.id));
         events.filter_map(|event| match event.subject {
             Subject::Job(id) => self.jobs.get(&id).map(AsRef::as_ref),
-            Subject::Asset(_) => None,
+            Subject::Asset(_) | Subject::Batch(_) => None,
         })
     }
 
@@ -104,7 +104,14 @@ impl State {
             let bytes = artifact.object.size.saturating_add(thumbnail);
             Some((job.workspace.as_str(), bytes))
         });
-        assets.chain(artifacts).filter(|(_, bytes)| *bytes > 0)
+        let library = self
+            .library
+            .objects()
+            .map(|(workspace, object)| (workspace, object.size));
+        assets
+            .chain(artifacts)
+            .chain(library)
+            .filter(|(_, bytes)| *bytes > 0)
     }
 }
 

@@ -72,12 +72,13 @@ impl State {
         Outcome::Accepted
     }
 
-    /// The assets that jobs which go on use.
+    /// The assets that unfinished jobs and batches, and the retained versions of projects, use.
     pub fn assets_in_use(&self) -> BTreeSet<AssetId> {
         self.active
             .keys()
             .filter_map(|id| self.jobs.get(id))
             .flat_map(|job| job.assets.iter().map(|used| used.asset))
+            .chain(self.library.assets())
             .collect()
     }
 }

@@ -31,6 +31,7 @@ pub(super) enum Action {
     Purge,
     DeleteAsset,
     FinishDeletion,
+    Library,
 }
 
 pub(super) fn any_action() -> impl Strategy<Value = Action> {
@@ -62,5 +63,6 @@ pub(super) fn any_action() -> impl Strategy<Value = Action> {
         2 => Just(Action::Purge),
         2 => Just(Action::DeleteAsset),
         1 => Just(Action::FinishDeletion),
+        10 => Just(Action::Library),
     ]
 }

@@ -44,5 +44,11 @@ pub(crate) fn name(command: &Command) -> &'static str {
         Command::FinishDeletions(_) => "finish_deletions",
         Command::CreateWorkspaceKey { .. } => "create_workspace_key",
         Command::RotateWorkspaceSecret { .. } => "rotate_workspace_secret",
+        Command::PutProject(_) => "put_project",
+        Command::DeleteProject { .. } => "delete_project",
+        Command::CreateBatch(_) => "create_batch",
+        Command::AdmitFrom(..) => "admit_from",
+        Command::StopBatch { .. } => "stop_batch",
+        Command::PurgeBatch { .. } => "purge_batch",
     }
 }

@@ -3,6 +3,8 @@
 
 #[path = "actions.rs"]
 mod actions;
+#[path = "level_10.rs"]
+mod level_10;
 
 use actions::{Action, any_action};
 use cluster::State;
@@ -127,6 +129,10 @@ impl Step {
                 asset: self.asset_id(),
                 workspace: self.workspace(),
             },
+            Action::Library => {
+                let commands = level_10::commands(state, self.pick);
+                commands[usize::from(self.spoil) % commands.len()].1.clone()
+            }
             Action::Purge => self.purge(state),
             Action::DeleteAsset => Command::DeleteAsset {
                 asset: self.asset_id(),

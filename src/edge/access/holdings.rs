@@ -116,7 +116,7 @@ pub(crate) async fn reserve_body(
 ///
 /// # Errors
 /// 402 when it may not.
-pub(super) fn within_bytes(edge: &Edge, workspace: &str) -> Result<(), ApiError> {
+pub(crate) fn within_bytes(edge: &Edge, workspace: &str) -> Result<(), ApiError> {
     if edge.config().quota.bytes_of(workspace).is_none() {
         return Ok(());
     }

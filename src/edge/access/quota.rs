@@ -38,7 +38,7 @@ pub struct WorkspaceQuota {
 
 impl Quota {
     /// The minutes of `workspace`; none: no limit.
-    pub(super) fn minutes_of(&self, workspace: &str) -> Option<u64> {
+    pub(crate) fn minutes_of(&self, workspace: &str) -> Option<u64> {
         let own = self.workspaces.get(workspace);
         let own = own.and_then(|own| own.render_minutes);
         Some(own.unwrap_or(self.render_minutes)).filter(|minutes| *minutes > 0)
@@ -109,6 +109,24 @@ fn artifacts_before(edge: &Shared) -> LogTime {
 pub(super) fn finished_millis(state: &State, now: LogTime, workspace: &str) -> u64 {
     let first = first_day(Day::of(now), DAYS);
     state.usage_since(workspace, first).output_millis
+}
+
+/// A 402 if `seconds` more of video would exceed the workspace's quota.
+pub(crate) fn within_minutes(edge: &Shared, workspace: &str, seconds: f64) -> Result<(), ApiError> {
+    let Some(minutes) = edge.config().quota.minutes_of(workspace) else {
+        return Ok(());
+    };
+    let left = minutes
+        .saturating_mul(MILLIS_PER_MINUTE)
+        .saturating_sub(finished_millis(&edge.state(), edge.now(), workspace));
+    let left = left as f64 / 1000.0;
+    if seconds > left || left == 0.0 {
+        let message = format!(
+            "Render quota exceeded: the batch needs at least {seconds:.0} seconds of video, and {left:.0} are left."
+        );
+        return Err(ApiError::new(Code::QuotaExceeded, message));
+    }
+    Ok(())
 }
 
 /// The refusal of a workspace that has had its `minutes`.

@@ -104,7 +104,12 @@ fn group(edge: &Edge) -> RaftBody {
         }
     }
     // Each server signs with the present secret from its start on.
-    let longest = edge.config().url_ttl.max(UPLOAD_TTL);
+    let of_manifests = if state.library.batches.is_empty() {
+        UPLOAD_TTL
+    } else {
+        crate::batches::rows::MAX_LINK_TTL
+    };
+    let longest = edge.config().url_ttl.max(of_manifests);
     let left = longest.saturating_sub(edge.begun.elapsed());
     let left = u64::try_from(left.as_millis()).unwrap_or(u64::MAX);
     let links_until = (left > 0).then(|| rfc3339(edge.now().plus_millis(left)));

@@ -1,7 +1,7 @@
 //! `POST /v1/imports`: a file that is to be fetched.
 
-use axum::extract::State;
-use axum::http::{HeaderMap, StatusCode, Uri};
+use axum::extract::{Request, State};
+use axum::http::StatusCode;
 use axum::response::Response;
 use cluster::model::{AssetKind, NewAsset};
 
@@ -11,10 +11,7 @@ use crate::composition::{Json, validate_import};
 use crate::context::Edge;
 use crate::creation::{Creation, Prologue};
 use crate::error::{ApiError, ErrorBody};
-use crate::extract::{JsonBody, Workspace};
-use crate::params::Params;
-
-const SCOPE: &str = "POST /v1/imports";
+use crate::extract::Accepts;
 
 /// Import a file from a URL.
 ///
@@ -47,20 +44,11 @@ const SCOPE: &str = "POST /v1/imports";
 )]
 pub(crate) async fn create(
     State(edge): State<Edge>,
-    Workspace(workspace): Workspace,
-    params: Params,
-    uri: Uri,
-    headers: HeaderMap,
-    body: JsonBody,
+    request: Request,
 ) -> Result<Response, ApiError> {
-    params.only(&[])?;
-    let creation = Creation {
-        workspace: &workspace,
-        scope: SCOPE,
-        headers: &headers,
-        body,
-    };
-    let check = |json: &Json| validate_import(json).map_err(ApiError::validation);
+    let creation = Creation::read(&edge, request, Accepts::Json).await?;
+    let (workspace, base) = (creation.workspace.clone(), creation.base.clone());
+    let check = |json: Json| validate_import(&json).map_err(ApiError::validation);
     let (request, row) = match creation.begin(&edge, check).await? {
         Prologue::New(request, row) => (request, row),
         Prologue::Made(id) => {
@@ -76,7 +64,7 @@ pub(crate) async fn create(
         size: None,
         parts: None,
         url: Some(request.url),
-        base: edge.lasting_url(&headers, &uri),
+        base,
         valid_for_millis: 0,
         idempotency: row,
     };

@@ -5,10 +5,11 @@ use axum::response::Response;
 use cluster::model::{Asset, AssetKind, AssetStatus};
 
 use super::body::ImportListBody;
+use crate::asset_pages::asset_page;
 use crate::context::Edge;
 use crate::error::{ApiError, ErrorBody};
 use crate::extract::Caller;
-use crate::pages::PageRequest;
+use crate::pages::Listing;
 use crate::params::Params;
 
 const STATUSES: [(&str, AssetStatus); 3] = [
@@ -40,21 +41,13 @@ pub(crate) async fn list(
     Caller(client): Caller,
     params: Params,
 ) -> Result<Response, ApiError> {
-    let params = params.only(&["limit", "cursor", "status"])?;
-    let (standing, workspace) = (client.standing(), client.workspace);
-    let page = PageRequest::read("imports", &workspace, &params, &["status"])?;
-    let status = params.choice("status", &STATUSES)?;
+    let listing = Listing::new(edge, client, "imports", params, &["status"])?;
+    let status = listing.params.choice("status", &STATUSES)?;
     let filter = move |asset: &Asset| status.is_none_or(|status| asset.status == status);
-    let page = edge
-        .asset_page(&workspace, AssetKind::Import, filter, page)
-        .await?;
-    let admitted = {
-        let edge = edge.clone();
-        move || standing.holds(&edge)
-    };
-    page.respond(admitted, move |asset| {
-        let body = edge.describe_import(&asset);
-        async move { Ok(Some(body)) }
-    })
-    .await
+    listing
+        .respond(
+            asset_page(AssetKind::Import, filter),
+            |edge, asset| async move { Ok(Some(edge.describe_import(&asset))) },
+        )
+        .await
 }

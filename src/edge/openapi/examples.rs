@@ -8,6 +8,9 @@ const CLIP: &str = "https://media.invalid/clip.mp4";
 /// Adds the examples for an operation's JSON body, if it has one.
 pub(super) fn add(operation: &mut Value) {
     let title = json!({"type": "text", "text": "Hello, world", "font_size": 96, "duration": 3});
+    let greeting =
+        json!({"type": "text", "text": "Hello, {{name}}", "font_size": 96, "duration": 3});
+    let template = json!({"variables": {"name": {"type": "text", "example": "world"}}, "elements": [greeting]});
     let examples = match operation["operationId"].as_str().unwrap_or_default() {
         "create_render" => json!({
             "title_card": {"width": 1280, "height": 720, "elements": [title]},
@@ -18,6 +21,15 @@ pub(super) fn add(operation: &mut Value) {
             "contact_sheet": {"elements": [title], "at": [0, 1, 2]},
             "dry_run": {"elements": [title], "dry_run": true},
         }),
+        "create_project" => json!({"template": {"name": "Greeting", "render_request": template}}),
+        "edit_project" => {
+            json!({"resize": {"ops": [{"op": "set_request_fields", "fields": {"width": 1080, "height": 1080}}]}})
+        }
+        "render_project" => json!({"values": {"values": {"name": "world"}}}),
+        "preview_project" => json!({"contact_sheet": {"contact_sheet": true}}),
+        "create_batch" => {
+            json!({"inline": {"render_request": template, "rows": [{"name": "Paris"}, {"name": "Tokyo"}]}})
+        }
         "create_upload" => json!({
             "single_request": {"filename": "clip.mp4", "content_type": "video/mp4"},
             "multipart": {

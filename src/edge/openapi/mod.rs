@@ -79,6 +79,8 @@ impl Document {
         });
         document["tags"] = json!([
             {"name": "renders", "description": "Submit compositions and follow their renders"},
+            {"name": "projects", "description": "Stored, versioned compositions and templates"},
+            {"name": "batches", "description": "One render for each row of a table"},
             {"name": "media", "description": "Upload, import and probe media files"},
             {"name": "webhooks", "description": "Webhook endpoints and deliveries"},
             {"name": "workspace", "description": "The workspace, its usage and its quota"},

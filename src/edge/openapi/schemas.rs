@@ -30,6 +30,14 @@ pub(super) fn complete(schemas: &mut Value) {
         json!({"propertyName": "type", "mapping": Value::from_iter(mapping)});
     let (upload, import) = request_schemas();
     schemas["PreviewRequest"] = preview_schema(composition.clone());
+    if let Some(Value::Object(fields)) = schemas.pointer_mut("/ProjectPreviewRequest/properties") {
+        fields.extend(
+            preview_schema(json!({}))["properties"]
+                .as_object()
+                .cloned()
+                .unwrap_or_default(),
+        );
+    }
     schemas["Composition"] = composition;
     schemas["UploadRequest"] = upload;
     schemas["ImportRequest"] = import;
@@ -169,6 +177,12 @@ fn preview_schema(mut schema: Value) -> Value {
     schema["properties"]["dry_run"] = json!({
         "type": ["boolean", "null"],
         "description": "Validate the composition without rendering.",
+    });
+    schema["properties"]["contact_sheet"] = json!({
+        "type": ["boolean", "integer", "null"],
+        "minimum": 2,
+        "maximum": 36,
+        "description": "A sheet of this many evenly spaced frames, labelled with their times; `true` means 9. Excludes `at`.",
     });
     let time = json!({"type": "number", "minimum": 0});
     schema["properties"]["at"] = json!({

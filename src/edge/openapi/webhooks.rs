@@ -26,6 +26,12 @@ pub(super) fn add(document: &mut Value) {
         ("asset.failed", "An upload or import failed."),
     ];
     add_events(document, "AssetWebhookEvent", &asset, &assets);
+    let batches = [
+        ("batch.completed", "Every row of a batch has finished."),
+        ("batch.failed", "A batch failed."),
+        ("batch.cancelled", "A batch was cancelled."),
+    ];
+    add_events(document, "BatchWebhookEvent", &reference("Batch"), &batches);
     let endpoint = json!({
         "type": "object",
         "required": ["id", "object"],

@@ -1,13 +1,16 @@
 //! `GET /v1/renders`: the workspace's renders, newest first, page by page.
 
+use std::collections::BTreeSet;
+
 use axum::extract::State;
 use axum::response::Response;
+use cluster::model::{BatchId, ProjectId};
 
 use crate::body::RenderListBody;
 use crate::context::Edge;
 use crate::error::{ApiError, ErrorBody};
 use crate::extract::Caller;
-use crate::pages::PageRequest;
+use crate::pages::Listing;
 use crate::params::Params;
 use crate::status;
 
@@ -24,6 +27,8 @@ use crate::status;
             description = "Page size; default 20"),
         ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
         ("status" = Option<String>, Query, description = "Only renders with this status; `ingesting` is accepted and matches none"),
+        ("project_id" = Option<String>, Query, description = "Only renders of this project, its batches included"),
+        ("batch_id" = Option<String>, Query, description = "Only the rows of this batch"),
         ("page" = Option<usize>, Query, minimum = 1, maximum = 1,
             description = "Has no effect; use `cursor` for later pages"),
     ),
@@ -37,13 +42,14 @@ pub(crate) async fn list(
     Caller(client): Caller,
     params: Params,
 ) -> Result<Response, ApiError> {
-    let params = params.only(&["limit", "cursor", "status", "page"])?;
-    if params.text("page").is_some_and(|page| page != "1") {
+    const FILTERS: [&str; 3] = ["status", "project_id", "batch_id"];
+    let mut params = params.only(&[&["limit", "cursor", "page"][..], &FILTERS].concat())?;
+    if params.take("page").is_some_and(|page| page != "1") {
         let message = "`page` must be 1; for later pages, pass `next_cursor` as `cursor`.";
         return Err(ApiError::parameter("page", "range", message));
     }
-    let (standing, workspace) = (client.standing(), client.workspace);
-    let page = PageRequest::read("renders", &workspace, &params, &["status"])?;
+    let listing = Listing::new(edge, client, "renders", params, &FILTERS)?;
+    let params = &listing.params;
     // A status of the hosted API that no render has here.
     let is_ingesting = params.text("status") == Some("ingesting");
     let status = if is_ingesting {
@@ -51,30 +57,41 @@ pub(crate) async fn list(
     } else {
         params.choice("status", &status::NAMES)?
     };
-    let owner = workspace.clone();
-    let select = move |edge: &Edge| {
-        page.jobs(&edge.state(), |job| {
-            !is_ingesting
-                && job.workspace == owner
-                && job.is_render()
-                && status.is_none_or(|status| job.status == status)
-        })
-    };
-    let page = edge.in_turn(&workspace, select).await?;
-    let admitted = {
-        let edge = edge.clone();
-        move || standing.holds(&edge)
-    };
-    page.respond(admitted, move |id| {
-        let edge = edge.clone();
-        async move {
-            let job = edge.state().jobs.get(&id).cloned();
-            // Retention may have removed it, and its status may be another by now.
-            match job.filter(|job| status.is_none_or(|status| job.status == status)) {
-                Some(job) => edge.describe_item(&job).await.map(Some),
-                None => Ok(None),
-            }
-        }
-    })
-    .await
+    let (project, batch) = (
+        params.id::<ProjectId>("project_id")?,
+        params.id::<BatchId>("batch_id")?,
+    );
+    listing
+        .respond(
+            move |state, workspace, page| {
+                let rows = batch
+                    .and_then(|id| state.library.batches.get(&id))
+                    .into_iter()
+                    .flat_map(|batch| batch.rows.values());
+                let rows: BTreeSet<_> = rows.map(|(job, _)| job).collect();
+                page.jobs(state, |job| {
+                    !is_ingesting
+                        && job.workspace == workspace
+                        && job.is_render()
+                        && status.is_none_or(|status| job.status == status)
+                        && (batch.is_none() || rows.contains(&job.id))
+                        && (project.is_none()
+                            || project
+                                == state
+                                    .library
+                                    .origins
+                                    .get(&job.id)
+                                    .and_then(|origin| Some(origin.project?.0)))
+                })
+            },
+            move |edge, id| async move {
+                let job = edge.state().jobs.get(&id).cloned();
+                // Retention may have removed it, and its status may be another by now.
+                match job.filter(|job| status.is_none_or(|status| job.status == status)) {
+                    Some(job) => edge.describe_item(&job).await.map(Some),
+                    None => Ok(None),
+                }
+            },
+        )
+        .await
 }

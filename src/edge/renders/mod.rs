@@ -1,5 +1,6 @@
 //! `/v1/renders`: submit, read, follow, list, cancel, download, purge. One operation a file.
 
+mod admit;
 mod as_of;
 mod cancel;
 mod download;
@@ -10,6 +11,7 @@ mod purge;
 mod read;
 mod submit;
 
+pub(super) use admit::admit;
 pub(super) use as_of::as_of;
 pub(super) use cancel::{__path_cancel, cancel, end};
 pub(super) use download::{__path_download, download, expired};
@@ -18,4 +20,4 @@ pub(super) use list::{__path_list, list};
 pub use purge::purge_render;
 pub(super) use purge::{__path_purge, purge};
 pub(super) use read::{__path_read, read};
-pub(super) use submit::{__path_submit, submit, submit_again};
+pub(super) use submit::{__path_submit, respond, submit, submit_again};

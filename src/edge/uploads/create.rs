@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use axum::extract::State;
-use axum::http::{HeaderMap, StatusCode, Uri};
+use axum::extract::{Request, State};
+use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use cluster::model::{AssetKind, NewAsset, PartLayout};
 
@@ -13,10 +13,7 @@ use crate::composition::{Json, Named, UploadRequest, Violation, ViolationCode, v
 use crate::context::Edge;
 use crate::creation::{Creation, Prologue};
 use crate::error::{ApiError, ErrorBody};
-use crate::extract::{JsonBody, Workspace};
-use crate::params::Params;
-
-const SCOPE: &str = "POST /v1/uploads";
+use crate::extract::Accepts;
 
 /// How long the links of an upload work (API.md §2).
 pub(crate) const UPLOAD_TTL: Duration = Duration::from_secs(3600);
@@ -62,22 +59,13 @@ const MOST_PARTS: u64 = 1000;
 )]
 pub(crate) async fn create(
     State(edge): State<Edge>,
-    Workspace(workspace): Workspace,
-    params: Params,
-    uri: Uri,
-    headers: HeaderMap,
-    body: JsonBody,
+    request: Request,
 ) -> Result<Response, ApiError> {
-    params.only(&[])?;
     let most = edge.config().limits.source_bytes.min(MOST_BYTES);
-    let creation = Creation {
-        workspace: &workspace,
-        scope: SCOPE,
-        headers: &headers,
-        body,
-    };
-    let check = move |json: &Json| {
-        let request = validate_upload(json, most).map_err(refused)?;
+    let creation = Creation::read(&edge, request, Accepts::Json).await?;
+    let (workspace, base) = (creation.workspace.clone(), creation.base.clone());
+    let check = move |json: Json| {
+        let request = validate_upload(&json, most).map_err(refused)?;
         // A presigned S3 URL accepts only the signed spelling, so sign the one that the client will send.
         let declared = json.value()["content_type"]
             .as_str()
@@ -101,7 +89,7 @@ pub(crate) async fn create(
         filename: Some(request.filename),
         size: request.size_bytes,
         url: None,
-        base: edge.lasting_url(&headers, &uri),
+        base,
         valid_for_millis: u64::try_from(UPLOAD_TTL.as_millis()).unwrap_or(u64::MAX),
         idempotency: row,
     };

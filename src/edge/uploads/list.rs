@@ -5,10 +5,11 @@ use axum::response::Response;
 use cluster::model::{Asset, AssetKind, AssetStatus};
 
 use super::body::UploadListBody;
+use crate::asset_pages::asset_page;
 use crate::context::Edge;
 use crate::error::{ApiError, ErrorBody};
 use crate::extract::Caller;
-use crate::pages::PageRequest;
+use crate::pages::Listing;
 use crate::params::Params;
 
 const STATUSES: [(&str, AssetStatus); 4] = [
@@ -41,21 +42,13 @@ pub(crate) async fn list(
     Caller(client): Caller,
     params: Params,
 ) -> Result<Response, ApiError> {
-    let params = params.only(&["limit", "cursor", "status"])?;
-    let (standing, workspace) = (client.standing(), client.workspace);
-    let page = PageRequest::read("uploads", &workspace, &params, &["status"])?;
-    let status = params.choice("status", &STATUSES)?;
+    let listing = Listing::new(edge, client, "uploads", params, &["status"])?;
+    let status = listing.params.choice("status", &STATUSES)?;
     let filter = move |asset: &Asset| status.is_none_or(|status| asset.status == status);
-    let page = edge
-        .asset_page(&workspace, AssetKind::Upload, filter, page)
-        .await?;
-    let admitted = {
-        let edge = edge.clone();
-        move || standing.holds(&edge)
-    };
-    page.respond(admitted, move |asset| {
-        let edge = edge.clone();
-        async move { edge.describe_upload_item(&asset).await.map(Some) }
-    })
-    .await
+    listing
+        .respond(
+            asset_page(AssetKind::Upload, filter),
+            |edge, asset| async move { edge.describe_upload_item(&asset).await.map(Some) },
+        )
+        .await
 }

@@ -21,7 +21,7 @@ use crate::params::Params;
         (status = 200, body = UploadBody, description = "Its last state"),
         (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
         (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 409, body = ErrorBody, description = "`invalid_state`: it is unfinished, or an unfinished render uses it"),
+        (status = 409, body = ErrorBody, description = "`invalid_state`: it is unfinished, or a project or an unfinished render or batch uses it"),
         (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
     )
 )]

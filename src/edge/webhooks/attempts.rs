@@ -167,7 +167,7 @@ impl Row {
             created_at: rfc3339(delivery.event.at),
             job_id: match delivery.event.subject {
                 Subject::Job(job) => Some(job.to_string()),
-                Subject::Asset(_) => None,
+                Subject::Asset(_) | Subject::Batch(_) => None,
             },
             status_code: attempt.and_then(|attempt| attempt.status),
             response_body: None,

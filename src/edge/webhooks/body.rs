@@ -197,6 +197,7 @@ impl DeliveryBody {
                 object_id: match delivery.event.subject {
                     Subject::Job(job) => job.to_string(),
                     Subject::Asset(asset) => asset.to_string(),
+                    Subject::Batch(batch) => batch.to_string(),
                 },
             },
             status: status_name(delivery.status),

@@ -50,6 +50,7 @@ pub(crate) async fn create(
     let events = match wanted.events {
         Some(Chosen(wanted)) => EventKind::ALL
             .into_iter()
+            .chain(EventKind::OF_BATCHES)
             .filter(|kind| wanted.iter().any(|event| event.name() == kind.name()))
             .collect(),
         None => EventKind::ALL
@@ -77,7 +78,13 @@ pub(crate) async fn create(
         // Stamped by the log.
         created_at: LogTime(0),
     };
-    match edge.propose(Command::CreateEndpoint(endpoint)).await? {
+    match edge
+        .propose_if_supported(
+            "subscribe to batch events",
+            Command::CreateEndpoint(endpoint),
+        )
+        .await?
+    {
         Outcome::Accepted => {}
         Outcome::Rejected(Rejection::EnoughEndpoints) => {
             return Err(ApiError::new(

@@ -130,6 +130,12 @@ async fn make(edge: &Edge, event: &Event) -> Result<Option<Bytes>, ApiError> {
             as_it_was(&mut body, event);
             serde_json::to_value(body)
         }
+        Subject::Batch(id) => {
+            let Some(batch) = edge.state().library.batches.get(&id).cloned() else {
+                return Ok(None);
+            };
+            serde_json::to_value(edge.describe_batch(&batch).await?)
+        }
         Subject::Asset(id) => {
             let Some(asset) = edge.state().assets.get(&id).cloned() else {
                 return Ok(None);

@@ -26,6 +26,16 @@ pub struct ParseError {
 }
 
 impl Json {
+    /// A tree that is no deeper than a parsed one.
+    pub(crate) fn new(value: Value) -> Self {
+        Self(value)
+    }
+
+    /// The tree, by value.
+    pub fn into_value(self) -> Value {
+        self.0
+    }
+
     /// Reads one JSON value that fills `bytes`: UTF-8, or UTF-16 with a byte order mark.
     ///
     /// # Errors

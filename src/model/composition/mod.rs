@@ -41,6 +41,9 @@ pub use contract::{
 pub use fields::names::{Chosen, Named};
 #[cfg(test)]
 pub(crate) use fields::object::example;
+pub(crate) use fields::report::{item, member};
+pub(crate) use fields::suggest::nearest;
+pub(crate) use fields::type_name;
 pub use json::{Json, MAX_DEPTH, ParseError};
 pub use keyframes::{Curve, Keyframe};
 pub use limits::Limits;

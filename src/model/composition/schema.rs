@@ -3,7 +3,7 @@
 use serde_json::{Map, Value, json};
 
 use super::Composition;
-use super::contract::{ImportRequest, ProbeRequest, UploadRequest, WebhookRequest};
+use super::contract::{Elements, ImportRequest, ProbeRequest, UploadRequest, WebhookRequest};
 use super::fields::object::Object;
 use super::fields::schema::object_schema;
 
@@ -32,8 +32,38 @@ pub fn json_schema() -> Value {
         text["then"] = json!({ "not": given("text") });
         text["else"] = given("text");
     }
+    add_templates(&mut schema, &mut definitions);
     schema.insert("$defs".into(), Value::Object(definitions));
     Value::Object(schema)
+}
+
+/// Adds the fields that expansion removes before validation.
+fn add_templates(schema: &mut Map<String, Value>, definitions: &mut Map<String, Value>) {
+    let field =
+        |kinds: Value, description: &str| json!({"type": kinds, "description": description});
+    let (object, condition) = (
+        || json!(["object", "null"]),
+        || json!(["string", "object", "null"]),
+    );
+    schema["properties"]["variables"] = field(
+        object(),
+        "Makes the composition a template. Declarations by name, each with a `type`: `text`, `number`, `boolean`, \
+         `color`, `url`, `enum` or `list`. Strings then refer to them as `{{name}}`.",
+    );
+    schema["properties"]["values"] =
+        field(object(), "Values of the template's variables, by name.");
+    for table in Elements::TABLES {
+        let fields = &mut definitions[table.name]["properties"];
+        fields["if"] = field(
+            condition(),
+            "In a template: keeps the element only if this variable is set, or these variables have these values.",
+        );
+        fields["unless"] = field(condition(), "In a template: the opposite of `if`.");
+        fields["repeat"] = field(
+            object(),
+            r#"In a template: one copy for each item of a list, as in `{"over": "slides", "as": "slide"}`."#,
+        );
+    }
 }
 
 fn request_schema<T: Object>() -> Value {

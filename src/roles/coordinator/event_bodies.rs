@@ -76,7 +76,7 @@ pub(super) async fn remove_renewable(
         .values()
         .filter(|delivery| match delivery.event.subject {
             Subject::Job(job) => state.jobs.contains_key(&job),
-            Subject::Asset(_) => false,
+            Subject::Asset(_) | Subject::Batch(_) => false,
         })
         .map(|delivery| keys::event_body(delivery.event.id))
         .collect();

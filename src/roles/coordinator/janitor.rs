@@ -128,7 +128,12 @@ impl Janitor {
             .idempotency
             .values()
             .any(|(_, _, at)| *at < before(now, IDEMPOTENCY));
-        if !has_old_keys && expired.is_empty() {
+        let has_old_batches = state
+            .library
+            .batches
+            .values()
+            .any(|batch| batch.finished_at.is_some_and(|at| at < jobs_before));
+        if !has_old_keys && !has_old_batches && expired.is_empty() {
             return Ok(());
         }
         if let Err(error) = self.coordinator.propose(retain).await {

@@ -1,5 +1,5 @@
 //! Removes directories of the store that belong to no job and no upload, and bodies of events
-//! without a delivery: what a request left that was stored and never committed, and what a stop
+//! without a delivery, and objects that no project or batch refers to: what a request left that was stored and never committed, and what a stop
 //! left between a row's end and its files'.
 //!
 //! Runs on the leader. The store is listed first and applied state read after that, behind a read
@@ -47,6 +47,8 @@ impl Orphans {
         let jobs = self.store.children(keys::JOBS).await?;
         let uploads = self.store.children(keys::UPLOADS).await?;
         let bodies = self.store.list(keys::EVENT_BODIES).await?;
+        let mut library = self.store.list(keys::PROJECTS).await?;
+        library.extend(self.store.list(keys::BATCHES).await?);
         let state = match self.barrier.read().await {
             Ok(state) => state,
             Err(error) => {
@@ -78,6 +80,19 @@ impl Orphans {
         for body in bodies {
             if keys::event_of(&body.key).is_some_and(is_orphan) {
                 self.store.delete(&body.key).await?;
+                removed += 1;
+            }
+        }
+        let referenced: BTreeSet<_> = state
+            .library
+            .objects()
+            .map(|(_, object)| &object.key)
+            .collect();
+        for object in library {
+            if !referenced.contains(&object.key)
+                && keys::ulid_of(&object.key).is_some_and(|ulid| is_before(ulid, before))
+            {
+                self.store.delete(&object.key).await?;
                 removed += 1;
             }
         }

@@ -9,6 +9,9 @@ use metrics::{
 const RENDERS: &str = "framelane_renders_total";
 const RENDER_SECONDS: &str = "framelane_render_seconds";
 const QUEUE_SECONDS: &str = "framelane_render_queue_seconds";
+const BATCHES: &str = "framelane_batches_unfinished";
+const BATCH_ROWS: &str = "framelane_batch_rows_waiting";
+const PROJECTS: &str = "framelane_projects";
 const ATTEMPTS: &str = "framelane_task_attempts_total";
 const TASK_SECONDS: &str = "framelane_task_seconds";
 const LEASE_EXPIRIES: &str = "framelane_lease_expiries_total";
@@ -47,6 +50,12 @@ pub(super) fn register() {
         Unit::Seconds,
         "Time that finished renders were queued"
     );
+    describe_gauge!(BATCHES, "Unfinished batches");
+    describe_gauge!(
+        BATCH_ROWS,
+        "Rows of unfinished batches that have no render yet"
+    );
+    describe_gauge!(PROJECTS, "Stored projects");
     describe_counter!(ATTEMPTS, "Task attempts, by kind and outcome");
     describe_histogram!(
         TASK_SECONDS,
@@ -103,6 +112,12 @@ pub fn render_finished(
     if let Some(duration) = duration {
         histogram!(RENDER_SECONDS, "status" => status).record(duration);
     }
+}
+
+pub fn library(projects: usize, batches: usize, waiting_rows: usize) {
+    gauge!(PROJECTS).set(projects as f64);
+    gauge!(BATCHES).set(batches as f64);
+    gauge!(BATCH_ROWS).set(waiting_rows as f64);
 }
 
 pub fn attempt_ended(kind: &'static str, outcome: &'static str) {

@@ -129,6 +129,7 @@ impl Previews {
             max_render_pixels: limits.render_pixels,
             at: request.at,
             as_jpeg: request.as_jpeg,
+            is_spread: request.is_spread,
             placeholders: request.placeholders,
             frames_done: 0,
             out: dirs.output.clone(),

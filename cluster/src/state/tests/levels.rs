@@ -95,7 +95,8 @@ fn a_state_is_written_in_the_shape_of_its_level() {
         (&old.state, 2),
         (&released.state, 3),
         (&World::of_level(Level(8)).state, 4),
-        (&new.state, 5),
+        (&World::of_level(Level(9)).state, 5),
+        (&new.state, 6),
     ] {
         let bytes = encode(state).unwrap();
         assert_eq!(bytes[1], version);

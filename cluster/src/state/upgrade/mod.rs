@@ -25,8 +25,11 @@ const WITH_LEVEL: u8 = 3;
 /// Encoding version of level 8: the same, followed by [`State::deletions`].
 const WITH_DELETIONS: u8 = 4;
 
-/// Encoding version from level 9 on: the same, followed by [`State::key_roots`].
+/// Encoding version of level 9: the same, followed by [`State::key_roots`].
 const WITH_KEY_ROOTS: u8 = 5;
+
+/// Encoding version from level 10 on: the same, followed by [`State::library`].
+const WITH_LIBRARY: u8 = 6;
 
 /// Encodes a state for a snapshot.
 ///
@@ -56,9 +59,14 @@ pub(crate) fn encode_into(state: &State, writer: &mut impl Write) -> Result<(), 
         Level(0) => codec::encode_version_into(&Second::from(state), SECOND, writer),
         Level(1..=7) => codec::encode_version_into(state, WITH_LEVEL, writer),
         Level(8) => codec::encode_version_into(&(state, &state.deletions), WITH_DELETIONS, writer),
-        _ => codec::encode_version_into(
+        Level(9) => codec::encode_version_into(
             &(state, &state.deletions, &state.key_roots),
             WITH_KEY_ROOTS,
+            writer,
+        ),
+        _ => codec::encode_version_into(
+            &(state, &state.deletions, &state.key_roots, &state.library),
+            WITH_LIBRARY,
             writer,
         ),
     }
@@ -89,6 +97,14 @@ pub(crate) fn decode_from(
                     |(state, deletions, key_roots)| State {
                         deletions,
                         key_roots,
+                        ..state
+                    },
+                ),
+                WITH_LIBRARY => codec::decode_payload_from(reader, length).map(
+                    |(state, deletions, key_roots, library)| State {
+                        deletions,
+                        key_roots,
+                        library,
                         ..state
                     },
                 ),

@@ -125,6 +125,7 @@ impl From<Second> for State {
             usage: second.usage,
             deletions: Deletions::default(),
             key_roots: OrdMap::new(),
+            library: crate::state::Library::default(),
             journal: Journal::default(),
             side_effects: Vec::new(),
             queues: Queues::default(),

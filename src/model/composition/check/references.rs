@@ -104,9 +104,12 @@ impl<'a> References<'a, '_> {
 
     /// The sources of invisible elements are not probed.
     fn find_timed(&mut self, id: &str, path: &str) {
+        let composition = self.composition;
         let needs_probe = |element: &Element| {
             element.captions_url().is_some()
-                || element.common().parent.is_some()
+                || composition
+                    .parent(element)
+                    .is_some_and(|scene| !scene.is_visible())
                 || element.scene().is_some() && element.common().duration.is_none()
                 || element.clip().is_some_and(|clip| clip.out_point.is_none())
         };

@@ -180,6 +180,12 @@ names! {
         AssetReady = "asset.ready";
         /// An upload or import cannot be used.
         AssetFailed = "asset.failed";
+        /// Every row of a batch has finished.
+        BatchCompleted = "batch.completed";
+        /// A batch was stopped by an error.
+        BatchFailed = "batch.failed";
+        /// A batch was cancelled.
+        BatchCancelled = "batch.cancelled";
     }
 }
 

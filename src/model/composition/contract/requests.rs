@@ -45,7 +45,7 @@ object! {
     WebhookRequest / WebhookGiven = "webhook" {
         /// HTTP(S) URL that receives the events, without a username or password.
         url: String, required = PlainUrl { most: 1024 };
-        /// Event types to deliver. Defaults to all except `render.progress`.
+        /// Event types to deliver. Defaults to those of renders and assets, except `render.progress`.
         events: Chosen<Event>, optional = Choices::<Event>::NEW;
     }
 }

@@ -19,7 +19,7 @@ pub(crate) mod suggest;
 
 use std::collections::BTreeMap;
 
-pub(super) use misfit::type_name;
+pub(crate) use misfit::type_name;
 
 use super::time::{FrameRate, MediaTime};
 use super::{Length, Rgba, Size, TrackChoice};

@@ -30,10 +30,10 @@ const SLIPS: &[(&str, &str)] = &[
 const LONGEST: usize = 64;
 
 /// The one of `names` that `given` probably stands for.
-pub(crate) fn nearest(
+pub(crate) fn nearest<'a>(
     given: &str,
-    names: impl Iterator<Item = &'static str> + Clone,
-) -> Option<&'static str> {
+    names: impl Iterator<Item = &'a str> + Clone,
+) -> Option<&'a str> {
     if given.len() > LONGEST {
         return None;
     }
@@ -81,7 +81,7 @@ pub(crate) fn field_for(
 
 /// The shortest of `names` that `given` is a part of: `format` stands for `output_format`, `fadeOut` for
 /// `fade_out_duration`.
-fn longer(given: &str, names: impl Iterator<Item = &'static str>) -> Option<&'static str> {
+fn longer<'a>(given: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     /// Shorter parts are in many names.
     const SHORTEST: usize = 4;
     let together = |name: &str| name.replace('_', "");

@@ -36,21 +36,34 @@ impl Sources {
         let (store, in_use, downloads) = (&*self.store, &in_use, &downloads);
         let results: Vec<Result<_, StoreError>> = stream::iter(queued.clone())
             .map(|(index, deletion)| async move {
-                let is_complete = match deletion {
-                    Deletion::Render { job, workspace } => {
-                        purge_render(store, state.level, &workspace, job).await?;
-                        let downloads = downloads.get(&job).map_or(&[][..], Vec::as_slice);
-                        let is_used = |source: &ObjectRef| in_use.contains(&source.key);
-                        for source in downloads.iter().filter(|source| !is_used(source)) {
-                            store.delete(&keys::source_use(job, source.sha256)).await?;
-                        }
-                        index <= previous_round && !downloads.iter().any(is_used)
+                let (jobs, workspace) = match deletion {
+                    Deletion::Render { job, workspace } => (vec![job], workspace),
+                    Deletion::Batch {
+                        batch,
+                        jobs,
+                        workspace,
+                    } => {
+                        store.delete(&keys::batch_input(batch)).await?;
+                        (jobs, workspace)
                     }
                     Deletion::Asset { asset, source } => {
                         store.delete_prefix(&keys::upload_prefix(asset)).await?;
-                        source.is_none_or(|source| !in_use.contains(&source.key))
+                        return Ok(source
+                            .is_none_or(|source| !in_use.contains(&source.key))
+                            .then_some(index));
                     }
                 };
+                let mut is_complete = index <= previous_round;
+                for job in jobs {
+                    purge_render(store, state.level, &workspace, job).await?;
+                    for source in downloads.get(&job).into_iter().flatten() {
+                        if in_use.contains(&source.key) {
+                            is_complete = false;
+                        } else {
+                            store.delete(&keys::source_use(job, source.sha256)).await?;
+                        }
+                    }
+                }
                 Ok(is_complete.then_some(index))
             })
             .buffer_unordered(CONCURRENT_DELETIONS)
@@ -81,10 +94,12 @@ impl Sources {
     ) -> Result<BTreeMap<JobId, Vec<ObjectRef>>, StoreError> {
         let queued = state.deletions.queued.values();
         let jobs: Vec<_> = queued
-            .filter_map(|deletion| match deletion {
-                Deletion::Render { job, .. } => Some(*job),
-                Deletion::Asset { .. } => None,
+            .flat_map(|deletion| match deletion {
+                Deletion::Render { job, .. } => std::slice::from_ref(job),
+                Deletion::Batch { jobs, .. } => jobs,
+                Deletion::Asset { .. } => &[],
             })
+            .copied()
             .collect();
         stream::iter(jobs)
             .map(|job| async move {
@@ -205,7 +220,7 @@ fn deleted_sources(state: &State) -> impl Iterator<Item = &ObjectRef> {
     let queued = state.deletions.queued.values();
     queued.filter_map(|deletion| match deletion {
         Deletion::Asset { source, .. } => source.as_ref(),
-        Deletion::Render { .. } => None,
+        Deletion::Render { .. } | Deletion::Batch { .. } => None,
     })
 }
 

@@ -1,0 +1,254 @@
+//! The template and rows of `framelane batch`, with their local files.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use framelane_model::template::{Missing, Row, Table, Template, Values};
+use serde_json::{Value, json};
+
+use super::BatchCall;
+use crate::cli::local_files::{PLACEHOLDER, check, local_fields, local_path};
+use crate::cli::values::{anchor, expand, invalid};
+use crate::composition::{Dialect, Json, Violation, ViolationCode};
+
+const MAX_VIOLATIONS: usize = 100;
+
+/// A valid template with its rows. All local paths in it are absolute.
+pub(super) struct Input {
+    request: Value,
+    template: Template,
+    values: Values,
+    pub(super) table: Table,
+    /// One for each row.
+    pub(super) outputs: Vec<Output>,
+}
+
+/// What a row renders.
+pub(super) struct Output {
+    pub(super) name: String,
+    /// Changes with its composition, and with the size or modification time of a local file.
+    pub(super) key: String,
+    pub(super) files: BTreeSet<PathBuf>,
+}
+
+impl Input {
+    pub(super) fn read(call: &BatchCall) -> anyhow::Result<Self> {
+        let request = Json::parse(&crate::cli::read(&call.template)?);
+        let mut request = request
+            .with_context(|| format!("`{}` is not valid JSON", call.template.display()))?
+            .into_value();
+        let template = Template::new(request.clone(), Dialect::Native).map_err(invalid)?;
+        each_url(&mut request, &template, &mut |url| {
+            anchor(url, &call.template);
+        });
+        let template = Template::new(request.clone(), Dialect::Native).map_err(invalid)?;
+        let bytes = std::fs::read(&call.rows)
+            .with_context(|| format!("failed to read `{}`", call.rows.display()))?;
+        let mut table = if call
+            .rows
+            .extension()
+            .is_some_and(|extension| extension.eq_ignore_ascii_case("json"))
+        {
+            let rows = Json::parse(&bytes)
+                .with_context(|| format!("`{}` is not valid JSON", call.rows.display()))?;
+            Table::from_json(rows.into_value()).map_err(invalid)?
+        } else {
+            let (table, warnings) =
+                Table::from_csv(&bytes, call.charset.as_deref(), &template).map_err(invalid)?;
+            warnings
+                .iter()
+                .for_each(|warning| errln!("warning: {}", warning.message));
+            table
+        };
+        let (values, directory) = (
+            call.values.read(&template)?,
+            std::path::absolute(&call.rows)?
+                .with_file_name("")
+                .canonicalize()?,
+        );
+        let (mut outputs, mut violations) = (Vec::new(), Vec::new());
+        for index in 0..table.rows.len() {
+            let label = label(&table, index);
+            let row = &mut table.rows[index];
+            match confine(&template, row, &directory)
+                .and_then(|()| output(&template, &[&row.values, &values], label))
+            {
+                Ok(output) => outputs.push(output),
+                Err(found) => violations.extend(
+                    found
+                        .into_iter()
+                        .map(|violation| row.blame(index, violation)),
+                ),
+            }
+            if violations.len() >= MAX_VIOLATIONS {
+                break;
+            }
+        }
+        if !violations.is_empty() {
+            return Err(invalid(violations));
+        }
+        Ok(Self {
+            request,
+            template,
+            values,
+            table,
+            outputs,
+        })
+    }
+
+    /// The body of a batch of `rows`. Local files that are not among `uploads` become a URL that is never fetched.
+    pub(super) fn body(&self, rows: &[usize], uploads: &BTreeMap<PathBuf, Value>) -> Value {
+        let mut replace = |url: &mut Value| {
+            if let Some(path) = url.as_str().and_then(local_path) {
+                *url = uploads.get(&path).cloned().unwrap_or(PLACEHOLDER.into());
+            }
+        };
+        let mut request = self.request.clone();
+        each_url(&mut request, &self.template, &mut replace);
+        let replaced = |values: &Values| {
+            let mut values = values.clone();
+            self.template
+                .urls(&mut values)
+                .into_iter()
+                .for_each(|(_, url)| replace(url));
+            values
+        };
+        let rows: Vec<_> = rows
+            .iter()
+            .map(|index| replaced(&self.table.rows[*index].values))
+            .collect();
+        json!({"render_request": request, "values": replaced(&self.values), "rows": rows})
+    }
+}
+
+/// Visits the URLs that the template itself has: in media fields, defaults and its own `values`.
+fn each_url(request: &mut Value, template: &Template, visit: &mut impl FnMut(&mut Value)) {
+    let fields = local_fields(request, Path::new("")).into_iter();
+    fields
+        .filter(|field| {
+            field
+                .value
+                .as_str()
+                .is_some_and(|text| !text.contains("{{"))
+        })
+        .for_each(|field| visit(field.value));
+    let mut visit_values = |values: &mut Values| {
+        template
+            .urls(values)
+            .into_iter()
+            .for_each(|(_, url)| visit(url));
+    };
+    if let Some(Value::Object(values)) = request.get_mut("values") {
+        visit_values(values);
+    }
+    for (name, variable) in request
+        .get_mut("variables")
+        .and_then(Value::as_object_mut)
+        .into_iter()
+        .flatten()
+    {
+        // Each default is visited as a value of its variable.
+        if let Some(default) = variable.get_mut("default") {
+            let mut values = Values::from_iter([(name.clone(), default.take())]);
+            visit_values(&mut values);
+            *default = values[name].take();
+        }
+        for (field, variable) in variable
+            .get_mut("fields")
+            .and_then(Value::as_object_mut)
+            .into_iter()
+            .flatten()
+        {
+            if let Some(default) = variable.get_mut("default") {
+                let mut values =
+                    Values::from_iter([(name.clone(), json!([{field: default.take()}]))]);
+                visit_values(&mut values);
+                *default = values[name][0][field].take();
+            }
+        }
+    }
+}
+
+/// Resolves a row's paths, which must stay inside `directory`: spreadsheets come from other people.
+fn confine(template: &Template, row: &mut Row, directory: &Path) -> Result<(), Vec<Violation>> {
+    for (name, url) in template.urls(&mut row.values) {
+        let Some(path) = url.as_str().and_then(local_path) else {
+            continue;
+        };
+        let problem = match directory.join(&path).canonicalize() {
+            Ok(file) if file.starts_with(directory) => {
+                *url = file.to_string_lossy().into();
+                continue;
+            }
+            Ok(_) => "it is outside the directory of the rows file".to_owned(),
+            Err(error) => error.to_string(),
+        };
+        let message = format!("failed to read `{}`: {problem}", path.display());
+        return Err(vec![Violation {
+            path: format!("values.{name}"),
+            code: ViolationCode::UnknownReference,
+            message,
+            suggestion: None,
+        }]);
+    }
+    Ok(())
+}
+
+/// The row's number and first cell, as the file name of a template without `output_filename`.
+fn label(table: &Table, index: usize) -> String {
+    let first = table
+        .cells(&table.rows[index])
+        .into_iter()
+        .next()
+        .map(|(_, cell)| cell)
+        .unwrap_or_default();
+    let text: String = first
+        .as_str()
+        .unwrap_or_default()
+        .chars()
+        .take(40)
+        .collect();
+    let words = text
+        .split(|c: char| !c.is_alphanumeric())
+        .filter(|word| !word.is_empty());
+    words.fold(format!("{:03}", index + 1), |name, word| name + "-" + word)
+}
+
+fn output(
+    template: &Template,
+    values: &[&Values],
+    label: String,
+) -> Result<Output, Vec<Violation>> {
+    let expanded = expand(template, values, Missing::Reject)?;
+    let unreadable = check(Path::new(""), &expanded.json)
+        .map(|(_, unreadable)| unreadable)
+        .unwrap_or_default();
+    if !unreadable.is_empty() {
+        return Err(expanded.blame(unreadable));
+    }
+    let mut composition = expanded.json.into_value();
+    let fields = local_fields(&mut composition, Path::new("")).into_iter();
+    let files: BTreeSet<_> = fields
+        .filter(|field| field.is_used)
+        .map(|field| field.file)
+        .collect();
+    let versions: Vec<_> = files
+        .iter()
+        .filter_map(|file| file.metadata().ok())
+        .map(|file| (file.len(), file.mtime(), file.mtime_nsec()))
+        .collect();
+    let stem = composition["output_filename"]
+        .as_str()
+        .map_or(label, str::to_owned);
+    Ok(Output {
+        name: format!(
+            "{stem}.{}",
+            composition["output_format"].as_str().unwrap_or("mp4")
+        ),
+        key: crate::store::digest(json!([composition, versions]).to_string().as_bytes())
+            .to_string(),
+        files,
+    })
+}

@@ -1,0 +1,452 @@
+//! Creates a batch from JSON, from CSV, or from the unfinished rows of another.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use axum::extract::{Path, Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use cluster::command::{Command, Outcome, Rejection};
+use cluster::model::{BatchId, Digest, JobStatus, NewBatch, ObjectKey, ObjectRef};
+use cluster::state::MAX_OPEN_BATCHES;
+use serde::Serialize;
+use serde_json::{Value, json};
+use utoipa::ToSchema;
+
+use super::read::BatchBody;
+use super::validate::Totals;
+use super::{Details, Input, Loaded};
+use crate::access::{within_bytes, within_minutes};
+use crate::composition::{Json, Limits, Violation, ViolationCode, validate};
+use crate::context::Edge;
+use crate::creation::{Creation, Prologue, conflict, created, replayed};
+use crate::error::{ApiError, Code, ErrorBody};
+use crate::extract::{Accepts, parse};
+use crate::params::Params;
+use crate::preview::JudgedBody;
+use crate::projects::{LEVEL, encode, named_assets};
+use crate::store::{digest, keys};
+use crate::template::{Document, Fields, Table, Values};
+
+/// The query parameters of a CSV request: those that are text, and those that are JSON.
+const TEXT_PARAMS: [&str; 3] = ["project_id", "webhook_url", "charset"];
+const JSON_PARAMS: [&str; 6] = [
+    "version",
+    "values",
+    "priority",
+    "metadata",
+    "row_events",
+    "dry_run",
+];
+
+/// Request to create a batch.
+#[derive(Debug, ToSchema)]
+#[schema(as = BatchRequest)]
+pub(crate) struct NewBody {
+    /// The project to render. Excludes `render_request`.
+    project_id: Option<String>,
+    /// Its version; default: the newest. Later edits do not affect the batch.
+    version: Option<u32>,
+    /// The template to render.
+    #[schema(value_type = Option<Object>)]
+    render_request: Option<Values>,
+    /// The values of each render.
+    #[schema(value_type = Vec<Object>, min_items = 1, max_items = 10_000)]
+    rows: Rows,
+    /// Values for all rows. A row's own take precedence.
+    #[schema(value_type = Option<Object>)]
+    values: Option<Values>,
+    /// Priority of the renders, -10 to 10. Defaults to the template's, or -1, so that single renders go first.
+    #[schema(minimum = -10, maximum = 10)]
+    priority: Option<i8>,
+    /// Custom strings returned with the batch.
+    metadata: Option<BTreeMap<String, String>>,
+    /// HTTP(S) URL that receives the batch's event instead of the registered webhook endpoints.
+    webhook_url: Option<String>,
+    /// Also sends each render's events.
+    row_events: Option<bool>,
+    /// Validates every row without queuing any.
+    dry_run: Option<bool>,
+}
+
+#[derive(Debug)]
+enum Rows {
+    Json(Value),
+    /// With the name of its charset.
+    Csv(Vec<u8>, Option<String>),
+}
+
+/// The result of a batch's dry run.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = BatchDryRun)]
+struct DryRunBody {
+    /// Whether the batch would be accepted.
+    valid: bool,
+    /// Number of rows; 0 if they cannot be read.
+    row_count: usize,
+    /// Errors and warnings, about 100 at most.
+    violations: Vec<JudgedBody>,
+}
+
+/// An existing batch, or the result of a dry run.
+#[derive(Debug, Serialize, ToSchema)]
+#[serde(untagged)]
+#[schema(as = BatchResult)]
+enum ResultBody {
+    Batch(Box<BatchBody>),
+    DryRun(DryRunBody),
+}
+
+fn read_request(options: &Value, rows: Rows) -> Result<NewBody, ApiError> {
+    let mut fields = Fields::of(options, "");
+    let new = NewBody {
+        project_id: fields.optional("project_id"),
+        version: fields.optional("version"),
+        render_request: fields.optional("render_request"),
+        rows,
+        values: fields.optional("values"),
+        priority: fields.optional("priority"),
+        metadata: fields.optional("metadata"),
+        webhook_url: fields.optional("webhook_url"),
+        row_events: fields.optional("row_events"),
+        dry_run: fields.optional("dry_run"),
+    };
+    fields.raw("rows");
+    match (&new.project_id, &new.render_request) {
+        (None, None) => fields.reject(
+            "project_id",
+            ViolationCode::Required,
+            "a batch requires project_id or render_request",
+        ),
+        (project, Some(_)) if project.is_some() || new.version.is_some() => fields.reject(
+            "render_request",
+            ViolationCode::Conflict,
+            "excludes project_id and version",
+        ),
+        _ => {}
+    }
+    fields.finish().map_err(ApiError::validation)?;
+    // These follow the rules of a render's.
+    let shared =
+        json!({"priority": new.priority, "metadata": new.metadata, "webhook_url": new.webhook_url});
+    validate(&parse(shared.to_string().as_bytes())?, &Limits::default())
+        .map_err(ApiError::validation)?;
+    Ok(new)
+}
+
+async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, u128>, ApiError> {
+    if !creation.body.is_csv {
+        let read = |mut json: Json| {
+            let rows = Rows::Json(json.take("rows").unwrap_or_default());
+            read_request(json.value(), rows)
+        };
+        return creation.begin(edge, read).await;
+    }
+    let Params(params) =
+        std::mem::take(&mut creation.params).only(&[&TEXT_PARAMS[..], &JSON_PARAMS].concat())?;
+    let mut options = Values::new();
+    for (name, text) in params {
+        let value = if TEXT_PARAMS.contains(&name.as_str()) {
+            Ok(text.into())
+        } else {
+            Json::parse(text.as_bytes()).map(Json::into_value)
+        };
+        let value = value.map_err(|error| {
+            ApiError::parameter(&name, "type", format!("`{name}` must be JSON: {error}."))
+        })?;
+        options.insert(name, value);
+    }
+    options.sort_keys();
+    let query = json!(options).to_string();
+    let charset = options
+        .remove("charset")
+        .and_then(|name| name.as_str().map(str::to_owned));
+    let identity =
+        move |bytes: &Vec<u8>| -> Digest { digest(&[query.as_bytes(), &digest(bytes).0].concat()) };
+    creation
+        .begin_as(edge, Ok, identity, move |bytes| {
+            read_request(&options.into(), Rows::Csv(bytes, charset))
+        })
+        .await
+}
+
+/// Create a batch.
+///
+/// Every row is validated before any is queued. The body is JSON, or CSV with the other fields in the query.
+#[utoipa::path(post, path = "/v1/batches", tag = "batches", operation_id = "create_batch",
+    params(
+        ("Idempotency-Key" = Option<String>, Header, nullable = false, min_length = 1, max_length = 255,
+            description = "1 to 255 printable ASCII characters; valid for 24 hours"),
+        ("project_id" = Option<String>, Query, description = "With CSV: the project to render"),
+        ("version" = Option<u32>, Query, description = "With CSV: its version"),
+        ("charset" = Option<String>, Query, description = "With CSV: its encoding; detected by default"),
+        ("values" = Option<String>, Query, description = "With CSV: `values`, as JSON"),
+        ("metadata" = Option<String>, Query, description = "With CSV: `metadata`, as JSON"),
+        ("priority" = Option<i8>, Query, description = "With CSV: `priority`"),
+        ("webhook_url" = Option<String>, Query, description = "With CSV: `webhook_url`"),
+        ("row_events" = Option<bool>, Query, description = "With CSV: `row_events`"),
+        ("dry_run" = Option<bool>, Query, description = "With CSV: `dry_run`"),
+    ),
+    request_body(content = NewBody, content_type = "application/json", description = "Or the rows as `text/csv`"),
+    responses(
+        (status = 202, body = BatchBody, description = "A new batch"),
+        (status = 200, body = ResultBody, description = "An idempotent replay, or the result of a dry run"),
+        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`, `invalid_idempotency_key`"),
+        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
+        (status = 404, body = ErrorBody, description = "`not_found`: unknown project or version"),
+        (status = 408, body = ErrorBody, description = "`request_timeout`"),
+        (status = 409, body = ErrorBody, description = "`idempotency_conflict`"),
+        (status = 413, body = ErrorBody, description = "`body_too_large`"),
+        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
+        (status = 422, body = ErrorBody, description = "`validation_failed`, with paths such as `rows[11].price`"),
+        (status = 429, body = ErrorBody, description = "`queue_full`: the workspace has 100 unfinished batches"),
+        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+    ))]
+pub(crate) async fn create(
+    State(edge): State<Edge>,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let creation = Creation::read(&edge, request, Accepts::Rows).await?;
+    edge.require_level("create a batch", LEVEL)?;
+    let (workspace, base) = (creation.workspace.clone(), creation.base.clone());
+    let (request, idempotency) = match begin(&edge, creation).await? {
+        Prologue::New(request, row) => (request, row),
+        Prologue::Made(ulid) => return respond(&edge, None, Outcome::Exists(ulid)).await,
+    };
+    let (document, project) = match &request.project_id {
+        Some(id) => {
+            let project = edge.project(&workspace, id)?;
+            let (document, version) = edge.document(&project, request.version).await?;
+            (document, Some((project.id, version)))
+        }
+        None => (
+            Document {
+                render_request: request.render_request.into(),
+                is_hosted: edge.config().is_hosted(),
+                direction: None,
+            },
+            None,
+        ),
+    };
+    let priority = request
+        .priority
+        .or_else(|| serde_json::from_value(document.render_request["priority"].clone()).ok())
+        .unwrap_or(-1);
+    let load = move || -> Result<_, Vec<Violation>> {
+        let template = document.template()?;
+        let (table, warnings) = match request.rows {
+            Rows::Json(rows) => (Table::from_json(rows)?, Vec::new()),
+            Rows::Csv(bytes, charset) => Table::from_csv(&bytes, charset.as_deref(), &template)?,
+        };
+        let input = Input {
+            document,
+            values: request.values.unwrap_or_default(),
+            priority,
+            base,
+            table,
+        };
+        Ok((Arc::new(Loaded { input, template }), warnings))
+    };
+    let dry_run = |row_count, violations: Vec<Violation>, warnings: Vec<_>| {
+        let valid = violations.is_empty();
+        let violations = violations
+            .into_iter()
+            .map(JudgedBody::from)
+            .chain(warnings)
+            .collect();
+        Ok(created(
+            StatusCode::OK,
+            ResultBody::DryRun(DryRunBody {
+                valid,
+                row_count,
+                violations,
+            }),
+        ))
+    };
+    let is_dry = request.dry_run == Some(true);
+    let (loaded, mut warnings) = match edge.pool.run(&workspace, load).await? {
+        Ok(loaded) => loaded,
+        Err(violations) if is_dry => return dry_run(0, violations, Vec::new()),
+        Err(violations) => return Err(ApiError::validation(violations)),
+    };
+    let totals = Totals::of(&edge, &workspace, &loaded).await?;
+    let (violations, mut assets) = (totals.violations, totals.assets);
+    warnings.extend(totals.warnings);
+    let rows = loaded.input.table.rows.len();
+    if is_dry {
+        return dry_run(
+            rows,
+            violations,
+            warnings.into_iter().map(JudgedBody::from).collect(),
+        );
+    }
+    if !violations.is_empty() {
+        return Err(ApiError::validation(violations));
+    }
+    within_minutes(&edge, &workspace, totals.seconds)?;
+    named_assets(&loaded.input.document.render_request, &mut assets);
+    let id = BatchId(edge.fresh_ulid().0);
+    let details = Details {
+        metadata: request.metadata.unwrap_or_default(),
+        warnings,
+    };
+    let (input, details) = store(&edge, &workspace, id, &loaded, &details).await?;
+    let new = NewBatch {
+        id,
+        workspace,
+        input,
+        details,
+        rows: u32::try_from(rows).unwrap_or(u32::MAX),
+        project,
+        assets: Vec::from_iter(assets),
+        webhook_url: request.webhook_url,
+        row_events: request.row_events == Some(true),
+        inherited: Vec::new(),
+        idempotency,
+    };
+    propose(&edge, new).await
+}
+
+async fn store(
+    edge: &Edge,
+    workspace: &str,
+    id: BatchId,
+    loaded: &Arc<Loaded>,
+    details: &Details,
+) -> Result<(ObjectRef, Option<ObjectRef>), ApiError> {
+    let (owner, loaded, store) = (workspace.to_owned(), Arc::clone(loaded), &edge.parts.store);
+    edge.in_turn(workspace, move |edge| within_bytes(edge, &owner))
+        .await??;
+    let input = edge
+        .pool
+        .run(workspace, move || encode(&loaded.input))
+        .await??;
+    let input = store.put(keys::batch_input(id), input).await?;
+    if *details == Details::default() {
+        return Ok((input, None));
+    }
+    Ok((
+        input,
+        Some(store.put(keys::batch_details(id), encode(details)?).await?),
+    ))
+}
+
+async fn propose(edge: &Edge, new: NewBatch) -> Result<Response, ApiError> {
+    let keys: Vec<ObjectKey> = [&new.input]
+        .into_iter()
+        .chain(&new.details)
+        .map(|object| object.key.clone())
+        .collect();
+    respond(
+        edge,
+        Some(new.id),
+        edge.propose_with(Command::CreateBatch(new), &keys).await?,
+    )
+    .await
+}
+
+async fn respond(
+    edge: &Edge,
+    proposed: Option<BatchId>,
+    outcome: Outcome,
+) -> Result<Response, ApiError> {
+    let id = match (outcome, proposed) {
+        (Outcome::Accepted, Some(id)) => id,
+        (Outcome::Exists(ulid), _) => BatchId(ulid),
+        (Outcome::Rejected(Rejection::IdempotencyConflict), _) => return Err(conflict()),
+        (Outcome::Rejected(Rejection::WorkspaceFull), _) => {
+            return Err(ApiError::new(
+                Code::QueueFull,
+                format!("The workspace already has {MAX_OPEN_BATCHES} unfinished batches."),
+            ));
+        }
+        (other, _) => return Err(ApiError::unexpected("create a batch", other)),
+    };
+    let body = edge
+        .describe_batch(&*edge.batch_caught_up(id, |_| true).await?)
+        .await?;
+    Ok(if proposed == Some(id) {
+        created(StatusCode::ACCEPTED, body)
+    } else {
+        replayed(ResultBody::Batch(Box::new(body)))
+    })
+}
+
+/// Retry a finished batch.
+///
+/// Creates a batch that inherits the completed rows whose outputs still exist, and renders the others.
+#[utoipa::path(post, path = "/v1/batches/{id}/retry", tag = "batches", operation_id = "retry_batch",
+    params(
+        ("id" = String, Path, description = "Batch ID"),
+        ("Idempotency-Key" = Option<String>, Header, nullable = false, min_length = 1, max_length = 255,
+            description = "1 to 255 printable ASCII characters; valid for 24 hours"),
+    ),
+    responses(
+        (status = 202, body = BatchBody, description = "A new batch"),
+        (status = 200, body = BatchBody, description = "Idempotent replay: the existing batch"),
+        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`, `invalid_idempotency_key`"),
+        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
+        (status = 404, body = ErrorBody, description = "`not_found`"),
+        (status = 409, body = ErrorBody, description = "`invalid_state`: the batch is unfinished"),
+        (status = 410, body = ErrorBody, description = "`artifact_expired`: the batch was purged"),
+        (status = 429, body = ErrorBody, description = "`queue_full`: the workspace has 100 unfinished batches"),
+        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+    ))]
+pub(crate) async fn retry(
+    State(edge): State<Edge>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let creation = Creation::read(&edge, request, Accepts::OptionalJson).await?;
+    let workspace = creation.workspace.clone();
+    let check = |json: Json| {
+        Fields::of(json.value(), "")
+            .finish()
+            .map_err(ApiError::validation)
+    };
+    let idempotency = match creation.begin(&edge, check).await? {
+        Prologue::New((), row) => row,
+        Prologue::Made(ulid) => return respond(&edge, None, Outcome::Exists(ulid)).await,
+    };
+    let batch = edge.batch(&workspace, &id)?;
+    if !batch.status.is_terminal() {
+        return Err(ApiError::new(
+            Code::InvalidState,
+            "Cannot retry the batch: it is unfinished. Cancel it or wait for it to finish.",
+        ));
+    }
+    let id = BatchId(edge.fresh_ulid().0);
+    let (input, details) = store(
+        &edge,
+        &workspace,
+        id,
+        &edge.input(&batch).await?,
+        &edge.batch_details(&batch).await?,
+    )
+    .await?;
+    let state = edge.state();
+    let has_output = |job| {
+        state
+            .jobs
+            .get(job)
+            .is_some_and(|job| job.status == JobStatus::Completed && edge.keeps_files_of(job))
+    };
+    let inherited = batch
+        .rows
+        .iter()
+        .filter(|(_, (job, _))| has_output(job))
+        .map(|(row, (job, _))| (*row, *job))
+        .collect();
+    propose(
+        &edge,
+        NewBatch {
+            id,
+            input,
+            details,
+            inherited,
+            idempotency,
+            ..NewBatch::clone(&batch.new)
+        },
+    )
+    .await
+}

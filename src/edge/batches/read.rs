@@ -1,0 +1,263 @@
+//! `GET /v1/batches` and `GET /v1/batches/{id}`.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::response::Response;
+use cluster::model::JobStatus;
+use cluster::state::RenderBatch;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::Details;
+use super::feed::hold;
+use crate::access::{ComingRender, reserve};
+use crate::body::{ProjectRefBody, RenderErrorBody, WarningBody, status_schema};
+use crate::context::Edge;
+use crate::error::{ApiError, ErrorBody};
+use crate::extract::Caller;
+use crate::pages::Listing;
+use crate::params::Params;
+use crate::status;
+use crate::telemetry::metrics::Waiting;
+use crate::timestamp::rfc3339;
+
+/// A batch of renders.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Batch)]
+pub(crate) struct BatchBody {
+    /// ID: `batch_` and a ULID.
+    id: String,
+    /// Always `batch`.
+    object: &'static str,
+    /// `completed` means that every row has finished, successfully or not: see `rows`.
+    #[schema(schema_with = status_schema)]
+    status: &'static str,
+    /// Version number; increases with every change.
+    sequence: u64,
+    /// Workspace name.
+    workspace_id: String,
+    /// Creation time.
+    #[schema(format = DateTime)]
+    created_at: String,
+    /// Time at which the final status was reached.
+    #[schema(format = DateTime)]
+    finished_at: Option<String>,
+    /// The fraction of rows that have finished.
+    #[schema(minimum = 0, maximum = 1)]
+    progress: f64,
+    /// Why the next row is not submitted yet: `first_row`, `capacity`, `earlier_batch`, `quota_exceeded`, `queue_full` or
+    /// `storage_full`.
+    waiting_reason: Option<&'static str>,
+    /// Row counts.
+    rows: CountsBody,
+    /// Segments of the rows that it has completed.
+    segments: u64,
+    /// Number of them that were reused from the cache.
+    segments_from_cache: u64,
+    /// The project that it renders, if any.
+    project: Option<ProjectRefBody>,
+    /// The request's `metadata`.
+    metadata: BTreeMap<String, String>,
+    /// Warnings about the input. Each render has its own too.
+    warnings: Vec<WarningBody>,
+    /// Failure reason.
+    error: Option<RenderErrorBody>,
+    /// Whether its input and outputs were deleted.
+    purged: bool,
+}
+
+/// The rows of a batch by status.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = BatchCounts)]
+struct CountsBody {
+    /// All rows.
+    total: u32,
+    /// Rows that have not started.
+    queued: u32,
+    /// Rows in progress.
+    processing: u32,
+    /// Rows with an output.
+    completed: u32,
+    /// Rows that failed.
+    failed: u32,
+    /// Rows that were cancelled, or that a stopped batch never submitted.
+    cancelled: u32,
+}
+
+/// A page of batches, newest first.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = BatchList)]
+struct ListBody {
+    /// The batches.
+    data: Vec<BatchBody>,
+    /// Pass as `cursor` to get the next page.
+    next_cursor: Option<String>,
+    /// Whether there is a next page.
+    has_more: bool,
+}
+
+/// The render and status of the row at `index`.
+pub(super) fn row_of(
+    batch: &RenderBatch,
+    index: u32,
+) -> (Option<cluster::model::JobId>, JobStatus) {
+    match batch.rows.get(&index) {
+        Some((job, status)) => (Some(*job), *status),
+        None if batch.status.is_terminal() => (None, JobStatus::Cancelled),
+        None => (None, JobStatus::Queued),
+    }
+}
+
+impl Edge {
+    pub(super) async fn batch_details(&self, batch: &RenderBatch) -> Result<Details, ApiError> {
+        match &batch.new.details {
+            Some(object) => self.load(&batch.new.workspace, object).await,
+            None => Ok(Details::default()),
+        }
+    }
+
+    pub(crate) async fn describe_batch(&self, batch: &RenderBatch) -> Result<BatchBody, ApiError> {
+        let (new, details) = (&batch.new, self.batch_details(batch).await?);
+        let count = |status| {
+            u32::try_from(batch.rows.values().filter(|row| row.1 == status).count())
+                .unwrap_or(u32::MAX)
+        };
+        let (processing, ended) = (count(JobStatus::Processing), batch.completed + batch.failed);
+        let cancelled = if batch.status.is_terminal() {
+            new.rows - ended
+        } else {
+            count(JobStatus::Cancelled)
+        };
+        let rows = CountsBody {
+            total: new.rows,
+            queued: new.rows.saturating_sub(ended + cancelled + processing),
+            processing,
+            completed: batch.completed,
+            failed: batch.failed,
+            cancelled,
+        };
+        Ok(BatchBody {
+            id: new.id.to_string(),
+            object: "batch",
+            status: batch.status.name(),
+            sequence: batch.sequence.0,
+            workspace_id: new.workspace.clone(),
+            created_at: rfc3339(batch.created_at),
+            finished_at: batch.finished_at.map(rfc3339),
+            progress: f64::from(ended + cancelled) / f64::from(new.rows),
+            waiting_reason: self.waiting_reason(batch).await,
+            rows,
+            segments: batch.segments,
+            segments_from_cache: batch.segments_from_cache,
+            project: new.project.map(Into::into),
+            metadata: details.metadata,
+            warnings: details.warnings.iter().map(WarningBody::from).collect(),
+            error: batch.error.as_ref().map(RenderErrorBody::from),
+            purged: batch.is_purged,
+        })
+    }
+
+    async fn waiting_reason(&self, batch: &RenderBatch) -> Option<&'static str> {
+        if !batch.has_waiting_rows() {
+            return None;
+        }
+        let held = hold(self, &self.state(), batch);
+        if held.is_some() {
+            return held;
+        }
+        let row = ComingRender {
+            job: self.fresh_job_id(),
+            workspace: batch.new.workspace.clone(),
+            millis: 0,
+            key: None,
+        };
+        Some(reserve(self, row).await.err()?.code().as_str())
+    }
+}
+
+/// Get a batch, optionally waiting for it to finish.
+#[utoipa::path(get, path = "/v1/batches/{id}", tag = "batches", operation_id = "get_batch",
+    params(
+        ("id" = String, Path, description = "Batch ID"),
+        ("wait" = Option<u64>, Query, minimum = 0, maximum = 60, description = "Seconds to wait for a final status"),
+    ),
+    responses(
+        (status = 200, body = BatchBody, description = "The batch"),
+        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        (status = 404, body = ErrorBody, description = "`not_found`"),
+        (status = 503, body = ErrorBody, description = "`no_leader`, `not_ready`"),
+    ))]
+pub(crate) async fn read(
+    State(edge): State<Edge>,
+    Caller(client): Caller,
+    Path(id): Path<String>,
+    params: Params,
+) -> Result<Json<BatchBody>, ApiError> {
+    let wait = params
+        .only(&["wait"])?
+        .integer("wait", 0..=60)?
+        .unwrap_or(0);
+    let batch = edge.batch(&client.workspace, &id)?.new.id;
+    if wait > 0
+        && let Some(_place) = edge.places.waits.take(&client.workspace)
+    {
+        let _waiting = Waiting::on_long_poll();
+        let mut applied = edge.parts.coordinator.applied();
+        let finished = async {
+            while edge.state().library.open_batches.contains_key(&batch)
+                && applied.changed().await.is_ok()
+            {}
+        };
+        tokio::select! {
+            () = finished => {}
+            () = tokio::time::sleep(Duration::from_secs(wait)) => {}
+            () = edge.parts.draining.cancelled() => {}
+            () = client.standing().ended(edge.clone()) => return Err(ApiError::revoked()),
+        }
+    }
+    Ok(Json(
+        edge.describe_batch(&*edge.batch(&client.workspace, &id)?)
+            .await?,
+    ))
+}
+
+/// List batches, newest first.
+#[utoipa::path(get, path = "/v1/batches", tag = "batches", operation_id = "list_batches",
+    params(
+        ("limit" = Option<usize>, Query, minimum = 1, maximum = 100, description = "Page size; default 20"),
+        ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
+        ("status" = Option<String>, Query, description = "Only batches with this status"),
+    ),
+    responses(
+        (status = 200, body = ListBody, description = "A page of batches"),
+        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
+        (status = 503, body = ErrorBody, description = "`no_leader`, `not_ready`"),
+    ))]
+pub(crate) async fn list(
+    State(edge): State<Edge>,
+    Caller(client): Caller,
+    params: Params,
+) -> Result<Response, ApiError> {
+    let listing = Listing::new(edge, client, "batches", params, &["status"])?;
+    let status = listing.params.choice("status", &status::NAMES)?;
+    listing
+        .respond(
+            move |state, workspace, page| {
+                let own = state
+                    .library
+                    .batches
+                    .values()
+                    .filter(|batch| batch.new.workspace == workspace);
+                page.newest(
+                    own.filter(|batch| status.is_none_or(|status| batch.status == status))
+                        .cloned(),
+                    |batch| batch.new.id.0,
+                )
+            },
+            |edge, batch| async move { edge.describe_batch(&batch).await.map(Some) },
+        )
+        .await
+}

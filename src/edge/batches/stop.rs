@@ -1,0 +1,93 @@
+//! Cancels and purges batches.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use cluster::command::{Command, Outcome, Rejection};
+
+use super::read::BatchBody;
+use crate::context::Edge;
+use crate::error::{ApiError, Code, ErrorBody};
+use crate::extract::Workspace;
+use crate::params::Params;
+use crate::store::keys;
+
+async fn commit(edge: &Edge, operation: &str, command: Command) -> Result<(), ApiError> {
+    let reason = match edge.propose(command).await? {
+        Outcome::Accepted => return Ok(()),
+        Outcome::Rejected(Rejection::JobEnded) => "it has finished",
+        Outcome::Rejected(Rejection::Unfinished) => {
+            "it is unfinished. Cancel it or wait for it to finish"
+        }
+        Outcome::Rejected(Rejection::DestinationPending) => {
+            "an output is still being delivered to its destination"
+        }
+        _ => return Err(ApiError::not_found("batch")),
+    };
+    Err(ApiError::new(
+        Code::InvalidState,
+        format!("Cannot {operation} the batch: {reason}."),
+    ))
+}
+
+/// Cancel a batch's unfinished rows.
+///
+/// Finished outputs remain.
+#[utoipa::path(delete, path = "/v1/batches/{id}", tag = "batches", operation_id = "cancel_batch",
+    params(("id" = String, Path, description = "Batch ID")),
+    responses(
+        (status = 200, body = BatchBody, description = "The batch, now (or already) cancelled"),
+        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        (status = 404, body = ErrorBody, description = "`not_found`"),
+        (status = 409, body = ErrorBody, description = "`invalid_state`: completed or failed"),
+        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `not_ready`"),
+    ))]
+pub(crate) async fn cancel(
+    State(edge): State<Edge>,
+    Workspace(workspace): Workspace,
+    Path(id): Path<String>,
+    params: Params,
+) -> Result<Json<BatchBody>, ApiError> {
+    params.only(&[])?;
+    let batch = edge.batch(&workspace, &id)?.new.id;
+    commit(
+        &edge,
+        "cancel",
+        Command::StopBatch {
+            batch,
+            workspace,
+            error: None,
+        },
+    )
+    .await?;
+    let batch = edge
+        .batch_caught_up(batch, |batch| batch.status.is_terminal())
+        .await?;
+    Ok(Json(edge.describe_batch(&batch).await?))
+}
+
+/// Purge a finished batch.
+///
+/// Deletes its template and rows, and purges its renders. Their URLs stop working immediately, and their files are
+/// deleted in the background. Idempotent.
+#[utoipa::path(post, path = "/v1/batches/{id}/purge", tag = "batches", operation_id = "purge_batch",
+    params(("id" = String, Path, description = "Batch ID")),
+    responses(
+        (status = 200, body = BatchBody, description = "The batch, now purged"),
+        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        (status = 404, body = ErrorBody, description = "`not_found`"),
+        (status = 409, body = ErrorBody, description = "`invalid_state`: the batch or a delivery to `destination` is unfinished"),
+        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `not_ready`"),
+    ))]
+pub(crate) async fn purge(
+    State(edge): State<Edge>,
+    Workspace(workspace): Workspace,
+    Path(id): Path<String>,
+    params: Params,
+) -> Result<Json<BatchBody>, ApiError> {
+    params.only(&[])?;
+    let batch = edge.batch(&workspace, &id)?.new.id;
+    commit(&edge, "purge", Command::PurgeBatch { batch, workspace }).await?;
+    edge.parts.store.delete(&keys::batch_input(batch)).await?;
+    let batch = edge.batch_caught_up(batch, |batch| batch.is_purged).await?;
+    Ok(Json(edge.describe_batch(&batch).await?))
+}

@@ -1,0 +1,154 @@
+//! Validates every row of a batch before anything is queued.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use cluster::model::AssetId;
+
+use super::Loaded;
+use crate::admin::violation;
+use crate::composition::{Outline, Violation, ViolationCode, Warning, validate};
+use crate::context::Edge;
+use crate::error::ApiError;
+use crate::plan::assets_used;
+use crate::template::Missing;
+
+/// Expanded bytes that are validated in one turn on the pool, and those of a whole batch.
+const CHUNK_BYTES: usize = 256 << 10;
+const MAX_BYTES: usize = 256 << 20;
+const MAX_FINDINGS: usize = 100;
+
+/// What the rows come to.
+#[derive(Debug, Default)]
+pub(super) struct Totals {
+    pub(super) violations: Vec<Violation>,
+    /// Each warning once, with the first row that has it.
+    pub(super) warnings: Vec<Warning>,
+    pub(super) assets: BTreeSet<AssetId>,
+    /// Seconds of output, as far as the requests determine them.
+    pub(super) seconds: f64,
+    rows: usize,
+    bytes: usize,
+    /// The first row with each file name and destination.
+    names: BTreeMap<(&'static str, String), usize>,
+}
+
+impl Totals {
+    pub(super) async fn of(
+        edge: &Edge,
+        workspace: &str,
+        loaded: &Arc<Loaded>,
+    ) -> Result<Self, ApiError> {
+        let mut totals = Self::default();
+        while !totals.is_done(loaded) {
+            let (shared, owner, loaded) = (edge.clone(), workspace.to_owned(), Arc::clone(loaded));
+            let chunk =
+                move || {
+                    let end = totals.bytes + CHUNK_BYTES;
+                    while !totals.is_done(&loaded) && totals.bytes < end {
+                        let index = totals.rows;
+                        let found = totals
+                            .add(&shared, &owner, &loaded)
+                            .err()
+                            .unwrap_or_default();
+                        totals.violations.extend(found.into_iter().map(|violation| {
+                            loaded.input.table.rows[index].blame(index, violation)
+                        }));
+                        totals.rows += 1;
+                    }
+                    totals
+                };
+            totals = edge.pool.run(workspace, chunk).await?;
+        }
+        if totals.bytes > MAX_BYTES {
+            let message = format!(
+                "the expanded rows exceed the limit of {} MiB; split the batch",
+                MAX_BYTES >> 20
+            );
+            totals
+                .violations
+                .push(violation("rows", ViolationCode::LimitExceeded, &message));
+        }
+        Ok(totals)
+    }
+
+    fn is_done(&self, loaded: &Loaded) -> bool {
+        self.rows == loaded.input.table.rows.len()
+            || self.violations.len() >= MAX_FINDINGS
+            || self.bytes > MAX_BYTES
+    }
+
+    /// Adds the next row.
+    fn add(&mut self, edge: &Edge, workspace: &str, loaded: &Loaded) -> Result<(), Vec<Violation>> {
+        let (input, index) = (&loaded.input, self.rows);
+        let rows = &input.table.rows;
+        let expanded = edge.expand(
+            &loaded.template,
+            &[&rows[index].values, &input.values],
+            Missing::Reject,
+        )?;
+        self.bytes += serde_json::to_vec(expanded.json.value()).map_or(0, |bytes| bytes.len());
+        let (composition, warnings) = validate(&expanded.json, &edge.limits_of(workspace))
+            .map_err(|found| expanded.blame(found))?;
+        edge.destination_prefix(workspace, &composition)
+            .map_err(|found| expanded.blame(vec![found]))?;
+        let name = |index: usize| {
+            rows[index].csv.as_ref().map_or_else(
+                || format!("rows[{index}]"),
+                |(number, _)| format!("row {number}"),
+            )
+        };
+        for mut warning in warnings {
+            if self.warnings.len() < MAX_FINDINGS
+                && self
+                    .warnings
+                    .iter()
+                    .all(|known| (&known.code, &known.path) != (&warning.code, &warning.path))
+            {
+                warning.message = format!("first in {}: {}", name(index), warning.message);
+                self.warnings.push(warning);
+            }
+        }
+        self.assets.extend(
+            assets_used(&composition)
+                .into_iter()
+                .map(|(asset, _)| asset),
+        );
+        if edge.config().quota.minutes_of(workspace).is_some() {
+            self.seconds +=
+                Outline::of(expanded.json.value()).map_or(0.0, |outline| outline.planned_seconds);
+        }
+        // Common file systems ignore case.
+        let file = composition.output_filename.map(|name| {
+            (
+                "output_filename",
+                format!(
+                    "{}.{}",
+                    name.to_lowercase(),
+                    composition.output_format.facts().name
+                ),
+            )
+        });
+        let key = composition.destination.map(|destination| {
+            (
+                "destination.s3.key",
+                format!("{}/{}", destination.s3.bucket, destination.s3.key),
+            )
+        });
+        for (field, value) in file.into_iter().chain(key) {
+            let first = *self.names.entry((field, value.clone())).or_insert(index);
+            if first != index {
+                let message = format!(
+                    "{value:?} is also that of {}; use a placeholder that differs in every row",
+                    name(first)
+                );
+                return Err(expanded.blame(vec![violation(
+                    field,
+                    ViolationCode::Conflict,
+                    &message,
+                )]));
+            }
+        }
+        Ok(())
+    }
+}

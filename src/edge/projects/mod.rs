@@ -1,0 +1,98 @@
+//! `/v1/projects`: stored, versioned compositions. Each version is an immutable object that the Raft log refers to.
+
+pub(super) mod read;
+pub(super) mod render;
+pub(super) mod store;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use axum::body::Bytes;
+use cluster::model::{AssetId, Level, ObjectRef, Project, ProjectId};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use crate::context::Edge;
+use crate::error::{ApiError, Code};
+use crate::plan::asset_of;
+use crate::template::Document;
+
+/// The state level that has projects and batches.
+pub(super) const LEVEL: Level = Level(10);
+/// The version of their stored objects, which are JSON: `[FORMAT, content]`.
+const FORMAT: u32 = 1;
+
+pub(super) fn encode(content: &impl Serialize) -> Result<Bytes, ApiError> {
+    let bytes = serde_json::to_vec(&(FORMAT, content));
+    Ok(bytes
+        .map_err(|error| ApiError::unexpected("serialise an object", error))?
+        .into())
+}
+
+/// Adds the uploads and imports that any string in `value` names.
+pub(super) fn named_assets(value: &Value, assets: &mut BTreeSet<AssetId>) {
+    match value {
+        Value::String(text) => assets.extend(asset_of(text)),
+        Value::Array(items) => items.iter().for_each(|item| named_assets(item, assets)),
+        Value::Object(fields) => fields
+            .values()
+            .for_each(|field| named_assets(field, assets)),
+        _ => {}
+    }
+}
+
+impl Edge {
+    /// Reads what [`encode`] wrote.
+    pub(super) async fn load<T: DeserializeOwned + Send + 'static>(
+        &self,
+        workspace: &str,
+        object: &ObjectRef,
+    ) -> Result<T, ApiError> {
+        let bytes = self.parts.store.get(&object.key).await?;
+        match self
+            .pool
+            .read(workspace, bytes.len(), move || {
+                serde_json::from_slice(&bytes)
+            })
+            .await?
+        {
+            Ok((FORMAT, content)) => Ok(content),
+            other => Err(ApiError::unexpected(
+                "read a stored object",
+                (&object.key, other.map(|(format, _)| format)),
+            )),
+        }
+    }
+
+    /// The workspace's project, or a 404.
+    pub(super) fn project(&self, workspace: &str, id: &str) -> Result<Arc<Project>, ApiError> {
+        let project = id
+            .parse::<ProjectId>()
+            .ok()
+            .and_then(|id| self.state().library.projects.get(&id).cloned());
+        project
+            .filter(|project| project.workspace == workspace)
+            .ok_or_else(|| ApiError::not_found("project"))
+    }
+
+    /// A retained version, by default the newest, with its number.
+    pub(super) async fn document(
+        &self,
+        project: &Project,
+        version: Option<u32>,
+    ) -> Result<(Document, u32), ApiError> {
+        let version = version.unwrap_or(project.version);
+        let object = project.documents.get(&version).ok_or_else(|| {
+            let oldest = project.documents.keys().next().unwrap_or(&1);
+            ApiError::new(
+                Code::NotFound,
+                format!(
+                    "There is no version {version}: the project has {oldest} to {}.",
+                    project.version
+                ),
+            )
+        })?;
+        Ok((self.load(&project.workspace, object).await?, version))
+    }
+}

@@ -1,0 +1,279 @@
+//! `GET /v1/projects` and `GET /v1/projects/{id}`.
+
+use std::sync::Arc;
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::response::Response;
+use cluster::model::Project;
+use serde::Serialize;
+use serde_json::Value;
+use utoipa::ToSchema;
+
+use crate::context::Edge;
+use crate::error::{ApiError, ErrorBody};
+use crate::extract::{Caller, Workspace};
+use crate::pages::Listing;
+use crate::params::Params;
+use crate::preview::JudgedBody;
+use crate::template::{Document, Missing, Values};
+use crate::timestamp::rfc3339;
+
+/// A stored composition or template.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Project)]
+pub(crate) struct ProjectBody {
+    /// ID: `proj_` and a ULID.
+    id: String,
+    /// Always `project`.
+    object: &'static str,
+    /// Display name.
+    name: Option<String>,
+    /// Version number, from 1.
+    version: u32,
+    /// Workspace name.
+    workspace_id: String,
+    /// Creation time.
+    #[schema(format = DateTime)]
+    created_at: String,
+    /// Time of the newest version.
+    #[schema(format = DateTime)]
+    updated_at: String,
+    /// Overview of the composition.
+    summary: SummaryBody,
+    /// The template's declarations; null for a plain composition.
+    #[schema(value_type = Option<Object>)]
+    variables: Option<Values>,
+    /// What `set_direction` recorded.
+    #[schema(value_type = Option<Object>)]
+    direction: Option<Values>,
+    /// Whether no violation is an error. Absent in lists.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ok: Option<bool>,
+    /// Errors and warnings, with the variables' examples. Absent in lists.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    violations: Option<Vec<JudgedBody>>,
+    /// The composition or template. Only on creation and with `view=full`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    render_request: Option<Value>,
+}
+
+/// Overview of a project. Fields that are unset, relative or placeholders are null.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = ProjectSummary)]
+struct SummaryBody {
+    /// Canvas width in pixels.
+    width: Option<u64>,
+    /// Canvas height in pixels.
+    height: Option<u64>,
+    /// Duration in seconds.
+    duration: Option<f64>,
+    /// Frames per second.
+    frame_rate: Option<f64>,
+    /// Output format.
+    output_format: Option<String>,
+    /// Number of elements, those in scenes included.
+    element_count: usize,
+    /// Number of transitions, those in scenes included.
+    transition_count: usize,
+    /// The elements, each scene before those in it.
+    elements: Vec<ElementBody>,
+}
+
+/// Overview of an element.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = ElementSummary)]
+struct ElementBody {
+    /// Element ID.
+    id: Option<String>,
+    /// Element type.
+    r#type: Option<String>,
+    /// Start time in seconds.
+    time: Option<f64>,
+    /// Duration in seconds.
+    duration: Option<f64>,
+    /// Its `name`, or the start of its `text`.
+    label: Option<String>,
+    /// Its `source_url`.
+    source: Option<String>,
+}
+
+/// A page of projects, newest first.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = ProjectList)]
+struct ListBody {
+    /// The projects.
+    data: Vec<ProjectBody>,
+    /// Pass as `cursor` to get the next page.
+    next_cursor: Option<String>,
+    /// Whether there is a next page.
+    has_more: bool,
+}
+
+fn describe(project: &Project, document: &Document, version: u32) -> ProjectBody {
+    let (request, elements) = (&document.render_request, document.elements());
+    let text = |value: &Value| value.as_str().map(str::to_owned);
+    let element = |element: &&Value| ElementBody {
+        id: text(&element["id"]),
+        r#type: text(&element["type"]),
+        time: element["time"].as_f64(),
+        duration: element["duration"].as_f64(),
+        label: text(&element["name"])
+            .or_else(|| Some(element["text"].as_str()?.chars().take(80).collect())),
+        source: text(&element["source_url"]),
+    };
+    let summary = SummaryBody {
+        width: request["width"].as_u64(),
+        height: request["height"].as_u64(),
+        duration: request["duration"].as_f64(),
+        frame_rate: request["frame_rate"].as_f64(),
+        output_format: text(&request["output_format"]),
+        element_count: elements.len(),
+        transition_count: elements
+            .iter()
+            .chain([&request])
+            .filter_map(|one| one["transitions"].as_array())
+            .map(Vec::len)
+            .sum(),
+        elements: elements.iter().map(element).collect(),
+    };
+    ProjectBody {
+        id: project.id.to_string(),
+        object: "project",
+        name: project.name.clone(),
+        version,
+        workspace_id: project.workspace.clone(),
+        created_at: rfc3339(project.created_at),
+        updated_at: rfc3339(project.updated_at),
+        summary,
+        variables: request["variables"].as_object().cloned(),
+        direction: document.direction.clone(),
+        ok: None,
+        violations: None,
+        render_request: None,
+    }
+}
+
+/// Whether a document has no errors, and its errors and warnings.
+pub(super) fn findings(
+    edge: &Edge,
+    workspace: &str,
+    document: &Document,
+) -> (bool, Vec<JudgedBody>) {
+    let judged = document.template().and_then(|template| {
+        let expanded = edge.expand(&template, &[], Missing::Sample)?;
+        match edge
+            .validate(workspace, &expanded.json)
+            .map_err(|violations| expanded.blame(violations))
+        {
+            Ok((_, warnings)) => Ok(warnings.into_iter().map(JudgedBody::from).collect()),
+            // Other values may be valid.
+            Err(violations)
+                if violations
+                    .iter()
+                    .all(|violation| violation.path.starts_with("values.")) =>
+            {
+                let warning = |violation| {
+                    let mut body = JudgedBody::from(violation);
+                    body.severity = "warning";
+                    body
+                };
+                Ok(violations.into_iter().map(warning).collect())
+            }
+            Err(violations) => Err(violations),
+        }
+    });
+    (
+        judged.is_ok(),
+        judged.unwrap_or_else(|violations| violations.into_iter().map(JudgedBody::from).collect()),
+    )
+}
+
+/// A version with its findings.
+pub(super) async fn describe_whole(
+    edge: &Edge,
+    project: Arc<Project>,
+    version: Option<u32>,
+    is_full: bool,
+) -> Result<ProjectBody, ApiError> {
+    let (document, version) = edge.document(&project, version).await?;
+    let (shared, workspace) = (edge.clone(), project.workspace.clone());
+    let work = move || {
+        let (ok, violations) = findings(&shared, &project.workspace, &document);
+        let body = describe(&project, &document, version);
+        ProjectBody {
+            ok: Some(ok),
+            violations: Some(violations),
+            render_request: is_full.then_some(document.render_request),
+            ..body
+        }
+    };
+    edge.pool.run(&workspace, work).await
+}
+
+/// Get a project.
+#[utoipa::path(get, path = "/v1/projects/{id}", tag = "projects", operation_id = "get_project",
+    params(
+        ("id" = String, Path, description = "Project ID"),
+        ("view" = Option<String>, Query, description = "`summary` (default), or `full` to include `render_request`"),
+        ("version" = Option<u32>, Query, minimum = 1, description = "One of the last 20 versions; default: the newest"),
+    ),
+    responses(
+        (status = 200, body = ProjectBody, description = "The project"),
+        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        (status = 404, body = ErrorBody, description = "`not_found`"),
+        (status = 503, body = ErrorBody, description = "`no_leader`, `not_ready`"),
+    ))]
+pub(crate) async fn read(
+    State(edge): State<Edge>,
+    Workspace(workspace): Workspace,
+    Path(id): Path<String>,
+    params: Params,
+) -> Result<Json<ProjectBody>, ApiError> {
+    let params = params.only(&["view", "version"])?;
+    let is_full = params
+        .choice("view", &[("summary", false), ("full", true)])?
+        .unwrap_or(false);
+    let version = params.integer("version", 1..=u32::MAX)?;
+    Ok(Json(
+        describe_whole(&edge, edge.project(&workspace, &id)?, version, is_full).await?,
+    ))
+}
+
+/// List projects, newest first.
+#[utoipa::path(get, path = "/v1/projects", tag = "projects", operation_id = "list_projects",
+    params(
+        ("limit" = Option<usize>, Query, minimum = 1, maximum = 100, description = "Page size; default 20"),
+        ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
+    ),
+    responses(
+        (status = 200, body = ListBody, description = "A page of projects"),
+        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
+        (status = 503, body = ErrorBody, description = "`no_leader`, `not_ready`"),
+    ))]
+pub(crate) async fn list(
+    State(edge): State<Edge>,
+    Caller(client): Caller,
+    params: Params,
+) -> Result<Response, ApiError> {
+    Listing::new(edge, client, "projects", params, &[])?
+        .respond(
+            |state, workspace, page| {
+                let own = state
+                    .library
+                    .projects
+                    .values()
+                    .filter(|project| project.workspace == workspace);
+                page.newest(own.map(|project| project.id), |id| id.0)
+            },
+            |edge, id| async move {
+                let Some(project) = edge.state().library.projects.get(&id).cloned() else {
+                    return Ok(None);
+                };
+                let (document, version) = edge.document(&project, None).await?;
+                Ok(Some(describe(&project, &document, version)))
+            },
+        )
+        .await
+}

@@ -1,0 +1,193 @@
+//! Turns a request into a render: expands and validates it, stores it, and proposes the job.
+
+use std::sync::Arc;
+
+use actors::ports::ProposeError;
+use axum::body::Bytes;
+use cluster::command::{Command, Outcome, Rejection};
+use cluster::model::{
+    Admission, AssetUse, IdempotencyRow, JobId, Level, NewRender, ObjectKey, Origin, Submission,
+};
+use cluster::state::Job;
+
+use crate::accepted::AcceptedRequest;
+use crate::access::{ComingRender, reserve};
+use crate::composition::{Composition, Violation, canonical_bytes};
+use crate::context::Edge;
+use crate::creation::conflict;
+use crate::error::{ApiError, Code};
+use crate::plan::{RequestObject, assets_used, has_remote_sources};
+use crate::store::keys;
+use crate::telemetry::metrics::{self, Submission as Submitted};
+use crate::template::{Expanded, Missing, Template, Values};
+use crate::uploads::notice_arrival;
+
+/// What became of a submission.
+pub(crate) enum Admitted {
+    New(Arc<Job>),
+    /// Its idempotency key had made this render.
+    Before(JobId),
+}
+
+/// A request that passed validation.
+#[derive(Debug)]
+pub(crate) struct Checked {
+    pub(crate) composition: Composition,
+    /// The request object to store.
+    bytes: Bytes,
+    /// What answers show of it.
+    accepted: AcceptedRequest,
+}
+
+impl Edge {
+    /// Expands a template under this server's limits.
+    pub(crate) fn expand(
+        &self,
+        template: &Template,
+        values: &[&Values],
+        missing: Missing,
+    ) -> Result<Expanded, Vec<Violation>> {
+        let limits = &self.config().limits;
+        template.expand(
+            values,
+            missing,
+            limits.composition.elements,
+            limits.body_bytes,
+        )
+    }
+
+    /// Expands and validates a request for a render. `base` is that of its links.
+    pub(crate) fn check_render(
+        &self,
+        workspace: &str,
+        template: &Template,
+        values: &[&Values],
+        base: String,
+    ) -> Result<Checked, ApiError> {
+        let expanded = self
+            .expand(template, values, Missing::Reject)
+            .map_err(ApiError::validation)?;
+        let invalid = |violations| ApiError::validation(expanded.blame(violations));
+        let (composition, warnings) = self.validate(workspace, &expanded.json).map_err(invalid)?;
+        let prefix = self.destination_prefix(workspace, &composition);
+        let canonical = serde_json::from_slice(&canonical_bytes(&expanded.json));
+        let request = RequestObject {
+            version: RequestObject::VERSION,
+            composition: canonical
+                .map_err(|error| ApiError::unexpected("parse a canonicalised request", error))?,
+            warnings,
+            public_url: base,
+            destination_prefix: prefix.map_err(|violation| invalid(vec![violation]))?,
+        };
+        Ok(Checked {
+            composition,
+            bytes: request.to_bytes(),
+            accepted: AcceptedRequest::of(request).ok_or_else(ApiError::internal)?,
+        })
+    }
+
+    /// Proposes a command that refers to the stored objects `keys`, and deletes them unless it succeeds. Without an
+    /// outcome they stay: an entry that this process gave up, or that a former leader appended, can still be committed.
+    pub(crate) async fn propose_with(
+        &self,
+        command: Command,
+        keys: &[ObjectKey],
+    ) -> Result<Outcome, ApiError> {
+        let outcome = self.propose(command).await;
+        let is_unused = match &outcome {
+            Ok(outcome) => !matches!(outcome, Outcome::Submitted(_) | Outcome::Accepted),
+            // It was refused before it was proposed.
+            Err(error) => matches!(error, ProposeError::DiskFull),
+        };
+        for key in keys.iter().filter(|_| is_unused) {
+            if let Err(error) = self.parts.store.delete(key).await {
+                tracing::warn!(%key, %error, "failed to delete an unused stored request");
+            }
+        }
+        Ok(outcome?)
+    }
+}
+
+/// Makes the request durable, then proposes the job. What is reserved of the workspace's quotas meanwhile is given back
+/// with every outcome but the render.
+pub(crate) async fn admit(
+    edge: &Edge,
+    workspace: &str,
+    request: Checked,
+    idempotency: Option<IdempotencyRow>,
+    origin: Option<Origin>,
+) -> Result<Admitted, ApiError> {
+    let Checked {
+        composition,
+        bytes,
+        accepted,
+    } = request;
+    let id = edge.fresh_job_id();
+    let wanted = ComingRender {
+        job: id,
+        workspace: workspace.to_owned(),
+        millis: accepted.planned_millis(),
+        key: idempotency.clone(),
+    };
+    let reserved = reserve(edge, wanted).await?;
+    let object = edge.parts.store.put(keys::composition(id), bytes).await?;
+    let key = object.key.clone();
+    let submission = Submission {
+        job: id,
+        workspace: workspace.to_owned(),
+        priority: composition.priority,
+        request: object,
+        idempotency,
+    };
+    let admission = Admission {
+        submission,
+        assets: assets_of(edge, &composition).await,
+        webhook_url: composition.webhook_url.clone(),
+        has_destination: composition.destination.is_some(),
+    };
+    let render = NewRender {
+        admission,
+        has_remote_sources: has_remote_sources(&composition),
+    };
+    let command = match origin {
+        Some(origin) => Command::AdmitFrom(render, origin),
+        None if render.has_remote_sources && edge.state().level >= Level(1) => {
+            Command::AdmitRender(render)
+        }
+        // A cluster that is not upgraded as a whole fetches sources when it prepares.
+        None => Command::Admit(render.admission),
+    };
+    match edge.propose_with(command, &[key]).await? {
+        Outcome::Submitted(_) => {
+            metrics::submission(Submitted::Accepted);
+            edge.details.remember(id, Arc::new(accepted));
+            let job = edge.caught_up(id, |_| true).await?;
+            // From here on applied state counts it.
+            drop(reserved);
+            Ok(Admitted::New(job))
+        }
+        Outcome::Replayed(job) => Ok(Admitted::Before(job)),
+        Outcome::Rejected(Rejection::IdempotencyConflict) => Err(conflict()),
+        Outcome::Rejected(Rejection::RowNotOpen) => {
+            Err(ApiError::new(Code::InvalidState, "The batch has moved on."))
+        }
+        other => Err(ApiError::unexpected("submit a render", other)),
+    }
+}
+
+/// The uploads and imports that the composition uses. Whose they are, and whether they are
+/// there, the log decides; those that went straight to the store are looked for first.
+async fn assets_of(edge: &Edge, composition: &Composition) -> Vec<AssetUse> {
+    let used = assets_used(composition);
+    let state = edge.state();
+    for asset in used.iter().filter_map(|(id, _)| state.assets.get(id)) {
+        let (store, coordinator) = (&edge.parts.store, &edge.parts.coordinator);
+        // The render waits for what is not seen now, and it is looked for again.
+        if let Err(error) = notice_arrival(store.as_ref(), coordinator.as_ref(), asset).await {
+            tracing::warn!(id = %asset.id(), %error, "failed to check whether an upload has arrived");
+        }
+    }
+    used.into_iter()
+        .map(|(asset, path)| AssetUse { asset, path })
+        .collect()
+}

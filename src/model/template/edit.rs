@@ -1,0 +1,359 @@
+//! A version of a project, and the ops that make the next one.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::fields::{Fields, unknown};
+use super::links::{self, Links};
+use super::{Template, Values};
+use crate::composition::{Dialect, MAX_DEPTH, Violation, ViolationCode, item, member};
+
+/// Ops in one request.
+pub const MAX_OPS: usize = 100;
+const OPS: [&str; 9] = [
+    "set_fields",
+    "set_request_fields",
+    "add_element",
+    "replace_request",
+    "trim_element",
+    "shift_element",
+    "swap_source",
+    "remove_element",
+    "set_direction",
+];
+
+/// A version of a project. Stored as JSON.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Document {
+    /// The composition or template, as the client wrote it. It need not be valid.
+    pub render_request: Value,
+    /// Whether the server's dialect was `hosted` when the project was created.
+    pub is_hosted: bool,
+    /// Notes on the intended look. They have no effect on renders.
+    pub direction: Option<Values>,
+}
+
+/// The difference between two versions.
+#[derive(Debug)]
+pub struct Changes {
+    /// Elements that were added, removed or changed.
+    pub changed_ids: Vec<String>,
+    /// Elements that were added.
+    pub added_ids: Vec<String>,
+    /// Elements that were removed.
+    pub removed_ids: Vec<String>,
+    /// Whether any list of transitions differs.
+    pub transitions_changed: bool,
+}
+
+impl Document {
+    /// Its request as a template.
+    ///
+    /// # Errors
+    /// As [`Template::new`].
+    pub fn template(&self) -> Result<Template, Vec<Violation>> {
+        let dialect = if self.is_hosted {
+            Dialect::Hosted
+        } else {
+            Dialect::Native
+        };
+        Template::new(self.render_request.clone(), dialect)
+    }
+
+    /// Its elements, each scene before those in it.
+    pub fn elements(&self) -> Vec<&Value> {
+        let mut elements = Vec::new();
+        links::walk(&self.render_request, &mut |element| elements.push(element));
+        elements.split_off(1)
+    }
+
+    /// The document after `ops`, and what they changed.
+    ///
+    /// # Errors
+    /// The violations of the first op that cannot be applied.
+    pub fn edited(&self, ops: &[Value]) -> Result<(Self, Changes), Vec<Violation>> {
+        let mut next = self.clone();
+        for (index, op) in ops.iter().enumerate() {
+            let path = item("ops", index);
+            let mut fields = Fields::of(op, &path);
+            let name: String = fields.required("op");
+            if !OPS.contains(&name.as_str()) {
+                return Err(vec![unknown(
+                    &member(&path, "op"),
+                    ViolationCode::Enum,
+                    "op",
+                    &name,
+                    OPS.into_iter(),
+                )]);
+            }
+            next.apply(&name, &mut fields, &path);
+            if depth(&next.render_request) > MAX_DEPTH {
+                fields.reject(
+                    "op",
+                    ViolationCode::LimitExceeded,
+                    format!("the result is nested more than {MAX_DEPTH} levels deep"),
+                );
+            }
+            fields.finish()?;
+        }
+        let (before, after) = (self.by_id(), next.by_id());
+        let differs = |from: &BTreeMap<&str, Values>,
+                       to: &BTreeMap<&str, Values>,
+                       or_changed: bool|
+         -> Vec<String> {
+            let ids = from.iter().filter(|(id, fields)| {
+                to.get(*id)
+                    .is_none_or(|other| or_changed && other != *fields)
+            });
+            ids.map(|(id, _)| (*id).to_owned()).collect()
+        };
+        let removed_ids = differs(&before, &after, false);
+        let changes = Changes {
+            changed_ids: [differs(&after, &before, true), removed_ids.clone()].concat(),
+            added_ids: differs(&after, &before, false),
+            removed_ids,
+            transitions_changed: self.transitions() != next.transitions(),
+        };
+        Ok((next, changes))
+    }
+
+    /// The fields of each element with an ID, apart from a scene's elements.
+    fn by_id(&self) -> BTreeMap<&str, Values> {
+        let own = |element: &Value| {
+            element
+                .as_object()
+                .into_iter()
+                .flatten()
+                .filter(|(name, _)| *name != "elements")
+                .map(|(name, value)| (name.clone(), value.clone()))
+                .collect()
+        };
+        self.elements()
+            .into_iter()
+            .filter_map(|element| Some((element["id"].as_str()?, own(element))))
+            .collect()
+    }
+
+    fn transitions(&self) -> Vec<&Value> {
+        let mut all = Vec::new();
+        links::walk(&self.render_request, &mut |container| {
+            all.extend(container["transitions"].as_array().into_iter().flatten());
+        });
+        all
+    }
+
+    fn apply(&mut self, name: &str, op: &mut Fields<'_>, path: &str) {
+        let request = &mut self.render_request;
+        match name {
+            "replace_request" => *request = Value::Object(op.required("render_request")),
+            "set_request_fields" => set(request, op.required("fields")),
+            "set_direction" => {
+                let given = ["style", "notes", "accepted_version", "direction"]
+                    .into_iter()
+                    .filter_map(|name| Some((name.to_owned(), op.raw(name)?.clone())));
+                self.direction = Some(given.collect());
+            }
+            "add_element" => {
+                let element = Value::Object(op.required("element"));
+                let container = if op.raw("scene_id").is_some() {
+                    find(request, op, path, "scene_id")
+                } else {
+                    Some(request)
+                };
+                match container.map(|container| &mut container["elements"]) {
+                    Some(Value::Array(elements)) => elements.push(element),
+                    Some(elements) => *elements = json!([element]),
+                    None => {}
+                }
+            }
+            "remove_element" => {
+                let Some(element) = find(request, op, path, "id").map(Value::take) else {
+                    return;
+                };
+                let mut removed = Links::default();
+                removed
+                    .dropped
+                    .extend(links::ids(&element).into_iter().map(str::to_owned));
+                links::walk_mut(request, &mut |object| {
+                    if let Some(Value::Array(elements)) = object.get_mut("elements") {
+                        elements.retain(|element| !element.is_null());
+                    }
+                    removed.relink_lists(object);
+                });
+            }
+            _ => {
+                let id = op.raw("id");
+                let is_top_level = request["elements"]
+                    .as_array()
+                    .is_some_and(|list| list.iter().any(|element| element.get("id") == id));
+                let mut unknown = json!({});
+                edit(
+                    name,
+                    find(request, op, path, "id").unwrap_or(&mut unknown),
+                    is_top_level,
+                    op,
+                );
+            }
+        }
+    }
+}
+
+/// The element whose ID is in the op's `field`.
+fn find<'a>(
+    request: &'a mut Value,
+    op: &mut Fields<'_>,
+    path: &str,
+    field: &'static str,
+) -> Option<&'a mut Value> {
+    fn search<'a>(container: &'a mut Value, id: &str) -> Option<&'a mut Value> {
+        let elements = container.get_mut("elements")?.as_array_mut()?;
+        elements.iter_mut().find_map(|element| {
+            if element["id"] == id {
+                Some(element)
+            } else {
+                search(element, id)
+            }
+        })
+    }
+    let id: String = op.required(field);
+    let ids = links::ids(request);
+    match ids.iter().filter(|other| **other == id).count() {
+        1 => return search(request, &id),
+        0 if op.violations.is_empty() => op.violations.push(unknown(
+            &member(path, field),
+            ViolationCode::UnknownReference,
+            "element",
+            &id,
+            ids.into_iter(),
+        )),
+        0 => {}
+        _ => op.reject(
+            field,
+            ViolationCode::DuplicateId,
+            format!("several elements have the id {id:?}"),
+        ),
+    }
+    None
+}
+
+/// Applies an op that changes one element.
+fn edit(name: &str, element: &mut Value, is_top_level: bool, op: &mut Fields<'_>) {
+    let mut fields = Values::new();
+    match name {
+        "set_fields" => fields = op.required("fields"),
+        "swap_source" => {
+            _ = fields.insert(
+                "source_url".to_owned(),
+                op.required::<String>("source_url").into(),
+            );
+        }
+        "trim_element" => {
+            for name in ["in_point", "out_point"] {
+                fields.extend(
+                    op.optional::<f64>(name)
+                        .map(|seconds| (name.to_owned(), seconds.into())),
+                );
+            }
+            if fields.is_empty() {
+                op.reject(
+                    "out_point",
+                    ViolationCode::Required,
+                    "in_point or out_point is required",
+                );
+            } else if element["loop"] != true && element["freeze_at"].is_null() {
+                // It would override the trim.
+                fields.insert("duration".to_owned(), Value::Null);
+            }
+        }
+        _ => {
+            let (by, mut time) = (op.required("by"), element["time"].clone());
+            if time.is_null() && element["type"] == "scene" {
+                op.reject(
+                    "id",
+                    ViolationCode::Conflict,
+                    "the scene follows the previous one: give it a time with set_fields",
+                );
+            }
+            let seconds = if time.is_object() {
+                &mut time["offset"]
+            } else {
+                &mut time
+            };
+            if seconds.is_null() {
+                *seconds = json!(0);
+            }
+            shift(seconds, by);
+            fields.insert("time".to_owned(), time);
+        }
+    }
+    let is_placeholder = |value: &Value| value.as_str().is_some_and(|text| text.contains("{{"));
+    if name.ends_with("_element")
+        && let Some(field) = fields.keys().find(|field| {
+            is_placeholder(&element[field]) || is_placeholder(&element[field]["offset"])
+        })
+    {
+        op.reject(
+            "id",
+            ViolationCode::Conflict,
+            format!("the element's {field} is a placeholder: change the value, or use set_fields"),
+        );
+    }
+    // The motions and word times of a top-level element with a time in seconds are on the output timeline.
+    let start = |time: &Value| {
+        if time.is_null() {
+            Some(0.0)
+        } else {
+            time.as_f64()
+        }
+    };
+    if is_top_level
+        && let Some((from, to)) = start(&element["time"]).zip(fields.get("time").and_then(start))
+    {
+        for (list, names) in [
+            ("/motion", &["time"][..]),
+            ("/word_animation/words", &["start", "end"]),
+        ] {
+            for item in element
+                .pointer_mut(list)
+                .and_then(Value::as_array_mut)
+                .into_iter()
+                .flatten()
+            {
+                let times = item
+                    .as_object_mut()
+                    .into_iter()
+                    .flatten()
+                    .filter(|(name, _)| names.contains(&name.as_str()));
+                times.for_each(|(_, time)| shift(time, to - from));
+            }
+        }
+    }
+    set(element, fields);
+}
+
+fn shift(time: &mut Value, by: f64) {
+    if let Some(seconds) = time.as_f64() {
+        *time = json!(((seconds + by) * 1e9).round() / 1e9);
+    }
+}
+
+/// Replaces each field whole. Null removes it.
+fn set(object: &mut Value, fields: Values) {
+    for (name, value) in fields {
+        match object.as_object_mut() {
+            Some(object) if value.is_null() => _ = object.shift_remove(&name),
+            Some(object) => _ = object.insert(name, value),
+            None => {}
+        }
+    }
+}
+
+fn depth(value: &Value) -> usize {
+    match value {
+        Value::Array(items) => 1 + items.iter().map(depth).max().unwrap_or(0),
+        Value::Object(fields) => 1 + fields.values().map(depth).max().unwrap_or(0),
+        _ => 0,
+    }
+}

@@ -1,0 +1,204 @@
+//! References by ID in a composition's JSON, after elements were copied or dropped.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::{Map, Value, json};
+
+use crate::composition::{item, member};
+
+/// Keys that mark objects during expansion: the template's path with the copy's index, and a dropped element's stand-in.
+pub(super) const ORIGIN: &str = "\0origin";
+pub(super) const STUB: &str = "\0stub";
+/// A duration cannot be zero, so references to a stub's end are redirected to its start.
+pub(super) const STUB_SECONDS: f64 = 1.0;
+
+/// For each element, transition and group of an expansion: its path in the template, and which copy it is.
+pub(super) type Origins = BTreeMap<String, (String, Option<usize>)>;
+
+/// Calls `visit` on a composition or element, and on all elements in it.
+pub(super) fn walk<'a>(container: &'a Value, visit: &mut impl FnMut(&'a Value)) {
+    visit(container);
+    for element in container["elements"].as_array().into_iter().flatten() {
+        walk(element, visit);
+    }
+}
+
+pub(super) fn walk_mut(container: &mut Value, visit: &mut impl FnMut(&mut Map<String, Value>)) {
+    if let Value::Object(object) = container {
+        visit(object);
+        for element in object
+            .get_mut("elements")
+            .and_then(Value::as_array_mut)
+            .into_iter()
+            .flatten()
+        {
+            walk_mut(element, visit);
+        }
+    }
+}
+
+pub(super) fn ids(container: &Value) -> Vec<&str> {
+    let mut ids = Vec::new();
+    walk(container, &mut |element| {
+        ids.extend(element["id"].as_str().filter(|id| !id.is_empty()));
+    });
+    ids
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Links {
+    /// The IDs of each repeated element's copies.
+    copies: BTreeMap<String, Vec<String>>,
+    pub(super) dropped: BTreeSet<String>,
+    /// Dropped elements whose start is referred to.
+    anchors: BTreeSet<String>,
+}
+
+impl Links {
+    /// Appends `.number` to the IDs in one copy, and to its references to them.
+    pub(super) fn number(&mut self, copy: &mut [Value], number: usize) {
+        let ids = copy.iter().flat_map(ids);
+        let copies = ids
+            .map(|id| (id.to_owned(), vec![format!("{id}.{number}")]))
+            .collect();
+        let mut inner = Self {
+            copies,
+            ..Self::default()
+        };
+        for element in copy {
+            walk_mut(element, &mut |object| {
+                inner.point(object.get_mut("id"), false);
+                inner.relink(object);
+            });
+        }
+        for (id, copies) in inner.copies {
+            self.copies.entry(id).or_default().extend(copies);
+        }
+    }
+
+    /// Resolves the remaining references, and removes the marks and the stubs that nothing refers to.
+    pub(super) fn finish(mut self, composition: &mut Value) -> Origins {
+        let mut live = BTreeSet::new();
+        walk(composition, &mut |element| {
+            let set = if element[STUB] == true {
+                &mut self.dropped
+            } else {
+                &mut live
+            };
+            set.extend(element["id"].as_str().map(str::to_owned));
+        });
+        // `if` and `unless` can choose between two elements with one ID.
+        self.dropped
+            .retain(|id| !live.contains(id) && !self.copies.contains_key(id));
+        walk_mut(composition, &mut |object| self.relink(object));
+        let mut origins = Origins::new();
+        self.unmark(composition, "", &mut origins);
+        origins
+    }
+
+    fn unmark(&mut self, container: &mut Value, path: &str, origins: &mut Origins) {
+        for name in ["elements", "transitions", "groups"] {
+            let Some(Value::Array(list)) = container.get_mut(name) else {
+                continue;
+            };
+            list.retain(|one| {
+                one[STUB] != true || one["id"].as_str().is_some_and(|id| self.anchors.remove(id))
+            });
+            for (index, one) in list.iter_mut().enumerate() {
+                let path = item(&member(path, name), index);
+                self.unmark(one, &path, origins);
+                if let Value::Object(object) = one {
+                    object.shift_remove(STUB);
+                    let origin = object
+                        .shift_remove(ORIGIN)
+                        .and_then(|origin| serde_json::from_value(origin).ok());
+                    origins.extend(origin.map(|origin| (path, origin)));
+                }
+            }
+        }
+    }
+
+    /// Points a reference at the first or last copy. Returns the ID if that element was dropped.
+    fn point(&self, reference: Option<&mut Value>, is_last: bool) -> Option<String> {
+        let Value::String(id) = reference? else {
+            return None;
+        };
+        if let Some(copies) = self.copies.get(id) {
+            let mut live = copies.iter().filter(|copy| !self.dropped.contains(*copy));
+            let copy = if is_last {
+                live.next_back().or(copies.last())
+            } else {
+                live.next().or(copies.first())
+            };
+            id.clone_from(copy?);
+        }
+        self.dropped.get(id).cloned()
+    }
+
+    fn relink(&mut self, object: &mut Map<String, Value>) {
+        if let Some(Value::Object(time)) = object.get_mut("time") {
+            if let Some(id) = self.point(time.get_mut("after"), true)
+                && !time.contains_key("with")
+            {
+                time.shift_remove("after");
+                time.insert("with".to_owned(), id.into());
+            }
+            self.anchors.extend(self.point(time.get_mut("with"), false));
+        }
+        if let Some(duration) = object.get_mut("duration") {
+            let offset = duration["offset"].as_f64().unwrap_or(0.0);
+            if let Some(id) = self.point(duration.get_mut("until"), true) {
+                duration["offset"] = json!(offset - STUB_SECONDS);
+                self.anchors.insert(id);
+            } else if self.point(duration.get_mut("of"), false).is_some() {
+                *duration = json!(offset);
+            }
+        }
+        self.point(object.get_mut("audio_source"), false);
+        self.relink_lists(object);
+    }
+
+    /// Updates transitions, groups and `duck`, and removes those that have lost their elements.
+    pub(super) fn relink_lists(&mut self, object: &mut Map<String, Value>) {
+        if let Some(Value::Array(transitions)) = object.get_mut("transitions") {
+            transitions.retain_mut(|transition| {
+                let from = self.point(transition.get_mut("from_id"), true);
+                from.or(self.point(transition.get_mut("to_id"), false))
+                    .is_none()
+            });
+        }
+        if object
+            .get_mut("duck")
+            .is_some_and(|duck| !self.members(duck.get_mut("under")))
+        {
+            object.shift_remove("duck");
+        }
+        // An empty group leaves the group that it is in.
+        while let Some(Value::Array(groups)) = object.get_mut("groups")
+            && let Some(index) = groups
+                .iter_mut()
+                .position(|group| !self.members(group.get_mut("member_ids")))
+        {
+            self.dropped
+                .extend(groups.remove(index)["id"].as_str().map(str::to_owned));
+        }
+    }
+
+    /// Replaces each ID of a list by those of its copies. Returns whether the list is still needed.
+    fn members(&self, list: Option<&mut Value>) -> bool {
+        let Some(list) = list
+            .and_then(Value::as_array_mut)
+            .filter(|list| !list.is_empty())
+        else {
+            return true;
+        };
+        for id in std::mem::take(list) {
+            match id.as_str().and_then(|id| self.copies.get(id)) {
+                Some(copies) => list.extend(copies.iter().map(|copy| json!(copy))),
+                None => list.push(id),
+            }
+        }
+        list.retain(|id| id.as_str().is_none_or(|id| !self.dropped.contains(id)));
+        !list.is_empty()
+    }
+}

@@ -1,0 +1,205 @@
+//! Templates: compositions with `variables`. They are expanded before validation, so workers and caches never see one.
+
+mod edit;
+mod expand;
+mod fields;
+mod links;
+mod placeholders;
+mod table;
+#[cfg(test)]
+mod tests;
+mod variables;
+
+use serde_json::{Map, Value};
+
+pub use edit::{Changes, Document, MAX_OPS};
+pub use fields::Fields;
+pub use table::{Row, Table, manifest_line};
+
+use self::expand::{Expansion, Filled};
+use self::fields::wrong_type;
+use self::links::Origins;
+use self::variables::{Kind, Variables};
+use crate::composition::{Dialect, Json, Named, Violation};
+
+/// Values by variable name.
+pub type Values = Map<String, Value>;
+
+/// What a variable without a value becomes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Missing {
+    /// Its default, or else a violation: for renders.
+    Reject,
+    /// Its example or default, or else a violation: for previews.
+    Example,
+    /// Its example or default, or else any value of its type: to validate a template by itself.
+    Sample,
+}
+
+/// A request whose declarations and placeholders are valid. Without `variables`, it expands to itself.
+#[derive(Debug)]
+pub struct Template {
+    body: Value,
+    variables: Option<Variables>,
+    /// The request's own `values`.
+    values: Values,
+}
+
+/// A composition made from a template.
+#[derive(Debug)]
+pub struct Expanded {
+    /// The composition, not yet validated.
+    pub json: Json,
+    origins: Origins,
+    filled: Vec<Filled>,
+}
+
+impl Template {
+    /// Checks a request. `dialect` applies unless it has its own.
+    ///
+    /// # Errors
+    /// Invalid declarations, placeholders, conditions and repeats, also in elements that a condition would drop.
+    pub fn new(mut body: Value, dialect: Dialect) -> Result<Self, Vec<Violation>> {
+        let mut errors = Vec::new();
+        let mut take = |name| {
+            body.as_object_mut()?
+                .shift_remove(name)
+                .filter(|value| !value.is_null())
+        };
+        let variables =
+            take("variables").map(|declared| Variables::read(&declared, "variables", &mut errors));
+        let values = match take("values") {
+            None => Values::new(),
+            Some(Value::Object(values)) => values,
+            Some(other) => return Err(vec![wrong_type("values", "an object", &other)]),
+        };
+        if dialect != Dialect::Native && body.is_object() && body["dialect"].is_null() {
+            body["dialect"] = dialect.name().into();
+        }
+        if let Some(variables) = variables.as_ref().filter(|_| errors.is_empty()) {
+            let samples = variables.samples();
+            let mut check = Expansion::new(variables, &samples, None);
+            check.composition(&body);
+            errors = check.errors;
+        }
+        if errors.is_empty() {
+            Ok(Self {
+                body,
+                variables,
+                values,
+            })
+        } else {
+            Err(errors)
+        }
+    }
+
+    /// Whether the request declares `variables`.
+    pub fn has_variables(&self) -> bool {
+        self.variables.is_some()
+    }
+
+    /// Expands it. Earlier objects in `values` take precedence, and all of them over the request's own.
+    ///
+    /// # Errors
+    /// Invalid and missing values, and a result of more than `max_elements` or about `max_bytes`.
+    pub fn expand(
+        &self,
+        values: &[&Values],
+        missing: Missing,
+        max_elements: usize,
+        max_bytes: usize,
+    ) -> Result<Expanded, Vec<Violation>> {
+        let (given, mut errors) = ([values, &[&self.values]].concat(), Vec::new());
+        let none = Variables::default();
+        let values = self.variables.as_ref().unwrap_or(&none).complete(
+            &given,
+            missing,
+            "values",
+            &mut errors,
+        );
+        if !errors.is_empty() {
+            return Err(errors);
+        }
+        let Some(variables) = &self.variables else {
+            return Ok(Expanded {
+                json: Json::new(self.body.clone()),
+                origins: Origins::new(),
+                filled: Vec::new(),
+            });
+        };
+        let mut expansion = Expansion::new(variables, &values, Some((max_elements, max_bytes)));
+        let mut composition = expansion.composition(&self.body);
+        if !expansion.errors.is_empty() {
+            return Err(expansion.errors);
+        }
+        let origins = expansion.links.finish(&mut composition);
+        Ok(Expanded {
+            json: Json::new(composition),
+            origins,
+            filled: expansion.filled,
+        })
+    }
+
+    /// The values of `url` variables in `values`, each with its path, such as `slides[0].photo`.
+    pub fn urls<'a>(&self, values: &'a mut Values) -> Vec<(String, &'a mut Value)> {
+        fn collect<'a>(
+            variables: &Variables,
+            values: &'a mut Values,
+            prefix: &str,
+            urls: &mut Vec<(String, &'a mut Value)>,
+        ) {
+            for (name, value) in values {
+                match (variables.get(name).map(|variable| &variable.kind), value) {
+                    (Some(Kind::Url), value) => urls.push((format!("{prefix}{name}"), value)),
+                    (Some(Kind::List(fields)), Value::Array(items)) => {
+                        for (index, item) in items.iter_mut().enumerate() {
+                            if let Value::Object(item) = item {
+                                collect(fields, item, &format!("{name}[{index}]."), urls);
+                            }
+                        }
+                    }
+                    _ => {}
+                }
+            }
+        }
+        let mut urls = Vec::new();
+        if let Some(variables) = &self.variables {
+            collect(variables, values, "", &mut urls);
+        }
+        urls
+    }
+}
+
+impl Expanded {
+    /// Restates violations of the composition in terms of the template and its values.
+    pub fn blame(&self, violations: Vec<Violation>) -> Vec<Violation> {
+        let mut blamed: Vec<Violation> = Vec::new();
+        for mut violation in violations {
+            let path = &violation.path;
+            let mut ends = path.rmatch_indices(']').map(|(index, _)| index + 1);
+            let (field, copy) = ends
+                .find_map(|end| {
+                    self.origins
+                        .get(&path[..end])
+                        .map(|(origin, copy)| (format!("{origin}{}", &path[end..]), *copy))
+                })
+                .unwrap_or_else(|| (path.clone(), None));
+            violation.path = match self
+                .filled
+                .iter()
+                .find(|filled| filled.field == field && filled.copy == copy)
+            {
+                Some(filled) => {
+                    violation.message = format!("{field}: {}", violation.message);
+                    filled.value.clone()
+                }
+                None => field,
+            };
+            // The copies of an element share its faults.
+            if self.origins.is_empty() || !blamed.contains(&violation) {
+                blamed.push(violation);
+            }
+        }
+        blamed
+    }
+}

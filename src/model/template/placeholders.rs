@@ -1,0 +1,140 @@
+//! Placeholders in one string: their syntax, where each type may stand, and how its value is escaped there.
+
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use serde_json::Value;
+
+use super::variables::Kind;
+
+const MEDIA_FIELDS: [&str; 5] = [
+    "source_url",
+    "font_url",
+    "lut_url",
+    "captions_url",
+    "background_image_url",
+];
+const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
+    .remove(b'-')
+    .remove(b'.')
+    .remove(b'_')
+    .remove(b'~');
+
+pub(super) enum Part<'a> {
+    Literal(&'a str),
+    Placeholder(&'a str),
+}
+
+/// Splits `text` at its placeholders. `None`: one is not closed.
+pub(super) fn parts(mut text: &str) -> Option<Vec<Part<'_>>> {
+    let mut parts = Vec::new();
+    while let Some((before, after)) = text.split_once("{{") {
+        if let Some(before) = before.strip_suffix('\\') {
+            parts.extend([Part::Literal(before), Part::Literal("{{")]);
+            text = after;
+        } else {
+            let (name, rest) = after.split_once("}}")?;
+            parts.extend([Part::Literal(before), Part::Placeholder(name.trim())]);
+            text = rest;
+        }
+    }
+    parts.push(Part::Literal(text));
+    parts.retain(|part| !matches!(part, Part::Literal("")));
+    Some(parts)
+}
+
+/// What a field is for, as far as substitution depends on it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Place {
+    Text,
+    Metadata,
+    /// A file name or an object key.
+    Name,
+    Media,
+    Webhook,
+    /// `type` and `id`.
+    Fixed,
+    Other,
+}
+
+impl Place {
+    /// The place of the field `key` in an object at this place.
+    pub(super) fn child(self, key: &str) -> Self {
+        match key {
+            _ if self == Self::Metadata => self,
+            "metadata" => Self::Metadata,
+            "text" | "prefix" | "suffix" | "font_family" => Self::Text,
+            "output_filename" | "key" => Self::Name,
+            "webhook_url" => Self::Webhook,
+            "type" | "id" => Self::Fixed,
+            _ if MEDIA_FIELDS.contains(&key) => Self::Media,
+            _ => Self::Other,
+        }
+    }
+
+    fn is_url(self) -> bool {
+        matches!(self, Self::Media | Self::Webhook)
+    }
+
+    /// Whether a placeholder that fills the field keeps its value's type.
+    pub(super) fn takes_type(self) -> bool {
+        !matches!(self, Self::Text | Self::Metadata | Self::Name)
+    }
+
+    /// Why a variable cannot stand here. `literal` is the template's text before the string's first placeholder.
+    pub(super) fn rejects(
+        self,
+        kind: &Kind,
+        is_whole: bool,
+        literal: &str,
+    ) -> Option<&'static str> {
+        let has_host = || {
+            let rest = literal.split_once("://").map_or("", |(_, rest)| rest);
+            rest.trim_start_matches(['/', '\\']).contains(['/', '?'])
+        };
+        match kind {
+            _ if self == Self::Fixed => Some("type and id cannot contain placeholders"),
+            Kind::List(_) => Some("a list cannot be substituted: use it in repeat"),
+            Kind::Url if self != Self::Media || !is_whole => {
+                Some("a url variable must fill a whole media field, such as source_url")
+            }
+            Kind::Text { .. } if self.is_url() && !has_host() => Some(
+                "a text variable may only be in the path or query of a URL: use a url variable",
+            ),
+            Kind::Text { .. } if self == Self::Other => Some(
+                "a text variable may only be in text, prefix, suffix, font_family, metadata, file names and URLs: use \
+                 a number, color or enum variable",
+            ),
+            _ => None,
+        }
+    }
+
+    /// Appends `value` to `text`.
+    pub(super) fn append(
+        self,
+        text: &mut String,
+        kind: &Kind,
+        value: &Value,
+    ) -> Result<(), String> {
+        let value = match value {
+            Value::Null => return Ok(()),
+            Value::String(value) => value.clone(),
+            Value::Number(number) if number.is_f64() => {
+                number.as_f64().unwrap_or_default().to_string()
+            }
+            other => other.to_string(),
+        };
+        let is_untrusted = matches!(kind, Kind::Text { .. } | Kind::Color);
+        let is_path = self == Self::Name || self.is_url() && !text.contains('?');
+        if is_untrusted && is_path && matches!(value.as_str(), "." | "..") {
+            return Err(format!("{value:?} cannot be part of a file name or path"));
+        }
+        match self {
+            Self::Name if is_untrusted => text
+                .push_str(&value.replace(|c: char| c.is_control() || c == '/' || c == '\\', "_")),
+            _ if is_untrusted && self.is_url() => {
+                text.extend(utf8_percent_encode(&value, RESERVED));
+            }
+            _ => text.push_str(&value),
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,298 @@
+//! `/v1/batches`, and the leader's feeding of rows.
+#![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
+
+use std::time::Duration;
+
+use actors::ports::Coordinator as _;
+use axum::http::Request;
+use cluster::command::Command;
+use cluster::model::{EventKind, JobError, JobId};
+use framelane::store::{ObjectStore as _, keys};
+use serde_json::{Value, json};
+use tokio_util::sync::CancellationToken;
+
+use super::projects::{assert_has, keyed, project, template};
+use super::world::{Answer, World, id_of};
+
+fn feed(world: &World) {
+    tokio::spawn(framelane::edge::feed_batches(
+        world.edge.clone(),
+        CancellationToken::new(),
+    ));
+}
+
+fn request(rows: usize) -> Value {
+    let rows: Vec<_> = (1..=rows)
+        .map(|row| json!({"name": format!("N{row}")}))
+        .collect();
+    json!({"render_request": template(), "rows": rows, "webhook_url": "https://a.example/"})
+}
+
+#[track_caller]
+fn path_of(response: &Answer) -> String {
+    assert_has(response, 202, "batch_");
+    format!("/v1/batches/{}", response.json()["id"].as_str().unwrap())
+}
+
+async fn post_csv(world: &World, query: &str, text: String) -> Answer {
+    let request = Request::post(format!("/v1/batches?{query}")).header("content-type", "text/csv");
+    world.send(request.body(text.into()).unwrap()).await
+}
+
+/// Waits until `count` renders are unfinished, and returns them in the order of their rows.
+async fn unfinished(world: &World, count: usize) -> Vec<JobId> {
+    let mut applied = world.coordinator.applied();
+    while world.coordinator.state().active.len() < count {
+        tokio::time::timeout(Duration::from_secs(30), applied.changed())
+            .await
+            .unwrap()
+            .unwrap();
+    }
+    let state = world.coordinator.state();
+    let mut jobs: Vec<_> = state.active.keys().copied().collect();
+    jobs.sort_by_key(|job| state.library.origins[job].batch);
+    assert_eq!(jobs.len(), count);
+    jobs
+}
+
+fn fail(world: &World, job: JobId) {
+    let error = JobError {
+        code: "source_not_found".to_owned(),
+        message: "404".to_owned(),
+        path: None,
+    };
+    world.coordinator.apply(Command::FailJob { job, error });
+}
+
+fn events(world: &World) -> Vec<EventKind> {
+    world
+        .coordinator
+        .state()
+        .deliveries
+        .values()
+        .map(|delivery| delivery.event.kind)
+        .collect()
+}
+
+#[tokio::test]
+async fn one_row_runs_first_and_then_rows_fill_half_the_queue() {
+    let world = World::with(|config| config.limits.queued_per_workspace = 6);
+    feed(&world);
+    let path = path_of(&keyed(&world, "/v1/batches", &request(9)).await);
+    assert_has(
+        &keyed(&world, "/v1/batches", &request(9)).await,
+        200,
+        &path["/v1/batches/".len()..],
+    );
+    let first = unfinished(&world, 1).await[0];
+    assert_eq!(world.get(&path).await.json()["waiting_reason"], "first_row");
+    world.complete(first, b"film").await;
+    let second = unfinished(&world, 3).await[0];
+    assert_eq!(world.get(&path).await.json()["waiting_reason"], "capacity");
+    let render = world.get(&format!("/v1/renders/{second}")).await.json();
+    assert_eq!(
+        (&render["batch"]["row"], &render["metadata"]["to"]),
+        (&json!(2), &json!("N2"))
+    );
+    let single = world.submit().await;
+    let batch = world.delete(&path).await.json();
+    assert_eq!(
+        batch["rows"],
+        json!({"total": 9, "queued": 0, "processing": 0, "completed": 1, "failed": 0, "cancelled": 8})
+    );
+    assert_eq!(
+        Vec::from_iter(world.coordinator.state().active.keys()),
+        [&single]
+    );
+    assert_eq!(events(&world), [EventKind::BatchCancelled]);
+    let listed = world
+        .get(&format!(
+            "/v1/renders?batch_id={}",
+            batch["id"].as_str().unwrap()
+        ))
+        .await
+        .json();
+    assert_eq!(listed["data"].as_array().unwrap().len(), 4);
+}
+
+#[tokio::test]
+async fn a_retry_inherits_completed_rows_and_a_purge_deletes_the_input() {
+    let world = World::new();
+    feed(&world);
+    let query = project(&world, &template())
+        .await
+        .replace("/v1/projects/", "project_id=");
+    let path =
+        path_of(&post_csv(&world, &query, "Name,Note\n=1+1,x\nBo,\"a,b\"\n".to_owned()).await);
+    let first = unfinished(&world, 1).await[0];
+    for action in ["retry", "purge"] {
+        assert_has(
+            &world.ask("POST", &format!("{path}/{action}"), None).await,
+            409,
+            "unfinished",
+        );
+    }
+    world.complete(first, b"film").await;
+    fail(&world, unfinished(&world, 1).await[0]);
+    assert_eq!(
+        world.get(&format!("{path}?wait=5")).await.json()["status"],
+        "completed"
+    );
+    let manifest = world
+        .get(&format!("{path}/manifest?expires_in=604800"))
+        .await;
+    for part in [
+        "\u{feff}Name,Note,render_row,render_id,",
+        &format!("\r\n'=1+1,x,1,{first},completed,http"),
+        "Bo,\"a,b\",2,",
+        "404 [source_not_found]\r\n",
+    ] {
+        assert_has(&manifest, 200, part);
+    }
+    assert_eq!(
+        world
+            .get(&format!("{path}/manifest?format=json"))
+            .await
+            .json()[0]["Name"],
+        "=1+1"
+    );
+    let failed = world
+        .get(&format!("{path}/rows?status=failed"))
+        .await
+        .json();
+    assert_eq!(
+        (&failed["data"][0]["values"], &failed["data"][1]),
+        (&json!({"name": "Bo"}), &Value::Null)
+    );
+
+    let retry = path_of(&world.ask("POST", &format!("{path}/retry"), None).await);
+    world
+        .complete(unfinished(&world, 1).await[0], b"film")
+        .await;
+    let page = world.get(&format!("{retry}/rows?limit=1")).await.json();
+    assert_eq!(id_of(&page["data"][0]["render"]), first);
+    let next = world
+        .get(&format!(
+            "{retry}/rows?cursor={}",
+            page["next_cursor"].as_str().unwrap()
+        ))
+        .await
+        .json();
+    assert_eq!(
+        (&next["data"][0]["row"], &next["data"][0]["status"]),
+        (&json!(2), &json!("completed"))
+    );
+    assert_has(
+        &world.ask("POST", &format!("{retry}/purge"), None).await,
+        200,
+        r#""purged":true"#,
+    );
+    assert_has(
+        &world.get(&format!("{retry}/manifest")).await,
+        410,
+        "purged",
+    );
+    assert_has(
+        &world.get(&format!("/v1/renders/{first}/download")).await,
+        410,
+        "purged",
+    );
+    assert!(
+        !world
+            .store
+            .keys()
+            .iter()
+            .any(|key| key.contains(&retry["/v1/batches/".len()..]))
+    );
+}
+
+#[tokio::test]
+async fn ten_failures_before_any_success_fail_the_batch() {
+    let world = World::new();
+    feed(&world);
+    let path = path_of(&world.post("/v1/batches", &request(20)).await);
+    for _ in 0..10 {
+        fail(&world, unfinished(&world, 1).await[0]);
+    }
+    let batch = world.get(&path).await.json();
+    assert_eq!(
+        (&batch["error"]["code"], &batch["rows"]["cancelled"]),
+        (&json!("source_not_found"), &json!(10))
+    );
+    assert_eq!(events(&world), [EventKind::BatchFailed]);
+}
+
+#[tokio::test]
+async fn one_bad_row_is_named_and_nothing_is_queued() {
+    let world = World::new();
+    let query = project(&world, &template())
+        .await
+        .replace("/v1/projects/", "project_id=");
+    let rows: Vec<_> = (1..=10_000)
+        .map(|row| format!("N{row},{}", u8::from(row != 9_876)))
+        .collect();
+    let response = post_csv(
+        &world,
+        &query,
+        format!("Customers\n\nname,seconds\n{}", rows.join("\n")),
+    )
+    .await;
+    assert_has(&response, 422, "row 9879: must be at least 1");
+    assert_eq!(
+        response.json()["error"]["details"][0]["path"],
+        "rows[9875].seconds"
+    );
+    let mut same = request(2);
+    same["render_request"]["output_filename"] = json!("same");
+    assert_has(
+        &world.post("/v1/batches", &same).await,
+        422,
+        "also that of rows[0]",
+    );
+    same["dry_run"] = json!(true);
+    assert_has(
+        &world.post("/v1/batches", &same).await,
+        200,
+        r#""valid":false"#,
+    );
+    assert_has(&world.get("/v1/batches").await, 200, r#""data":[]"#);
+    assert_eq!(world.store.keys().len(), 1);
+}
+
+#[tokio::test]
+async fn stored_objects_of_format_1_open() {
+    let world = World::new();
+    let mut request = request(1);
+    request["metadata"] = json!({"a": "new"});
+    let path = path_of(&world.post("/v1/batches", &request).await);
+    let id = path["/v1/batches/".len()..].parse().unwrap();
+    let input = r#"[1,{"document":{"render_request":{"variables":{"a":{"type":"number"},"b":{"type":"number"}},"duration":"{{a}}",
+        "metadata":{"b":"{{b}}"}},"is_hosted":false,"direction":null},"values":{"b":2},"priority":-3,"base":"http://a.example",
+        "table":{"columns":["A"],"rows":[{"values":{"a":1},"csv":[2,["1.0"]]}]}}]"#;
+    let details = r#"[1,{"metadata":{"a":"old"},"warnings":[{"path":"rows","code":"charset_guessed","message":"m"}]}]"#;
+    for (key, fixture) in [
+        (keys::batch_input(id), input),
+        (keys::batch_details(id), details),
+    ] {
+        world.store.delete(&key).await.unwrap();
+        world.store.put(key, fixture.into()).await.unwrap();
+    }
+    feed(&world);
+    let job = unfinished(&world, 1).await[0];
+    assert_eq!(world.coordinator.state().jobs[&job].priority, -3);
+    assert_has(
+        &world.get(&format!("/v1/renders/{job}")).await,
+        200,
+        r#""b":"2""#,
+    );
+    assert_has(
+        &world.get(&format!("{path}/manifest")).await,
+        200,
+        "\r\n1.0,1,",
+    );
+    let batch = world.get(&path).await.json();
+    assert_eq!(
+        [&batch["metadata"]["a"], &batch["warnings"][0]["code"]],
+        ["old", "charset_guessed"]
+    );
+}

@@ -1,0 +1,137 @@
+//! Templates, projects and batches on real servers, and `framelane batch`.
+
+use std::fs;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use chaos::client::Client;
+use chaos::cluster::Cluster;
+use futures::future::try_join_all;
+use serde_json::{Value, json};
+use tokio::process::Command;
+
+use crate::support::server::{node, shared_turn};
+
+const LIMIT: Duration = Duration::from_secs(120);
+const PHOTO: &[u8] = include_bytes!("../../docs/examples/media/photo-3.jpg");
+
+fn composition(name: &str, photo: &str) -> Value {
+    json!({"width": 160, "height": 90, "frame_rate": 10, "elements": [
+        {"type": "text", "text": format!("Hi {name}"), "font_size": 20, "duration": 1},
+        {"type": "image", "source_url": photo, "duration": 1},
+    ]})
+}
+
+fn template(photo: &str) -> Value {
+    let mut template = composition("{{name}}", "{{photo}}");
+    template["variables"] =
+        json!({"name": {"type": "text"}, "photo": {"type": "url", "default": photo}});
+    template
+}
+
+async fn sha256(client: &Client, path: &str, body: &Value) -> Result<String> {
+    let render = client.ended(&client.make(path, body).await?, LIMIT).await?;
+    Ok(render["output"]["sha256"]
+        .as_str()
+        .context(render.clone())?
+        .to_owned())
+}
+
+#[tokio::test]
+async fn every_form_gives_the_same_file_and_one_of_two_edits_wins() -> Result<()> {
+    let turn = shared_turn().await?;
+    let store = format!("file://{}", turn.bench.file("objects").display());
+    let cluster = Cluster::new(1, &node().slots(1).with("STORAGE__URL", &store)).await?;
+    let nodes = [cluster.servers().remove(0), cluster.edge()];
+    let nodes = try_join_all(nodes.iter().map(chaos::node::NodeOptions::start)).await?;
+    let (one, other) = (Client::open(nodes[0].api()?), Client::open(nodes[1].api()?));
+    fs::write(turn.bench.file("photo.jpg"), PHOTO)?;
+    let origin = turn.bench.origin().await?;
+    let (photo, values) = (origin.url("photo.jpg"), json!({"name": "Ana"}));
+    let by_hand = sha256(&one, "/v1/renders", &composition("Ana", &photo)).await?;
+    let mut inline = template(&photo);
+    let id = one
+        .make("/v1/projects", &json!({"render_request": inline}))
+        .await?;
+    inline["values"] = values.clone();
+    assert_eq!(sha256(&one, "/v1/renders", &inline).await?, by_hand);
+    let path = format!("/v1/projects/{id}");
+    assert_eq!(
+        sha256(
+            &other,
+            &format!("{path}/renders"),
+            &json!({"values": values})
+        )
+        .await?,
+        by_hand
+    );
+
+    let (ops, edit) = (
+        format!("{path}/ops"),
+        json!({"if_version": 1, "ops": [{"op": "set_request_fields", "fields": {"width": 320}}]}),
+    );
+    let edits =
+        try_join_all([&one, &other].map(|client| client.call("POST", &ops, Some(&edit)))).await?;
+    let mut statuses: Vec<_> = edits.iter().map(|response| response.status).collect();
+    statuses.sort_unstable();
+    assert_eq!(statuses, [200, 409]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_cli_renders_a_batch_and_then_only_changed_rows() -> Result<()> {
+    let turn = shared_turn().await?;
+    let file = |name| turn.bench.file(name);
+    fs::create_dir(file("in"))?;
+    fs::write(file("photo.jpg"), PHOTO)?;
+    fs::write(file("in/broken.jpg"), &PHOTO[..100])?;
+    fs::write(file("template.json"), template("photo.jpg").to_string())?;
+    let node = node().slots(1).start().await?;
+    let run = async |arguments: &[&str]| -> Result<(bool, String)> {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_framelane"));
+        command
+            .args(arguments)
+            .current_dir(turn.bench.scratch())
+            .env("FRAMELANE_URL", node.api()?.edge())
+            .kill_on_drop(true);
+        let done = tokio::time::timeout(LIMIT, command.output()).await??;
+        Ok((done.status.success(), String::from_utf8(done.stderr)?))
+    };
+    for (rows, is_success, message) in [
+        (
+            "Ana,\nBo,../photo.jpg",
+            false,
+            "row 3: failed to read `../photo.jpg`: it is outside",
+        ),
+        (
+            "Ana,\n=1+1,broken.jpg",
+            false,
+            "1 rendered, 0 already finished, 1 failed",
+        ),
+        (
+            "Ana,\n=1+1,",
+            true,
+            "1 rendered, 1 already finished, 0 failed",
+        ),
+    ] {
+        fs::write(file("in/rows.csv"), format!("name,photo\n{rows}"))?;
+        let done = run(&["batch", "template.json", "in/rows.csv", "-o", "out"]).await?;
+        ensure!(done.0 == is_success && done.1.contains(message), "{done:?}");
+    }
+    let manifest = fs::read_to_string(file("out/manifest.csv"))?;
+    ensure!(
+        manifest.contains("\r\n'=1+1,,2,") && manifest.contains(",completed,001-Ana.mp4,"),
+        "{manifest}"
+    );
+    let done = run(&[
+        "render",
+        "template.json",
+        "--set",
+        "name=Ana",
+        "-o",
+        "single.mp4",
+    ])
+    .await?;
+    ensure!(fs::read(file("single.mp4")).context(done.1)? == fs::read(file("out/001-Ana.mp4"))?);
+    Ok(())
+}
