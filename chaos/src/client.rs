@@ -137,7 +137,7 @@ impl Client {
         self.send_with(&headers, "POST", "/v1/renders", body).await
     }
 
-    async fn send_with(
+    pub(crate) async fn send_with(
         &self,
         headers: &[(&'static str, &str)],
         method: &str,

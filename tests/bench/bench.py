@@ -4,6 +4,7 @@ import argparse
 from pathlib import Path
 from statistics import median
 
+import batch
 import cache
 import fields
 import graphics
@@ -57,11 +58,13 @@ def main() -> None:
     only = arguments.only.replace(",", " ").split()
     if only == ["cache"]:
         raise SystemExit(0 if cache.measure(arguments.binary, arguments.media, arguments.seconds) else 1)
+    if only == ["batch"]:
+        raise SystemExit(0 if batch.measure(arguments.binary, arguments.media) else 1)
     if only == ["graphics"]:
         raise SystemExit(0 if graphics.measure(arguments.binary, arguments.media) else 1)
     known = {row.name: row for row in ROWS + EXTRA_ROWS}
     if not arguments.fields and (unknown := set(only) - set(known)):
-        parser.error(f"unknown rows: {', '.join(sorted(unknown))}; known: {', '.join(known)}; alone: cache, graphics")
+        parser.error(f"unknown rows: {sorted(unknown)}; known: {', '.join(known)}; alone: batch, cache, graphics")
     sources.derive(arguments.media)
     if arguments.fields:
         with serve(arguments.binary, arguments.media) as server:

@@ -1,16 +1,15 @@
-"""What the segment cache saves on edits and personalised videos, and what it costs a first render."""
+"""What the segment cache saves on edits, and what it costs a first render."""
 
 import filecmp
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import peers
 import sources
-from rows import Json, Row, canvas, drawtext, text, video
+from rows import Json, canvas, text, video
 from server import Server, serve
 
 CACHE_SIZE = "10 GiB"
-VIDEOS = 20
+HEADER = "| Case | Measured | Ratio | Bound | Segments from cache |\n| --- |" + " --: |" * 4
 FONT_SIZE = 64
 TITLE_SECONDS = 3
 
@@ -48,22 +47,8 @@ def edits(binary: Path, media: Path, clip: str, seconds: int) -> list[bool]:
     ]
 
 
-def personalised(binary: Path, media: Path, clip: str, seconds: int) -> bool:
-    names = [f"Hello viewer {number}" for number in range(VIDEOS)]
-    compositions = [titled(clip, seconds, name) for name in names]
-    output = media / "personalised-framelane.mp4"
-    # A new server, so that the cache starts cold.
-    with serve(binary, media, CACHE_SIZE) as server:
-        batch = server.render_all(compositions, output)
-    graph = drawtext(names[-1], FONT_SIZE, "h/2", f":enable='lt(t,{TITLE_SECONDS})'")
-    row = Row("personalised", f"{VIDEOS} personalised videos / ffmpeg", compositions[-1], f"-i {clip}", graph)
-    boundaries = peers.gop_boundaries(output)
-    peer = peers.ffmpeg(row, boundaries, peers.tail_zones(output, boundaries[-1]), media / "personalised-ffmpeg.mp4")
-    return figure(row.title, batch.wall, VIDEOS * peer.wall, 0.25, batch.segments_from_cache)
-
-
 def measure(binary: Path, media: Path, seconds: int) -> bool:
     """Returns whether all figures are within their bounds, which are meant for 120 s of footage."""
     clip = sources.footage(media, seconds)
-    print("| Case | Seconds | Ratio | Bound | Segments from cache |\n| --- |" + " --: |" * 4, flush=True)
-    return all([*edits(binary, media, clip, seconds), personalised(binary, media, clip, seconds // 2)])
+    print(HEADER, flush=True)
+    return all(edits(binary, media, clip, seconds))

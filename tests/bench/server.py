@@ -71,9 +71,9 @@ class Server:
         sums = dict(re.findall(r'segment_cpu_seconds_sum\{stage="(\w+)"\} (\S+)', self.request("/metrics").decode()))
         return {stage: float(sums.get(stage, 0)) for stage in STAGES}
 
-    def submit(self, composition: Json) -> str:
+    def submit(self, composition: Json, route: str = "/v1/renders") -> str:
         body = json.dumps(composition).replace('_url": "', f'_url": "{self.origin}/')
-        return str(json.loads(self.request("/v1/renders", body.encode()))["id"])
+        return str(json.loads(self.request(route, body.encode()))["id"])
 
     def download(self, render_id: str, output: Path) -> int:
         """Waits for the render. Returns its segment cache hits."""

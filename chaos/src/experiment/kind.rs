@@ -10,7 +10,8 @@ use serde::{Deserialize, Serialize};
 use super::busy_cluster::{BusyCluster, Intensity};
 use super::surroundings::Surroundings;
 use super::{
-    bad_nodes, connections, coordinators, members, partitions, processes, render_nodes, store,
+    bad_nodes, batches, connections, coordinators, members, partitions, processes, render_nodes,
+    store,
 };
 
 /// What is done in each run.
@@ -63,6 +64,8 @@ pub enum Experiment {
     RedisLost,
     /// Two coordinators join, and the leader and another one leave.
     MembersReplaced,
+    /// The leader is killed during a batch of 500 rows, with a queue limit of 20.
+    BatchFailover,
 }
 
 /// What a run measured, by what it is.
@@ -116,6 +119,7 @@ impl Experiment {
             Self::RedisLost => Surroundings::Redis,
             Self::Upgrade => Surroundings::FormerBuild,
             Self::NodeKilled => Surroundings::CacheLookups,
+            Self::BatchFailover => Surroundings::SmallQueue,
             _ => Surroundings::Plain,
         }
     }
@@ -133,6 +137,7 @@ impl Experiment {
             | Self::PowerOff
             | Self::PowerCut
             | Self::Poison
+            | Self::BatchFailover
             | Self::NodeBroken => Intensity::Low,
             _ => asked,
         }
@@ -142,7 +147,7 @@ impl Experiment {
     pub fn runs(self) -> usize {
         match self {
             Self::LeaderKilled => 100,
-            Self::Upgrade | Self::SecretChanged => 1,
+            Self::Upgrade | Self::SecretChanged | Self::BatchFailover => 1,
             Self::Restarts
             | Self::ClockSwitched
             | Self::PowerCut
@@ -246,6 +251,7 @@ impl Experiment {
             Self::StoreFails => store::fails(busy, number).await,
             Self::RedisLost => store::redis_lost(busy).await,
             Self::MembersReplaced => members::replaced(busy).await,
+            Self::BatchFailover => batches::failover(busy, random).await,
         }
     }
 }

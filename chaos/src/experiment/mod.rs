@@ -2,6 +2,7 @@
 //! Each run is one line of a file, so that an experiment can go on where it was ended.
 
 mod bad_nodes;
+mod batches;
 mod busy_cluster;
 mod clients;
 mod connections;

@@ -45,6 +45,8 @@ pub(super) enum Surroundings {
     CacheLookups,
     /// Processes of an earlier build.
     FormerBuild,
+    /// A queue limit of 20 renders for each workspace.
+    SmallQueue,
 }
 
 /// What there is of it.
@@ -79,6 +81,7 @@ impl Surroundings {
                 NodeOptions::former(former.context("name an earlier build with --former")?)
             }
             Self::CacheLookups => bench.node().segment_cache(1),
+            Self::SmallQueue => bench.node().with("LIMITS__QUEUED_PER_WORKSPACE", &20),
             _ => bench.node(),
         };
         let mut common = common

@@ -1,0 +1,77 @@
+"""A batch of personalised videos against single submissions and ffmpeg, and the cost of validating rows."""
+
+import json
+import re
+import time
+from pathlib import Path
+
+import peers
+import sources
+from cache import CACHE_SIZE, FONT_SIZE, HEADER, TITLE_SECONDS, figure, titled
+from rows import Row, drawtext
+from server import serve
+
+VIDEOS = 50
+SECONDS = 60
+EXAMPLE = Path(__file__).parents[2] / "docs/examples/year-in-review.json"
+
+
+def personalised(binary: Path, media: Path) -> list[bool]:
+    clip, output = sources.footage(media, SECONDS), media / "personalised-framelane.mp4"
+    names = [f"Hello viewer {number}" for number in range(VIDEOS)]
+    template = {"variables": {"name": {"type": "text"}}, **titled(clip, SECONDS, "{{name}}")}
+    # New servers, so that each cache starts cold.
+    with serve(binary, media, CACHE_SIZE) as server:
+        singles = server.render_all([titled(clip, SECONDS, name) for name in names], output)
+    with serve(binary, media, CACHE_SIZE) as server:
+        start = time.monotonic()
+        rows = [{"name": name} for name in names]
+        path = "/v1/batches/" + server.submit({"render_request": template, "rows": rows}, "/v1/batches")
+        while (batch := json.loads(server.request(f"{path}?wait=30")))["finished_at"] is None:
+            pass
+        manifest = json.loads(server.request(f"{path}/manifest?format=json"))
+        hits = sum(server.download(row["render_id"], output) for row in manifest)
+        wall = time.monotonic() - start
+    graph = drawtext(names[-1], FONT_SIZE, "h/2", f":enable='lt(t,{TITLE_SECONDS})'")
+    boundaries = peers.gop_boundaries(output)
+    zones = peers.tail_zones(output, boundaries[-1])
+    row = Row("personalised", "", template, f"-i {clip}", graph)
+    peer = peers.ffmpeg(row, boundaries, zones, media / "personalised-ffmpeg.mp4")
+    # Only the first segment differs.
+    distinct = batch["segments"] // VIDEOS - 1 + VIDEOS
+    return [
+        figure(f"Seconds for {VIDEOS} rows / single submissions", wall, singles.wall, 1, hits),
+        figure(f"Seconds for {VIDEOS} rows / {VIDEOS} ffmpeg runs", wall, VIDEOS * peer.wall, 0.12, hits),
+        figure("Segments encoded / distinct", batch["segments"] - hits, distinct, 1, hits),
+    ]
+
+
+def validation(binary: Path, media: Path, count: int) -> tuple[float, float]:
+    """The CPU seconds and the growth of the server's peak RSS, in MiB, for a dry run of `count` rows."""
+    template = json.loads(EXAMPLE.read_text().replace("media/", "https://example.com/"))
+    moments = [{"photo": f"https://example.com/{number}.jpg", "caption": "A caption"} for number in range(3)]
+    rows = [{"name": f"Viewer {number}", "km": number, "moments": moments} for number in range(count)]
+    body = json.dumps({"render_request": template, "rows": rows, "dry_run": True}).encode()
+    with serve(binary, media) as server:
+        process = Path(f"/proc/{server.pid}")
+
+        def usage(field: str) -> tuple[float, float]:
+            kibibytes = re.findall(rf"{field}:\s+(\d+)", (process / "status").read_text())[0]
+            return server.processes()[process], int(kibibytes) / 1024
+
+        before, result, after = usage("VmRSS"), json.loads(server.request("/v1/batches", body)), usage("VmHWM")
+    if not result["valid"]:
+        raise RuntimeError(f"invalid rows: {result['violations']}")
+    return after[0] - before[0], after[1] - before[1]
+
+
+def measure(binary: Path, media: Path) -> bool:
+    """Returns whether all figures are within their bounds."""
+    sources.copy_originals(media)
+    (small_cpu, small_rss), (cpu, rss) = (validation(binary, media, count) for count in (1_000, 10_000))
+    print(f"Validating 10,000 rows: {cpu:.2f} CPU s (bound 10), {rss:.0f} MiB (bound 200)\n\n{HEADER}", flush=True)
+    scaling = [
+        figure("CPU seconds to validate 10,000 rows / 1,000", cpu, small_cpu, 15, 0),
+        figure("MiB to validate 10,000 rows / 1,000", rss, small_rss, 15, 0),
+    ]
+    return all([cpu <= 10, rss <= 200, *scaling, *personalised(binary, media)])
