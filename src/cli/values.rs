@@ -79,11 +79,10 @@ impl ValueFlags {
                 file,
             );
         }
-        values.extend(anchored(
-            template.parse_values(&self.set).map_err(invalid)?,
-            Path::new("-"),
-        ));
-        Ok(values)
+        template
+            .set_values(&mut values, &self.set)
+            .map_err(invalid)?;
+        Ok(anchored(values, Path::new("-")))
     }
 
     /// The composition in `file`, with its expansion if it is a template.

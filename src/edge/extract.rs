@@ -92,6 +92,8 @@ pub(super) struct JsonBody {
     /// The memory it takes, if it is large.
     memory: Option<ReservedMemory>,
     pub(super) is_csv: bool,
+    /// The `charset` of its content type.
+    pub(super) charset: Option<String>,
 }
 
 impl JsonBody {
@@ -192,9 +194,22 @@ impl JsonBody {
         } else if !is_json && !is_csv {
             return Err(unsupported());
         }
+        let charset = parts.headers.get(header::CONTENT_TYPE).and_then(|value| {
+            let value = value.to_str().ok()?.to_ascii_lowercase();
+            Some(
+                value
+                    .split_once("charset=")?
+                    .1
+                    .split(';')
+                    .next()?
+                    .trim_matches([' ', '"'])
+                    .to_owned(),
+            )
+        });
         Ok(Self {
             bytes,
             memory,
+            charset,
             is_csv,
         })
     }

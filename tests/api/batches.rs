@@ -296,3 +296,26 @@ async fn stored_objects_of_format_1_open() {
         ["old", "charset_guessed"]
     );
 }
+
+#[tokio::test]
+async fn a_code_page_is_declared_or_its_guess_is_reported() {
+    let world = World::new();
+    let uri = project(&world, &template())
+        .await
+        .replace("projects/", "batches?project_id=");
+    for (kind, name, warning) in [
+        ("text/csv", "Èâàí", json!("charset_guessed")),
+        ("text/csv; charset=windows-1251", "Иван", Value::Null),
+    ] {
+        let request = Request::post(&uri).header("content-type", kind);
+        let response = world
+            .send(request.body(b"name\n\xc8\xe2\xe0\xed"[..].into()).unwrap())
+            .await;
+        assert_eq!(response.json()["warnings"][0]["code"], warning);
+        assert_has(
+            &world.get(&format!("{}/rows", path_of(&response))).await,
+            200,
+            name,
+        );
+    }
+}

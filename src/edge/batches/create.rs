@@ -161,6 +161,12 @@ async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, 
     let charset = options
         .remove("charset")
         .and_then(|name| name.as_str().map(str::to_owned));
+    // HTTP libraries declare UTF-8 whatever the bytes are, and Unicode is detected anyway.
+    let charset = charset.or(creation
+        .body
+        .charset
+        .take()
+        .filter(|name| !name.starts_with("utf")));
     let identity =
         move |bytes: &Vec<u8>| -> Digest { digest(&[query.as_bytes(), &digest(bytes).0].concat()) };
     creation

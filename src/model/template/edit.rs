@@ -158,7 +158,15 @@ impl Document {
             "add_element" => {
                 let element = Value::Object(op.required("element"));
                 let container = if op.raw("scene_id").is_some() {
-                    find(request, op, path, "scene_id")
+                    let scene = find(request, op, path, "scene_id");
+                    if scene.as_ref().is_some_and(|scene| scene["type"] != "scene") {
+                        op.reject(
+                            "scene_id",
+                            ViolationCode::Conflict,
+                            "the element is not a scene",
+                        );
+                    }
+                    scene
                 } else {
                     Some(request)
                 };
@@ -240,6 +248,22 @@ fn find<'a>(
 
 /// Applies an op that changes one element.
 fn edit(name: &str, element: &mut Value, is_top_level: bool, op: &mut Fields<'_>) {
+    let kinds: &[&str] = match name {
+        "swap_source" => &["video", "audio", "image"],
+        "trim_element" => &["video", "audio"],
+        _ => &[],
+    };
+    if !kinds.is_empty()
+        && element["type"]
+            .as_str()
+            .is_some_and(|kind| !kinds.contains(&kind))
+    {
+        op.reject(
+            "id",
+            ViolationCode::Conflict,
+            format!("{name} applies to {} elements", kinds.join(", ")),
+        );
+    }
     let mut fields = Values::new();
     match name {
         "set_fields" => fields = op.required("fields"),

@@ -2,13 +2,12 @@
 
 use serde_json::{Map, Value, json};
 
+use super::MAX_VIOLATIONS;
 use super::fields::{Fields, unknown, violation, wrong_type};
 use super::links::{self, Links, ORIGIN, STUB};
 use super::placeholders::{Part, Place, parts};
 use super::variables::{Kind, Variables, is_name};
 use crate::composition::{Violation, ViolationCode, item, member};
-
-const MAX_VIOLATIONS: usize = 100;
 
 /// The repeat that is being expanded.
 #[derive(Clone, Copy)]
@@ -36,6 +35,8 @@ pub(super) struct Expansion<'a> {
     /// Elements and bytes: so far, and at most.
     size: (usize, usize),
     limit: (usize, usize),
+    /// Whether any element can be dropped.
+    pub(super) has_conditions: bool,
     pub(super) links: Links,
     pub(super) filled: Vec<Filled>,
     pub(super) errors: Vec<Violation>,
@@ -55,6 +56,7 @@ impl<'a> Expansion<'a> {
             repeat: None,
             size: (0, 0),
             limit: limit.unwrap_or((usize::MAX, usize::MAX)),
+            has_conditions: false,
             links: Links::default(),
             filled: Vec::new(),
             errors: Vec::new(),
@@ -137,6 +139,10 @@ impl<'a> Expansion<'a> {
         };
         let count = self.values[repeat.list].as_array().map_or(0, Vec::len);
         self.repeat = Some(repeat);
+        let children = element["elements"].as_array().into_iter().flatten();
+        self.links
+            .nested
+            .extend(children.flat_map(links::ids).map(str::to_owned));
         if count == 0 {
             self.stubs(element, path, list);
         }
@@ -207,6 +213,7 @@ impl<'a> Expansion<'a> {
         }
         let [wanted, unwanted] =
             ["if", "unless"].map(|field| self.condition(&element[field], path, field));
+        self.has_conditions |= wanted.or(unwanted).is_some() || self.repeat.is_some();
         if !self.keeps_all && (wanted == Some(false) || unwanted == Some(true)) {
             return self.stubs(element, path, list);
         }

@@ -12,6 +12,9 @@ pub(super) const STUB: &str = "\0stub";
 /// A duration cannot be zero, so references to a stub's end are redirected to its start.
 pub(super) const STUB_SECONDS: f64 = 1.0;
 
+/// Validation rejects more, so copying can stop there.
+const MAX_GROUPS: usize = 200;
+
 /// For each element, transition and group of an expansion: its path in the template, and which copy it is.
 pub(super) type Origins = BTreeMap<String, (String, Option<usize>)>;
 
@@ -49,6 +52,8 @@ pub(super) fn ids(container: &Value) -> Vec<&str> {
 pub(super) struct Links {
     /// The IDs of each repeated element's copies.
     copies: BTreeMap<String, Vec<String>>,
+    /// The elements and groups inside repeated scenes.
+    pub(super) nested: BTreeSet<String>,
     pub(super) dropped: BTreeSet<String>,
     /// Dropped elements whose start is referred to.
     anchors: BTreeSet<String>,
@@ -78,6 +83,9 @@ impl Links {
 
     /// Resolves the remaining references, and removes the marks and the stubs that nothing refers to.
     pub(super) fn finish(mut self, composition: &mut Value) -> Origins {
+        if let Some(Value::Array(groups)) = composition.get_mut("groups") {
+            self.repeat_groups(groups);
+        }
         let mut live = BTreeSet::new();
         walk(composition, &mut |element| {
             let set = if element[STUB] == true {
@@ -94,6 +102,48 @@ impl Links {
         let mut origins = Origins::new();
         self.unmark(composition, "", &mut origins);
         origins
+    }
+
+    /// Copies each group whose members are in a repeated scene: a group cannot span scenes.
+    fn repeat_groups(&mut self, groups: &mut Vec<Value>) {
+        loop {
+            let count_of = |group: &Value| {
+                let members = group["member_ids"].as_array()?.iter();
+                members
+                    .map(|id| Some(self.copies.get(self.nested.get(id.as_str()?)?)?.len()))
+                    .min()?
+            };
+            let mut counts = groups
+                .iter()
+                .enumerate()
+                .filter_map(|(index, group)| Some((index, count_of(group)?)));
+            let Some((index, count)) = counts.next().filter(|_| groups.len() <= MAX_GROUPS) else {
+                return;
+            };
+            let group = groups[index].take();
+            let copy = |number| {
+                let mut copy = group.clone();
+                for (name, value) in copy.as_object_mut().into_iter().flatten() {
+                    let ids = match (name.as_str(), value) {
+                        ("id", id) => std::slice::from_mut(id),
+                        ("member_ids", Value::Array(ids)) => ids,
+                        _ => continue,
+                    };
+                    for id in ids.iter_mut().filter(|id| id.is_string()) {
+                        *id = format!("{}.{number}", id.as_str().unwrap_or_default()).into();
+                    }
+                }
+                copy
+            };
+            groups.splice(index..=index, (1..=count.min(MAX_GROUPS + 1)).map(copy));
+            if let Some(id) = group["id"].as_str() {
+                self.nested.insert(id.to_owned());
+                self.copies.insert(
+                    id.to_owned(),
+                    (1..=count).map(|number| format!("{id}.{number}")).collect(),
+                );
+            }
+        }
     }
 
     fn unmark(&mut self, container: &mut Value, path: &str, origins: &mut Origins) {

@@ -1,5 +1,6 @@
 //! Templates: compositions with `variables`. They are expanded before validation, so workers and caches never see one.
 
+mod cells;
 mod edit;
 mod expand;
 mod fields;
@@ -20,7 +21,9 @@ use self::expand::{Expansion, Filled};
 use self::fields::wrong_type;
 use self::links::Origins;
 use self::variables::{Kind, Variables};
-use crate::composition::{Dialect, Json, Named, Violation};
+use crate::composition::{Dialect, Json, Limits, Named, Violation, ViolationCode, validate};
+
+const MAX_VIOLATIONS: usize = 100;
 
 /// Values by variable name.
 pub type Values = Map<String, Value>;
@@ -58,7 +61,7 @@ impl Template {
     /// Checks a request. `dialect` applies unless it has its own.
     ///
     /// # Errors
-    /// Invalid declarations, placeholders, conditions and repeats, also in elements that a condition would drop.
+    /// Invalid declarations, placeholders, conditions, repeats and field names, also in elements that a condition would drop.
     pub fn new(mut body: Value, dialect: Dialect) -> Result<Self, Vec<Violation>> {
         let mut errors = Vec::new();
         let mut take = |name| {
@@ -79,8 +82,22 @@ impl Template {
         if let Some(variables) = variables.as_ref().filter(|_| errors.is_empty()) {
             let samples = variables.samples();
             let mut check = Expansion::new(variables, &samples, None);
-            check.composition(&body);
+            let mut whole = check.composition(&body);
             errors = check.errors;
+            if errors.is_empty() && check.has_conditions {
+                // Other violations depend on the values, or on which elements are kept.
+                let origins = check.links.finish(&mut whole);
+                let whole = Expanded {
+                    json: Json::new(whole),
+                    origins,
+                    filled: Vec::new(),
+                };
+                let mut found = validate(&whole.json, &Limits::default())
+                    .err()
+                    .unwrap_or_default();
+                found.retain(|violation| violation.code == ViolationCode::UnknownField);
+                errors = whole.blame(found);
+            }
         }
         if errors.is_empty() {
             Ok(Self {
@@ -190,7 +207,13 @@ impl Expanded {
                 .find(|filled| filled.field == field && filled.copy == copy)
             {
                 Some(filled) => {
-                    violation.message = format!("{field}: {}", violation.message);
+                    let is_null = violation.code == ViolationCode::Required;
+                    let remedy = if is_null {
+                        "; give the element an `if`, or the variable a default"
+                    } else {
+                        ""
+                    };
+                    violation.message = format!("{field}: {}{remedy}", violation.message);
                     filled.value.clone()
                 }
                 None => field,

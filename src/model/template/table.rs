@@ -1,22 +1,19 @@
 //! The rows of a batch: reads them from CSV as spreadsheets save it, and writes the manifest's CSV.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::fields::{unknown, violation, wrong_type};
-use super::variables::{Kind, MAX_ITEMS, Variable, Variables};
-use super::{Template, Values};
+use super::cells::{Notation, target, targets, values_of};
+use super::fields::{violation, wrong_type};
+use super::variables::Variables;
+use super::{MAX_VIOLATIONS, Template, Values};
 use crate::charset;
 use crate::composition::{Violation, ViolationCode, Warning, item};
 
 /// Rows that may precede the header.
 const MAX_TITLE_ROWS: usize = 100;
-const MAX_VIOLATIONS: usize = 100;
-/// What spreadsheets show for a failed formula, in their most common languages.
-const FORMULA_ERRORS: &str = "#N/A #REF! #VALUE! #DIV/0! #NAME? #NUM! #NULL! #SPILL! #CALC! #ERROR! #NV #WERT! #BEZUG! \
-                              #ZAHL! #VALEUR! #NOM? #N/D #¡VALOR! #¡REF! #VALOR! #NOME?";
 
 /// The input of a batch.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -35,13 +32,6 @@ pub struct Row {
     /// From CSV: the row number that a spreadsheet shows, and the cells as they were.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub csv: Option<(usize, Vec<String>)>,
-}
-
-/// The variable that a column or `--set` names.
-struct Target<'a> {
-    variable: &'a Variable,
-    /// The list, and the item's number.
-    list: Option<(&'a Variable, usize)>,
 }
 
 impl Table {
@@ -116,8 +106,14 @@ impl Table {
                 .count()
         };
         let headers = delimiters.into_iter().filter_map(|delimiter| {
-            let mut first = records(text, delimiter).take(MAX_TITLE_ROWS);
-            Some((delimiter, first.find(|(_, cells)| matches(cells) > 0)?))
+            // A title can be a variable's name too.
+            let first = records(text, delimiter)
+                .take(MAX_TITLE_ROWS)
+                .filter(|(_, cells)| matches(cells) > 0);
+            Some((
+                delimiter,
+                first.min_by_key(|(_, cells)| Reverse(matches(cells)))?,
+            ))
         });
         let Some((delimiter, (header, columns))) =
             headers.max_by_key(|(_, (_, cells))| (matches(cells), cells.len()))
@@ -131,9 +127,15 @@ impl Table {
         };
         let targets = targets(variables, &columns)?;
         let (mut rows, mut errors) = (Vec::new(), Vec::new());
-        for (number, cells) in records(text, delimiter).skip_while(|(number, _)| *number <= header)
-        {
-            check_count(rows.len() + 1)?;
+        let below = records(text, delimiter).skip_while(|(number, _)| *number <= header);
+        let below: Vec<_> = below.take(Self::MAX_ROWS + 1).collect();
+        check_count(below.len())?;
+        let notation = Notation::of(delimiter, &targets, &below);
+        let named = columns
+            .iter()
+            .rposition(|name| !name.trim().is_empty())
+            .map_or(0, |last| last + 1);
+        for (number, cells) in below {
             let mut found = Vec::new();
             if cells.last().is_some_and(|cell| cell.ends_with('\0')) {
                 found.push(violation(
@@ -141,11 +143,7 @@ impl Table {
                     ViolationCode::Type,
                     "a quoted cell has no closing quote",
                 ));
-            } else if cells
-                .iter()
-                .skip(columns.len())
-                .any(|cell| !cell.trim().is_empty())
-            {
+            } else if cells.iter().skip(named).any(|cell| !cell.trim().is_empty()) {
                 let message = format!(
                     "it has more cells than the header: put quotes around cells that contain {:?}",
                     char::from(delimiter)
@@ -160,7 +158,7 @@ impl Table {
             );
             let values = values_of(
                 pairs.filter_map(|(target, cell)| Some((target.as_ref()?, cell))),
-                Some(delimiter),
+                notation,
                 &mut found,
             );
             let row = Row {
@@ -180,7 +178,6 @@ impl Table {
         if !errors.is_empty() {
             return Err(errors);
         }
-        check_count(rows.len())?;
         Ok((Self { columns, rows }, warnings))
     }
 
@@ -221,34 +218,6 @@ impl Row {
             violation.message = format!("row {number}: {}", violation.message);
         }
         violation
-    }
-}
-
-impl Template {
-    /// Reads `name=text` pairs by their variables' types. A list's fields are named like `slides.1.photo`.
-    ///
-    /// # Errors
-    /// Unknown names, and text that is not of its variable's type.
-    pub fn parse_values(&self, pairs: &[(String, String)]) -> Result<Values, Vec<Violation>> {
-        let (none, mut errors) = (Variables::default(), Vec::new());
-        let variables = self.variables.as_ref().unwrap_or(&none);
-        let mut targets = Vec::new();
-        for (name, text) in pairs {
-            match target(variables, name) {
-                Some(target) => targets.push((target, text.as_str())),
-                None => errors.push(unknown_column(variables, name, &format!("values.{name}"))),
-            }
-        }
-        let values = values_of(
-            targets.iter().map(|(target, text)| (target, *text)),
-            None,
-            &mut errors,
-        );
-        if errors.is_empty() {
-            Ok(values)
-        } else {
-            Err(errors)
-        }
     }
 }
 
@@ -293,9 +262,14 @@ fn decode(bytes: &[u8], charset: Option<&str>) -> Result<(String, Vec<Warning>),
             ),
         )
     };
+    // Unlike a subtitle file, a few names are too little evidence for the default code page.
+    let is_legacy = charset.is_none() && str::from_utf8(bytes).is_err() && !bytes.contains(&0);
+    let guessed = decoded
+        .guessed
+        .or(is_legacy.then(|| encoding_rs::WINDOWS_1252.name()));
     Ok((
         decoded.text + "\n\0",
-        decoded.guessed.map(warning).into_iter().collect(),
+        guessed.map(warning).into_iter().collect(),
     ))
 }
 
@@ -329,213 +303,6 @@ fn records(text: &str, delimiter: u8) -> impl Iterator<Item = (usize, Vec<String
                 .any(|cell| cell != "\0" && !cell.trim().is_empty())
         })
         .map(|(number, record)| (number, record.iter().map(str::to_owned).collect()))
-}
-
-fn normalised(header: &str) -> String {
-    header
-        .trim()
-        .to_lowercase()
-        .replace(char::is_whitespace, "_")
-}
-
-fn find<'a>(variables: &'a Variables, name: &str) -> Option<&'a Variable> {
-    variables.get(name).or_else(|| {
-        variables
-            .0
-            .iter()
-            .find(|variable| variable.name.to_lowercase() == normalised(name))
-    })
-}
-
-fn target<'a>(variables: &'a Variables, header: &str) -> Option<Target<'a>> {
-    let mut parts = header.splitn(3, '.');
-    let variable = find(variables, parts.next()?)?;
-    let Kind::List(fields) = &variable.kind else {
-        return parts.next().is_none().then_some(Target {
-            variable,
-            list: None,
-        });
-    };
-    let number = parts
-        .next()?
-        .trim()
-        .parse()
-        .ok()
-        .filter(|number| (1..=MAX_ITEMS).contains(number))?;
-    Some(Target {
-        list: Some((variable, number)),
-        variable: find(fields, parts.next()?)?,
-    })
-}
-
-fn unknown_column(variables: &Variables, header: &str, path: &str) -> Violation {
-    let name = header.split('.').next().unwrap_or_default();
-    if let Some(Variable {
-        name,
-        kind: Kind::List(fields),
-        ..
-    }) = find(variables, name)
-    {
-        let names: Vec<_> = fields
-            .names()
-            .map(|field| format!("{name}.1.{field}"))
-            .collect();
-        return unknown(
-            path,
-            ViolationCode::UnknownField,
-            "list field",
-            header,
-            names.iter().map(String::as_str),
-        );
-    }
-    unknown(
-        path,
-        ViolationCode::UnknownField,
-        "variable",
-        header,
-        variables.names(),
-    )
-}
-
-/// The variable of each column. Others pass through, unless they look like a misspelt variable.
-fn targets<'a>(
-    variables: &'a Variables,
-    columns: &[String],
-) -> Result<Vec<Option<Target<'a>>>, Vec<Violation>> {
-    let targets: Vec<_> = columns
-        .iter()
-        .map(|header| target(variables, header))
-        .collect();
-    let (mut seen, mut errors) = (BTreeMap::new(), Vec::new());
-    for (header, target) in columns
-        .iter()
-        .zip(&targets)
-        .filter_map(|(header, target)| Some((header, target.as_ref()?)))
-    {
-        let key = (
-            target.variable.name.as_str(),
-            target
-                .list
-                .map(|(list, number)| (list.name.as_str(), number)),
-        );
-        if let Some(other) = seen.insert(key, header) {
-            errors.push(violation(
-                "rows",
-                ViolationCode::Conflict,
-                format!("the columns {other:?} and {header:?} name the same variable"),
-            ));
-        }
-    }
-    let has_column = |name: &str| {
-        seen.keys()
-            .any(|(field, list)| list.map_or(*field, |(list, _)| list) == name)
-    };
-    let absent: Vec<_> = variables.names().filter(|name| !has_column(name)).collect();
-    for (header, _) in columns
-        .iter()
-        .zip(&targets)
-        .filter(|(header, target)| target.is_none() && header.len() <= 200)
-        .take(1000)
-    {
-        let name = normalised(header.split('.').next().unwrap_or_default());
-        let is_near = |variable: &&str| {
-            strsim::osa_distance(&name, &variable.to_lowercase())
-                <= variable.len().div_ceil(6).min(variable.len() / 3)
-        };
-        if absent.iter().any(is_near)
-            || find(variables, &name).is_some_and(|variable| matches!(variable.kind, Kind::List(_)))
-        {
-            errors.push(unknown_column(variables, header, "rows"));
-        }
-    }
-    errors.truncate(MAX_VIOLATIONS);
-    if errors.is_empty() {
-        Ok(targets)
-    } else {
-        Err(errors)
-    }
-}
-
-/// The values of one row. `delimiter` is that of a CSV file, whose empty cells mean the default.
-fn values_of<'a>(
-    cells: impl Iterator<Item = (&'a Target<'a>, &'a str)>,
-    delimiter: Option<u8>,
-    errors: &mut Vec<Violation>,
-) -> Values {
-    let (mut values, mut items) = (Values::new(), BTreeMap::<_, Values>::new());
-    for (target, cell) in cells {
-        let Variable { name, kind, .. } = target.variable;
-        if let Some((list, _)) = target.list.filter(|(list, _)| list.default.is_none()) {
-            values.insert(list.name.clone(), json!([]));
-        }
-        let is_text = matches!(kind, Kind::Text { .. });
-        let cell = if is_text { cell } else { cell.trim() };
-        if cell.is_empty() && (delimiter.is_some() || !is_text) {
-            continue;
-        }
-        match (parse(kind, cell, delimiter), target.list) {
-            (Ok(value), Some((list, number))) => {
-                _ = items
-                    .entry((&list.name, number))
-                    .or_default()
-                    .insert(name.clone(), value);
-            }
-            (Ok(value), None) => _ = values.insert(name.clone(), value),
-            (Err(problem), list) => {
-                let list = list.map_or_else(String::new, |(list, number)| {
-                    format!("{}[{}].", list.name, number - 1)
-                });
-                let cell: String = cell.chars().take(64).collect();
-                errors.push(violation(
-                    &format!("values.{list}{name}"),
-                    ViolationCode::Type,
-                    format!("{cell:?} {problem}"),
-                ));
-            }
-        }
-    }
-    for ((list, _), item) in items {
-        if let Value::Array(list) = values.entry(list).or_insert_with(|| json!([])) {
-            list.push(item.into());
-        }
-    }
-    values
-}
-
-fn parse(kind: &Kind, cell: &str, delimiter: Option<u8>) -> Result<Value, &'static str> {
-    if delimiter.is_some()
-        && cell.starts_with('#')
-        && FORMULA_ERRORS.split(' ').any(|error| error == cell)
-    {
-        return Err("is the error of a spreadsheet formula");
-    }
-    match kind {
-        Kind::Number { .. } => {
-            let has_decimal_commas = delimiter.is_some_and(|delimiter| delimiter != b',');
-            let text = if has_decimal_commas {
-                cell.replace(',', ".")
-            } else {
-                cell.to_owned()
-            };
-            let float = || {
-                text.parse()
-                    .ok()
-                    .filter(|number: &f64| number.is_finite())
-                    .map(Value::from)
-            };
-            text.parse::<i64>()
-                .ok()
-                .map(Value::from)
-                .or_else(float)
-                .ok_or("is not a number without units or thousands separators")
-        }
-        Kind::Boolean => match cell.to_lowercase().as_str() {
-            "true" | "yes" | "1" => Ok(true.into()),
-            "false" | "no" | "0" => Ok(false.into()),
-            _ => Err("is not true, false, yes, no, 1 or 0"),
-        },
-        _ => Ok(cell.into()),
-    }
 }
 
 /// One line of RFC 4180 CSV. A cell that a spreadsheet would run as a formula gets a leading apostrophe.

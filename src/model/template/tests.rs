@@ -163,6 +163,11 @@ fn violations_name_the_value_or_the_template_field() {
             "repeat.over",
             "not a list",
         ),
+        (
+            json!({"unless": "size", "opacty": 1}),
+            "opacty",
+            "unknown field",
+        ),
         (json!({"opacity": 101}), "opacity", "100"),
     ] {
         assert_violation(
@@ -239,6 +244,40 @@ fn a_dropped_element_has_no_length_and_leaves_its_lists() {
     }
 }
 
+#[test]
+fn a_group_in_a_repeated_scene_is_repeated() {
+    let template = json!({
+        "variables": {"slides": {"type": "list", "fields": {"more": {"type": "boolean"}}}},
+        "duration": 1,
+        "elements": [{"type": "scene", "repeat": {"over": "slides", "as": "s"}, "elements": [block(&json!({"id": "a"})), block(&json!({"id": "b", "if": "s.more"}))]}],
+        "groups": [{"id": "outer", "member_ids": ["inner", "a"]}, {"id": "inner", "member_ids": ["b"]}],
+    });
+    let groups = json!([
+        {"id": "outer.1", "member_ids": ["a.1"]}, {"id": "outer.2", "member_ids": ["inner.2", "a.2"]}, {"id": "inner.2", "member_ids": ["b.2"]},
+    ]);
+    assert_eq!(
+        expand(
+            &template,
+            &json!({"slides": [{"more": false}, {"more": true}]})
+        )
+        .unwrap()["groups"],
+        groups
+    );
+    assert_eq!(
+        expand(&template, &json!({"slides": []})).unwrap()["groups"],
+        json!([])
+    );
+
+    let mut values =
+        serde_json::from_value(json!({"slides": [{"more": true}, {"more": true}]})).unwrap();
+    let pairs = [("slides.2.more".to_owned(), "no".to_owned())];
+    Template::new(template, Dialect::Native)
+        .unwrap()
+        .set_values(&mut values, &pairs)
+        .unwrap();
+    assert_eq!(values["slides"], json!([{"more": true}, {"more": false}]));
+}
+
 fn table(bytes: &[u8]) -> Result<Table, Vec<Violation>> {
     let variables = json!({
         "first_name": {"type": "text"}, "price": {"type": "number"}, "vip": {"type": "boolean", "default": false},
@@ -267,11 +306,7 @@ fn spreadsheet_exports_give_the_values_of_the_clean_file() {
         ),
         (format!("sep=;\r\n{semicolons}").into_bytes(), 3),
         (
-            format!(
-                "Customers, 2026\n\n{}\n\n",
-                clean.replace("007", ",,,\n\n007")
-            )
-            .into_bytes(),
+            format!("Price, 2026\n\n{}\n\n", clean.replace("007", ",,,\n\n007")).into_bytes(),
             7,
         ),
         (
@@ -320,6 +355,13 @@ fn csv_that_could_be_misread_is_rejected() {
         ("first_name,prize\nA,1", "rows", "did you mean \"price\""),
         ("price,slides.1.captoin\n1,A", "rows", "slides.1.caption"),
         ("price,Price\n1,2", "rows", "same variable"),
+        ("price,first_name,,\n5,Doe, Jane,", "rows[0]", "more cells"),
+        (
+            "first_name\tprice\nA\t1,234\nB\t12.5",
+            "rows[0].price",
+            "ambiguous",
+        ),
+        ("first_name;price\nA;1.234", "rows[0].price", "ambiguous"),
         ("a,b\n1,2", "rows", "no header"),
         ("price\n", "rows", "at least one"),
     ] {
@@ -379,6 +421,11 @@ fn ops_edit_elements_at_any_depth() {
             json!({"op": "remove_element", "id": "titel"}),
             "ops[0].id",
             "did you mean \"title\"",
+        ),
+        (
+            json!({"op": "trim_element", "id": "scene", "in_point": 1}),
+            "ops[0].id",
+            "video, audio",
         ),
         (json!({"op": "set_field"}), "ops[0].op", "set_fields"),
         (json!(5), "ops[0].op", "unknown op"),
