@@ -22,7 +22,8 @@ use crate::composition::time::MediaTime;
 use crate::composition::{Composition, Json, Violation, ViolationCode, Warning};
 use crate::output::{Container, Holds};
 use crate::plan::{Probe, asset_of, assets_used, placeholders};
-use crate::template::{Missing, Template, Values};
+use crate::template::{Expanded, Missing, Template, Values};
+use crate::timeline::FrameLayout;
 use framelane_model::preview::{PreviewError, PreviewRequest};
 
 /// Moments that one sheet can show.
@@ -43,7 +44,7 @@ pub(crate) struct DryRunBody {
     valid: bool,
     /// All errors and warnings.
     violations: Vec<JudgedBody>,
-    /// The composition that a template expands to. The paths of warnings refer to it.
+    /// The composition that a template expands to.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     expanded: Option<Value>,
@@ -61,6 +62,9 @@ pub(crate) struct ImageBody {
     frame_digests: Vec<String>,
     /// All warnings, those of validation included.
     warnings: Vec<WarningBody>,
+    /// With `layout: true`: element times, and the boxes of the first frame.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    layout: Option<FrameLayout>,
 }
 
 /// The result of a dry run, or a preview with its warnings.
@@ -91,8 +95,10 @@ pub(crate) struct JudgedBody {
 /// Preview or validate a composition.
 ///
 /// The body is a composition plus `at`: a time in seconds for one frame, or up to 36 times for a
-/// contact sheet. `contact_sheet` spaces them evenly instead. The frames are identical to those of a render; `X-Frame-Digest` has their
-/// digests. With `Accept: application/json`, the response is JSON with the image and the full
+/// contact sheet; `contact_sheet` spaces them evenly instead. The frames are identical to those of a
+/// render; `X-Frame-Digest` has their digests.
+///
+/// With `Accept: application/json`, the response is JSON with the image and the full
 /// warnings. With `dry_run: true`, nothing is rendered and the response is the validation result as
 /// JSON.
 #[utoipa::path(
@@ -157,11 +163,17 @@ pub(super) async fn respond(
     headers: &HeaderMap,
     judged: Judged,
 ) -> Result<Response, ApiError> {
-    let (composition, at, validated) = match judged {
+    let Drawing {
+        composition,
+        at,
+        validated,
+        expanded,
+        with_layout,
+    } = match judged {
         Judged::Findings(findings) => {
             return Ok(JsonResponse(JsonResult::DryRun(findings)).into_response());
         }
-        Judged::Frames(composition, at, warnings) => (composition, at, warnings),
+        Judged::Frames(drawing) => *drawing,
     };
     let accepted = || {
         headers
@@ -169,7 +181,7 @@ pub(super) async fn respond(
             .iter()
             .filter_map(|accept| accept.to_str().ok())
     };
-    let as_json = prefers_json(accepted());
+    let as_json = with_layout || prefers_json(accepted());
     let as_jpeg = composition.output_format == Container::Jpg
         || accepted().any(|accept| accept.contains("image/jpeg") && !accept.contains("image/png"));
     let assets = assets(edge, &workspace, &composition)?;
@@ -180,19 +192,43 @@ pub(super) async fn respond(
             .duration
     };
     let (placeholders, at, is_spread) = match at {
+        // Every element's time depends on its source.
+        Frames::At(at) if with_layout => (Vec::new(), at, false),
         Frames::At(at) => (placeholders(&composition, &at, length), at, false),
         Frames::Spread(count) => (Vec::new(), vec![MediaTime::ZERO; count], true),
     };
     let request = PreviewRequest {
         placeholders,
         workspace,
-        composition: *composition,
+        composition,
+        with_layout,
         assets,
         at,
         is_spread,
         as_jpeg,
     };
-    let drawn = edge.parts.previewer.draw(request).await.map_err(refused)?;
+    let mut drawn = edge
+        .parts
+        .previewer
+        .draw(request)
+        .await
+        .map_err(|mut error| {
+            if let PreviewError::Failed(failure) = &mut error {
+                failure.path = failure.path.take().map(|path| expanded.origin(&path).0);
+            }
+            refused(error)
+        })?;
+    drawn.warnings = expanded.locate(drawn.warnings);
+    if let Some(FrameLayout {
+        elements, boxes, ..
+    }) = &mut drawn.layout
+    {
+        let paths = elements
+            .iter_mut()
+            .map(|one| &mut one.path)
+            .chain(boxes.iter_mut().map(|one| &mut one.path));
+        paths.for_each(|path| *path = expanded.origin(path).0);
+    }
     let kind = if as_jpeg { "image/jpeg" } else { "image/png" };
     let mut response = if as_json {
         let body = ImageBody {
@@ -200,6 +236,7 @@ pub(super) async fn respond(
             content_type: kind,
             frame_digests: drawn.digests.clone(),
             warnings: merged_warnings(&validated, &drawn.warnings),
+            layout: drawn.layout,
         };
         JsonResponse(JsonResult::Image(body)).into_response()
     } else {
@@ -327,10 +364,19 @@ fn refused(error: PreviewError) -> ApiError {
 /// What a request comes to.
 pub(super) enum Judged {
     Findings(DryRunBody),
-    Frames(Box<Composition>, Frames, Vec<Warning>),
+    Frames(Box<Drawing>),
 }
 
-pub(super) enum Frames {
+/// A valid request for frames.
+pub(super) struct Drawing {
+    pub(super) composition: Composition,
+    at: Frames,
+    validated: Vec<Warning>,
+    expanded: Expanded,
+    with_layout: bool,
+}
+
+enum Frames {
     At(Vec<MediaTime>),
     /// This many, evenly spaced.
     Spread(usize),
@@ -341,19 +387,22 @@ pub(super) struct Options {
     at: Option<Value>,
     sheet: Option<usize>,
     is_dry: bool,
+    with_layout: bool,
 }
 
 impl Options {
     pub(super) fn take(json: &mut Json) -> Result<Self, ApiError> {
         let mut take = |name| json.take(name).filter(|value| !value.is_null());
-        let is_dry = take("dry_run").map_or(Some(false), |flag| flag.as_bool());
-        let is_dry = is_dry.ok_or_else(|| {
-            violation(
-                "dry_run",
-                ViolationCode::Type,
-                "`dry_run` must be true or false.",
-            )
-        })?;
+        let [is_dry, with_layout] = ["dry_run", "layout"].map(|name| {
+            let flag = take(name).map_or(Some(false), |flag| flag.as_bool());
+            flag.ok_or_else(|| {
+                violation(
+                    name,
+                    ViolationCode::Type,
+                    format!("`{name}` must be true or false."),
+                )
+            })
+        });
         let sheet = match take("contact_sheet") {
             None | Some(Value::Bool(false)) => None,
             Some(Value::Bool(true)) => Some(9),
@@ -378,7 +427,12 @@ impl Options {
                 "`contact_sheet` excludes `at`.",
             ));
         }
-        Ok(Self { at, sheet, is_dry })
+        Ok(Self {
+            at,
+            sheet,
+            is_dry: is_dry?,
+            with_layout: with_layout?,
+        })
     }
 }
 
@@ -389,19 +443,24 @@ pub(super) fn judge(
     values: &[&Values],
     options: Options,
 ) -> Result<Judged, ApiError> {
-    let Options { at, sheet, is_dry } = options;
+    let Options {
+        at,
+        sheet,
+        is_dry,
+        with_layout,
+    } = options;
     let mut shown = None;
     let judged = template.and_then(|template| {
         let expanded = edge.expand(&template, values, Missing::Example)?;
-        let judged = edge
-            .validate(workspace, &expanded.json)
-            .map_err(|violations| expanded.blame(violations));
-        shown = template.has_variables().then(|| expanded.json.into_value());
-        judged
+        shown = (is_dry && template.has_variables()).then(|| expanded.json.value().clone());
+        match edge.validate(workspace, &expanded.json) {
+            Ok((composition, warnings)) => Ok((composition, expanded.locate(warnings), expanded)),
+            Err(violations) => Err(expanded.blame(violations)),
+        }
     });
     if is_dry {
         let judged = match judged {
-            Ok((_, warnings)) => Ok(warnings.into_iter().map(JudgedBody::from).collect()),
+            Ok((_, warnings, _)) => Ok(warnings.into_iter().map(JudgedBody::from).collect()),
             Err(violations) => Err(violations.into_iter().map(JudgedBody::from).collect()),
         };
         return Ok(Judged::Findings(DryRunBody {
@@ -410,7 +469,7 @@ pub(super) fn judge(
             expanded: shown,
         }));
     }
-    let (composition, warnings) = judged.map_err(ApiError::validation)?;
+    let (composition, validated, expanded) = judged.map_err(ApiError::validation)?;
     if composition.output_format.facts().holds == Holds::Sound {
         let message = "Cannot preview an audio-only output format.";
         return Err(violation(
@@ -432,11 +491,13 @@ pub(super) fn judge(
         }
         Some(one) => vec![moment(&one, "at")?],
     };
-    Ok(Judged::Frames(
-        Box::new(composition),
-        sheet.map_or(Frames::At(at), Frames::Spread),
-        warnings,
-    ))
+    Ok(Judged::Frames(Box::new(Drawing {
+        composition,
+        at: sheet.map_or(Frames::At(at), Frames::Spread),
+        validated,
+        expanded,
+        with_layout,
+    })))
 }
 
 fn moment(value: &Value, path: &str) -> Result<MediaTime, ApiError> {

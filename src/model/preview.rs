@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::composition::time::MediaTime;
 use crate::composition::{Composition, SourceUse, Warning};
 use crate::plan::Placeholder;
+use crate::timeline::FrameLayout;
 
 /// Previews of one workspace in progress on a node, downloads included.
 pub const PREVIEWS_PER_WORKSPACE: usize = 16;
@@ -31,6 +32,9 @@ pub struct PreviewRequest {
     /// Spaces as many frames as `at` has evenly over the output, and labels them with their times.
     #[serde(default)]
     pub is_spread: bool,
+    /// Also returns the layout of the first frame.
+    #[serde(default)]
+    pub with_layout: bool,
 }
 
 impl PreviewRequest {
@@ -55,6 +59,8 @@ pub struct Preview {
     pub digests: Vec<String>,
     /// Beyond those that validation gave.
     pub warnings: Vec<Warning>,
+    /// That of the first frame, on request.
+    pub layout: Option<FrameLayout>,
 }
 
 /// Why nothing was drawn.

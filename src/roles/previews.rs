@@ -94,6 +94,7 @@ enum Finding {
     Drawn {
         digests: Vec<String>,
         warnings: Vec<Warning>,
+        layout: Option<crate::timeline::FrameLayout>,
     },
     Busy,
     Failed(Failure),
@@ -114,6 +115,7 @@ impl Answer {
                 let finding = Finding::Drawn {
                     digests: preview.digests,
                     warnings: preview.warnings,
+                    layout: preview.layout,
                 };
                 (finding, preview.bytes)
             }
@@ -127,7 +129,12 @@ impl Answer {
     fn decode(bytes: &[u8]) -> Result<Preview, PreviewError> {
         let answer: Self = codec::decode(bytes).map_err(|error| engine(&error))?;
         match serde_json::from_str(&answer.finding).map_err(|error| engine(&error))? {
-            Finding::Drawn { digests, warnings } => Ok(Preview {
+            Finding::Drawn {
+                digests,
+                warnings,
+                layout,
+            } => Ok(Preview {
+                layout,
                 bytes: answer.picture,
                 digests,
                 warnings,
@@ -214,6 +221,7 @@ mod tests {
     fn answers_arrive_as_they_were_sent() {
         let preview = Preview {
             bytes: vec![1, 2, 3],
+            layout: None,
             digests: vec!["ab".to_owned()],
             warnings: vec![Warning {
                 path: "elements[0]".to_owned(),

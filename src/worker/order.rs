@@ -76,6 +76,9 @@ pub struct PreviewOrder {
     /// Spaces as many frames as `at` has evenly over the output, and labels them with their times.
     #[serde(default)]
     pub is_spread: bool,
+    /// Also returns the layout of the first frame.
+    #[serde(default)]
+    pub with_layout: bool,
     /// The sources that `sources` leaves out.
     #[serde(default)]
     pub placeholders: Vec<Placeholder>,
@@ -188,6 +191,8 @@ pub enum Made {
         digests: Vec<String>,
         /// Beyond those that validation gave.
         warnings: Vec<Warning>,
+        /// That of the first frame, on request.
+        layout: Option<crate::timeline::FrameLayout>,
     },
     /// What an upload or import is.
     Probed {

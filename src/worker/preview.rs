@@ -94,6 +94,8 @@ pub(super) fn preview(
             file: file?,
             digests: digests.map_err(|_| failure::engine("failed to compute frame digests"))?,
             warnings: std::mem::take(&mut warnings),
+            layout: (order.with_layout && index == 0)
+                .then(|| timeline.frame_layout(FrameIndex(number))),
         })?;
     }
     Ok(())

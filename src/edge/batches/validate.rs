@@ -98,7 +98,7 @@ impl Totals {
                 |(number, _)| format!("row {number}"),
             )
         };
-        for mut warning in warnings {
+        for mut warning in expanded.locate(warnings) {
             if self.warnings.len() < MAX_FINDINGS
                 && self
                     .warnings

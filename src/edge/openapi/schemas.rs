@@ -178,6 +178,10 @@ fn preview_schema(mut schema: Value) -> Value {
         "type": ["boolean", "null"],
         "description": "Validate the composition without rendering.",
     });
+    schema["properties"]["layout"] = json!({
+        "type": ["boolean", "null"],
+        "description": "Respond with JSON that also has the times and boxes of the elements.",
+    });
     schema["properties"]["contact_sheet"] = json!({
         "type": ["boolean", "integer", "null"],
         "minimum": 2,

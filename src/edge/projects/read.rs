@@ -167,7 +167,11 @@ pub(super) fn findings(
             .validate(workspace, &expanded.json)
             .map_err(|violations| expanded.blame(violations))
         {
-            Ok((_, warnings)) => Ok(warnings.into_iter().map(JudgedBody::from).collect()),
+            Ok((_, warnings)) => Ok(expanded
+                .locate(warnings)
+                .into_iter()
+                .map(JudgedBody::from)
+                .collect()),
             // Other values may be valid.
             Err(violations)
                 if violations

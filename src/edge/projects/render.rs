@@ -174,7 +174,8 @@ pub(crate) async fn preview(
         )
     };
     let mut judged = edge.pool.run(&workspace, judge).await??;
-    if let (Judged::Frames(composition, ..), Some(width)) = (&mut judged, request.width) {
+    if let (Judged::Frames(drawing), Some(width)) = (&mut judged, request.width) {
+        let composition = &mut drawing.composition;
         composition.render_scale =
             (f64::from(width) / f64::from(composition.width)).clamp(0.1, composition.render_scale);
     }

@@ -21,7 +21,9 @@ use self::expand::{Expansion, Filled};
 use self::fields::wrong_type;
 use self::links::Origins;
 use self::variables::{Kind, Variables};
-use crate::composition::{Dialect, Json, Limits, Named, Violation, ViolationCode, validate};
+use crate::composition::{
+    Dialect, Json, Limits, Named, Violation, ViolationCode, Warning, validate,
+};
 
 const MAX_VIOLATIONS: usize = 100;
 
@@ -188,19 +190,29 @@ impl Template {
 }
 
 impl Expanded {
+    /// The template's path for one of the composition, and which copy of a repeated element it is in.
+    pub fn origin(&self, path: &str) -> (String, Option<usize>) {
+        let mut ends = path.rmatch_indices(']').map(|(index, _)| index + 1);
+        let found = ends.find_map(|end| {
+            let (origin, copy) = self.origins.get(&path[..end])?;
+            Some((format!("{origin}{}", &path[end..]), *copy))
+        });
+        found.unwrap_or_else(|| (path.to_owned(), None))
+    }
+
+    /// Gives warnings the template's paths.
+    pub fn locate(&self, mut warnings: Vec<Warning>) -> Vec<Warning> {
+        for warning in &mut warnings {
+            warning.path = self.origin(&warning.path).0;
+        }
+        warnings
+    }
+
     /// Restates violations of the composition in terms of the template and its values.
     pub fn blame(&self, violations: Vec<Violation>) -> Vec<Violation> {
         let mut blamed: Vec<Violation> = Vec::new();
         for mut violation in violations {
-            let path = &violation.path;
-            let mut ends = path.rmatch_indices(']').map(|(index, _)| index + 1);
-            let (field, copy) = ends
-                .find_map(|end| {
-                    self.origins
-                        .get(&path[..end])
-                        .map(|(origin, copy)| (format!("{origin}{}", &path[end..]), *copy))
-                })
-                .unwrap_or_else(|| (path.clone(), None));
+            let (field, copy) = self.origin(&violation.path);
             violation.path = match self
                 .filled
                 .iter()

@@ -2,6 +2,7 @@
 
 #[cfg(test)]
 mod animation_tests;
+mod boxes;
 mod captions;
 mod cues;
 #[cfg(test)]
@@ -49,6 +50,7 @@ mod warnings;
 mod words;
 
 pub use crate::scene::Evaluated;
+pub use boxes::{ElementBox, ElementSpan, FrameLayout};
 pub use cues::Caption;
 pub use frame_table::FrameTable;
 pub use groups::Groups;

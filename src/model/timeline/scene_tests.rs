@@ -480,3 +480,32 @@ fn a_scaled_layout_fills_an_output_that_is_rounded_to_even() {
         (240, 136, 240.0, 136.0)
     );
 }
+
+#[test]
+fn the_layout_has_boxes_in_stacking_order_through_scaled_scenes() {
+    let square = |fields| block(with(json!({"width": 10, "height": 10}), fields));
+    let inner = [
+        square(json!({"x": "25%", "y": 20})),
+        square(json!({"time": 1})),
+    ];
+    let body = json!({"width": 200, "height": 100, "render_scale": 0.5, "elements": [
+        square(json!({"z_index": -1})),
+        scene(json!({"time": 1, "duration": 2, "width": 80, "height": 40, "scale": 200}), &inner),
+        square(json!({"visible": false})),
+    ]});
+    let layout = timeline(&body, Vec::new()).frame_layout(FrameIndex(30));
+    let spans: Vec<_> = layout
+        .elements
+        .iter()
+        .map(|span| (span.start, span.end))
+        .collect();
+    assert_eq!(spans, [(0.0, 3.0), (1.0, 3.0), (1.0, 3.0), (2.0, 3.0)]);
+    let paths: Vec<_> = layout.boxes.iter().map(|one| &one.path).collect();
+    assert_eq!(
+        paths,
+        ["elements[0]", "elements[1]", "elements[1].elements[0]"]
+    );
+    let expected = json!({"path": paths[2], "corners": [50.0, 40.0, 70.0, 40.0, 70.0, 60.0, 50.0, 60.0],
+        "position": [20.0, 20.0], "container": [80.0, 40.0], "axes": [2.0, 0.0, 0.0, 2.0]});
+    assert_eq!(json!(layout.boxes[2]), expected);
+}

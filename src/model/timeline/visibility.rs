@@ -155,7 +155,7 @@ impl Timeline {
     }
 
     /// The bounds of what a layer draws, in its box. `None`: nothing.
-    fn ink(&self, element: &Element, layer: &Layer, at: MediaTime) -> Option<Edges> {
+    pub(super) fn ink(&self, element: &Element, layer: &Layer, at: MediaTime) -> Option<Edges> {
         let visual = element.visual()?;
         let edges = match self.written(element, at) {
             Some(text)

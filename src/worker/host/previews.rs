@@ -130,6 +130,7 @@ impl Previews {
             at: request.at,
             as_jpeg: request.as_jpeg,
             is_spread: request.is_spread,
+            with_layout: request.with_layout,
             placeholders: request.placeholders,
             frames_done: 0,
             out: dirs.output.clone(),
@@ -155,13 +156,14 @@ impl Previews {
         } = fetched;
         let _first = ticket.first_in_line().await;
         let (mut file, mut digests, mut warnings) = (PathBuf::new(), Vec::new(), Vec::new());
-        let mut time_left = LIMIT;
+        let (mut time_left, mut layout) = (LIMIT, None);
         while order.frames_done < order.at.len() {
             for output in self.turn(&order, &dirs, &mut time_left).await? {
                 let Ok(Made::Preview {
                     file: latest,
                     digests: digest,
                     warnings: mut found,
+                    layout: first,
                 }) = order::decode(&output)
                 else {
                     return Err(
@@ -170,6 +172,7 @@ impl Previews {
                 };
                 order.frames_done += 1;
                 file = latest;
+                layout = layout.or(first);
                 digests.extend(digest);
                 found.retain(|warning| !warnings.contains(warning));
                 warnings.append(&mut found);
@@ -186,6 +189,7 @@ impl Previews {
             bytes: accept::read(&taken).await?,
             digests,
             warnings,
+            layout,
         })
     }
 
