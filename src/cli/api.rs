@@ -12,6 +12,7 @@ use serde_json::Value;
 use tokio::sync::Mutex;
 
 use super::ConfigFlags;
+use super::private::Private;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(90);
@@ -49,8 +50,17 @@ impl ApiFlags {
         &self,
         work: impl AsyncFnOnce(&Api) -> anyhow::Result<T>,
     ) -> anyhow::Result<T> {
+        self.run_on(Private::TEMPORARY, work)
+    }
+
+    /// The same, with the options of the private server.
+    pub(super) fn run_on<T>(
+        &self,
+        private: Private,
+        work: impl AsyncFnOnce(&Api) -> anyhow::Result<T>,
+    ) -> anyhow::Result<T> {
         let Some(base) = self.server.as_deref().filter(|url| !url.is_empty()) else {
-            return super::private::with_server(&self.config, work);
+            return super::private::with_server(&self.config, private, work);
         };
         ensure!(
             url::Url::parse(base).is_ok_and(|url| matches!(url.scheme(), "http" | "https")),
@@ -158,7 +168,19 @@ impl Api {
         })
     }
 
-    fn request(&self, method: Method, path: &str) -> RequestBuilder {
+    /// Another client of the same server, for requests that are not idempotent.
+    pub(super) fn without_retries(&self) -> Self {
+        Self {
+            client: self.client.clone(),
+            base: self.base.clone(),
+            key: self.key.clone(),
+            retry_for: Duration::ZERO,
+            has_responded: AtomicBool::new(false),
+            unfinished: Mutex::default(),
+        }
+    }
+
+    pub(super) fn request(&self, method: Method, path: &str) -> RequestBuilder {
         let request = self.client.request(method, format!("{}{path}", self.base));
         match &self.key {
             Some(key) => request.bearer_auth(key),

@@ -27,6 +27,7 @@ mod jobs;
 mod keys;
 mod local_files;
 mod manual;
+mod mcp;
 mod nodes;
 mod preview;
 mod private;
@@ -109,6 +110,8 @@ enum Command {
         #[command(flatten)]
         values: values::ValueFlags,
     },
+    /// Serve AI agents over the Model Context Protocol, on stdio.
+    Mcp(mcp::McpCall),
     /// Validate a composition and list its violations and warnings.
     Validate {
         /// Composition JSON file, or `-` for stdin. Media fields may be paths relative to it.
@@ -240,6 +243,7 @@ pub fn run() -> ExitCode {
             flags,
             values,
         } => report(render::run(&file, &output, json, &flags, &values)),
+        Command::Mcp(call) => report(mcp::run(&call)),
         Command::Batch(call) => report(batch::run(&call)),
         Command::Preview {
             file,

@@ -1,6 +1,7 @@
-//! A server that lives as long as one call of the command line, on a data directory that is gone
-//! afterwards, with one key that is never given out.
+//! A server that lives as long as one call of the command line, by default on a temporary data directory,
+//! with one key that is never given out.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context;
@@ -10,14 +11,32 @@ use super::{ConfigFlags, LAST_CALLS};
 use crate::app::App;
 use crate::settings::{Admin, Cluster, Quota, Settings, Storage};
 
+/// Options of the server.
+pub(super) struct Private {
+    /// Replaces the temporary directory.
+    pub(super) data_dir: Option<PathBuf>,
+    /// Turns SSRF protection off.
+    pub(super) trusts_urls: bool,
+}
+
+impl Private {
+    pub(super) const TEMPORARY: Self = Self {
+        data_dir: None,
+        trusts_urls: true,
+    };
+}
+
 /// Starts the server, does `work` with it, and ends it.
 pub(super) fn with_server<T>(
     flags: &ConfigFlags,
+    private: Private,
     work: impl AsyncFnOnce(&Api) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
     let directory = tempfile::tempdir().context("failed to create a temporary data directory")?;
     let mut settings = flags.load()?;
-    settings.data_dir = directory.path().to_owned();
+    settings.data_dir = private
+        .data_dir
+        .unwrap_or_else(|| directory.path().to_owned());
     settings.storage = Storage::default();
     // It renders by itself, and takes no port that a server with the same settings has.
     settings.roles = Settings::default().roles;
@@ -30,8 +49,7 @@ pub(super) fn with_server<T>(
     settings.limits.requests_per_minute = 0;
     settings.limits.burst = 0;
     settings.quota = Quota::default();
-    // The caller may fetch from any address.
-    settings.media.allow_private_networks = true;
+    settings.media.allow_private_networks |= private.trusts_urls;
     if std::env::var_os("FRAMELANE__LOG__FILTER").is_none() {
         // That there is no key yet is of interest to servers alone.
         settings.log.filter = "warn,framelane::roles::edge=error".into();

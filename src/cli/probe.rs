@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::ConfigFlags;
 use super::api::Api;
-use super::private::with_server;
+use super::private::{Private, with_server};
 use crate::media::{MediaEngine, PictureReport, Report, TrackReport};
 use crate::render::image;
 
@@ -21,7 +21,9 @@ const HEAD: usize = 4096;
 /// Probes a file of this machine, or what a URL leads to.
 pub(super) fn run(subject: &str, as_json: bool, flags: &ConfigFlags) -> anyhow::Result<ExitCode> {
     let report = if subject.starts_with("http://") || subject.starts_with("https://") {
-        with_server(flags, async |private| fetched(private, subject).await)?
+        with_server(flags, Private::TEMPORARY, async |private| {
+            fetched(private, subject).await
+        })?
     } else {
         local(Path::new(subject), flags)?
     };

@@ -4,12 +4,14 @@
 use std::time::Duration;
 
 use axum::Router;
-use axum::extract::State;
+use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::{MethodRouter, get};
+use include_dir::{Dir, include_dir};
 
 use super::context::Edge;
+use super::error::ApiError;
 use crate::store::{Presign, digest, keys};
 
 macro_rules! page {
@@ -44,7 +46,20 @@ impl Page {
     pub(super) fn routes(self) -> Router<Edge> {
         let name = self.name;
         let index = move |State(edge): State<Edge>| async move {
-            self.index(&bucket_origin(&edge).await.unwrap_or_default())
+            // A console on a listener of its own is usually not reachable for the playground's users.
+            let config = edge.config();
+            let other = match (name, config.admin_on_edge, &config.public_url) {
+                ("play", true, _) => "admin".to_owned(),
+                ("play", ..) => String::new(),
+                (_, true, _) => "play".to_owned(),
+                (_, _, url) => format!(
+                    "{}/play",
+                    url.as_ref()
+                        .unwrap_or(&config.listen_url)
+                        .trim_end_matches('/')
+                ),
+            };
+            self.index(&bucket_origin(&edge).await.unwrap_or_default(), &other)
         };
         Router::new()
             .route(&format!("/{name}"), get(index))
@@ -66,7 +81,9 @@ impl Page {
             )
     }
 
-    fn index(self, bucket: &str) -> Response {
+    /// `other` is the URL of the other page, or empty.
+    fn index(self, bucket: &str, other: &str) -> Response {
+        let other = other.replace('"', "%22");
         let Self { name, title, .. } = self;
         // For the style sheet that the editor generates.
         let nonce = format!("{:032x}", rand::random::<u128>());
@@ -89,7 +106,7 @@ impl Page {
 <link rel="icon" href="{name}/icon.svg">
 <link rel="stylesheet" href="{name}/app.css" nonce="{nonce}">
 <script type="module" src="{name}/app.js"></script>
-<body>{body}</body>
+<body data-other-page="{other}">{body}</body>
 </html>
 "#
         );
@@ -99,6 +116,33 @@ impl Page {
         ];
         (headers, Html(html)).into_response()
     }
+}
+
+/// The manual's examples and catalogue strips, for the playground.
+pub(super) fn samples() -> Router<Edge> {
+    static STRIPS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../docs/pictures/catalogue");
+    let files = |directory: &'static Dir<'static>| {
+        get(async move |Path(path): Path<String>| {
+            let file = directory
+                .get_file(&path)
+                .ok_or_else(|| ApiError::not_found("file"))?;
+            let kind = if file.path().extension().is_some_and(|name| name == "jpg") {
+                "image/jpeg"
+            } else {
+                "application/octet-stream"
+            };
+            Ok::<_, ApiError>((
+                [
+                    (header::CONTENT_TYPE, kind),
+                    (header::CACHE_CONTROL, "max-age=3600"),
+                ],
+                file.contents(),
+            ))
+        })
+    };
+    Router::new()
+        .route("/play/examples/{*path}", files(&framelane_mcp::EXAMPLES))
+        .route("/play/catalogue/{path}", files(&STRIPS))
 }
 
 /// The origin of presigned URLs, if the store is a bucket.
@@ -138,7 +182,7 @@ mod tests {
     #[tokio::test]
     async fn without_a_bundle_the_page_says_how_to_get_it() {
         for (script, explains) in [("", true), ("start()", false)] {
-            let body = Page { script, ..ADMIN }.index("").into_body();
+            let body = Page { script, ..ADMIN }.index("", "").into_body();
             let html = axum::body::to_bytes(body, usize::MAX).await.unwrap();
             assert_eq!(
                 String::from_utf8_lossy(&html).contains("Install npm"),

@@ -23,6 +23,10 @@ pub(super) const MAX_URI: usize = 8 * 1024;
 /// Longest request id taken over from a client.
 const MAX_REQUEST_ID: usize = 128;
 
+/// Marks a response whose errors have the format of another protocol.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Verbatim;
+
 /// Names the request, runs it and finishes its response.
 pub(super) async fn finish(request: Request, next: Next) -> Response {
     let request_id = request_id(request.headers());
@@ -42,7 +46,8 @@ pub(super) async fn finish(request: Request, next: Next) -> Response {
         next.run(request).instrument(span).await
     };
 
-    if response.status().is_client_error() || response.status().is_server_error() {
+    let is_error = response.status().is_client_error() || response.status().is_server_error();
+    if is_error && response.extensions().get::<Verbatim>().is_none() {
         response = enveloped(response, &request_id);
     }
     if let Ok(value) = HeaderValue::from_str(&request_id) {

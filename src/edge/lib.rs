@@ -32,6 +32,7 @@ mod forgetting;
 mod held_body;
 mod high_water;
 mod imports;
+mod mcp;
 mod openapi;
 mod ops;
 mod pages;

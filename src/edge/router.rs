@@ -1,5 +1,5 @@
 //! Every route there is, once: the router and the `OpenAPI` document are made from the same
-//! list, so neither can name a route that the other does not have. Only the web pages are left out of it.
+//! list, so neither can name a route that the other does not have. Only the web pages and MCP are left out.
 
 use axum::extract::Request;
 use axum::middleware::{from_fn, from_fn_with_state};
@@ -13,7 +13,7 @@ use super::context::Edge;
 use super::error::ApiError;
 use super::openapi::Document;
 use super::{
-    access, admin, api_keys, batches, capabilities, console, cors, envelope, files, imports,
+    access, admin, api_keys, batches, capabilities, console, cors, envelope, files, imports, mcp,
     openapi, ops, preview, probes, projects, renders, sources, unread, uploads, webhooks,
     workspace,
 };
@@ -26,7 +26,8 @@ pub fn router(edge: Edge) -> Router {
     if edge.config().admin_on_edge {
         routes = routes.merge(guarded_admin_routes(&edge));
     }
-    finished(routes, edge)
+    let api = finished(routes, edge.clone());
+    enveloped(mcp::routes(edge, api.clone())).merge(api)
 }
 
 /// The admin API alone, for a listener of its own.
@@ -106,7 +107,9 @@ fn client_routes(edge: &Edge) -> OpenApiRouter<Edge> {
         Some(layer) => unsigned.layer(layer),
         None => unsigned,
     };
-    unsigned.merge(signed).merge(console::PLAY.routes().into())
+    unsigned
+        .merge(signed)
+        .merge(console::PLAY.routes().merge(console::samples()).into())
 }
 
 fn operations_routes() -> OpenApiRouter<Edge> {
@@ -135,6 +138,8 @@ fn guarded_admin_routes(edge: &Edge) -> OpenApiRouter<Edge> {
         .routes(routes!(admin::render))
         .routes(routes!(admin::composition))
         .routes(routes!(admin::overview))
+        .routes(routes!(batches::read::list_all))
+        .routes(routes!(webhooks::admin_deliveries))
         .routes(routes!(admin::cancel_job))
         .routes(routes!(admin::retry_job))
         .routes(routes!(admin::actors))
@@ -147,10 +152,12 @@ fn guarded_admin_routes(edge: &Edge) -> OpenApiRouter<Edge> {
 fn finished(routes: OpenApiRouter<Edge>, edge: Edge) -> Router {
     let (router, described) = routes.split_for_parts();
     let document = Document::new(&described, edge.config());
+    let router = router.fallback(|| async { ApiError::not_found("route") });
+    enveloped(router.with_state(edge).layer(Extension(document)))
+}
+
+fn enveloped(router: Router) -> Router {
     router
-        .fallback(|| async { ApiError::not_found("route") })
-        .with_state(edge)
-        .layer(Extension(document))
         .layer(CatchPanicLayer::custom(envelope::panicked))
         .layer(from_fn(|request: Request, next| async {
             envelope::finish(request, next).await.into_response()

@@ -66,7 +66,7 @@ fn json_blocks_are_valid_compositions() -> Result<()> {
     for page in pages {
         for (info, content) in blocks(&std::fs::read_to_string(&page)?) {
             // .ci/schema-check validates these against the OpenAPI document.
-            if !info.starts_with("json") || info.starts_with("json schema=") {
+            if info.split(' ').next() != Some("json") || info.starts_with("json schema=") {
                 continue;
             }
             let mut value: Value =

@@ -34,6 +34,16 @@ impl Client {
     }
 }
 
+impl Standing {
+    /// An operator as the reader of a list. Its workspace is no valid name.
+    pub(crate) fn as_operator(self) -> Client {
+        Client {
+            workspace: crate::extract::OPERATORS.to_owned(),
+            key: self.key,
+        }
+    }
+}
+
 /// The client that sent a request to /v1.
 ///
 /// # Errors

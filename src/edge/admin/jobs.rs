@@ -8,7 +8,7 @@ use axum::Json as JsonResponse;
 use axum::extract::State;
 use axum::response::Response;
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::{JobId, JobKind, JobStatus};
+use cluster::model::{BatchId, JobId, JobKind, JobStatus};
 use cluster::state::Job;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -18,7 +18,7 @@ use super::memory;
 use super::tasks::{TaskBody, tasks};
 use super::waiting;
 use crate::access::Standing;
-use crate::body::{RenderErrorBody, TimingBody};
+use crate::body::{RenderBody, RenderErrorBody, TimingBody};
 use crate::composition::{Json, Violation, ViolationCode};
 use crate::context::Edge;
 use crate::describe::timing;
@@ -68,6 +68,9 @@ pub(crate) struct JobBody {
     tasks: Vec<TaskBody>,
     /// Time spent in each stage.
     timing: TimingBody,
+    /// With `renders=true`: the render as its client sees it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    render: Option<RenderBody>,
 }
 
 /// A page of jobs, newest first.
@@ -103,6 +106,8 @@ pub(crate) struct JobChangeBody {
         ("state" = Option<String>, Query, description = "Only jobs with this status"),
         ("workspace" = Option<String>, Query, description = "Only this workspace's jobs"),
         ("search" = Option<String>, Query, description = "Only jobs whose ID contains this text, in any case"),
+        ("batch_id" = Option<String>, Query, description = "Only this batch's renders"),
+        ("renders" = Option<bool>, Query, description = "`true` adds `render`; default `false`"),
         ("tasks" = Option<bool>, Query, description = "`false` leaves `tasks` empty; default `true`"),
         ("limit" = Option<usize>, Query, minimum = 1, maximum = 100, description = "Page size; default 20"),
         ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
@@ -116,21 +121,40 @@ pub(crate) async fn jobs(
     Extension(standing): Extension<Standing>,
     params: Params,
 ) -> Result<Response, ApiError> {
-    let params = params.only(&["state", "workspace", "search", "tasks", "limit", "cursor"])?;
+    let params = params.only(&[
+        "state",
+        "workspace",
+        "search",
+        "batch_id",
+        "renders",
+        "tasks",
+        "limit",
+        "cursor",
+    ])?;
     let search = params
         .text("search")
         .unwrap_or_default()
         .to_ascii_uppercase();
     let with_tasks = params.choice("tasks", &[("true", true), ("false", false)])? != Some(false);
-    let page = PageRequest::read("jobs", &search, &params, &["state", "workspace"])?;
+    let page = PageRequest::read(
+        "jobs",
+        &search,
+        &params,
+        &["state", "workspace", "batch_id"],
+    )?;
+    let with_renders = params.choice("renders", &[("true", true), ("false", false)])? == Some(true);
+    let batch = params.text("batch_id").map(|id| id.parse::<BatchId>().ok());
     let status = params.choice("state", &status::NAMES)?;
     let workspace = params.text("workspace").map(str::to_owned);
     let select = move |edge: &Edge| {
-        page.jobs(&edge.state(), |job| {
+        let state = edge.state();
+        let batch_of = |job: &Job| Some(state.library.origins.get(&job.id)?.batch?.0);
+        page.jobs(&state, |job| {
             workspace
                 .as_ref()
                 .is_none_or(|workspace| job.workspace == *workspace)
                 && status.is_none_or(|status| job.status == status)
+                && batch.is_none_or(|batch| batch.is_some() && batch_of(job) == batch)
                 && (search.is_empty() || job.id.to_string().to_ascii_uppercase().contains(&search))
         })
     };
@@ -151,7 +175,17 @@ pub(crate) async fn jobs(
                 summarise(&edge, &state, job)
             }
         });
-        async move { Ok(body) }
+        let (edge, render) = (
+            edge.clone(),
+            job.filter(|job| with_renders && job.is_render()).cloned(),
+        );
+        async move {
+            let render = match render {
+                Some(job) => Some(edge.describe_item(&job).await?),
+                None => None,
+            };
+            Ok(body.map(|body| JobBody { render, ..body }))
+        }
     })
     .await
 }
@@ -396,5 +430,6 @@ fn summarise(edge: &Edge, state: &cluster::State, job: &Arc<Job>) -> JobBody {
         error: job.error.as_ref().map(RenderErrorBody::from),
         tasks: Vec::new(),
         timing: timing(job),
+        render: None,
     }
 }

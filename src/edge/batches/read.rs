@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use axum::Json;
 use axum::extract::{Path, State};
 use axum::response::Response;
+use axum::{Extension, Json};
 use cluster::model::JobStatus;
 use cluster::state::RenderBatch;
 use serde::Serialize;
@@ -13,11 +13,11 @@ use utoipa::ToSchema;
 
 use super::Details;
 use super::feed::hold;
-use crate::access::{ComingRender, reserve};
+use crate::access::{ComingRender, Standing, reserve};
 use crate::body::{ProjectRefBody, RenderErrorBody, WarningBody, status_schema};
 use crate::context::Edge;
 use crate::error::{ApiError, ErrorBody};
-use crate::extract::Caller;
+use crate::extract::{Caller, OPERATORS};
 use crate::pages::Listing;
 use crate::params::Params;
 use crate::status;
@@ -241,7 +241,37 @@ pub(crate) async fn list(
     Caller(client): Caller,
     params: Params,
 ) -> Result<Response, ApiError> {
-    let listing = Listing::new(edge, client, "batches", params, &["status"])?;
+    page(Listing::new(edge, client, "batches", params, &["status"])?).await
+}
+
+/// List the batches of every workspace, newest first.
+#[utoipa::path(get, path = "/admin/v1/batches", tag = "admin", operation_id = "list_all_batches",
+    params(
+        ("limit" = Option<usize>, Query, minimum = 1, maximum = 100, description = "Page size; default 20"),
+        ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
+        ("status" = Option<String>, Query, description = "Only batches with this status"),
+    ),
+    responses(
+        (status = 200, body = ListBody, description = "A page of batches"),
+        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
+        (status = 503, body = ErrorBody, description = "`not_ready`"),
+    ))]
+pub(crate) async fn list_all(
+    State(edge): State<Edge>,
+    Extension(standing): Extension<Standing>,
+    params: Params,
+) -> Result<Response, ApiError> {
+    page(Listing::new(
+        edge,
+        standing.as_operator(),
+        "batches",
+        params,
+        &["status"],
+    )?)
+    .await
+}
+
+async fn page(listing: Listing) -> Result<Response, ApiError> {
     let status = listing.params.choice("status", &status::NAMES)?;
     listing
         .respond(
@@ -250,7 +280,7 @@ pub(crate) async fn list(
                     .library
                     .batches
                     .values()
-                    .filter(|batch| batch.new.workspace == workspace);
+                    .filter(|batch| workspace == OPERATORS || batch.new.workspace == workspace);
                 page.newest(
                     own.filter(|batch| status.is_none_or(|status| batch.status == status))
                         .cloned(),

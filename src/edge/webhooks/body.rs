@@ -122,6 +122,8 @@ pub(crate) struct DeliveryBody {
     /// Always `delivery`.
     #[schema(example = "delivery")]
     object: &'static str,
+    /// Workspace name.
+    workspace_id: String,
     /// Endpoint ID; null for a delivery to a request's `webhook_url`.
     webhook_id: Option<String>,
     /// Target URL; null if the endpoint was deleted.
@@ -150,7 +152,7 @@ pub(crate) struct DeliveredEventBody {
     id: String,
     /// Event type, such as `render.completed`.
     r#type: &'static str,
-    /// ID of the render, upload or import.
+    /// ID of the render, batch, upload or import.
     object_id: String,
 }
 
@@ -189,6 +191,7 @@ impl DeliveryBody {
         Self {
             id: delivery.id.to_string(),
             object: "delivery",
+            workspace_id: delivery.workspace.clone(),
             webhook_id,
             url,
             event: DeliveredEventBody {

@@ -3,10 +3,10 @@
 use std::ops::Bound;
 use std::sync::Arc;
 
-use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
+use axum::{Extension, Json};
 use cluster::command::{Command, Outcome, Rejection};
 use cluster::model::{Delivery, DeliveryId, DeliveryStatus};
 
@@ -15,7 +15,7 @@ use super::{DeliveryOf, WebhookId, endpoint};
 use crate::access::Standing;
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
-use crate::extract::{Caller, Workspace};
+use crate::extract::{Caller, OPERATORS, Workspace};
 use crate::pages::PageRequest;
 use crate::params::Params;
 
@@ -79,6 +79,25 @@ pub(crate) async fn all_deliveries(
     let owner = workspace.clone();
     let is_meant = move |delivery: &Delivery| delivery.workspace == owner;
     page(edge, standing, &workspace, ("deliveries", params), is_meant).await
+}
+
+/// List the webhook deliveries of every workspace, newest first.
+#[utoipa::path(get, path = "/admin/v1/deliveries", tag = "admin", operation_id = "list_all_deliveries",
+    params(
+        ("limit" = Option<usize>, Query, minimum = 1, maximum = 100, description = "Page size; default 20"),
+        ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
+        ("status" = Option<String>, Query, description = "Only deliveries with this status"),
+    ),
+    responses(
+        (status = 200, body = DeliveryListBody, description = "A page of deliveries"),
+        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
+    ))]
+pub(crate) async fn admin_deliveries(
+    State(edge): State<Edge>,
+    Extension(standing): Extension<Standing>,
+    params: Params,
+) -> Result<Response, ApiError> {
+    page(edge, standing, OPERATORS, ("deliveries", params), |_| true).await
 }
 
 /// The page of those deliveries that `is_meant` names.

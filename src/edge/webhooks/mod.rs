@@ -20,8 +20,8 @@ use super::error::ApiError;
 pub(super) use attempts::{__path_attempts, attempts};
 pub(super) use create::{__path_create, create};
 pub(super) use deliveries::{
-    __path_all_deliveries, __path_deliveries, __path_retry, __path_retry_any, all_deliveries,
-    deliveries, retry, retry_any,
+    __path_admin_deliveries, __path_all_deliveries, __path_deliveries, __path_retry,
+    __path_retry_any, admin_deliveries, all_deliveries, deliveries, retry, retry_any,
 };
 pub(super) use endpoints::{
     __path_delete, __path_list, __path_read, __path_test, delete, list, read, test,

@@ -1,0 +1,126 @@
+//! The tool list, and the arguments of a call.
+
+use std::sync::LazyLock;
+
+use framelane_model::composition::ViolationCode;
+use framelane_model::template::{Fields, Values};
+use rmcp::model::Tool;
+use serde_json::{Value, json};
+
+use crate::ApiError;
+
+/// The tools without and with local files. Their schemas have no `oneOf` or `$ref`, which some clients reject.
+static TOOLS: LazyLock<[Vec<Tool>; 2]> = LazyLock::new(|| {
+    [false, true].map(|has_files| {
+        let mut tools: Vec<Value> =
+            serde_json::from_str(include_str!("tools.json")).expect("tools.json is JSON");
+        tools.retain(|tool| !has_files || tool["name"] != "create_upload");
+        for tool in tools.iter_mut().filter(|_| !has_files) {
+            if let Value::Object(properties) = &mut tool["inputSchema"]["properties"] {
+                properties.shift_remove("output_path");
+            }
+        }
+        serde_json::from_value(tools.into()).expect("tools.json has tools")
+    })
+});
+
+pub(crate) fn tools(has_files: bool) -> &'static [Tool] {
+    &TOOLS[usize::from(has_files)]
+}
+
+pub(crate) fn tool(has_files: bool, name: &str) -> Option<&'static Tool> {
+    tools(has_files).iter().find(|tool| tool.name == name)
+}
+
+/// Checks arguments against the tool's schema. Some clients send objects and numbers as JSON in a string.
+pub(crate) fn read(tool: &'static Tool, mut arguments: Values) -> anyhow::Result<Value> {
+    let schema = &tool.input_schema;
+    let properties = || schema["properties"].as_object().into_iter().flatten();
+    for (name, _) in properties().filter(|(_, property)| property["type"] != "string") {
+        if let Some(value) = arguments.get_mut(name)
+            && let Some(Ok(parsed)) = value.as_str().map(serde_json::from_str)
+        {
+            *value = parsed;
+        }
+    }
+    arguments.retain(|_, value| !value.is_null());
+    let arguments = Value::Object(arguments);
+    let mut fields = Fields::of(&arguments, "");
+    for (name, property) in properties() {
+        let kind = property["type"].as_str().unwrap_or_default();
+        match (fields.raw(name), kind) {
+            (None, _)
+                if schema
+                    .get("required")
+                    .and_then(Value::as_array)
+                    .is_some_and(|names| names.contains(&json!(name))) =>
+            {
+                fields.reject(name, ViolationCode::Required, format!("{name} is required"));
+            }
+            (None, _)
+            | (Some(Value::String(_)), "string")
+            | (Some(Value::Number(_)), "integer")
+            | (Some(Value::Bool(_)), "boolean")
+            | (Some(Value::Array(_)), "array")
+            | (Some(Value::Object(_)), "object") => {}
+            _ => fields.reject(name, ViolationCode::Type, format!("must be a JSON {kind}")),
+        }
+    }
+    fields.finish().map_err(|details| ApiError(json!({"error": {"code": "validation_failed", "message": "Invalid arguments.", "details": details}})))?;
+    Ok(arguments)
+}
+
+/// Collects the media URLs at any depth of `value`. `variables` gives the types of `values` and `rows`.
+pub(crate) fn media<'a>(value: &'a mut Value, variables: &Value, urls: &mut Vec<&'a mut Value>) {
+    let own = value.get("variables").cloned();
+    let variables = own.as_ref().unwrap_or(variables);
+    match value {
+        Value::Array(items) => items
+            .iter_mut()
+            .for_each(|item| media(item, variables, urls)),
+        Value::Object(fields) => {
+            for (name, value) in fields {
+                match name.as_str() {
+                    "metadata" | "webhook_url" => {}
+                    "variables" => declared(value, urls),
+                    "values" | "rows" => typed(value, &json!({"fields": variables}), urls),
+                    _ if name.ends_with("_url") => urls.extend(
+                        value
+                            .as_str()
+                            .is_some_and(|url| !url.contains("{{"))
+                            .then_some(value),
+                    ),
+                    _ => media(value, variables, urls),
+                }
+            }
+        }
+        _ => {}
+    }
+}
+
+/// The URLs among the defaults and examples of declarations.
+fn declared<'a>(variables: &'a mut Value, urls: &mut Vec<&'a mut Value>) {
+    for (_, variable) in variables.as_object_mut().into_iter().flatten() {
+        let declaration = variable.clone();
+        for (name, value) in variable.as_object_mut().into_iter().flatten() {
+            match name.as_str() {
+                "default" | "example" => typed(value, &declaration, urls),
+                "fields" => declared(value, urls),
+                _ => {}
+            }
+        }
+    }
+}
+
+/// The URLs in the value of a variable.
+fn typed<'a>(value: &'a mut Value, declaration: &Value, urls: &mut Vec<&'a mut Value>) {
+    match value {
+        Value::Array(items) => items
+            .iter_mut()
+            .for_each(|item| typed(item, declaration, urls)),
+        Value::Object(fields) => fields
+            .iter_mut()
+            .for_each(|(name, value)| typed(value, &declaration["fields"][name], urls)),
+        _ => urls.extend((declaration["type"] == "url").then_some(value)),
+    }
+}

@@ -1,0 +1,80 @@
+//! The guide and its reference sections, which are the manual's own pages.
+
+use std::collections::BTreeMap;
+
+use include_dir::{Dir, include_dir};
+
+const SKILL: &str = include_str!("../../docs/skills/framelane/SKILL.md");
+static ELEMENTS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../docs/elements");
+/// The example compositions with their media and thumbnails.
+pub static EXAMPLES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../docs/examples");
+/// The section that is `/v1/capabilities`.
+pub(crate) const SERVER: &str = "server";
+
+fn sections() -> BTreeMap<String, &'static str> {
+    let mut sections = BTreeMap::from([
+        (
+            "templates".to_owned(),
+            include_str!("../../docs/templates.md"),
+        ),
+        ("outputs".to_owned(), include_str!("../../docs/outputs.md")),
+        ("errors".to_owned(), include_str!("../../docs/errors.md")),
+    ]);
+    for (directory, prefix, extension) in
+        [(&ELEMENTS, "", ".md"), (&EXAMPLES, "examples/", ".json")]
+    {
+        sections.extend(directory.files().filter_map(|file| {
+            let name = file
+                .path()
+                .to_str()?
+                .strip_suffix(extension)?
+                .replace("README", "composition");
+            Some((format!("{prefix}{name}"), file.contents_utf8()?))
+        }));
+    }
+    sections
+}
+
+fn index() -> String {
+    Vec::from_iter(sections().into_keys()).join(", ") + ", " + SERVER
+}
+
+/// The skill without its front matter and its CLI commands.
+pub(crate) fn guide(has_files: bool) -> String {
+    let body = SKILL.splitn(3, "---\n").last().unwrap_or_default();
+    let media = if has_files {
+        "Media fields and `url` values take a URL, or a path inside the server's root directory."
+    } else {
+        "Media fields take a public URL, or the `source_url` from `create_upload` once the file is uploaded."
+    };
+    format!(
+        "{}\n## Reference\n\n{media}\n\nSections for `get_capabilities`: {} (fonts, limits and the names of all effects, motions and transitions).",
+        body.split("\n## With the CLI")
+            .next()
+            .unwrap_or_default()
+            .trim_start(),
+        index()
+    )
+}
+
+/// A page without its images and comments. A link's target, such as `text.md#captions`, names its page too.
+pub(crate) fn section(name: &str) -> anyhow::Result<String> {
+    let key = name
+        .split(['.', '#'])
+        .next()
+        .unwrap_or_default()
+        .replace("README", "composition");
+    let Some(page) = sections().remove(&key) else {
+        anyhow::bail!("unknown section {name:?}; expected one of {}", index());
+    };
+    let lines = page
+        .lines()
+        .filter(|line| !line.starts_with("![") && !line.starts_with("<!--"));
+    let without_image = |line: &str| match line.split_once("<br>![") {
+        Some((before, after)) => {
+            format!("{before}{}\n", after.split_once(')').unwrap_or_default().1)
+        }
+        None => format!("{line}\n"),
+    };
+    Ok(lines.map(without_image).collect())
+}

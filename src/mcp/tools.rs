@@ -1,0 +1,260 @@
+//! What each tool does. Results leave out what a model has just sent, or has no use for.
+
+use std::time::Duration;
+
+use anyhow::ensure;
+use axum::http::Method;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use rmcp::model::ContentBlock;
+use serde_json::{Value, json};
+
+use crate::{ApiError, Backend, Call, arguments, manual, previews, text};
+
+/// Shorter than the request timeouts of common clients.
+const WAIT_SECONDS: u32 = 25;
+/// Rows that the result of a batch lists, failed ones first.
+const LISTED_ROWS: usize = 20;
+const STATE: [&str; 6] = ["id", "status", "progress", "rows", "warnings", "error"];
+
+pub(crate) async fn run<B: Backend>(
+    api: &B,
+    tool: &str,
+    mut arguments: Value,
+) -> anyhow::Result<Vec<ContentBlock>> {
+    let project = format!(
+        "/v1/projects/{}",
+        escaped(&take(&mut arguments, "project_id"))
+    );
+    let id = escaped(&take(&mut arguments, "render_id"));
+    let render = format!(
+        "/v1/{}/{id}",
+        if id.starts_with("batch") {
+            "batches"
+        } else {
+            "renders"
+        }
+    );
+    let version = Some(&arguments["version"])
+        .filter(|version| !version.is_null())
+        .map_or_else(String::new, |version| format!("&version={version}"));
+    let full = format!("{project}?view=full{version}");
+    if B::HAS_FILES {
+        let has_values = !arguments["values"].is_null() || !arguments["rows"].is_null();
+        let variables = if has_values {
+            get(api, &full).await?["variables"].take()
+        } else {
+            Value::Null
+        };
+        let mut urls = Vec::new();
+        arguments::media(&mut arguments, &variables, &mut urls);
+        for url in urls {
+            api.upload(url).await?;
+        }
+    }
+    Ok(text(match tool {
+        "get_capabilities" => match arguments["section"]
+            .as_str()
+            .filter(|name| !name.is_empty())
+        {
+            None => return Ok(vec![ContentBlock::text(manual::guide(B::HAS_FILES))]),
+            Some(manual::SERVER) => get(api, "/v1/capabilities").await?,
+            Some(name) => return Ok(vec![ContentBlock::text(manual::section(name)?)]),
+        },
+        "create_upload" => {
+            arguments["content_type"] = arguments["content_type"]
+                .as_str()
+                .unwrap_or("application/octet-stream")
+                .into();
+            pick(
+                &post(api, "/v1/uploads", &arguments).await?,
+                &[
+                    "source_url",
+                    "upload_url",
+                    "method",
+                    "headers",
+                    "expires_at",
+                ],
+            )
+        }
+        "get_asset_preview" => return previews::asset(api, &arguments).await,
+        "list_templates" => {
+            let page = get(
+                api,
+                &format!("/v1/projects?limit=50{}", cursor(&arguments["cursor"])),
+            )
+            .await?;
+            let projects =
+                items(&page).map(|project| pick(project, &["id", "name", "version", "variables"]));
+            json!({"projects": Value::from_iter(projects), "next_cursor": page["next_cursor"]})
+        }
+        "create_project" => pick(
+            &post(api, "/v1/projects", &arguments).await?,
+            &["id", "version", "ok", "violations"],
+        ),
+        "get_project" => pick(
+            &get(api, &full).await?,
+            &[
+                "id",
+                "name",
+                "version",
+                "ok",
+                "violations",
+                "direction",
+                "render_request",
+            ],
+        ),
+        "edit_project" => pick(
+            &post(api, &format!("{project}/ops"), &arguments).await?,
+            &["version", "ok", "changed_ids", "violations"],
+        ),
+        "preview_project" => return previews::project(api, &project, arguments).await,
+        "render_project" => {
+            let idempotency_key = take(&mut arguments, "idempotency_key")
+                .as_str()
+                .map(str::to_owned);
+            let path = if arguments["rows"].is_null() {
+                format!("{project}/renders")
+            } else {
+                arguments["project_id"] = project.rsplit('/').next().into();
+                "/v1/batches".to_owned()
+            };
+            pick(
+                &api.call(Call {
+                    idempotency_key,
+                    ..call(Method::POST, &path, Some(&arguments))
+                })
+                .await?,
+                &STATE,
+            )
+        }
+        "wait_for_render" => wait(api, &render, arguments["output_path"].as_str()).await?,
+        _ => pick(
+            &api.call(call(Method::DELETE, &render, None)).await?,
+            &STATE,
+        ),
+    }))
+}
+
+async fn wait(api: &impl Backend, path: &str, file: Option<&str>) -> anyhow::Result<Value> {
+    let state = get(api, &format!("{path}?wait={WAIT_SECONDS}")).await?;
+    let mut result = summary(api, &state, file).await?;
+    ensure!(state["status"] != "failed", ApiError(result));
+    if state["object"] != "batch" || state["finished_at"].is_null() {
+        return Ok(result);
+    }
+    let mut rows = Vec::new();
+    for status in ["failed", "completed"] {
+        let mut next = String::new();
+        loop {
+            let page = get(api, &format!("{path}/rows?limit=100&status={status}{next}")).await?;
+            for row in items(&page) {
+                let format = row["render"]["output"]["format"]
+                    .as_str()
+                    .unwrap_or_default();
+                let file = file.map(|directory| {
+                    format!(
+                        "{directory}/{:03}.{format}",
+                        row["row"].as_u64().unwrap_or(0)
+                    )
+                });
+                let mut result = summary(api, &row["render"], file.as_deref()).await?;
+                result["row"] = row["row"].clone();
+                rows.push(result);
+            }
+            next = cursor(&page["next_cursor"]);
+            if next.is_empty() || file.is_none() {
+                break;
+            }
+        }
+    }
+    rows.truncate(LISTED_ROWS);
+    result["first_results"] = rows.into();
+    Ok(result)
+}
+
+/// The state of a render or batch. Saves its output, if it has one.
+async fn summary(api: &impl Backend, state: &Value, file: Option<&str>) -> anyhow::Result<Value> {
+    let (mut result, output) = (pick(state, &STATE), &state["output"]);
+    if output.is_object() {
+        result["output"] = pick(
+            output,
+            &["url", "format", "duration", "width", "height", "size_bytes"],
+        );
+        if let Some(file) = file {
+            result["output"]["path"] = api.save(output, file).await?.into();
+            take(&mut result["output"], "url");
+        }
+    }
+    Ok(result)
+}
+
+fn call(method: Method, path: &str, body: Option<&Value>) -> Call {
+    Call {
+        method,
+        path: path.to_owned(),
+        body: body.map(Value::to_string).unwrap_or_default().into(),
+        idempotency_key: None,
+    }
+}
+
+async fn get(api: &impl Backend, path: &str) -> anyhow::Result<Value> {
+    api.call(call(Method::GET, path, None)).await
+}
+
+async fn post(api: &impl Backend, path: &str, body: &Value) -> anyhow::Result<Value> {
+    api.call(call(Method::POST, path, Some(body))).await
+}
+
+/// Retries for five seconds while an upload is being ingested.
+pub(crate) async fn post_when_ready(
+    api: &impl Backend,
+    path: &str,
+    body: &Value,
+) -> anyhow::Result<Value> {
+    let is_early = |ApiError(body): &ApiError| {
+        matches!(
+            body["error"]["code"].as_str(),
+            Some("invalid_state" | "conflict")
+        )
+    };
+    for _ in 0..10 {
+        match post(api, path, body).await {
+            Err(error) if error.downcast_ref().is_some_and(is_early) => {
+                tokio::time::sleep(Duration::from_millis(500)).await;
+            }
+            result => return result,
+        }
+    }
+    post(api, path, body).await
+}
+
+pub(crate) fn take(object: &mut Value, name: &str) -> Value {
+    object
+        .as_object_mut()
+        .and_then(|fields| fields.shift_remove(name))
+        .unwrap_or_default()
+}
+
+fn pick(object: &Value, names: &[&str]) -> Value {
+    names
+        .iter()
+        .filter(|name| !object[name].is_null())
+        .map(|name| (*name, object[name].clone()))
+        .collect()
+}
+
+fn items(page: &Value) -> impl Iterator<Item = &Value> {
+    page["data"].as_array().into_iter().flatten()
+}
+
+/// A string as one segment of a path, or as a query value.
+fn escaped(text: &Value) -> String {
+    const RESERVED: &percent_encoding::AsciiSet = &NON_ALPHANUMERIC.remove(b'_').remove(b'-');
+    utf8_percent_encode(text.as_str().unwrap_or_default(), RESERVED).to_string()
+}
+
+fn cursor(cursor: &Value) -> String {
+    Some(escaped(cursor))
+        .filter(|text| !text.is_empty())
+        .map_or_else(String::new, |text| format!("&cursor={text}"))
+}
