@@ -110,11 +110,16 @@ pictures: setup-test ## regenerate the contact sheets in docs/pictures
 golden-diff: setup-test ## render the previous version of changed goldens (NAMES="text_bold")
 	@.ci/golden-diff $(NAMES)
 
-bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=batch, cache or graphics; FIELDS=1: the cost of single fields)
+bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=batch, cache, graphics or play; FIELDS=1: the cost of single fields)
 	@.ci/setup bench
 	$(RELEASE)
+ifeq ($(ONLY),play)
+	@$(MAKE) --no-print-directory $(CONSOLE_TOOLS)
+	@BENCH=1 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) npm --prefix src/console test
+else
 	@python3 -B tests/bench/bench.py --binary "$(BIN)/framelane" \
 	--media "$(TARGET)/bench" --only "$(ONLY)" $(if $(PAIRS),--pairs $(PAIRS)) $(if $(FIELDS),--fields)
+endif
 
 chaos: setup-test ## inject faults into a loaded cluster (LINE=leader-killed RUNS=n SEED=s FORMER=binary)
 	$(RELEASE) --bin chaos

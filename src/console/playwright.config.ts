@@ -5,6 +5,7 @@ const lookup = "command -v chromium || command -v google-chrome || command -v ch
 
 export default defineConfig({
   testDir: "tests",
+  testMatch: process.env.BENCH ? "*.bench.ts" : "*.spec.ts",
   outputDir: "../../target/playwright",
   reporter: "list",
   workers: 1,

@@ -1,16 +1,8 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import type { Actor } from "../shared/api";
 import { usePoll } from "../shared/hooks";
 import { Loaded, Table } from "./layout";
-
-interface Actor {
-  name: string;
-  kind: string;
-  state: Record<string, string | number | string[]>;
-  restarts: number;
-  mailbox: number | null;
-  children: Actor[];
-}
 
 interface Row extends Actor {
   id: string;

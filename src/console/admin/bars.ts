@@ -1,10 +1,11 @@
 /** Lays a job's attempts out in time. */
-import type { Attempt, Task } from "./types";
+import type { Attempt, Task } from "../shared/api";
 
 export interface Bar extends Attempt {
   id: string;
   task: string;
-  tone: "done" | "cached" | "running" | "failed" | "lost" | "released";
+  /** The outcome, `cached` or `running`. */
+  tone: string;
   start: number;
   end: number;
 }

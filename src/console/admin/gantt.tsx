@@ -5,10 +5,10 @@ import { duration, percent, plural } from "../shared/format";
 import { usePoll } from "../shared/hooks";
 import { lanes, startedAttempts } from "./bars";
 import { Card, Legend, Table } from "./layout";
-import type { Job, List, RenderNode } from "./types";
+import type { Job, NodeList } from "../shared/api";
 
 export function Gantt({ job }: { job: Job }): JSX.Element {
-  const nodes = usePoll<List<RenderNode>>("admin/v1/nodes", () => true).data?.data;
+  const nodes = usePoll<NodeList>("admin/v1/nodes", () => true).data?.data;
   const [showsAll, setShowsAll] = useState(false);
   const bars = startedAttempts(job.tasks, Date.now());
   if (bars.length === 0)

@@ -1,22 +1,13 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { request, setApiKey } from "../shared/api";
+import { type Key, type KeyList, request, setApiKey } from "../shared/api";
 import { Alert, Badge, CopyButton } from "../shared/components";
 import { dateTime } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
 import { Card, Loaded, Table } from "./layout";
-import type { List } from "./types";
-
-interface Key {
-  id: string;
-  name: string;
-  workspace: string | null;
-  hint: string;
-  created_at: string;
-}
 
 export function Keys(): JSX.Element {
-  const keys = usePoll<List<Key>>("admin/v1/keys");
+  const keys = usePoll<KeyList>("admin/v1/keys");
   const action = useAction(keys.reload);
   const [created, setCreated] = useState("");
   const [scope, setScope] = useState("workspace");

@@ -1,7 +1,7 @@
 /** The building blocks of the console's pages. */
 import type { ComponentChildren, JSX } from "preact";
 import { Alert, Empty } from "../shared/components";
-import type { Resource } from "../shared/hooks";
+import { type Resource, usePoll } from "../shared/hooks";
 
 /** A resource's data once it has any, and its error. */
 export function Loaded<T>({
@@ -103,5 +103,98 @@ export function Legend({ tones }: { tones: string[] }): JSX.Element {
         </span>
       ))}
     </span>
+  );
+}
+
+export function Metadata({ of }: { of?: { metadata: Record<string, string> } | null }): JSX.Element {
+  const text = Object.entries(of?.metadata ?? {})
+    .map(([key, value]) => `${key}: ${value}`)
+    .join(", ");
+  return (
+    <div class="muted summary" title={text}>
+      {text}
+    </div>
+  );
+}
+
+export const PAGE_SIZE = 50;
+export const STATUSES = ["queued", "processing", "completed", "failed", "cancelled"];
+
+/** This page with one parameter changed. Any other than the cursor leads to the first page. */
+function linkWith(name: string, value: string): string {
+  const [route, query] = location.hash.split("?");
+  const next = new URLSearchParams(query);
+  next.delete("cursor");
+  next.delete(name);
+  if (value) next.set(name, value);
+  return `${route}?${next}`;
+}
+
+/** The properties of an input that edits a parameter. */
+export function filter(
+  query: URLSearchParams,
+  name: string,
+): { value: string; onInput: (event: { currentTarget: { value: string } }) => void } {
+  return {
+    value: query.get(name) ?? "",
+    onInput: (event) => {
+      // Synchronously, so that no keystroke is overwritten by the previous value.
+      history.replaceState(null, "", linkWith(name, event.currentTarget.value.trim()));
+      dispatchEvent(new Event("hashchange"));
+    },
+  };
+}
+
+export function StatusFilter({
+  query,
+  name = "status",
+  statuses,
+}: {
+  query: URLSearchParams;
+  name?: string;
+  statuses: string[];
+}): JSX.Element {
+  return (
+    <select aria-label="Status" {...filter(query, name)}>
+      <option value="">Any status</option>
+      {statuses.map((status) => (
+        <option value={status}>{status}</option>
+      ))}
+    </select>
+  );
+}
+
+export function Pages({ query, next }: { query: URLSearchParams; next?: string | null }): JSX.Element {
+  return (
+    <div class="row">
+      <span class="grow">{query.has("cursor") && <a href={linkWith("cursor", "")}>Newest</a>}</span>
+      {next && <a href={linkWith("cursor", next)}>Older</a>}
+    </div>
+  );
+}
+
+interface ListProps<T> extends Omit<TableProps<T>, "rows"> {
+  path: string;
+  query: URLSearchParams;
+  statuses: string[];
+}
+
+/** A paginated list with a status filter. */
+export function List<T extends { id: string }>({ path, query, statuses, ...table }: ListProps<T>): JSX.Element {
+  const page = usePoll<{ data: T[]; next_cursor?: string | null }>(`${path}?limit=${PAGE_SIZE}&${query}`);
+  return (
+    <>
+      <div class="row">
+        <StatusFilter query={query} statuses={statuses} />
+      </div>
+      <Loaded resource={page}>
+        {({ data, next_cursor }) => (
+          <>
+            <Table rows={data} {...table} />
+            <Pages query={query} next={next_cursor} />
+          </>
+        )}
+      </Loaded>
+    </>
   );
 }

@@ -6,6 +6,8 @@ import { Empty } from "../shared/components";
 import { usePoll } from "../shared/hooks";
 import { Brand, KeyGate, SessionButtons } from "../shared/session";
 import { Actors } from "./actors";
+import { Batches } from "./batches";
+import { Deliveries } from "./deliveries";
 import { Keys } from "./keys";
 import { Nodes } from "./nodes";
 import { Overview } from "./overview";
@@ -13,11 +15,13 @@ import { QuorumBanner, RaftGroup } from "./raft";
 import { RenderDetail } from "./render";
 import { Renders } from "./renders";
 import "./style.css";
-import type { Raft } from "./types";
+import type { Raft } from "../shared/api";
 
 const PAGES = [
   { path: "", title: "Overview", shortcut: "o", View: Overview },
   { path: "renders", title: "Renders", shortcut: "r", View: Renders },
+  { path: "batches", title: "Batches", shortcut: "b", View: Batches },
+  { path: "deliveries", title: "Webhooks", shortcut: "w", View: Deliveries },
   { path: "nodes", title: "Nodes", shortcut: "n", View: Nodes },
   { path: "actors", title: "Actors", shortcut: "a", View: Actors },
   { path: "raft", title: "Raft", shortcut: "f", View: RaftGroup },

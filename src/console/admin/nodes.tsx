@@ -4,15 +4,20 @@ import { Alert, Badge } from "../shared/components";
 import { bytes } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
 import { Loaded, Table } from "./layout";
-import type { NodeList, RenderNode } from "./types";
+import type { NodeList, Node } from "../shared/api";
 
-const ACTIONS = { ready: "Drain", suspect: "Drain", draining: "Undrain", quarantined: "Readmit", dead: "" };
+const ACTIONS: Record<string, string> = {
+  ready: "Drain",
+  suspect: "Drain",
+  draining: "Undrain",
+  quarantined: "Readmit",
+};
 
 export function Nodes(): JSX.Element {
   const nodes = usePoll<NodeList>("admin/v1/nodes");
   const action = useAction(nodes.reload);
-  function change({ id, state }: RenderNode): void {
-    action.run(() => request("POST", `admin/v1/nodes/${id}/${ACTIONS[state].toLowerCase()}`));
+  function change({ id, state }: Node): void {
+    action.run(() => request("POST", `admin/v1/nodes/${id}/${ACTIONS[state]?.toLowerCase()}`));
   }
   return (
     <>

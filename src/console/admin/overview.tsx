@@ -5,21 +5,7 @@ import { type Resource, usePoll } from "../shared/hooks";
 import { Card, Legend, Loaded, Stat, Table } from "./layout";
 import { QuorumStat } from "./raft";
 import { jobLink } from "./renders";
-import type { Job, List, NodeList, Raft, RenderNode } from "./types";
-
-interface Minute {
-  start: string;
-  completed: number;
-  failed: number;
-  frames: number;
-}
-
-interface Figures {
-  queued: number;
-  processing: number;
-  oldest_queued_seconds: number;
-  throughput: Minute[];
-}
+import type { JobList, Node, NodeList, Overview as Figures, Raft, ThroughputMinute as Minute } from "../shared/api";
 
 function sum<K extends string>(rows: Record<NoInfer<K>, number>[], key: K): number {
   return rows.reduce((total, row) => total + row[key], 0);
@@ -28,7 +14,7 @@ function sum<K extends string>(rows: Record<NoInfer<K>, number>[], key: K): numb
 export function Overview({ raft }: { raft: Resource<Raft> }): JSX.Element {
   const figures = usePoll<Figures>("admin/v1/overview");
   const nodes = usePoll<NodeList>("admin/v1/nodes");
-  const failures = usePoll<List<Job>>("admin/v1/jobs?state=failed&limit=5&tasks=false");
+  const failures = usePoll<JobList>("admin/v1/jobs?state=failed&limit=5&tasks=false");
   return (
     <>
       <Loaded resource={figures}>
@@ -78,7 +64,7 @@ export function Overview({ raft }: { raft: Resource<Raft> }): JSX.Element {
   );
 }
 
-function NodeStats({ nodes }: { nodes: RenderNode[] }): JSX.Element {
+function NodeStats({ nodes }: { nodes: Node[] }): JSX.Element {
   const count = (state: string): number => nodes.filter((node) => node.state === state).length;
   const others = ["suspect", "draining", "quarantined", "dead"]
     .filter(count)

@@ -3,7 +3,7 @@ import { Badge } from "../shared/components";
 import { plural } from "../shared/format";
 import type { Resource } from "../shared/hooks";
 import { Loaded, Stat, Table } from "./layout";
-import type { Member, Raft } from "./types";
+import type { RaftMember, Raft } from "../shared/api";
 
 /** Shown on every page while the cluster needs attention. */
 export function QuorumBanner({ raft: { data, error } }: { raft: Resource<Raft> }): JSX.Element | null {
@@ -40,7 +40,7 @@ export function QuorumStat({ raft }: { raft: Raft }): JSX.Element {
   );
 }
 
-function role(raft: Raft, member: Member): string {
+function role(raft: Raft, member: RaftMember): string {
   if (raft.learners.includes(member)) return "learner";
   return raft.has_quorum && member.id === raft.leader_id ? "leader" : "follower";
 }

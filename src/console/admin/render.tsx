@@ -1,12 +1,12 @@
 import type { JSX } from "preact";
-import { type Render, isActive, request } from "../shared/api";
+import { type Job, type Render, isActive, request } from "../shared/api";
 import { Alert, Badge, CopyButton, Empty, Player, Problems, Progress } from "../shared/components";
 import { dateTime, duration, plural } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
+import { OTHER_PAGE } from "../shared/session";
 import { Gantt } from "./gantt";
 import { Card, Loaded, Stat } from "./layout";
 import { elapsed, waitingReason } from "./renders";
-import type { Job } from "./types";
 
 const PRIORITIES = Array.from({ length: 21 }, (_, index) => 10 - index);
 
@@ -67,7 +67,7 @@ export function RenderDetail({ id }: { id: string }): JSX.Element {
               <Progress fraction={job.progress} />
             </Stat>
             <Stat
-              label="Duration"
+              label="Render time"
               note={`Queued for ${duration(job.timing.queued_ms ?? Date.now() - Date.parse(job.created_at))}`}
             >
               {elapsed(job)}
@@ -133,7 +133,23 @@ function Composition({ path }: { path: string }): JSX.Element {
   const composition = usePoll<object>(`${path}/composition`, () => true);
   const json = JSON.stringify(composition.data, null, 2);
   return (
-    <Card title="Composition" aside={json && <CopyButton text={json} />}>
+    <Card
+      title="Composition"
+      aside={
+        json && (
+          <>
+            <a
+              href={`${OTHER_PAGE}#${encodeURIComponent(JSON.stringify(composition.data))}`}
+              target="_blank"
+              rel="noopener"
+            >
+              Open in playground
+            </a>
+            <CopyButton text={json} />
+          </>
+        )
+      }
+    >
       <Loaded resource={composition}>{() => <pre tabIndex={0}>{json}</pre>}</Loaded>
     </Card>
   );

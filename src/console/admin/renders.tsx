@@ -1,12 +1,10 @@
 import type { JSX } from "preact";
-import { Badge, Progress } from "../shared/components";
-import { dateTime, duration } from "../shared/format";
+import { Badge, Progress, Thumbnail } from "../shared/components";
+import { dateTime, duration, plural } from "../shared/format";
 import { usePoll } from "../shared/hooks";
-import { Loaded, Table } from "./layout";
-import type { Job, List } from "./types";
+import { Loaded, Metadata, PAGE_SIZE, Pages, STATUSES, StatusFilter, Table, filter } from "./layout";
+import type { Job, JobList } from "../shared/api";
 
-const PAGE_SIZE = 50;
-const STATUSES = ["queued", "processing", "completed", "failed", "cancelled"];
 const WAITING: Record<string, string> = {
   upload_pending: "An upload or import is not ready",
   retry_delay: "A failed task is in backoff",
@@ -18,7 +16,7 @@ const WAITING: Record<string, string> = {
   no_slot: "All slots are busy",
 };
 
-export function waitingReason({ waiting_reason }: Job): string | null {
+export function waitingReason({ waiting_reason }: Job): string | null | undefined {
   return waiting_reason && (WAITING[waiting_reason] ?? waiting_reason);
 }
 
@@ -38,24 +36,7 @@ export function elapsed({ started_at, finished_at }: Job): string {
 }
 
 export function Renders({ query }: { query: URLSearchParams }): JSX.Element {
-  const jobs = usePoll<List<Job>>(`admin/v1/jobs?limit=${PAGE_SIZE}&tasks=false&${query}`);
-  function linkWith(name: string, value: string): string {
-    const next = new URLSearchParams(location.hash.split("?")[1]);
-    next.delete("cursor");
-    next.delete(name);
-    if (value) next.set(name, value);
-    return `#/renders?${next}`;
-  }
-  function filter(name: string): { value: string; onInput: (event: { currentTarget: { value: string } }) => void } {
-    return {
-      value: query.get(name) ?? "",
-      onInput: (event) => {
-        // Synchronously, so that no keystroke is overwritten by the previous value.
-        history.replaceState(null, "", linkWith(name, event.currentTarget.value.trim()));
-        dispatchEvent(new Event("hashchange"));
-      },
-    };
-  }
+  const jobs = usePoll<JobList>(`admin/v1/jobs?limit=${PAGE_SIZE}&tasks=false&renders=true&${query}`);
   return (
     <>
       <div class="row" role="search">
@@ -64,16 +45,16 @@ export function Renders({ query }: { query: URLSearchParams }): JSX.Element {
           type="search"
           aria-label="Search by ID"
           placeholder="Search by ID (press /)"
-          {...filter("search")}
+          {...filter(query, "search")}
         />
-        <input aria-label="Workspace" placeholder="Workspace" {...filter("workspace")} />
-        <select aria-label="Status" {...filter("state")}>
-          <option value="">Any status</option>
-          {STATUSES.map((status) => (
-            <option value={status}>{status}</option>
-          ))}
-        </select>
+        <input aria-label="Workspace" placeholder="Workspace" {...filter(query, "workspace")} />
+        <StatusFilter query={query} name="state" statuses={STATUSES} />
       </div>
+      {query.has("batch_id") && (
+        <p>
+          The rows of <code>{query.get("batch_id")}</code>
+        </p>
+      )}
       <Loaded resource={jobs}>
         {({ data, next_cursor }) => (
           <>
@@ -85,8 +66,25 @@ export function Renders({ query }: { query: URLSearchParams }): JSX.Element {
                   : "No renders yet. Submit one to /v1/renders, or try the playground at /play."
               }
               columns={{
-                Render: jobLink,
-                Status: (job) => <Badge state={job.status} />,
+                Render: (job) => (
+                  <div class="row unbroken">
+                    <Thumbnail output={job.render?.output} />
+                    <div>
+                      {jobLink(job)}
+                      <Metadata of={job.render} />
+                    </div>
+                  </div>
+                ),
+                Status: ({ status, render }) => (
+                  <>
+                    <Badge state={status} />{" "}
+                    {!!render?.warnings.length && (
+                      <span class="badge warn" title={render.warnings.map(({ message }) => message).join("\n")}>
+                        {plural(render.warnings.length, "warning")}
+                      </span>
+                    )}
+                  </>
+                ),
                 Details: (job) =>
                   job.status === "processing" ? (
                     <Progress fraction={job.progress} />
@@ -95,13 +93,11 @@ export function Renders({ query }: { query: URLSearchParams }): JSX.Element {
                   ),
                 Workspace: (job) => job.workspace,
                 Created: (job) => dateTime(job.created_at),
-                Duration: elapsed,
+                Duration: ({ render }) => (render?.output ? duration(render.output.duration * 1000) : "–"),
+                "Render time": elapsed,
               }}
             />
-            <div class="row">
-              <span class="grow">{query.has("cursor") && <a href={linkWith("cursor", "")}>Newest</a>}</span>
-              {next_cursor && <a href={linkWith("cursor", next_cursor)}>Older</a>}
-            </div>
+            <Pages query={query} next={next_cursor} />
           </>
         )}
       </Loaded>

@@ -1,29 +1,59 @@
 /** The parts of a composition that the playground reads. They are trusted only after the server has validated them. */
-export interface Composition {
-  duration?: number | { until: string; offset?: number | null } | null;
+import type { JSONPath } from "jsonc-parser";
+
+export type Values = Record<string, unknown>;
+
+export interface Composition extends Values {
   output_format?: string | null;
   elements?: Element[] | null;
+  groups?: { member_ids?: unknown[]; layout?: unknown }[] | null;
+  variables?: Record<string, Variable> | null;
+  values?: Values | null;
 }
 
-export interface Element {
+export interface Element extends Values {
   type: string;
   id?: string | null;
   name?: string | null;
   text?: string | null;
-  source_url?: string;
-  visible?: boolean | null;
-  time?: number | { after?: string | null; with?: string | null; offset?: number | null } | null;
-  duration?: number | "end" | { of?: string; until?: string; factor?: number | null; offset?: number | null } | null;
+  keyframes?: Values | null;
   elements?: Element[] | null;
-  audio_source?: string;
-  in_point?: number | null;
-  out_point?: number | null;
-  speed?: number | null;
 }
 
-/** The elements with those of their scenes. */
-export function flattened(elements?: Element[] | null): Element[] {
-  return (elements ?? []).flatMap((element) => [element, ...flattened(element.elements)]);
+export interface Variable {
+  type: string;
+  description?: string;
+  default?: unknown;
+  example?: unknown;
+  options?: string[];
+  fields?: Record<string, Variable>;
+}
+
+/** The elements with those of their scenes, by path such as `elements[0].elements[1]`. */
+export function elementsOf(container: Composition | Element | undefined, prefix = ""): Map<string, Element> {
+  const elements = Array.isArray(container?.elements) ? container.elements : [];
+  return new Map(
+    elements.flatMap((element, index) => {
+      const path = `${prefix}elements[${index}]`;
+      return element ? [[path, element] as const, ...elementsOf(element, `${path}.`)] : [];
+    }),
+  );
+}
+
+export function steps(path: string): JSONPath {
+  return [...path.matchAll(/\[(\d+)\]|\["((?:[^"\\]|\\.)*)"\]|[^.[]+/g)].map(([step, index, quoted]) =>
+    index ? Number(index) : (quoted?.replace(/\\(.)/g, "$1") ?? step),
+  );
+}
+
+/** JSON on one line, with spaces. */
+export function inline(value: unknown): string {
+  return JSON.stringify(value, null, 1).replace(/(,?)\n */g, (_, comma) => (comma ? ", " : ""));
+}
+
+/** The request for `text`, with the values of the variables form. */
+export function withValues(text: string, values?: Values): string {
+  return values ? JSON.stringify({ ...(JSON.parse(text) as Composition), values }) : text;
 }
 
 export function asCurl(text: string, needsKey: boolean): string {

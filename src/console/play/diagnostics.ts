@@ -2,11 +2,9 @@
 import type { Diagnostic } from "@codemirror/lint";
 import { type ParseError, findNodeAtLocation, parseTree, printParseErrorCode } from "jsonc-parser";
 import type { Problem } from "../shared/api";
+import { steps } from "./composition";
 
-export interface Violation extends Problem {
-  severity: "error" | "warning";
-  suggestion?: string | null;
-}
+export type Violation = Problem & { severity: string; suggestion?: string | null };
 
 export function syntaxError(text: string): Diagnostic | undefined {
   const errors: ParseError[] = [];
@@ -21,18 +19,21 @@ export function syntaxError(text: string): Diagnostic | undefined {
 export function locate(text: string, violations: Violation[]): Diagnostic[] {
   const root = parseTree(text);
   if (!root) return [];
-  return violations.map(({ path = "", severity, message, suggestion }) => {
+  return violations.map(({ path, severity, message, suggestion }) => {
     let node = root;
-    for (const [step, index, quoted] of path.matchAll(/\[(\d+)\]|\["((?:[^"\\]|\\.)*)"\]|[^.[]+/g)) {
-      const child = findNodeAtLocation(node, [index ? Number(index) : (quoted?.replace(/\\(.)/g, "$1") ?? step)]);
+    // A value of the form is marked at its declaration.
+    const location = steps(path ?? "");
+    if (location[0] === "values") location[0] = "variables";
+    for (const step of location) {
+      const child = findNodeAtLocation(node, [step]);
       if (!child) break;
       node = child;
     }
     return {
       from: node.parent?.type === "property" ? node.parent.offset : node.offset,
       to: node.offset + (node.children ? 1 : node.length),
-      severity,
-      source: path,
+      severity: severity === "error" ? "error" : "warning",
+      source: path ?? "",
       message: suggestion && !message.includes(suggestion) ? `${message}; did you mean ${suggestion}?` : message,
     };
   });

@@ -18,7 +18,7 @@ export function createEditor(
   doc: string,
   schema: Schema,
   fonts: string[],
-  onChange: (text: string) => void,
+  onChange: (text: string, cursor: number) => void,
 ): EditorView {
   return new EditorView({
     doc,
@@ -31,7 +31,10 @@ export function createEditor(
       EditorView.lineWrapping,
       EditorView.cspNonce.of(document.querySelector<HTMLElement>("link[nonce]")?.nonce ?? ""),
       EditorView.contentAttributes.of({ "aria-label": "Composition", tabindex: "0" }),
-      EditorView.updateListener.of((update) => update.docChanged && onChange(update.state.sliceDoc())),
+      EditorView.updateListener.of(
+        ({ docChanged, selectionSet, state }) =>
+          (docChanged || selectionSet) && onChange(state.sliceDoc(), state.selection.main.from),
+      ),
     ],
   });
 }

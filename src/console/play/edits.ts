@@ -1,21 +1,32 @@
-/** Changes to the composition's text that keep its formatting and the undo history. */
+/** Changes to the composition's text that keep its formatting. Each is one step of the undo history. */
+import { isolateHistory } from "@codemirror/commands";
+import type { ChangeSpec } from "@codemirror/state";
 import { EditorView } from "@codemirror/view";
-import { type JSONPath, type Node, findNodeAtLocation, getLocation, modify, parseTree } from "jsonc-parser";
-import type { Composition, Element } from "./composition";
-import type { Timing } from "./timing";
-
-export type Family = "effects" | "motions" | "transitions";
+import { type JSONPath, type Node, findNodeAtLocation, parseTree } from "jsonc-parser";
+import { type Composition, type Element, type Values, elementsOf, inline, steps } from "./composition";
 
 export function nodeAt(text: string, path: JSONPath): Node | undefined {
   const root = parseTree(text);
   return root && findNodeAtLocation(root, path);
 }
 
-export function reveal(view: EditorView, path: JSONPath): void {
-  const node = nodeAt(view.state.sliceDoc(), path);
+/** The path of the innermost element at an offset, or "". */
+export function elementAt(text: string, offset: number): string {
+  const path = [];
+  for (let node = parseTree(text); node;) {
+    const elements: Node[] = findNodeAtLocation(node, ["elements"])?.children ?? [];
+    const index = elements.findIndex((element) => element.offset <= offset && offset < element.offset + element.length);
+    node = elements[index];
+    if (node) path.push(`elements[${index}]`);
+  }
+  return path.join(".");
+}
+
+export function select(view: EditorView, path: string): void {
+  const node = nodeAt(view.state.sliceDoc(), steps(path));
   if (node)
     view.dispatch({
-      selection: { anchor: node.offset + 1 },
+      selection: { anchor: node.offset + node.length, head: node.offset },
       effects: EditorView.scrollIntoView(node.offset, { y: "center" }),
     });
 }
@@ -28,40 +39,67 @@ export function read(view: EditorView): Composition {
   }
 }
 
-/** Index -1 appends to an array. */
-export function set(view: EditorView, path: JSONPath, value: unknown): void {
+/** A new field or item follows the last one, with the same separator. `modify` of jsonc-parser reformats whole lines. */
+function change(text: string, path: JSONPath, value: unknown): ChangeSpec {
+  const node = nodeAt(text, path);
+  if (node) return { from: node.offset, to: node.offset + node.length, insert: inline(value) };
+  const [key = "", above] = [path.at(-1), path.slice(0, -1)];
+  const last = nodeAt(text, above)?.children?.at(-1);
+  if (!last) return change(text, above, typeof key === "number" ? [value] : { [key]: value });
+  const gap = text.slice(text.slice(0, last.offset).trimEnd().length, last.offset) || " ";
+  return {
+    from: last.offset + last.length,
+    insert: `,${gap}${typeof key === "number" ? "" : `"${key}": `}${inline(value)}`,
+  };
+}
+
+/** Sets fields of the object at `path`, or items of an array by index. */
+export function set(view: EditorView, path: string, fields: Values): void {
   read(view);
-  const edits = modify(view.state.sliceDoc(), path, value, { formattingOptions: { insertSpaces: true, tabSize: 2 } });
+  const text = view.state.sliceDoc();
+  const changes = Object.entries(fields).map(([key, value]) =>
+    change(text, [...steps(path), /^\d/.test(key) ? Number(key) : key], value),
+  );
+  view.dispatch({ changes, annotations: isolateHistory.of("full") });
+  if (path) select(view, path);
+}
+
+/** Appends an element, and returns its path. */
+export function append(view: EditorView, element: object): string {
+  const index = read(view).elements?.length ?? 0;
+  set(view, "elements", { [index]: element });
+  select(view, `elements[${index}]`);
+  return `elements[${index}]`;
+}
+
+export function replaceAll(view: EditorView, insert: string): void {
   view.dispatch({
-    changes: edits.map(({ offset, length, content }) => ({ from: offset, to: offset + length, insert: content })),
+    changes: { from: 0, to: view.state.doc.length, insert },
+    selection: { anchor: 0 },
+    scrollIntoView: true,
+    annotations: isolateHistory.of("full"),
   });
-  reveal(view, path);
 }
 
-/** The element at the cursor if it has one of `types`, otherwise the first that has. */
-export function target(view: EditorView, types: string[]): [number, Element] {
-  const [root, selected] = getLocation(view.state.sliceDoc(), view.state.selection.main.head).path;
-  const suitable = [...(read(view).elements ?? []).entries()].filter(([, element]) => types.includes(element.type));
-  const found = suitable.find(([index]) => root === "elements" && index === selected) ?? suitable[0];
-  if (!found) throw new Error(`This needs an element of type ${types.join(" or ")}. Add one, or drop a file.`);
-  return found;
+/** The path of the selected element if it has one of `types`, otherwise of the first that has. */
+export function target(view: EditorView, types: string[]): string | undefined {
+  const selected = elementAt(view.state.sliceDoc(), view.state.selection.main.from);
+  const suitable = [...elementsOf(read(view))].filter(([, element]) => types.includes(element.type));
+  return (suitable.find(([path]) => path === selected) ?? suitable[0])?.[0];
 }
 
-/** Replaces the type of the first effect, motion or transition, or adds one. Returns a time at which it shows. */
-export function pick(view: EditorView, family: Family, type: string, timing: Timing): number {
-  function setFirst(list: JSONPath, defaults: object = {}): void {
-    if (nodeAt(view.state.sliceDoc(), [...list, 0])) set(view, [...list, 0, "type"], type);
-    else set(view, list, [{ type, ...defaults }]);
-  }
-  if (family === "transitions") {
-    setFirst(["transitions"], { duration: 0.8 });
-    return timing.elements.map((element) => timing.start(element)).find(Boolean) ?? 0;
-  }
-  const isEffect = family === "effects";
-  const [index] = target(view, isEffect ? ["video", "image"] : ["video", "image", "text", "shape"]);
-  setFirst(["elements", index, isEffect ? "effects" : "motion"]);
-  const element = timing.elements[index];
-  if (!element) return 0;
-  const start = timing.start(element);
-  return Math.min(start + (isEffect ? 1 : 0.5), (start + (timing.end(element) ?? Infinity)) / 2);
+/** Whether a field is absent or a plain quantity: not relative, keyframed or a placeholder. */
+export function isDraggable(element: Element | undefined, field: string): boolean {
+  const value = element?.[field];
+  if (!element || element.keyframes?.[field]) return false;
+  // A scene without a time follows the previous one.
+  if (value === undefined || value === null) return field !== "time" || element.type !== "scene";
+  return typeof value === "number" || (typeof value === "string" && /^[-+\d. ]+(px|%)?$/.test(value));
+}
+
+/** A position in the unit of its previous value. */
+export function inUnitOf(previous: unknown, pixels: number, container: number): number | string {
+  if (typeof previous === "number") return Math.round(pixels);
+  if (typeof previous === "string" && !previous.endsWith("%")) return `${Math.round(pixels)}px`;
+  return `${Number(((100 * pixels) / container).toFixed(1))}%`;
 }

@@ -1,26 +1,30 @@
 /** The playground: an editor, a preview and a timeline. */
+import { redo, undo } from "@codemirror/commands";
 import { type JSX, render } from "preact";
-import { useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { type Render, apiKey, request } from "../shared/api";
 import "../shared/base.css";
-import { Alert, CopyButton, Empty, Progress } from "../shared/components";
+import { Alert, CopyButton, Progress } from "../shared/components";
 import { useAction, usePoll } from "../shared/hooks";
-import { Brand, KeyGate, SessionButtons } from "../shared/session";
+import { Brand, KeyGate, OTHER_PAGE, SessionButtons } from "../shared/session";
+import { BatchDialog } from "./batch";
 import type { Schema } from "./completion";
-import { asCurl } from "./composition";
+import { type Values, asCurl, withValues } from "./composition";
 import { Editor, createEditor } from "./editor";
-import { type Family, pick, reveal } from "./edits";
+import { elementAt, read, replaceAll } from "./edits";
 import example from "./example.json";
-import { useLengths, usePreview } from "./preview";
+import { Monitor } from "./monitor";
+import { type Family, Picker, catalogue, loadExample, pick, useExamples } from "./pickers";
+import { usePreview } from "./preview";
+import { type Opened, Projects } from "./projects";
 import { Result } from "./result";
 import "./style.css";
-import { Timeline } from "./timeline";
-import { Timing } from "./timing";
 import { addFile } from "./upload";
+import { Fields, valuesOf, variablesOf } from "./variables";
 
 type Capabilities = Record<Family, { supported: string[] }> & { fonts: string[] };
 
-const EXAMPLE = JSON.stringify(example, null, 2);
+const STARTER = JSON.stringify(example, null, 2);
 const FAMILIES = [
   ["effects", "Effect"],
   ["motions", "Motion"],
@@ -28,34 +32,53 @@ const FAMILIES = [
 ] as const;
 
 function Playground({ schema, capabilities }: { schema: Schema; capabilities: Capabilities }): JSX.Element {
-  const [text, setText] = useState(sessionStorage.getItem("draft") ?? EXAMPLE);
+  const [{ text, cursor }, setEditor] = useState({ text: sessionStorage.getItem("draft") ?? STARTER, cursor: 0 });
   const [view] = useState(() =>
-    createEditor(text, schema, capabilities.fonts, (draft) => {
-      setText(draft);
-      sessionStorage.setItem("draft", draft);
+    createEditor(text, schema, capabilities.fonts, (text, cursor) => {
+      setEditor({ text, cursor });
+      sessionStorage.setItem("draft", text);
     }),
   );
   const [time, setTime] = useState(1.5);
-  const [renderId, setRenderId] = useState("");
+  const [entered, setEntered] = useState<Values>({});
+  const [project, setProject] = useState<Opened>();
+  const [dialog, setDialog] = useState<JSX.Element | "projects">();
   const [uploading, setUploading] = useState<{ name: string; fraction: number }>();
   const fileInput = useRef<HTMLInputElement>(null);
   const action = useAction();
-  const { checked, diagnostics, composition, url, error } = usePreview(text, time);
-  const lengths = useLengths(composition);
-  const timing = new Timing(composition ?? {}, lengths);
-  const hasErrors = diagnostics.some(({ severity }) => severity === "error");
+  const examples = useExamples();
+  const template = useMemo(() => variablesOf(text), [text]);
+  const values = useMemo(() => template && valuesOf(template, entered), [template, entered]);
+  const preview = usePreview(text, values, time);
+  const layout = preview.frame?.layout;
+  const close = (): void => setDialog(undefined);
+  const onProgress = (name: string, fraction: number): void => setUploading({ name, fraction });
 
+  /** Runs what may upload files. */
+  function run(work: () => Promise<void>): void {
+    close();
+    action.run(() => work().finally(() => setUploading(undefined)));
+  }
+  function open(text: string): void {
+    replaceAll(view, text);
+    setEntered({});
+    setProject(undefined);
+  }
   function submit(): void {
-    if (!action.isBusy && !renderId)
-      action.run(async () => setRenderId((await request<Render>("POST", "v1/renders", text)).id));
+    if (action.isBusy || dialog) return;
+    action.run(async () => {
+      const { id } = await request<Render>("POST", "v1/renders", withValues(text, values));
+      setDialog(<Result id={id} onClose={close} />);
+    });
   }
   function addFiles(files: File[]): void {
-    action.run(async () => {
-      let end = timing.total();
+    run(async () => {
+      let end = layout?.duration ?? 0;
       for (const file of files) {
-        end = await addFile(view, file, end, (fraction) => setUploading({ name: file.name, fraction })).finally(() =>
-          setUploading(undefined),
-        );
+        if (!/\.[ct]sv$/i.test(file.name)) end = await addFile(view, file, end, onProgress);
+        else if (read(view).variables)
+          setDialog(<BatchDialog text={view.state.sliceDoc()} rows={file} onClose={close} />);
+        else throw new Error("A batch needs a template: add variables, or open the example Year in review.");
       }
     });
   }
@@ -64,24 +87,61 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
     event.preventDefault();
     addFiles([...event.dataTransfer.files]);
   }
-  function onKeyDown(event: KeyboardEvent): void {
-    if (event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
-    event.preventDefault();
-    submit();
-  }
+  useLayoutEffect(() => {
+    function onKeyDown(event: KeyboardEvent): void {
+      const isTyping = (event.target as HTMLElement).closest(".cm-editor, dialog, input:not([type=range])");
+      if (!event.ctrlKey && !event.metaKey) return;
+      if (event.key === "Enter") submit();
+      else if (event.key.toLowerCase() === "z" && !isTyping) (event.shiftKey ? redo : undo)(view);
+      else return;
+      event.preventDefault();
+    }
+    addEventListener("keydown", onKeyDown, true);
+    return () => removeEventListener("keydown", onKeyDown, true);
+  });
+  // The console's "Open in playground".
+  useEffect(() => {
+    const linked = location.hash.slice(1);
+    history.replaceState(null, "", location.pathname);
+    if (linked) action.run(() => open(JSON.stringify(JSON.parse(decodeURIComponent(linked)), null, 2)));
+  }, []);
 
+  function showExamples(): void {
+    const load = (name: string): void => run(async () => open(name ? await loadExample(name, onProgress) : STARTER));
+    setDialog(
+      <Picker title="Examples" choices={[...examples, { name: "", title: "Starter" }]} onPick={load} onClose={close} />,
+    );
+  }
+  function showCatalogue(family: Family, title: string): void {
+    const apply = (name: string): void => run(async () => setTime(await pick(view, family, name, layout, onProgress)));
+    setDialog(
+      <Picker
+        title={title}
+        choices={catalogue(family, capabilities[family].supported)}
+        onPick={apply}
+        onClose={close}
+      />,
+    );
+  }
   return (
-    <div
-      class="playground"
-      onDragOver={(event) => event.preventDefault()}
-      onDropCapture={onDrop}
-      onKeyDownCapture={onKeyDown}
-    >
+    <div class="playground" onDragOver={(event) => event.preventDefault()} onDropCapture={onDrop}>
       <header class="row">
         <Brand />
-        <h1 class="grow muted">Playground</h1>
-        <SessionButtons />
-        <CopyButton label="Copy as curl" text={asCurl(text, apiKey() !== "")} />
+        <h1 class="grow muted clipped">
+          {project ? `${project.name ?? project.id}, version ${project.version}` : "Playground"}
+        </h1>
+        <nav class="row">
+          <a href="docs" target="_blank">
+            Docs
+          </a>
+          {OTHER_PAGE && (
+            <a href={OTHER_PAGE} target="_blank">
+              Console
+            </a>
+          )}
+          <SessionButtons />
+          <CopyButton label="Copy as curl" text={asCurl(withValues(text, values), apiKey() !== "")} />
+        </nav>
         <button class="primary" title="Ctrl-Enter" disabled={action.isBusy} onClick={submit}>
           Render
         </button>
@@ -89,7 +149,16 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
       <main>
         <section class="source">
           <div class="row toolbar">
-            <button onClick={() => fileInput.current?.click()}>Add file…</button>
+            <button disabled={!examples.length} onClick={showExamples}>
+              Examples
+            </button>
+            <button onClick={() => setDialog("projects")}>Projects</button>
+            <button
+              title="Media, a font, a LUT, captions, or CSV for a batch"
+              onClick={() => fileInput.current?.click()}
+            >
+              Add file…
+            </button>
             <input
               ref={fileInput}
               type="file"
@@ -100,61 +169,47 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
                 currentTarget.value = "";
               }}
             />
-            {FAMILIES.map(([family, label]) => (
-              <select
-                aria-label={label}
-                onChange={({ currentTarget }) =>
-                  action.run(() => setTime(pick(view, family, currentTarget.value, timing)))
-                }
-                onBlur={({ currentTarget }) => (currentTarget.value = "")}
-              >
-                <option value="" hidden>
-                  {label}
-                </option>
-                {[...capabilities[family].supported].sort().map((name) => (
-                  <option>{name}</option>
-                ))}
-              </select>
+            {FAMILIES.map(([family, title]) => (
+              <button onClick={() => showCatalogue(family, title)}>{title}</button>
             ))}
-            <button
-              class="quiet"
-              onClick={() => view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: EXAMPLE } })}
-            >
-              Reset
+            <button class="quiet" title="Ctrl-Z" onClick={() => undo(view)}>
+              Undo
             </button>
           </div>
-          <Editor view={view} checked={checked} diagnostics={diagnostics} />
+          {values && (
+            <details open>
+              <summary>
+                Variables <span class="muted">Drop a CSV file to render each row.</span>
+              </summary>
+              <Fields
+                variables={template?.variables ?? {}}
+                values={values}
+                onChange={(name, value) => setEntered((entered) => ({ ...entered, [name]: value }))}
+              />
+            </details>
+          )}
+          <Editor view={view} checked={preview.checked} diagnostics={preview.diagnostics} />
         </section>
         <div class="stack stage">
-          <Alert error={action.error ?? error} />
+          <Alert error={action.error ?? preview.error} />
           {uploading && (
             <div class="notice row" role="status">
               <span class="grow">Uploading {uploading.name}</span>
               <Progress fraction={uploading.fraction} />
             </div>
           )}
-          <div class="frame" data-stale={hasErrors}>
-            {url ? (
-              <img src={url} alt="Preview" />
-            ) : (
-              <Empty>
-                {hasErrors
-                  ? "Fix the errors to see a preview."
-                  : composition
-                    ? "Audio output has no preview."
-                    : "Drawing…"}
-              </Empty>
-            )}
-          </div>
-          <Timeline
-            timing={timing}
+          <Monitor
+            view={view}
+            preview={preview}
+            text={text}
+            values={values}
+            selected={elementAt(text, cursor)}
             time={time}
             onSeek={setTime}
-            onSelect={(index) => reveal(view, ["elements", index])}
           />
         </div>
       </main>
-      {renderId && <Result id={renderId} onClose={() => setRenderId("")} />}
+      {dialog === "projects" ? <Projects view={view} project={project} onOpen={setProject} onClose={close} /> : dialog}
     </div>
   );
 }

@@ -1,39 +1,37 @@
 /** Validation and previews that follow the editor and the playhead. */
 import type { Diagnostic } from "@codemirror/lint";
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { type ApiError, type Problem, asApiError, request } from "../shared/api";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { type ApiError, type DryRun, type FrameLayout, type PreviewImage, asApiError, request } from "../shared/api";
 import { sleep } from "../shared/hooks";
-import { type Composition, flattened } from "./composition";
-import type { Lengths } from "./timing";
+import type { Composition, Values } from "./composition";
 import { type Violation, locate, syntaxError } from "./diagnostics";
 
 const TYPING_PAUSE_MS = 200;
 const RETRY_MS = 3000;
+const NONE: Diagnostic[] = [];
 
 interface Validation {
   text: string;
+  values?: Values;
   diagnostics: Diagnostic[];
+  /** Only if it is valid: the composition as written, and what it expands to. */
   composition?: Composition;
+  expanded?: Composition;
 }
 
-interface Drawn {
-  image: string;
-  content_type: string;
-  warnings: Problem[];
-}
-
-interface Frame {
-  validation: Validation;
+/** A valid composition at one time. */
+export interface Frame extends Validation {
   url?: string;
-  violations: Violation[];
+  layout?: FrameLayout;
 }
 
 export interface Preview {
   checked?: string;
   diagnostics: Diagnostic[];
-  /** The last valid composition, and its last image. */
-  composition?: Composition;
-  url?: string;
+  /** The last one that was drawn. */
+  frame?: Frame;
+  /** What the text and values expand to, once they are known to be valid. */
+  expanded?: Composition;
   error?: ApiError;
 }
 
@@ -70,70 +68,68 @@ function useLatest<T>(
   return state;
 }
 
-async function validate(text: string): Promise<Validation> {
+async function validate(text: string, values?: Values): Promise<Validation> {
   const syntax = syntaxError(text);
-  if (syntax) return { text, diagnostics: [syntax] };
+  if (syntax) return { text, values, diagnostics: [syntax] };
   const composition = JSON.parse(text) as Composition;
-  const { valid, violations } = await request<{ valid: boolean; violations: Violation[] }>("POST", "v1/preview", {
+  const { valid, violations, expanded } = await request<DryRun>("POST", "v1/preview", {
     ...composition,
+    ...(values && { values }),
     dry_run: true,
   });
-  return { text, diagnostics: locate(text, violations), composition: valid ? composition : undefined };
+  return {
+    text,
+    values,
+    diagnostics: locate(text, violations),
+    ...(valid && { composition, expanded: expanded ?? composition }),
+  };
+}
+
+/** An audio format has no frames, but its timeline is that of a video. */
+export function asVideo(composition: Composition): Composition {
+  const isAudio = ["mp3", "m4a", "wav"].includes(composition.output_format ?? "");
+  return isAudio ? { ...composition, output_format: null, encoding: null } : composition;
 }
 
 async function draw(validation: Validation | undefined, at: number): Promise<Frame | undefined> {
   if (!validation?.composition) return undefined;
-  if (["mp3", "m4a", "wav"].includes(validation.composition.output_format ?? "")) return { validation, violations: [] };
+  const { text, values, composition } = validation;
   try {
-    const drawn = await request<Drawn>("POST", "v1/preview", { ...validation.composition, at });
-    const violations = drawn.warnings.map((warning): Violation => ({ ...warning, severity: "warning" }));
+    const drawn = await request<PreviewImage>("POST", "v1/preview", {
+      ...asVideo(composition),
+      ...(values && { values }),
+      at,
+      layout: true,
+    });
+    const warnings = drawn.warnings.map((warning): Violation => ({ ...warning, severity: "warning" }));
     const bytes = Uint8Array.from(atob(drawn.image), (character) => character.charCodeAt(0));
-    return { validation, violations, url: URL.createObjectURL(new Blob([bytes], { type: drawn.content_type })) };
+    const url = URL.createObjectURL(new Blob([bytes], { type: drawn.content_type }));
+    return { ...validation, diagnostics: locate(text, warnings), url, layout: drawn.layout ?? undefined };
   } catch (error) {
     const { status, details } = asApiError(error);
-    if (status !== 422) throw error;
-    return { validation, violations: details.map((detail) => ({ ...detail, severity: "error" })) };
+    if (status !== 422 && status !== 404) throw error;
+    return {
+      ...validation,
+      diagnostics: locate(
+        text,
+        details.map((detail) => ({ ...detail, severity: "error" })),
+      ),
+    };
   }
 }
 
-export function usePreview(text: string, time: number): Preview {
-  const { value: validation, error } = useLatest(() => validate(text), [text], TYPING_PAUSE_MS);
+export function usePreview(text: string, values: Values | undefined, time: number): Preview {
+  const { value: validation, error } = useLatest(() => validate(text, values), [text, values], TYPING_PAUSE_MS);
   const { value: frame, error: frameError } = useLatest(() => draw(validation, time), [validation, time], 0);
   useEffect(() => () => URL.revokeObjectURL(frame?.url ?? ""), [frame]);
-  const diagnostics = useMemo(() => {
-    if (!validation) return [];
-    const drawn = frame?.validation === validation ? locate(validation.text, frame.violations) : [];
-    const isNew = (found: Diagnostic): boolean =>
-      validation.diagnostics.every((known) => known.source !== found.source || known.message !== found.message);
-    return [...validation.diagnostics, ...drawn.filter(isNew)];
-  }, [validation, frame]);
+  // A frame's warnings include those of validation.
+  const latest = frame && frame.composition === validation?.composition ? frame : validation;
+  const isCurrent = validation?.text === text && validation.values === values;
   return {
-    checked: validation?.text,
-    diagnostics,
-    composition: frame?.validation.composition,
-    url: frame?.url,
+    checked: latest?.text,
+    diagnostics: latest?.diagnostics ?? NONE,
+    frame,
+    expanded: isCurrent ? validation.expanded : undefined,
     error: error ?? frameError,
   };
-}
-
-/** Probes the clips whose duration the composition does not state. The preview reports sources that fail. */
-export function useLengths(composition?: Composition): Lengths {
-  const [lengths, setLengths] = useState<Lengths>({});
-  useLatest(
-    async () => {
-      const clips = flattened(composition?.elements).filter(
-        (clip) => ["video", "audio"].includes(clip.type) && !clip.duration && !clip.out_point,
-      );
-      for (const source_url of new Set(clips.map((clip) => clip.source_url))) {
-        if (!source_url || source_url in lengths) continue;
-        const { report } = await request<{ report: { duration: number | null } | null }>("POST", "v1/probe", {
-          source_url,
-        });
-        setLengths((known) => ({ ...known, [source_url]: report?.duration ?? undefined }));
-      }
-    },
-    [composition],
-    TYPING_PAUSE_MS,
-  );
-  return lengths;
 }

@@ -1,7 +1,6 @@
 import type { JSX } from "preact";
-import { useLayoutEffect, useRef } from "preact/hooks";
 import { type Render, isActive, request } from "../shared/api";
-import { Alert, Badge, Player, Problems, Progress } from "../shared/components";
+import { Alert, Badge, Dialog, Player, Problems, Progress } from "../shared/components";
 import { duration } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
 
@@ -10,40 +9,35 @@ export function Result({ id, onClose }: { id: string; onClose: () => void }): JS
   const path = `v1/renders/${id}`;
   const { data: render, error, reload } = usePoll<Render>(path, (render) => !isActive(render.status), 700);
   const cancel = useAction(reload);
-  const dialog = useRef<HTMLDialogElement>(null);
-  useLayoutEffect(() => dialog.current?.showModal(), []);
+  const actions = (
+    <>
+      <code>{id}</code>
+      <span role="status">{render && <Badge state={render.status} />}</span>
+      {isActive(render?.status) && (
+        <button class="danger" onClick={() => cancel.run(() => request("DELETE", path))}>
+          Cancel render
+        </button>
+      )}
+    </>
+  );
   return (
-    <dialog ref={dialog} class="card" aria-label="Render" onClose={onClose}>
-      <div class="stack">
-        <div class="row">
-          <code>{id}</code>
-          <span class="grow" role="status">
-            {render && <Badge state={render.status} />}
+    <Dialog title="Render" actions={actions} onClose={onClose}>
+      <Alert error={error ?? cancel.error ?? render?.error} />
+      {render && isActive(render.status) && (
+        <div>
+          <Progress fraction={render.progress} />
+          <span class="muted">
+            {render.frames.done} of {render.frames.total ?? "…"} frames
+            {typeof render.eta_seconds === "number" && `, ${duration(render.eta_seconds * 1000)} left`}
           </span>
-          {isActive(render?.status) && (
-            <button class="danger" onClick={() => cancel.run(() => request("DELETE", path))}>
-              Cancel render
-            </button>
-          )}
-          <button onClick={() => dialog.current?.close()}>Close</button>
         </div>
-        <Alert error={error ?? cancel.error ?? render?.error} />
-        {render && isActive(render.status) && (
-          <div>
-            <Progress fraction={render.progress} />
-            <span class="muted">
-              {render.frames.done} of {render.frames.total ?? "…"} frames
-              {render.eta_seconds !== null && `, ${duration(render.eta_seconds * 1000)} left`}
-            </span>
-          </div>
-        )}
-        {render?.output && <Player output={render.output} autoPlay />}
-        {render && render.warnings.length > 0 && (
-          <div class="notice warn">
-            <Problems problems={render.warnings} />
-          </div>
-        )}
-      </div>
-    </dialog>
+      )}
+      {render?.output && <Player output={render.output} autoPlay />}
+      {render && render.warnings.length > 0 && (
+        <div class="notice warn">
+          <Problems problems={render.warnings} />
+        </div>
+      )}
+    </Dialog>
   );
 }

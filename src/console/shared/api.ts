@@ -1,25 +1,13 @@
 /** Requests to the server that served this page. Paths are relative, so a proxy may add a prefix. */
 
-export type Status = "queued" | "processing" | "completed" | "failed" | "cancelled";
+export type * from "./schema";
 
+/** Any error, violation or warning. */
 export interface Problem {
   code: string;
   message: string;
-  path?: string;
+  path?: string | null;
   details?: Problem[];
-}
-
-export interface Render {
-  id: string;
-  status: Status;
-  progress: number;
-  eta_seconds: number | null;
-  frames: { done: number; total: number | null };
-  output: { url: string | null; thumbnail_url: string | null; format: string; size_bytes: number } | null;
-  error: Problem | null;
-  warnings: Problem[];
-  metadata: Record<string, string>;
-  timing: { segments: number; segments_from_cache: number };
 }
 
 export class ApiError extends Error {
@@ -48,21 +36,21 @@ export function setApiKey(key: string): void {
   sessionStorage.setItem(KEY_ITEM, key);
 }
 
-export function isActive(status?: Status): boolean {
+export function isActive(status?: string): boolean {
   return status === "queued" || status === "processing";
 }
 
-/** A string body is sent as it is. */
-async function send(method: string, path: string, body?: object | string): Promise<Response> {
+/** A string is sent as JSON text, and a file as CSV. */
+export async function send(method: string, path: string, body?: object | string): Promise<Response> {
   const key = apiKey();
   const response = await fetch(path, {
     method,
     headers: {
       Accept: "application/json",
       ...(key && { Authorization: `Bearer ${key}` }),
-      ...(body !== undefined && { "Content-Type": "application/json" }),
+      ...(body !== undefined && { "Content-Type": body instanceof Blob ? "text/csv" : "application/json" }),
     },
-    body: typeof body === "string" ? body : JSON.stringify(body),
+    body: typeof body === "string" || body instanceof Blob ? body : JSON.stringify(body),
     signal: AbortSignal.timeout(method === "GET" ? READ_TIMEOUT_MS : WRITE_TIMEOUT_MS),
   }).catch(() => {
     throw new ApiError("The server is not responding.");

@@ -1,6 +1,6 @@
 import type { ComponentChildren, JSX } from "preact";
-import { useState } from "preact/hooks";
-import { type ApiError, type Problem, type Render, reachableUrl } from "./api";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { type ApiError, type Batch, type Problem, type RenderOutput, reachableUrl } from "./api";
 import { bytes, duration, percent } from "./format";
 
 export function Badge({ state }: { state: string }): JSX.Element {
@@ -79,13 +79,7 @@ export function CopyButton({ text, label = "Copy" }: { text: string; label?: str
   );
 }
 
-export function Player({
-  output,
-  autoPlay,
-}: {
-  output: NonNullable<Render["output"]>;
-  autoPlay?: boolean;
-}): JSX.Element {
+export function Player({ output, autoPlay }: { output: RenderOutput; autoPlay?: boolean }): JSX.Element {
   const [hasFailed, setFailed] = useState(false);
   if (!output.url) return <Empty>The output has expired or was purged.</Empty>;
   const media = { src: reachableUrl(output.url), onError: () => setFailed(true) };
@@ -100,5 +94,45 @@ export function Player({
         Download {output.format.toUpperCase()}, {bytes(output.size_bytes)}
       </a>
     </div>
+  );
+}
+
+/** Keeps its first URL: every response signs a new one, which would load the image again. */
+export function Thumbnail({ output }: { output?: RenderOutput | null }): JSX.Element {
+  const url = useRef<string | null>();
+  url.current = output?.thumbnail_url && (url.current || output.thumbnail_url);
+  return <span class="thumbnail">{url.current && <img src={reachableUrl(url.current)} alt="" loading="lazy" />}</span>;
+}
+
+export function RowCounts({ batch: { rows } }: { batch: Batch }): JSX.Element {
+  return (
+    <span>
+      {rows.completed} of {rows.total} completed{rows.failed > 0 && <span class="bad">, {rows.failed} failed</span>}
+    </span>
+  );
+}
+
+interface DialogProps {
+  title: string;
+  /** Shown between the title and the close button. */
+  actions?: ComponentChildren;
+  onClose: () => void;
+  children: ComponentChildren;
+}
+
+export function Dialog({ title, actions, onClose, children }: DialogProps): JSX.Element {
+  const dialog = useRef<HTMLDialogElement>(null);
+  useLayoutEffect(() => dialog.current?.showModal(), []);
+  return (
+    <dialog ref={dialog} class="card" aria-label={title} onClose={onClose}>
+      <div class="stack">
+        <div class="row">
+          <h2 class="grow">{title}</h2>
+          {actions}
+          <button onClick={() => dialog.current?.close()}>Close</button>
+        </div>
+        {children}
+      </div>
+    </dialog>
   );
 }

@@ -96,3 +96,6 @@ export function KeyGate({ probe, label, command, children }: GateProps): JSX.Ele
     </main>
   );
 }
+
+/** The console's URL in the playground, and the reverse. Empty if it is on a private listener. */
+export const OTHER_PAGE = document.body.dataset.otherPage ?? "";

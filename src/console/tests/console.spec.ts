@@ -48,6 +48,21 @@ test("results, cache hits and errors are shown, and markup stays text", async ({
   await expect(page.locator(".gantt [data-tone=cached]").first()).toBeVisible();
   await expectPlayback(page);
   await audit(page);
+  const [playground] = await Promise.all([page.waitForEvent("popup"), page.getByText("Open in playground").click()]);
+  await expect(playground.getByLabel("Timeline")).toContainText(MARKUP);
+  await playground.close();
+  await page.keyboard.type("gr");
+  await expect(page.locator("tbody tr").first()).toContainText(`note: ${MARKUP}completed 1 warning`);
+  await expect(page.locator("tbody tr").first().getByRole("cell").nth(5)).toHaveText("1 s");
+  await expect
+    .poll(() =>
+      page
+        .locator("tbody img")
+        .first()
+        .evaluate((image) => image.naturalWidth),
+    )
+    .toBe(320);
+  await audit(page);
 
   const failed = await finished(request, { elements: [{ type: "video", source_url: `${server.edge}/missing.mp4` }] });
   await page.route("**/jobs?state=failed*", async (route) => {
@@ -65,6 +80,20 @@ test("results, cache hits and errors are shown, and markup stays text", async ({
   await audit(page);
   await page.keyboard.type("gf");
   await expect(page.getByRole("row", { name: "leader reachable 0" })).toBeVisible();
+  await audit(page);
+});
+
+test("batches lead to their rows, and webhook deliveries are listed", async ({ page, request, server }) => {
+  await post(request, "/v1/renders", title());
+  const options = { metadata: { note: MARKUP }, webhook_url: `${server.edge}/${MARKUP.replaceAll(" ", "+")}` };
+  const { id } = await post(request, "/v1/batches", { render_request: title(), rows: [{}, {}], ...options });
+  await page.goto(`${server.console}#/batches`);
+  await expect(page.getByRole("row", { name: id })).toContainText(`${MARKUP}completed2 of 2 completed`);
+  await audit(page);
+  await page.getByRole("link", { name: id }).click();
+  await expect(page.locator("tbody img")).toHaveCount(2);
+  await page.keyboard.type("gw");
+  await expect(page.getByRole("row", { name: id })).toContainText(/batch\.completed.*injected.*default/);
   await audit(page);
 });
 

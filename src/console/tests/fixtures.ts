@@ -7,6 +7,7 @@ import { createInterface } from "node:readline";
 import { test as base, expect } from "@playwright/test";
 import axe from "axe-core";
 
+export const BINARY = process.env.FRAMELANE_BINARY ?? "../../target/debug/framelane";
 export const MARKUP = `<img id="injected" src=x onerror="alert('x')">`;
 
 export const test = base.extend({
@@ -15,8 +16,7 @@ export const test = base.extend({
   settings: [{}, { option: true }],
   server: async ({ settings }, use) => {
     const data = await mkdtemp(`${tmpdir()}/framelane-`);
-    const binary = process.env.FRAMELANE_BINARY ?? "../../target/debug/framelane";
-    const child = spawn(binary, ["serve", "--listen", "127.0.0.1:0", "--data-dir", data], {
+    const child = spawn(BINARY, ["serve", "--listen", "127.0.0.1:0", "--data-dir", data], {
       env: { ...process.env, FRAMELANE__LOG__FILTER: "error", FRAMELANE__RENDER__SLOTS: "1", ...settings },
       stdio: ["ignore", "pipe", "inherit"],
     });
@@ -72,4 +72,30 @@ export function title(fields = {}) {
     frame_rate: 10,
     elements: [{ type: "text", text: "Title", duration: 1, ...fields }],
   };
+}
+
+export const editor = (page) => page.getByRole("textbox", { name: "Composition" });
+export const draft = (page) => page.evaluate(() => JSON.parse(sessionStorage.draft));
+
+export async function replace(page, composition) {
+  await editor(page).press("Control+a");
+  await page.keyboard.insertText(typeof composition === "string" ? composition : JSON.stringify(composition));
+}
+
+/** Opens a dialog of the playground, and clicks a button that closes it. */
+export async function choose(page, dialog, name) {
+  await page.getByRole("button", { name: dialog, exact: true }).click();
+  await page.getByRole("dialog").getByRole("button", { name, exact: true }).click();
+  await expect(page.getByRole("dialog")).toHaveCount(0);
+}
+
+/** Polls the top left pixel of the preview. */
+export function corner(page) {
+  return expect.poll(() =>
+    page.getByAltText("Preview").evaluate((image) => {
+      const context = new OffscreenCanvas(1, 1).getContext("2d");
+      context.drawImage(image, 0, 0);
+      return [...context.getImageData(0, 0, 1, 1).data].map((value) => Math.round(value / 255)).join("");
+    }),
+  );
 }

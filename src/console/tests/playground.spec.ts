@@ -1,32 +1,13 @@
 import { execSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { expect } from "@playwright/test";
-import { MARKUP, audit, expectPlayback, test, title } from "./fixtures";
-
-const editor = (page) => page.getByRole("textbox", { name: "Composition" });
-const draft = (page) => page.evaluate(() => JSON.parse(sessionStorage.draft));
-
-async function replace(page, composition) {
-  await editor(page).press("Control+a");
-  await page.keyboard.insertText(typeof composition === "string" ? composition : JSON.stringify(composition));
-}
-
-/** Polls the top left pixel of the preview. */
-function corner(page) {
-  return expect.poll(() =>
-    page.getByAltText("Preview").evaluate((image) => {
-      const context = new OffscreenCanvas(1, 1).getContext("2d");
-      context.drawImage(image, 0, 0);
-      return [...context.getImageData(0, 0, 1, 1).data].map((value) => Math.round(value / 255)).join("");
-    }),
-  );
-}
+import { MARKUP, audit, choose, corner, draft, editor, expectPlayback, replace, test, title } from "./fixtures";
 
 test("editing completes fields, marks errors and updates the preview", async ({ page, server, request }) => {
   await page.goto(server.playground);
   await corner(page).toBe("0001");
   await expect(page.getByRole("log")).toContainText("No problems");
-  await page.getByLabel("Transition").selectOption("dip_to_white");
+  await choose(page, "Transition", "dip_to_white");
   expect((await draft(page)).transitions).toMatchObject([{ type: "dip_to_white", duration: 0.8 }]);
 
   await replace(page, "{,");
@@ -45,7 +26,7 @@ test("editing completes fields, marks errors and updates the preview", async ({ 
   await page.getByRole("listbox").getByRole("option", { name: "text_align" }).click();
   await page.keyboard.type('"ri');
   await page.getByRole("listbox").getByRole("option", { name: "right" }).click();
-  await page.getByLabel("Motion").selectOption("fade");
+  await choose(page, "Motion", "fade");
   expect((await draft(page)).elements[0]).toMatchObject({ text_align: "right", motion: [{ type: "fade" }] });
 
   await page.getByRole("button", { name: "Copy as curl" }).click();
@@ -81,6 +62,8 @@ test("scenes are timed, and a warning of the preview has its message", async ({ 
 test("a dropped file is uploaded, scrubbed, rendered and played", async ({ page }, testInfo) => {
   const clip = testInfo.outputPath("clip.mp4");
   execSync(`ffmpeg -v error -filter_complex 'color=red:64x36:d=2[a];color=blue:64x36:d=1[b];[a][b]concat' '${clip}'`);
+  const logo = testInfo.outputPath("mark.png");
+  execSync(`ffmpeg -v error -f lavfi -i color=red@0.5:800x600,format=rgba -frames:v 1 '${logo}'`);
   await page.goto("/play");
   await replace(page, title());
   const dataTransfer = await page.evaluateHandle(
@@ -96,19 +79,165 @@ test("a dropped file is uploaded, scrubbed, rendered and played", async ({ page 
   await expect(page.getByLabel("Timeline")).toContainText("/ 3.00 s");
   await page.getByRole("slider").fill("2.5");
   await corner(page).toBe("0011");
-  await page.getByLabel("Effect").selectOption("invert");
+  await choose(page, "Effect", "invert");
   await corner(page).toBe("0111");
 
   await page
     .locator("[type=file]")
-    .setInputFiles(
-      ["teal-orange.cube", "captions.srt", "photo-3.jpg"].map((name) => `../../docs/examples/media/${name}`),
-    );
+    .setInputFiles([
+      ...["teal-orange.cube", "captions.srt", "photo-3.jpg"].map((name) => `../../docs/examples/media/${name}`),
+      logo,
+    ]);
   const uploaded = expect.stringContaining("/upload_");
   await expect
     .poll(() => draft(page))
-    .toMatchObject({ elements: [{}, { lut_url: uploaded }, { captions_url: uploaded }, { type: "image", time: 3 }] });
+    .toMatchObject({
+      elements: [
+        {},
+        { lut_url: uploaded },
+        { captions_url: uploaded },
+        { type: "image", time: 3 },
+        { duration: "end", z_index: 10 },
+      ],
+    });
   await editor(page).press("Control+Enter");
   await expectPlayback(page);
   await audit(page);
+});
+
+test("an effect on the starter adds a photo, and an example opens with its media", async ({ page }) => {
+  await page.setViewportSize({ width: 390, height: 800 });
+  await page.goto("/play");
+  await corner(page).toBe("0001");
+  await expect(page.getByAltText("Preview")).toBeInViewport({ ratio: 1 });
+  await choose(page, "Effect", "sepia");
+  await expect(page.locator(".track [data-type=image]")).toBeVisible();
+  await page.getByRole("button", { name: "Examples" }).click();
+  await expect
+    .poll(() =>
+      page
+        .locator("dialog img")
+        .first()
+        .evaluate((image) => image.naturalWidth),
+    )
+    .toBe(288);
+  await audit(page);
+  await page.getByRole("button", { name: "Year in review" }).click();
+  await expect(page.getByLabel("Timeline")).toContainText("/ 7.00 s");
+  await expect(page.getByLabel("photo", { exact: true })).toHaveValue(/upload_/);
+  expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
+  await audit(page);
+});
+
+test("Space plays a draft with audio in a loop, and an edit cancels an unfinished one", async ({ page, request }) => {
+  await page.goto("/play");
+  await replace(page, { ...title(), width: 1280, height: 720, webhook_url: "https://receiver.invalid/" });
+  await page.locator("[type=file]").setInputFiles("../../docs/examples/media/music.mp3");
+  await page.locator(".track [data-type=audio]").click();
+  await page.keyboard.press("Space");
+  const video = page.getByLabel("Draft");
+  const state = () =>
+    video.evaluate((one) => [one.videoWidth, one.loop, one.muted, one.webkitAudioDecodedByteCount > 0]);
+  await expect.poll(state).toEqual([640, true, false, true]);
+  await expect(page.getByLabel("Timeline")).toContainText(/0\.[5-9]\d \/ 1\.00 s/);
+  await page.keyboard.press("Space");
+  await expect(video).toHaveCount(0);
+  await page.getByRole("button", { name: "Play" }).click();
+  await expect(video).toBeVisible();
+
+  await replace(page, {
+    ...title({ duration: 3600, motion: [{ type: "rotate_cw", duration: 3600 }] }),
+    frame_rate: 60,
+  });
+  await page.getByRole("button", { name: "Play" }).click();
+  const statuses = async () => (await (await request.get("/v1/renders")).json()).data.map(({ status }) => status);
+  await expect.poll(statuses).toEqual(["processing", "completed"]);
+  await replace(page, title());
+  await expect.poll(statuses).toEqual(["cancelled", "completed"]);
+  expect((await (await request.get("/v1/webhooks/deliveries")).json()).data).toEqual([]);
+});
+
+test("drags keep formatting and units, skip relative values, and can be undone", async ({ page }) => {
+  const source = (fields) => `{"width": 200, "height": 100, "frame_rate": 10, "duration": 4, "elements": [
+  {"type": "shape", "shape": "rectangle", "id": "a", "width": 20, "height": 20,   ${fields}},
+  {"type": "scene", "id": "s", "time": {"with": "a"}, "duration": 3, "scale": 50, "elements": [
+    {"type": "shape", "shape": "rectangle", "width": 40, "height": 40, "duration": "end", "x": "100px",
+     "keyframes": {"y": [{"time": 0, "value": 50}]}}]}]}`;
+  const text = () => page.evaluate(() => sessionStorage.draft);
+  /** Drags by fractions of the preview or the tracks. */
+  async function drag(area, selector, right, down = 0) {
+    const within = page.locator(`${area}[data-current=true]`);
+    const [{ width, height }, box] = [await within.boundingBox(), await within.locator(selector).boundingBox()];
+    const [x, y] = [box.x + box.width / 2, box.y + box.height / 2];
+    await page.mouse.move(x, y);
+    await page.mouse.down();
+    await page.mouse.move(x + right * width, y + down * height, { steps: 3 });
+    await page.mouse.up();
+  }
+  const [first, inner] = ['[data-path="elements[0]"]', '[data-path="elements[1].elements[0]"]'];
+  await page.goto("/play");
+  await replace(page, source(`"x": "10%", "y": 20, "duration": 3`));
+  await drag("svg", first, 0.1, 0.3);
+  await drag(".tracks", first, 0.13);
+  await drag(".tracks", `${first} .end`, -0.25);
+  await drag(".tracks", `${first} .start`, 0.05);
+  const edited = source(`"x": "20%", "y": 50, "duration": 1.8, "time": 0.7`);
+  expect(await text()).toBe(edited);
+
+  await drag(".tracks", '[data-path="elements[1]"]', 0.1);
+  await expect(page.locator(`.tracks ${inner}`)).toHaveCount(0);
+  await drag("svg", inner, 0.1, 0.2);
+  expect(await text()).toBe(edited.replace("100px", "140px"));
+  await expect(page.locator(`.tracks ${inner}`)).toHaveAttribute("data-selected", "true");
+  await audit(page);
+  await page.getByRole("button", { name: "Elements of s" }).click();
+  await expect(page.locator(`.tracks ${inner}`)).toHaveCount(0);
+  await page.keyboard.press("Control+z");
+  expect(await text()).toBe(edited);
+  await page.getByRole("button", { name: "Undo" }).click();
+  expect(await text()).toBe(source(`"x": "20%", "y": 50, "duration": 2, "time": 0.5`));
+});
+
+test("a template has a form, is saved and opened, and renders a CSV file", async ({ page, request }) => {
+  const variables = {
+    name: { type: "text", example: MARKUP, description: MARKUP },
+    tint: { type: "enum", options: ["red", "blue"], default: "red" },
+  };
+  await page.goto("/play");
+  await replace(page, { variables, background_color: "{{tint}}", ...title({ text: "{{name}}", font_size: 8 }) });
+  await corner(page).toBe("1001");
+  await expect(page.getByLabel("name", { exact: true })).toHaveValue(MARKUP);
+  await page.getByLabel("tint").selectOption("blue");
+  await corner(page).toBe("0011");
+
+  await page.getByRole("button", { name: "Projects" }).click();
+  await page.getByLabel("Project name").fill(MARKUP);
+  await page.getByRole("button", { name: "Save as new" }).click();
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText(`${MARKUP}, version 1`);
+  await choose(page, "Projects", "Save as version 2");
+  await replace(page, title());
+  await page.getByRole("button", { name: "Projects" }).click();
+  await audit(page);
+  await page.getByRole("button", { name: MARKUP }).click();
+  await expect(page.getByRole("heading", { level: 1 })).toContainText("version 2");
+  expect((await draft(page)).variables).toEqual(variables);
+
+  const drop = (rows) =>
+    page
+      .locator("[type=file]")
+      .setInputFiles({ name: "rows.csv", mimeType: "text/csv", buffer: Buffer.from(`name;tint\n${rows}`) });
+  await drop(`Ana;${MARKUP}`);
+  await expect(page.getByRole("dialog")).toContainText('row 2: unknown option "<img');
+  await page.getByRole("button", { name: "Close" }).click();
+  await drop(`${MARKUP};blue\nBo;`);
+  await page.getByRole("button", { name: "Start 2 renders" }).click();
+  await expect(page.getByRole("status")).toHaveText("completed 2 of 2 completed");
+  await expect(page.getByRole("link", { name: "Download" })).toHaveCount(2);
+  await audit(page);
+  const [download] = await Promise.all([
+    page.waitForEvent("download"),
+    page.getByRole("button", { name: "Download manifest" }).click(),
+  ]);
+  expect(readFileSync(await download.path(), "utf8")).toContain("Bo,,2,render_");
+  expect((await (await request.get("/v1/projects")).json()).data).toHaveLength(1);
 });

@@ -1,0 +1,113 @@
+/** Validates a CSV file, starts its batch and follows it. */
+import type { JSX } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import {
+  type Batch,
+  type BatchDryRun,
+  type BatchRowList,
+  type Project,
+  isActive,
+  reachableUrl,
+  request,
+  send,
+} from "../shared/api";
+import { Alert, Badge, Dialog, Problems, Progress, RowCounts, Thumbnail } from "../shared/components";
+import { plural } from "../shared/format";
+import { useAction, usePoll } from "../shared/hooks";
+import { inline } from "./composition";
+
+/** CSV needs a project. A temporary one leaves the open project unchanged; the batch has its own copy of the template. */
+async function post<T>(text: string, rows: File, query: string): Promise<T> {
+  const { id } = await request<Project>("POST", "v1/projects", `{"render_request": ${text}}`);
+  return request<T>("POST", `v1/batches?project_id=${id}${query}`, rows).finally(() =>
+    send("DELETE", `v1/projects/${id}`),
+  );
+}
+
+export function BatchDialog({ text, rows, onClose }: { text: string; rows: File; onClose: () => void }): JSX.Element {
+  const [checked, setChecked] = useState<BatchDryRun>();
+  const [id, setId] = useState("");
+  const action = useAction();
+  useEffect(() => action.run(async () => setChecked(await post(text, rows, "&dry_run=true"))), []);
+  const start = (): void => action.run(async () => setId((await post<Batch>(text, rows, "")).id));
+  return (
+    <Dialog
+      title={`Batch of ${rows.name}`}
+      onClose={onClose}
+      actions={
+        checked?.valid &&
+        !id && (
+          <button class="primary" disabled={action.isBusy} onClick={start}>
+            Start {plural(checked.row_count, "render")}
+          </button>
+        )
+      }
+    >
+      <Alert error={action.error} />
+      {!id && !action.error && (
+        <p role="status">{checked ? (checked.valid ? "Every row is valid." : "Nothing was queued.") : "Validating…"}</p>
+      )}
+      {!!checked?.violations.length && (
+        <div class={`notice ${checked.valid ? "warn" : "bad"}`}>
+          <Problems problems={checked.violations} />
+        </div>
+      )}
+      {id && <Running id={id} />}
+    </Dialog>
+  );
+}
+
+function Running({ id }: { id: string }): JSX.Element {
+  const path = `v1/batches/${id}`;
+  const { data: batch, error, reload } = usePoll<Batch>(path, (batch) => !isActive(batch.status), 1000);
+  const page = usePoll<BatchRowList>(
+    `${path}/rows?limit=100`,
+    ({ data }) => data.every((row) => !isActive(row.status)),
+    1000,
+  );
+  const action = useAction(reload);
+  async function download(): Promise<void> {
+    const href = URL.createObjectURL(await (await send("GET", `${path}/manifest?format=csv`)).blob());
+    Object.assign(document.createElement("a"), { href, download: "manifest.csv" }).click();
+  }
+  return (
+    <>
+      {batch && (
+        <div class="row">
+          <span role="status">
+            <Badge state={batch.status} /> <RowCounts batch={batch} />
+          </span>
+          <span class="grow">{isActive(batch.status) && <Progress fraction={batch.progress} />}</span>
+          {isActive(batch.status) && (
+            <button class="danger" onClick={() => action.run(() => request("DELETE", path))}>
+              Cancel batch
+            </button>
+          )}
+          <button onClick={() => action.run(download)}>Download manifest</button>
+        </div>
+      )}
+      <Alert error={error ?? action.error ?? batch?.error} />
+      <ul>
+        {page.data?.data.map(({ row, status, values, render }) => (
+          <li class="row" key={row}>
+            <Thumbnail output={render?.output} />
+            <span class="grow clipped">
+              {row}. {inline(values)}
+            </span>
+            {render?.output?.url ? (
+              <a href={reachableUrl(render.output.url)} download>
+                Download
+              </a>
+            ) : (
+              <Badge state={status} />
+            )}
+            <Alert error={render?.error} />
+          </li>
+        ))}
+      </ul>
+      <p class="muted">
+        <code>{id}</code> continues if you close this.{page.data?.has_more && " The manifest has all rows."}
+      </p>
+    </>
+  );
+}

@@ -1,0 +1,125 @@
+/** The preview and the timeline. It shows exact frames while paused, and a draft render while playing. */
+import type { EditorView } from "@codemirror/view";
+import type { JSX } from "preact";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { ApiError } from "../shared/api";
+import { Alert, Empty, Progress } from "../shared/components";
+import { Boxes } from "./boxes";
+import type { Values } from "./composition";
+import { useDraft } from "./draft";
+import type { Preview } from "./preview";
+import { Timeline } from "./timeline";
+
+interface MonitorProps {
+  view: EditorView;
+  preview: Preview;
+  text: string;
+  values?: Values;
+  selected: string;
+  time: number;
+  onSeek: (time: number) => void;
+}
+
+export function Monitor({ view, preview, text, values, selected, time, onSeek }: MonitorProps): JSX.Element {
+  const { frame, expanded, diagnostics } = preview;
+  /** The playhead while playing. */
+  const [played, setPlayed] = useState<number>();
+  const [failure, setFailure] = useState<ApiError>();
+  const isPlaying = played !== undefined;
+  const { layout, composition, url } = frame ?? {};
+  const hasErrors = diagnostics.some(({ severity }) => severity === "error");
+  // The size may be that of an earlier frame, unless the composition states it.
+  const sides = [expanded?.width ?? layout?.width, expanded?.height ?? layout?.height];
+  const draft = useDraft(expanded, Math.max(...sides.map(Number)), isPlaying);
+  function pause(at = played): void {
+    setPlayed(undefined);
+    if (at !== undefined) onSeek(at);
+  }
+  function toggle(): void {
+    setFailure(undefined);
+    if (isPlaying) pause();
+    else if (!hasErrors) setPlayed(layout && time < layout.duration - 0.1 ? time : 0);
+  }
+  useLayoutEffect(() => pause(), [text, values, hasErrors]);
+  useEffect(() => draft.error && pause(), [draft.error]);
+  useLayoutEffect(() => {
+    function onKeyDown(event: KeyboardEvent): void {
+      const target = event.target as HTMLElement;
+      if (event.key !== " " || (target !== document.body && !target.closest(".stage"))) return;
+      event.preventDefault();
+      if (!event.repeat) toggle();
+    }
+    addEventListener("keydown", onKeyDown);
+    return () => removeEventListener("keydown", onKeyDown);
+  });
+  const editing = layout && composition && { view, composition, layout, selected, isCurrent: frame?.text === text };
+  return (
+    <>
+      <Alert error={failure ?? draft.error} />
+      <div
+        class="frame"
+        data-stale={hasErrors}
+        tabIndex={-1}
+        style={{ "--ratio": layout && layout.width / layout.height }}
+      >
+        {url ? (
+          <img src={url} alt="Preview" />
+        ) : (
+          <Empty>{hasErrors ? "Fix the errors to see a preview." : "Drawing…"}</Empty>
+        )}
+        {isPlaying && draft.url ? (
+          <Playback
+            url={draft.url}
+            from={played}
+            onTime={(time) => setPlayed((played) => (played === undefined ? played : time))}
+            onError={(message) => {
+              setFailure(new ApiError(message));
+              pause();
+            }}
+          />
+        ) : (
+          editing && <Boxes {...editing} />
+        )}
+      </div>
+      <div class="row">
+        <button class="transport" title="Space" disabled={hasErrors} onClick={toggle}>
+          {isPlaying ? "Pause" : "Play"}
+        </button>
+        {isPlaying && !draft.url ? (
+          <Progress fraction={draft.progress} />
+        ) : (
+          <small class="muted grow">Playing renders a small draft, which counts as a render.</small>
+        )}
+      </div>
+      {editing && <Timeline {...editing} time={played ?? time} onSeek={pause} />}
+    </>
+  );
+}
+
+interface PlaybackProps {
+  url: string;
+  from: number;
+  onTime: (seconds: number) => void;
+  onError: (message: string) => void;
+}
+
+function Playback({ url, from, onTime, onError }: PlaybackProps): JSX.Element {
+  const video = useRef<HTMLVideoElement>(null);
+  useEffect(() => {
+    const element = video.current;
+    if (!element) return undefined;
+    element.currentTime = from;
+    element
+      .play()
+      .catch((error: Error) => error.name !== "AbortError" && onError(`Failed to play the draft: ${error.message}`));
+    let request = requestAnimationFrame(function follow() {
+      onTime(element.currentTime);
+      request = requestAnimationFrame(follow);
+    });
+    return () => {
+      cancelAnimationFrame(request);
+      element.pause();
+    };
+  }, [url]);
+  return <video ref={video} src={url} loop playsInline aria-label="Draft" />;
+}

@@ -1,0 +1,105 @@
+/** The pickers of examples, and of effects, motions and transitions. */
+import type { EditorView } from "@codemirror/view";
+import type { JSX } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import type { FrameLayout } from "../shared/api";
+import { Dialog } from "../shared/components";
+import { steps } from "./composition";
+import { append, nodeAt, set, target } from "./edits";
+import { type OnProgress, sampleFile, sampleUrl } from "./upload";
+
+export type Family = "effects" | "motions" | "transitions";
+
+export interface Choice {
+  name: string;
+  title: string;
+  image?: string;
+}
+
+interface PickerProps {
+  title: string;
+  choices: Choice[];
+  onPick: (name: string) => void;
+  onClose: () => void;
+}
+
+export function Picker({ title, choices, onPick, onClose }: PickerProps): JSX.Element {
+  const [search, setSearch] = useState("");
+  const filter = (
+    <input
+      type="search"
+      aria-label="Filter"
+      placeholder="Filter"
+      onInput={(event) => setSearch(event.currentTarget.value.toLowerCase())}
+    />
+  );
+  return (
+    <Dialog title={title} actions={filter} onClose={onClose}>
+      <div class="choices" data-kind={title}>
+        {choices
+          .filter((choice) => choice.title.toLowerCase().includes(search))
+          .map(({ name, title, image }) => (
+            <button key={name} onClick={() => onPick(name)}>
+              {image && <img src={image} alt="" loading="lazy" />}
+              {title}
+            </button>
+          ))}
+      </div>
+    </Dialog>
+  );
+}
+
+/** The examples that the manual's index lists. */
+export function useExamples(): Choice[] {
+  const [index, setIndex] = useState("");
+  useEffect(() => void sampleFile("README.md").then(async (file) => setIndex(await file.text())), []);
+  return [...index.matchAll(/\((frames\/\S+)\) \| \[(.+?)\]\((\S+\.json)\)/g)].map(
+    ([, frame, title = "", name = ""]) => ({ name, title, image: `play/examples/${frame}` }),
+  );
+}
+
+/** An example's text, with uploads in place of its paths. */
+export async function loadExample(name: string, onProgress: OnProgress): Promise<string> {
+  let text = await (await sampleFile(name)).text();
+  for (const path of new Set(text.match(/(?<=")media\/[^"]+/g)))
+    text = text.replaceAll(`"${path}"`, `"${await sampleUrl(path, onProgress)}"`);
+  return text;
+}
+
+export function catalogue(family: Family, names: string[]): Choice[] {
+  return [...names]
+    .sort()
+    .map((name) => ({ name, title: name, image: name === "cut" ? undefined : `play/catalogue/${family}-${name}.jpg` }));
+}
+
+/** Replaces the type of the first effect, motion or transition, or adds one. Returns a time at which it shows. */
+export async function pick(
+  view: EditorView,
+  family: Family,
+  type: string,
+  layout: FrameLayout | undefined,
+  onProgress: OnProgress,
+): Promise<number> {
+  function setFirst(path: string, list: string, defaults: object = {}): void {
+    if (nodeAt(view.state.sliceDoc(), [...steps(path), list, 0])) set(view, `${path}.${list}[0]`, { type });
+    else set(view, path, { [list]: [{ type, ...defaults }] });
+  }
+  const spans = layout?.elements ?? [];
+  if (family === "transitions") {
+    setFirst("", "transitions", { duration: 0.8 });
+    return spans.find(({ path, start }) => start > 0 && !path.includes("."))?.start ?? 0;
+  }
+  const isEffect = family === "effects";
+  const path =
+    target(view, isEffect ? ["video", "image"] : ["video", "image", "text", "shape", "waveform", "scene"]) ??
+    append(view, {
+      type: "image",
+      source_url: await sampleUrl("media/photo-1.jpg", onProgress),
+      duration: spans.length ? "end" : 5,
+      fit: "cover",
+      z_index: -1,
+    });
+  setFirst(path, isEffect ? "effects" : "motion");
+  const { start = 0, end = Infinity } = spans.find((span) => span.path === path) ?? {};
+  return Math.min(start + (isEffect ? 1 : 0.5), (start + end) / 2);
+}

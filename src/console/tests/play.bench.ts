@@ -1,0 +1,31 @@
+/** `make bench ONLY=play`: the time from Play to playback, first and after a title has changed. */
+import { execSync } from "node:child_process";
+import { expect } from "@playwright/test";
+import { draft, replace, test } from "./fixtures";
+
+test.use({ settings: { FRAMELANE__RENDER__SLOTS: "0" } });
+
+test("an edit within one segment plays in at most 0.4 × the time of the first play", async ({ page }, testInfo) => {
+  const clip = testInfo.outputPath("clip.mp4");
+  // The hue drifts, so that no frame repeats.
+  const options = "-vf scale=1920:1080,setpts=N/30/TB,hue=h=2*t -r 30 -t 30 -preset veryfast";
+  execSync(`ffmpeg -v error -stream_loop -1 -i ../../docs/examples/media/clip.mp4 ${options} '${clip}'`);
+  await page.goto("/play");
+  await replace(page, { width: 1920, height: 1080, duration: 30, elements: [] });
+  await page.locator("[type=file]").setInputFiles(clip);
+  await expect(page.locator(".track [data-type=video]")).toBeVisible();
+  const composition = await draft(page);
+  const seconds = [];
+  for (const text of ["First title", "Final title"]) {
+    composition.elements[1] = { type: "text", text, time: 12.5, duration: 2, font_size: 96 };
+    await replace(page, composition);
+    await expect(page.getByLabel("Timeline")).toContainText(text);
+    const start = performance.now();
+    await page.getByRole("button", { name: "Play" }).click();
+    await page.waitForFunction(() => document.querySelector("video")?.played.length, null, { timeout: 150_000 });
+    seconds.push((performance.now() - start) / 1000);
+  }
+  const ratio = seconds[1] / seconds[0];
+  console.log(`First play ${seconds[0].toFixed(2)} s, after the edit ${seconds[1].toFixed(2)} s: ${ratio.toFixed(2)}`);
+  expect(ratio).toBeLessThanOrEqual(0.4);
+});
