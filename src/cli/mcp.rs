@@ -5,7 +5,7 @@ use std::path::{Component, Path, PathBuf};
 use std::process::ExitCode;
 use std::time::SystemTime;
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use framelane_mcp::{ACCEPT, Backend, Call};
 use serde_json::Value;
@@ -113,7 +113,26 @@ impl Backend for Local {
         let (file, failed) = (self.resolve(&path)?, || {
             format!("failed to upload `{}`", path.display())
         });
-        let metadata = file.metadata().with_context(failed)?;
+        let Some(metadata) = file.metadata().ok().filter(std::fs::Metadata::is_file) else {
+            // A client may have no other way to find files.
+            let directory = file
+                .ancestors()
+                .find(|path| path.is_dir())
+                .unwrap_or(&self.root);
+            let entries = directory
+                .read_dir()?
+                .filter_map(|entry| entry.ok()?.file_name().into_string().ok());
+            let names: Vec<_> = entries
+                .filter(|name| !name.starts_with('.'))
+                .take(50)
+                .collect();
+            bail!(
+                "`{}` is not a file; `{}` has: {}",
+                path.display(),
+                directory.display(),
+                names.join(", ")
+            );
+        };
         let version = (metadata.len(), metadata.modified()?);
         let mut uploads = self.uploads.lock().await;
         if uploads

@@ -159,6 +159,8 @@ pub(crate) struct OutputBody {
     /// Frames per second: a number, or a fraction such as `30000/1001`; null for audio-only output.
     #[schema(schema_with = output_rate_schema)]
     pub(crate) frame_rate: Option<serde_json::Value>,
+    /// File name, with its extension.
+    pub(crate) filename: String,
     /// File size in bytes.
     pub(crate) size_bytes: u64,
     /// SHA-256 of the file, in hexadecimal.

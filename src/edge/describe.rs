@@ -176,6 +176,7 @@ impl Shared {
             height: is_seen.then_some(artifact.height),
             duration: status::seconds(artifact.frames, artifact.rate),
             frame_rate: is_seen.then(|| status::rate(artifact.rate)),
+            filename: artifact.filename.clone(),
             size_bytes: artifact.object.size,
             sha256: artifact.object.sha256.to_string(),
             thumbnail_url: thumbnail.map(|link| link.url),

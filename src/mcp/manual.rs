@@ -43,7 +43,8 @@ fn index() -> String {
 pub(crate) fn guide(has_files: bool) -> String {
     let body = SKILL.splitn(3, "---\n").last().unwrap_or_default();
     let media = if has_files {
-        "Media fields and `url` values take a URL, or a path inside the server's root directory."
+        "Media fields and `url` values take a URL, or a path inside the server's root directory. \
+         `get_asset_preview` on a directory lists it."
     } else {
         "Media fields take a public URL, or the `source_url` from `create_upload` once the file is uploaded."
     };

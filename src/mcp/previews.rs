@@ -22,7 +22,6 @@ pub(crate) async fn project(
     mut arguments: Value,
 ) -> anyhow::Result<Vec<ContentBlock>> {
     let mut body = crate::tools::take(&mut arguments, "options");
-    let wants_layout = body["layout"] == true;
     if body["at"].is_null() && body["contact_sheet"].is_null() {
         body["contact_sheet"] = true.into();
     }
@@ -37,12 +36,12 @@ pub(crate) async fn project(
     for (name, value) in arguments.as_object_mut().into_iter().flatten() {
         body[name] = value.take();
     }
-    let mut preview = post_when_ready(api, &format!("{path}/preview"), &body).await?;
+    let preview = post_when_ready(api, &format!("{path}/preview"), &body).await?;
     if body["dry_run"] == true {
         return Ok(text(preview));
     }
-    let layout = preview["layout"].take();
-    let result = json!({"duration": layout["duration"], "warnings": preview["warnings"], "layout": wants_layout.then_some(&layout)});
+    let result =
+        json!({"duration": preview["layout"]["duration"], "warnings": preview["warnings"]});
     Ok([text(result), vec![image(preview).await?]].concat())
 }
 

@@ -148,17 +148,17 @@ async fn wait(api: &impl Backend, path: &str, file: Option<&str>) -> anyhow::Res
         loop {
             let page = get(api, &format!("{path}/rows?limit=100&status={status}{next}")).await?;
             for row in items(&page) {
-                let format = row["render"]["output"]["format"]
+                let name = row["render"]["output"]["filename"]
                     .as_str()
                     .unwrap_or_default();
-                let file = file.map(|directory| {
-                    format!(
-                        "{directory}/{:03}.{format}",
-                        row["row"].as_u64().unwrap_or(0)
-                    )
-                });
+                // Without `output_filename`, the name is the render's ID.
+                let name = name.replace(
+                    row["render"]["id"].as_str().unwrap_or_default(),
+                    &format!("{:03}", row["row"].as_u64().unwrap_or(0)),
+                );
+                let file = file.map(|directory| format!("{directory}/{name}"));
                 let mut result = summary(api, &row["render"], file.as_deref()).await?;
-                result["row"] = row["row"].clone();
+                (result["row"], result["values"]) = (row["row"].clone(), row["values"].clone());
                 rows.push(result);
             }
             next = cursor(&page["next_cursor"]);

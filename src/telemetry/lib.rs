@@ -43,11 +43,16 @@ pub enum TelemetryError {
 /// [`TelemetryError`] for a filter that cannot be read, or when logging was started before.
 pub fn start_logging(format: LogFormat, filter: &str) -> Result<(), TelemetryError> {
     // openraft logs every failed heartbeat. Changes of a member's state and fatal errors have log lines of their own.
-    let quiet = if filter.contains("openraft") {
-        ""
-    } else {
-        "openraft=off,"
-    };
+    // rmcp logs every request.
+    let quiet = ["openraft", "rmcp"]
+        .map(|name| {
+            if filter.contains(name) {
+                String::new()
+            } else {
+                format!("{name}=off,")
+            }
+        })
+        .concat();
     let no_color = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
     let env_filter =
         EnvFilter::try_new(format!("{quiet}{}", crate_targets(filter))).map_err(|source| {

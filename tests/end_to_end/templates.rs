@@ -84,7 +84,8 @@ async fn the_cli_renders_a_batch_and_then_only_changed_rows() -> Result<()> {
     let file = |name| turn.bench.file(name);
     fs::create_dir(file("in"))?;
     fs::write(file("photo.jpg"), PHOTO)?;
-    fs::write(file("in/broken.jpg"), &PHOTO[..100])?;
+    let origin = turn.bench.origin().await?;
+    let missing = format!("Ana,\n=1+1,{}", origin.url("missing.jpg"));
     fs::write(file("template.json"), template("photo.jpg").to_string())?;
     let node = node().slots(1).start().await?;
     let run = async |arguments: &[&str]| -> Result<(bool, String)> {
@@ -103,11 +104,7 @@ async fn the_cli_renders_a_batch_and_then_only_changed_rows() -> Result<()> {
             false,
             "row 3: failed to read `../photo.jpg`: it is outside",
         ),
-        (
-            "Ana,\n=1+1,broken.jpg",
-            false,
-            "1 rendered, 0 already finished, 1 failed",
-        ),
+        (&missing, false, "1 rendered, 0 already finished, 1 failed"),
         (
             "Ana,\n=1+1,",
             true,

@@ -43,7 +43,7 @@ export function Deliveries({ query }: { query: URLSearchParams }): JSX.Element {
         Attempts: ({ attempts, next_attempt_at }) => (
           <>
             {attempts.length}
-            {next_attempt_at && <div class="muted">Next: {dateTime(next_attempt_at)}</div>}
+            {next_attempt_at && <div class="muted">Next: {new Date(next_attempt_at).toLocaleTimeString()}</div>}
           </>
         ),
         Workspace: (delivery) => delivery.workspace_id,

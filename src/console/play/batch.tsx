@@ -106,7 +106,9 @@ function Running({ id }: { id: string }): JSX.Element {
         ))}
       </ul>
       <p class="muted">
-        <code>{id}</code> continues if you close this.{page.data?.has_more && " The manifest has all rows."}
+        <code>{id}</code>
+        {isActive(batch?.status) && " continues if you close this."}
+        {page.data?.has_more && " The manifest has all rows."}
       </p>
     </>
   );

@@ -51,6 +51,13 @@ export function inline(value: unknown): string {
   return JSON.stringify(value, null, 1).replace(/(,?)\n */g, (_, comma) => (comma ? ", " : ""));
 }
 
+/** A reviver for stored compositions, whose keys are sorted. */
+export function typeFirst(_: string, value: unknown): unknown {
+  if (!value || typeof value !== "object" || Array.isArray(value)) return value;
+  const rank = ([key]: [string, unknown]): number => ["height", "width", "id", "type"].indexOf(key);
+  return Object.fromEntries(Object.entries(value).sort((one, other) => rank(other) - rank(one)));
+}
+
 /** The request for `text`, with the values of the variables form. */
 export function withValues(text: string, values?: Values): string {
   return values ? JSON.stringify({ ...(JSON.parse(text) as Composition), values }) : text;

@@ -1,5 +1,5 @@
 /** The playground: an editor, a preview and a timeline. */
-import { redo, undo } from "@codemirror/commands";
+import { redo, undo, undoDepth } from "@codemirror/commands";
 import { type JSX, render } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { type Render, apiKey, request } from "../shared/api";
@@ -9,7 +9,7 @@ import { useAction, usePoll } from "../shared/hooks";
 import { Brand, KeyGate, OTHER_PAGE, SessionButtons } from "../shared/session";
 import { BatchDialog } from "./batch";
 import type { Schema } from "./completion";
-import { type Values, asCurl, withValues } from "./composition";
+import { type Values, asCurl, typeFirst, withValues } from "./composition";
 import { Editor, createEditor } from "./editor";
 import { elementAt, read, replaceAll } from "./edits";
 import example from "./example.json";
@@ -30,6 +30,11 @@ const FAMILIES = [
   ["motions", "Motion"],
   ["transitions", "Transition"],
 ] as const;
+
+/** Space plays, unless a button has the focus. Only the keyboard leaves it there. */
+function releaseFocus({ detail, target }: MouseEvent): void {
+  if (detail > 0 && target instanceof HTMLButtonElement && !target.closest("dialog")) target.blur();
+}
 
 function Playground({ schema, capabilities }: { schema: Schema; capabilities: Capabilities }): JSX.Element {
   const [{ text, cursor }, setEditor] = useState({ text: sessionStorage.getItem("draft") ?? STARTER, cursor: 0 });
@@ -99,11 +104,14 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
     addEventListener("keydown", onKeyDown, true);
     return () => removeEventListener("keydown", onKeyDown, true);
   });
+  useLayoutEffect(() => {
+    if (undoDepth(view.state) < (project?.depth ?? 0)) setProject(undefined);
+  }, [text]);
   // The console's "Open in playground".
   useEffect(() => {
     const linked = location.hash.slice(1);
     history.replaceState(null, "", location.pathname);
-    if (linked) action.run(() => open(JSON.stringify(JSON.parse(decodeURIComponent(linked)), null, 2)));
+    if (linked) action.run(() => open(JSON.stringify(JSON.parse(decodeURIComponent(linked), typeFirst), null, 2)));
   }, []);
 
   function showExamples(): void {
@@ -124,7 +132,12 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
     );
   }
   return (
-    <div class="playground" onDragOver={(event) => event.preventDefault()} onDropCapture={onDrop}>
+    <div
+      class="playground"
+      onDragOver={(event) => event.preventDefault()}
+      onDropCapture={onDrop}
+      onClickCapture={releaseFocus}
+    >
       <header class="row">
         <Brand />
         <h1 class="grow muted clipped">

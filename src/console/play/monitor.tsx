@@ -45,9 +45,12 @@ export function Monitor({ view, preview, text, values, selected, time, onSeek }:
   useLayoutEffect(() => {
     function onKeyDown(event: KeyboardEvent): void {
       const target = event.target as HTMLElement;
-      if (event.key !== " " || (target !== document.body && !target.closest(".stage"))) return;
+      if (target !== document.body && !target.closest(".stage")) return;
+      const frames = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
+      if (frames && layout) pause(Math.max(0, Math.min(time, layout.duration) + frames / layout.frame_rate));
+      else if (event.key !== " ") return;
+      else if (!event.repeat) toggle();
       event.preventDefault();
-      if (!event.repeat) toggle();
     }
     addEventListener("keydown", onKeyDown);
     return () => removeEventListener("keydown", onKeyDown);

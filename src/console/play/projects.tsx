@@ -1,4 +1,5 @@
 /** Saves and opens projects. */
+import { undoDepth } from "@codemirror/commands";
 import type { EditorView } from "@codemirror/view";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -8,7 +9,8 @@ import { dateTime } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
 import { read, replaceAll } from "./edits";
 
-export type Opened = Pick<Project, "id" | "name" | "version">;
+/** `depth` is the length of the undo history when it was opened. Earlier steps belong to another composition. */
+export type Opened = Pick<Project, "id" | "name" | "version"> & { depth?: number };
 
 interface ProjectsProps {
   view: EditorView;
@@ -37,7 +39,7 @@ export function Projects({ view, project, onOpen, onClose }: ProjectsProps): JSX
   async function open(id: string): Promise<void> {
     const opened = await request<Project>("GET", `v1/projects/${id}?view=full`);
     replaceAll(view, JSON.stringify(opened.render_request, null, 2));
-    onOpen(opened);
+    onOpen({ ...opened, depth: undoDepth(view.state) });
   }
   const saveButton = project && (
     <button class="primary" disabled={action.isBusy} onClick={() => action.run(() => save(project))}>

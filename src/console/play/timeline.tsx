@@ -9,9 +9,18 @@ import { type Composition, type Element, elementsOf } from "./composition";
 import { drag } from "./drag";
 import { isDraggable, select, set } from "./edits";
 
-/** The fields that each part of a bar changes. */
-const GRIPS = { body: ["time"], start: ["time", "duration"], end: ["duration"] };
-type Grip = keyof typeof GRIPS;
+type Grip = "body" | "start" | "end";
+
+/** The fields that a part of a bar changes, or none if one of them is no plain number. The ends of a clip trim it too. */
+function fieldsOf(element: Element, grip: Grip): string[] {
+  const isClip = ["video", "audio"].includes(element.type) && !element.loop && typeof element.freeze_at !== "number";
+  const fields = {
+    body: ["time"],
+    start: ["time", "duration", ...(isClip ? ["in_point"] : [])],
+    end: ["duration", ...(isClip && element.out_point ? ["out_point"] : [])],
+  }[grip];
+  return [...fields, ...(grip === "body" ? [] : ["speed"])].every((field) => isDraggable(element, field)) ? fields : [];
+}
 
 interface TimelineProps {
   view: EditorView;
@@ -41,25 +50,27 @@ export function Timeline({ view, composition, layout, selected, isCurrent, time,
     .filter(({ path }) => scenesAbove(path).every((scene) => open[scene]))
     .map((span) => ({ span, element: elements.get(span.path) ?? { type: "" } }));
   const position = (seconds: number): number => Math.min(1, seconds / duration);
-  const canDrag = (element: Element, grip: Grip): boolean => GRIPS[grip].every((field) => isDraggable(element, field));
 
   function press(event: PointerEvent, span: ElementSpan, element: Element, grip: Grip): void {
     event.stopPropagation();
     select(view, span.path);
-    if (!isCurrent || !canDrag(element, grip)) return;
+    const fields = fieldsOf(element, grip);
+    if (!isCurrent || !fields.length) return;
+    const [inPoint, speed] = [Number(element.in_point ?? 0), Number(element.speed ?? 1)];
     const snap = (seconds: number): number => Math.round(seconds * frame_rate) / frame_rate;
     // The start of its scene.
     const origin = span.start - Number(element.time ?? 0);
+    const earliest = fields.includes("in_point") ? Math.max(origin, span.start - inPoint / speed) : origin;
     drag(event, (right, _, isDone) => {
       const by = (right / (tracks.current?.clientWidth ?? 1)) * duration;
       let { start, end } = span;
       if (grip === "end") end = Math.max(snap(end + by), start + 1 / frame_rate);
-      else start = Math.max(origin, Math.min(snap(start + by), grip === "start" ? end - 1 / frame_rate : Infinity));
+      else start = Math.max(earliest, Math.min(snap(start + by), grip === "start" ? end - 1 / frame_rate : Infinity));
       if (grip === "body") end += start - span.start;
       setMoved({ span, start, end });
-      const values = Object.entries({ time: start - origin, duration: end - start }).filter(([field]) =>
-        GRIPS[grip].includes(field),
-      );
+      const source = (time: number): number => inPoint + (time - span.start) * speed;
+      const all = { time: start - origin, duration: end - start, in_point: source(start), out_point: source(end) };
+      const values = Object.entries(all).filter(([field]) => fields.includes(field));
       if (isDone && right)
         set(view, span.path, Object.fromEntries(values.map(([field, seconds]) => [field, Number(seconds.toFixed(3))])));
     });
@@ -103,17 +114,18 @@ export function Timeline({ view, composition, layout, selected, isCurrent, time,
                 data-type={element.type}
                 data-path={span.path}
                 data-selected={span.path === selected}
-                data-draggable={canDrag(element, "body")}
+                data-draggable={fieldsOf(element, "body").length > 0}
                 style={{ left: percent(position(start)), right: percent(1 - position(end)) }}
                 onPointerDown={(event) => press(event, span, element, "body")}
               >
                 {element.type}
-                {(["start", "end"] as const).map(
-                  (grip) =>
-                    canDrag(element, grip) && (
-                      <i class={grip} onPointerDown={(event) => press(event, span, element, grip)} />
-                    ),
-                )}
+                {(["start", "end"] as const).map((grip) => (
+                  <i
+                    class={grip}
+                    data-draggable={fieldsOf(element, grip).length > 0}
+                    onPointerDown={(event) => press(event, span, element, grip)}
+                  />
+                ))}
               </span>
             </div>
           );

@@ -64,7 +64,7 @@ function shown(value: unknown): string {
 /** An empty field means the default. */
 function Field({
   name,
-  variable: { type, options, description, default: fallback },
+  variable: { type, options, description, example, default: fallback },
   value,
   onChange,
 }: FieldProps): JSX.Element {
@@ -75,6 +75,12 @@ function Field({
     setTyped(text);
     if (text && type === "number") onChange(Number.isFinite(Number(text)) ? Number(text) : text);
     else onChange(text && type === "boolean" ? text === "true" : text || undefined);
+  }
+  function browse(): void {
+    const input = Object.assign(document.createElement("input"), { type: "file" });
+    input.onchange = () =>
+      action.run(async () => input.files?.[0] && onChange((await upload(input.files[0], () => undefined)).source_url));
+    input.click();
   }
   const choices = type === "boolean" ? ["true", "false"] : Array.isArray(options) && options;
   const props = { value: typed && Number(typed) === value ? typed : shown(value), onInput };
@@ -90,18 +96,18 @@ function Field({
             ))}
           </select>
         ) : (
-          <input {...props} placeholder={shown(fallback)} inputMode={type === "number" ? "decimal" : "text"} />
+          <input
+            {...props}
+            required={fallback === undefined}
+            placeholder={shown(fallback === undefined ? example : fallback)}
+            inputMode={type === "number" ? "decimal" : "text"}
+          />
         )}
       </label>
       {type === "url" && (
-        <input
-          type="file"
-          aria-label={`Upload ${name}`}
-          disabled={action.isBusy}
-          onChange={({ currentTarget: { files } }) =>
-            action.run(async () => files?.[0] && onChange((await upload(files[0], () => undefined)).source_url))
-          }
-        />
+        <button aria-label={`Upload ${name}`} disabled={action.isBusy} onClick={browse}>
+          Upload…
+        </button>
       )}
       <Alert error={action.error} />
     </div>

@@ -5,7 +5,7 @@ export type Actor = {
   mailbox?: number | null;
   name: string;
   restarts: number;
-  state: Record<string, unknown>;
+  state: { [key: string]: unknown };
 };
 export type AssetError = { code: string; message: string };
 export type Attempt = {
@@ -52,7 +52,7 @@ export type BatchRow = {
   render?: Render | null;
   row: number;
   status: "queued" | "processing" | "completed" | "failed" | "cancelled";
-  values?: Record<string, unknown> | null;
+  values?: { [key: string]: unknown } | null;
 };
 export type BatchRowList = { data: BatchRow[]; has_more: boolean; next_cursor?: string | null };
 export type CompositionSummary = {
@@ -63,7 +63,7 @@ export type CompositionSummary = {
   output_format: string;
   width: number;
 };
-export type DryRun = { expanded?: Record<string, unknown> | null; valid: boolean; violations: Violation[] };
+export type DryRun = { expanded?: { [key: string]: unknown } | null; valid: boolean; violations: Violation[] };
 export type EditDiff = { added_ids: string[]; removed_ids: string[]; transitions_changed: boolean };
 export type EditResult = {
   changed_ids: string[];
@@ -168,15 +168,15 @@ export type ProbeAudio = { channels: number; codec: string; duration: number; sa
 export type ProbeColor = { matrix: string; range: string };
 export type Project = {
   created_at: string;
-  direction?: Record<string, unknown> | null;
+  direction?: { [key: string]: unknown } | null;
   id: string;
   name?: string | null;
   object: string;
   ok?: boolean | null;
-  render_request?: Record<string, unknown> | null;
+  render_request?: { [key: string]: unknown } | null;
   summary: ProjectSummary;
   updated_at: string;
-  variables?: Record<string, unknown> | null;
+  variables?: { [key: string]: unknown } | null;
   version: number;
   violations?: Violation[] | null;
   workspace_id: string;
@@ -249,6 +249,7 @@ export type RenderOutput = {
   destination?: RenderDestination | null;
   duration: number;
   expires_at?: string | null;
+  filename: string;
   format: string;
   frame_rate?: number | string | null;
   height?: number | null;

@@ -129,6 +129,7 @@ test("over stdio, files are read and written only under the root", async ({}, te
     expect((await call("wait_for_render", { render_id: id, output_path })).text, output_path).toContain(
       "outside the root",
     );
+  expect((await call("get_asset_preview", { source_url: "foto.jpg" })).text).toContain("photo.jpg");
   const server = new URL("/healthz", (await call("wait_for_render", { render_id: id })).output.url);
   expect((await call("get_asset_preview", { source_url: server.href })).error.code).toBe("source_forbidden");
 

@@ -79,6 +79,15 @@ test("a dropped file is uploaded, scrubbed, rendered and played", async ({ page 
   await expect(page.getByLabel("Timeline")).toContainText("/ 3.00 s");
   await page.getByRole("slider").fill("2.5");
   await corner(page).toBe("0011");
+  const grip = await page.locator(".tracks[data-current=true] [data-type=video] .start").boundingBox();
+  await page.mouse.move(grip.x + 2, grip.y + 5);
+  await page.mouse.down();
+  await page.mouse.move(grip.x + 2 + (await page.locator(".tracks").boundingBox()).width / 3, grip.y + 5);
+  await page.mouse.up();
+  expect((await draft(page)).elements[1]).toMatchObject({ time: 1, duration: 2, in_point: 1 });
+  await page.keyboard.press("Control+z");
+  await page.keyboard.press("ArrowRight");
+  await expect(page.getByLabel("Timeline")).toContainText("2.60 /");
   await choose(page, "Effect", "invert");
   await corner(page).toBe("0111");
 
@@ -221,6 +230,9 @@ test("a template has a form, is saved and opened, and renders a CSV file", async
   await page.getByRole("button", { name: MARKUP }).click();
   await expect(page.getByRole("heading", { level: 1 })).toContainText("version 2");
   expect((await draft(page)).variables).toEqual(variables);
+  await page.getByRole("button", { name: "Undo" }).click();
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText("Playground");
+  await page.keyboard.press("Control+Shift+z");
 
   const drop = (rows) =>
     page

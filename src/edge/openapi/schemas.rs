@@ -109,6 +109,14 @@ fn adapt(schema: &mut Value, field: Option<&str>) {
     {
         *target = component_path(definition);
     }
+    // Generators take an object without these keywords to be empty.
+    let is_object =
+        |kind: &Value| kind == "object" || kind.get(0).is_some_and(|first| first == "object");
+    if keywords.get("type").is_some_and(is_object) && !keywords.contains_key("properties") {
+        keywords
+            .entry("additionalProperties")
+            .or_insert(true.into());
+    }
     describe_default(keywords);
     tuple_to_array(keywords);
     if let Some(field) = field {

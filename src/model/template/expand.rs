@@ -35,8 +35,6 @@ pub(super) struct Expansion<'a> {
     /// Elements and bytes: so far, and at most.
     size: (usize, usize),
     limit: (usize, usize),
-    /// Whether any element can be dropped.
-    pub(super) has_conditions: bool,
     pub(super) links: Links,
     pub(super) filled: Vec<Filled>,
     pub(super) errors: Vec<Violation>,
@@ -56,7 +54,6 @@ impl<'a> Expansion<'a> {
             repeat: None,
             size: (0, 0),
             limit: limit.unwrap_or((usize::MAX, usize::MAX)),
-            has_conditions: false,
             links: Links::default(),
             filled: Vec::new(),
             errors: Vec::new(),
@@ -213,7 +210,6 @@ impl<'a> Expansion<'a> {
         }
         let [wanted, unwanted] =
             ["if", "unless"].map(|field| self.condition(&element[field], path, field));
-        self.has_conditions |= wanted.or(unwanted).is_some() || self.repeat.is_some();
         if !self.keeps_all && (wanted == Some(false) || unwanted == Some(true)) {
             return self.stubs(element, path, list);
         }

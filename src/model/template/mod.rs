@@ -86,7 +86,7 @@ impl Template {
             let mut check = Expansion::new(variables, &samples, None);
             let mut whole = check.composition(&body);
             errors = check.errors;
-            if errors.is_empty() && check.has_conditions {
+            if errors.is_empty() {
                 // Other violations depend on the values, or on which elements are kept.
                 let origins = check.links.finish(&mut whole);
                 let whole = Expanded {
@@ -97,7 +97,10 @@ impl Template {
                 let mut found = validate(&whole.json, &Limits::default())
                     .err()
                     .unwrap_or_default();
-                found.retain(|violation| violation.code == ViolationCode::UnknownField);
+                found.retain(|one| {
+                    one.code == ViolationCode::UnknownField
+                        || ["output_filename", "destination.s3.key"].contains(&&*one.path)
+                });
                 errors = whole.blame(found);
             }
         }

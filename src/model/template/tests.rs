@@ -143,6 +143,9 @@ fn violations_name_the_value_or_the_template_field() {
         "values.size",
         "elements[1].opacity",
     );
+    let named =
+        json!({"variables": plain["variables"], "output_filename": "{{name}}.mp4", "duration": 1});
+    assert_violation(expand(&named, &ana), "output_filename", "extension");
     for (fields, path, text) in [
         (json!({"x": "{{sise}}"}), "x", "did you mean \"size\""),
         (json!({"x": "{{size"}), "x", "no closing"),

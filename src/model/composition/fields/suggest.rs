@@ -24,6 +24,12 @@ const SLIPS: &[(&str, &str)] = &[
     ("letter_spacing", "tracking"),
     ("preset", "speed"),
     ("line_height", "leading"),
+    ("object_position", "focus"),
+    ("object_fit", "fit"),
+    ("fade_in", "fade"),
+    ("fade_out", "fade"),
+    ("crossfade", "cross_dissolve"),
+    ("circle", "ellipse"),
 ];
 
 /// No longer name is compared with anything.
