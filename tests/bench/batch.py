@@ -27,11 +27,13 @@ def personalised(binary: Path, media: Path) -> list[bool]:
         start = time.monotonic()
         rows = [{"name": name} for name in names]
         path = "/v1/batches/" + server.submit({"render_request": template, "rows": rows}, "/v1/batches")
-        while (batch := json.loads(server.request(f"{path}?wait=30")))["finished_at"] is None:
-            pass
-        manifest = json.loads(server.request(f"{path}/manifest?format=json"))
-        hits = sum(server.download(row["render_id"], output) for row in manifest)
-        wall = time.monotonic() - start
+        hits = 0
+        # Like the single renders, each is downloaded while the others render.
+        for row in range(VIDEOS):
+            while not (render_id := json.loads(server.request(f"{path}/manifest?format=json"))[row]["render_id"]):
+                time.sleep(0.5)
+            hits += server.download(render_id, output)
+        wall, batch = time.monotonic() - start, json.loads(server.request(f"{path}?wait=30"))
     graph = drawtext(names[-1], FONT_SIZE, "h/2", f":enable='lt(t,{TITLE_SECONDS})'")
     boundaries = peers.gop_boundaries(output)
     zones = peers.tail_zones(output, boundaries[-1])
@@ -47,22 +49,20 @@ def personalised(binary: Path, media: Path) -> list[bool]:
 
 
 def validation(binary: Path, media: Path, count: int) -> tuple[float, float]:
-    """The CPU seconds and the growth of the server's peak RSS, in MiB, for a dry run of `count` rows."""
+    """The CPU seconds and the server's peak RSS, in MiB, for a dry run of `count` rows."""
     template = json.loads(EXAMPLE.read_text().replace("media/", "https://example.com/"))
     moments = [{"photo": f"https://example.com/{number}.jpg", "caption": "A caption"} for number in range(3)]
     rows = [{"name": f"Viewer {number}", "km": number, "moments": moments} for number in range(count)]
     body = json.dumps({"render_request": template, "rows": rows, "dry_run": True}).encode()
     with serve(binary, media) as server:
         process = Path(f"/proc/{server.pid}")
-
-        def usage(field: str) -> tuple[float, float]:
-            kibibytes = re.findall(rf"{field}:\s+(\d+)", (process / "status").read_text())[0]
-            return server.processes()[process], int(kibibytes) / 1024
-
-        before, result, after = usage("VmRSS"), json.loads(server.request("/v1/batches", body)), usage("VmHWM")
+        before = server.processes()[process]
+        result = json.loads(server.request("/v1/batches", body))
+        cpu = server.processes()[process] - before
+        peak = int(re.findall(r"VmHWM:\s+(\d+)", (process / "status").read_text())[0]) / 1024
     if not result["valid"]:
         raise RuntimeError(f"invalid rows: {result['violations']}")
-    return after[0] - before[0], after[1] - before[1]
+    return cpu, peak
 
 
 def measure(binary: Path, media: Path) -> bool:

@@ -28,6 +28,8 @@ const COUPLED: [&str; 7] = [
     "from_id",
     "to_id",
 ];
+/// Fields that are expanded before a render is planned.
+const TEMPLATE: [&str; 5] = ["if", "repeat", "unless", "values", "variables"];
 const SEGMENTS: u64 = 6;
 /// Each has a counterpart with other content and the prefix `new-`.
 const SOURCES: [&str; 7] = [
@@ -140,6 +142,7 @@ impl Pair {
                 .into(),
         );
         let mut fields = editor.fields(base);
+        fields.retain(|field| !TEMPLATE.contains(&field.name.as_str()));
         // One valid edit per name suffices: the search is slow where none exists.
         let mut missed: BTreeSet<_> = fields.iter().map(|field| field.name.as_str()).collect();
         missed.retain(|name| {

@@ -152,6 +152,13 @@ impl Change {
 }
 
 impl Table {
+    /// Whether [`Self::fields`] has one of this name.
+    fn has(&self, name: &str) -> bool {
+        let mut own = self.tag.into_iter().chain(self.fields);
+        own.any(|field| field.name == name && !field.kind.is_hidden())
+            || self.groups.iter().any(|group| group.table.has(name))
+    }
+
     /// Every field, as it is in this object.
     pub(crate) fn fields(&self) -> Vec<Field> {
         let mut fields: Vec<Field> = self.tag.into_iter().chain(self.fields).copied().collect();
@@ -284,16 +291,11 @@ pub(crate) fn read<T: Object>(
         report.violation(path, ViolationCode::Type, message);
         return None;
     };
-    let known = T::TABLE.fields();
-    let names = known.iter().map(|field| field.name);
-    for name in map.keys() {
-        if names.clone().any(|known| known == name) {
-            continue;
-        }
+    for name in map.keys().filter(|name| !T::TABLE.has(name)) {
         if report.is_full() {
             return None;
         }
-        let suggestion = field_for(name, names.clone());
+        let suggestion = field_for(name, T::TABLE.fields().iter().map(|field| field.name));
         let mut message = format!("unknown field in {}", T::TABLE.name);
         if let Some(meant) = suggestion {
             message = format!("{message}; did you mean {meant}?");

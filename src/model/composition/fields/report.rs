@@ -88,7 +88,7 @@ pub(crate) fn member(path: &str, name: &str) -> String {
     if path.is_empty() {
         name.to_owned()
     } else {
-        format!("{path}.{name}")
+        [path, ".", name].concat()
     }
 }
 
@@ -99,8 +99,9 @@ pub(crate) fn item(path: &str, index: usize) -> String {
 
 /// The part of `request` at the path of an element.
 pub(crate) fn element_at<'a>(request: &'a serde_json::Value, path: &str) -> &'a serde_json::Value {
-    let pointer = format!("/{}", path.replace(['[', '.'], "/").replace(']', ""));
-    request
-        .pointer(&pointer)
-        .unwrap_or(&serde_json::Value::Null)
+    let steps = path.split(['[', ']', '.']).filter(|step| !step.is_empty());
+    steps.fold(request, |value, step| match step.parse::<usize>() {
+        Ok(index) => &value[index],
+        Err(_) => &value[step],
+    })
 }
