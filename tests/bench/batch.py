@@ -29,8 +29,8 @@ def personalised(binary: Path, media: Path) -> list[bool]:
         path = "/v1/batches/" + server.submit({"render_request": template, "rows": rows}, "/v1/batches")
         hits = 0
         # Like the single renders, each is downloaded while the others render.
-        for row in range(VIDEOS):
-            while not (render_id := json.loads(server.request(f"{path}/manifest?format=json"))[row]["render_id"]):
+        for index in range(VIDEOS):
+            while not (render_id := json.loads(server.request(f"{path}/manifest?format=json"))[index]["render_id"]):
                 time.sleep(0.5)
             hits += server.download(render_id, output)
         wall, batch = time.monotonic() - start, json.loads(server.request(f"{path}?wait=30"))
