@@ -159,7 +159,10 @@ fn made<Id: MadeByKey>(
 pub(super) fn is_replayable(state: &State, place: &KeyPlace) -> bool {
     let job = JobId::row(state, place).map(|(_, _, at)| *at);
     let asset = || AssetId::row(state, place).map(|(_, _, at)| *at);
-    job.or_else(asset).is_some_and(|at| state.is_replayable(at))
+    let stored = || u128::row(state, place).map(|(_, _, at)| *at);
+    job.or_else(asset)
+        .or_else(stored)
+        .is_some_and(|at| state.is_replayable(at))
 }
 
 /// The response for something new.

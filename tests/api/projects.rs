@@ -212,6 +212,22 @@ async fn a_replay_succeeds_at_the_limit_of_projects() {
 }
 
 #[tokio::test]
+async fn replays_of_projects_and_batches_are_not_rate_limited() {
+    let batch = json!({"render_request": {"variables": {}, "duration": 1}, "rows": [{}]});
+    for (path, body) in [("/v1/projects", json!({})), ("/v1/batches", batch)] {
+        let world =
+            World::with(|config| (config.limits.requests_per_minute, config.limits.burst) = (1, 1));
+        let created = keyed(&world, path, &body).await.json();
+        assert_has(&world.post(path, &body).await, 429, "rate_limited");
+        assert_has(
+            &keyed(&world, path, &body).await,
+            200,
+            created["id"].as_str().unwrap(),
+        );
+    }
+}
+
+#[tokio::test]
 async fn nothing_is_stored_below_state_level_10() {
     let world = World::new();
     let mut state = cluster::State::default();
