@@ -10,6 +10,7 @@ import fields
 import graphics
 import peers
 import report
+import reuse
 import sources
 from rows import EXTRA_ROWS, ROWS, Row
 from server import Run, serve
@@ -58,13 +59,13 @@ def main() -> None:
     only = arguments.only.replace(",", " ").split()
     if only == ["cache"]:
         raise SystemExit(0 if cache.measure(arguments.binary, arguments.media, arguments.seconds) else 1)
-    if only == ["batch"]:
-        raise SystemExit(0 if batch.measure(arguments.binary, arguments.media) else 1)
-    if only == ["graphics"]:
-        raise SystemExit(0 if graphics.measure(arguments.binary, arguments.media) else 1)
+    groups = {"batch": batch.measure, "graphics": graphics.measure, **reuse.GROUPS}
+    if only and set(only) <= set(groups):
+        within_bounds = [groups[name](arguments.binary, arguments.media) for name in only]
+        raise SystemExit(0 if all(within_bounds) else 1)
     known = {row.name: row for row in ROWS + EXTRA_ROWS}
     if not arguments.fields and (unknown := set(only) - set(known)):
-        parser.error(f"unknown rows: {sorted(unknown)}; known: {', '.join(known)}; alone: batch, cache, graphics")
+        parser.error(f"unknown rows: {sorted(unknown)}; known: {', '.join(known)}; or: cache, {', '.join(groups)}")
     sources.derive(arguments.media)
     if arguments.fields:
         with serve(arguments.binary, arguments.media) as server:

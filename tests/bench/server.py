@@ -34,6 +34,25 @@ class Run:
 
 
 class Origin(SimpleHTTPRequestHandler):
+    # Of responses to range requests, by all origins.
+    range_bytes = 0
+
+    def do_GET(self) -> None:
+        """A URL that ends in ?etag has a strong ETag, and supports ranges."""
+        wanted = re.fullmatch(r"bytes=(\d+)-(\d+)", self.headers.get("range", ""))
+        if not (wanted and self.path.endswith("?etag")):
+            return super().do_GET()
+        path, first, last = Path(self.translate_path(self.path)), int(wanted[1]), int(wanted[2])
+        with path.open("rb") as file:
+            body = os.pread(file.fileno(), last + 1 - first, first)
+        self.send_response(206)
+        self.send_header("etag", f'"{path.stat().st_mtime_ns}"')
+        self.send_header("content-range", f"bytes {first}-{first + len(body) - 1}/{path.stat().st_size}")
+        self.send_header("content-length", str(len(body)))
+        self.end_headers()
+        Origin.range_bytes += self.wfile.write(body)
+        return None
+
     def log_message(self, format: str, *args: Any) -> None:
         """Requests are not logged."""
 
@@ -66,6 +85,10 @@ class Server:
                 if str(self.pid) in (stat.parent.name, fields[1]):
                     found[stat.parent] = sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
         return found
+
+    def frames(self) -> int:
+        """The frames that were rendered so far."""
+        return sum(map(int, re.findall(r"framelane_frames_total\S+ (\d+)", self.request("/metrics").decode())))
 
     def stages(self) -> dict[str, float]:
         sums = dict(re.findall(r'segment_cpu_seconds_sum\{stage="(\w+)"\} (\S+)', self.request("/metrics").decode()))
@@ -101,11 +124,12 @@ class Server:
 
 
 @contextmanager
-def serve(binary: Path, media: Path, cache_size: str = "0 B") -> Iterator[Server]:
+def serve(binary: Path, media: Path, cache_size: str = "0 B", slots: int = 0) -> Iterator[Server]:
     """Starts a server, by default without caches. FRAMELANE__* variables apply to it."""
     settings = {
         "FRAMELANE__MEDIA__ALLOW_PRIVATE_NETWORKS": "true",
         "FRAMELANE__CACHE__MAX_BYTES": cache_size,
+        "FRAMELANE__RENDER__SLOTS": str(slots),
         "FRAMELANE__LOG__FILTER": "error",
     }
     with (
