@@ -110,7 +110,7 @@ pictures: setup-test ## regenerate the contact sheets in docs/pictures
 golden-diff: setup-test ## render the previous version of changed goldens (NAMES="text_bold")
 	@.ci/golden-diff $(NAMES)
 
-bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=batch, cache, graphics or play; FIELDS=1: the cost of single fields)
+bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=batch, cache, copy, graphics, play, ranges, ripple, static or threads; FIELDS=1: the cost of single fields)
 	@.ci/setup bench
 	$(RELEASE)
 ifeq ($(ONLY),play)

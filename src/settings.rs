@@ -138,6 +138,8 @@ pub struct Render {
     pub segment_frames: u32,
     /// Most frames times pixels in one segment: of the canvas, or of large sources shown on it.
     pub segment_pixels: u64,
+    /// x264's sliced threads for each segment; 0: by the frame size.
+    pub encoder_threads: u8,
     /// Files of uploads and imports looked at, at once: beside `slots`.
     #[serde(alias = "transfer_slots")]
     pub probe_slots: u32,
@@ -422,6 +424,7 @@ impl Default for Render {
             decoder: "auto".into(),
             segment_frames: 0,
             segment_pixels: 375_000_000,
+            encoder_threads: 0,
             probe_slots: 2,
             overflow_slot: true,
             stall_timeout: Duration::from_secs(60),

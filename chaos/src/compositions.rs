@@ -1,6 +1,10 @@
 //! The compositions that the claims are tried with.
 
+use anyhow::Result;
 use serde_json::{Value, json};
+
+use crate::measure::run;
+use crate::origin::Origin;
 
 /// The minimal example of the contract, its source at `clip`.
 pub fn minimal(clip: &str) -> Value {
@@ -66,6 +70,41 @@ pub fn busy(clip: &str, size: (u32, u32), seconds: u32) -> Value {
         "width": size.0, "height": size.1, "duration": seconds, "frame_rate": 30,
         "elements": elements,
     })
+}
+
+/// [`busy`] with smart copy, and the inset and the title only in parts: copied segments alternate with conformed ones.
+///
+/// # Errors
+/// When ffmpeg cannot write the clip that qualifies, `copied.mp4` beside `clip.mp4` at `origin`.
+pub async fn partly_copied(
+    origin: &Origin,
+    (width, height): (u32, u32),
+    seconds: u32,
+) -> Result<Value> {
+    let [clip, copied] =
+        ["clip.mp4", "copied.mp4"].map(|name| origin.root().join(name).display().to_string());
+    let options = format!(
+        "-s {width}x{height} -r 30 -g 15 -preset veryfast -ac 2 -colorspace bt709 -color_range tv"
+    );
+    run(
+        "ffmpeg",
+        ["-v", "error", "-y", "-i", &clip]
+            .into_iter()
+            .chain(options.split(' '))
+            .chain([&*copied]),
+    )
+    .await?;
+    let mut composition = busy(&origin.url("copied.mp4"), (width, height), seconds);
+    composition["encoding"] = json!({"smart_copy": true});
+    for element in composition["elements"]
+        .as_array_mut()
+        .into_iter()
+        .flatten()
+        .filter(|element| element["z_index"].is_u64())
+    {
+        element["duration"] = 2.9.into();
+    }
+    Ok(composition)
 }
 
 /// `clip`, which lasts 10 s, over and over for `seconds`, with a title: a long video as clients make them.

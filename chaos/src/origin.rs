@@ -37,12 +37,20 @@ pub enum Trouble {
     Redirect(String),
     /// The connection ends before any answer.
     HangsUp,
+    /// Another file is served instead after so many requests.
+    Replaced {
+        /// Its name.
+        by: String,
+        /// Requests that still get the first file.
+        after: u32,
+    },
 }
 
 #[derive(Debug, Default)]
 struct Shared {
     troubles: HashMap<String, Trouble>,
     requests: HashMap<String, u32>,
+    bytes_sent: u64,
 }
 
 /// A running web server; it ends when this is dropped.
@@ -112,6 +120,19 @@ impl Origin {
         shared.troubles.insert(format!("/{name}"), trouble);
     }
 
+    /// The address of a file that is served with a strong `ETag`.
+    pub fn tagged_url(&self, name: &str) -> String {
+        format!("{}?etag", self.url(name))
+    }
+
+    /// The bytes of files that were sent without trouble.
+    pub fn bytes_sent(&self) -> u64 {
+        self.shared
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .bytes_sent
+    }
+
     /// How often `name` was asked for.
     pub fn requests(&self, name: &str) -> u32 {
         let shared = self.shared.lock().unwrap_or_else(PoisonError::into_inner);
@@ -128,6 +149,8 @@ struct Request {
     method: String,
     path: String,
     range: Option<(u64, Option<u64>)>,
+    is_tagged: bool,
+    if_none_match: Option<String>,
 }
 
 async fn read_request(reader: &mut BufReader<TcpStream>) -> Result<Option<Request>> {
@@ -139,7 +162,7 @@ async fn read_request(reader: &mut BufReader<TcpStream>) -> Result<Option<Reques
     let method = words.next().context("no method")?.to_owned();
     let target = words.next().context("no path")?;
     let path = target.split('?').next().unwrap_or(target).to_owned();
-    let mut range = None;
+    let (mut range, mut if_none_match) = (None, None);
     loop {
         let mut header = String::new();
         reader.read_line(&mut header).await?;
@@ -147,16 +170,22 @@ async fn read_request(reader: &mut BufReader<TcpStream>) -> Result<Option<Reques
         if header.is_empty() {
             break;
         }
-        if let Some((name, value)) = header.split_once(':')
-            && name.eq_ignore_ascii_case("range")
-        {
-            range = parse_range(value.trim());
+        match header.split_once(':') {
+            Some((name, value)) if name.eq_ignore_ascii_case("range") => {
+                range = parse_range(value.trim());
+            }
+            Some((name, value)) if name.eq_ignore_ascii_case("if-none-match") => {
+                if_none_match = Some(value.trim().to_owned());
+            }
+            _ => {}
         }
     }
     Ok(Some(Request {
         method,
         path,
         range,
+        is_tagged: target.ends_with("?etag"),
+        if_none_match,
     }))
 }
 
@@ -168,7 +197,7 @@ fn parse_range(value: &str) -> Option<(u64, Option<u64>)> {
 
 async fn serve(stream: TcpStream, root: &Path, shared: &Mutex<Shared>) -> Result<()> {
     let mut reader = BufReader::new(stream);
-    while let Some(request) = read_request(&mut reader).await? {
+    while let Some(mut request) = read_request(&mut reader).await? {
         let trouble = {
             let mut shared = shared.lock().unwrap_or_else(PoisonError::into_inner);
             let count = shared.requests.entry(request.path.clone()).or_default();
@@ -178,12 +207,18 @@ async fn serve(stream: TcpStream, root: &Path, shared: &Mutex<Shared>) -> Result
                 Some(Trouble::StatusAtFirst(status, times)) => {
                     (count <= times).then_some(Trouble::Status(status))
                 }
+                Some(Trouble::Replaced { by, after }) => {
+                    if count > after {
+                        request.path = format!("/{by}");
+                    }
+                    None
+                }
                 other => other,
             }
         };
         let stream = reader.get_mut();
         let keep = match trouble {
-            None => send_file(stream, root, &request).await?,
+            None => send_file(stream, root, &request, shared).await?,
             Some(trouble) => misbehave(stream, root, &request, trouble).await?,
         };
         if !keep {
@@ -210,12 +245,21 @@ async fn send_head(stream: &mut TcpStream, status: u16, headers: &str) -> Result
     Ok(stream.write_all(head.as_bytes()).await?)
 }
 
-async fn send_file(stream: &mut TcpStream, root: &Path, request: &Request) -> Result<bool> {
+async fn send_file(
+    stream: &mut TcpStream,
+    root: &Path,
+    request: &Request,
+    shared: &Mutex<Shared>,
+) -> Result<bool> {
     let Some(bytes) = file_of(root, &request.path).await else {
         send_head(stream, 404, "Content-Length: 0\r\n").await?;
         return Ok(true);
     };
-    let total = bytes.len();
+    let (total, etag) = (bytes.len(), format!("\"{}\"", request.path));
+    if request.if_none_match.as_ref() == Some(&etag) {
+        send_head(stream, 304, "").await?;
+        return Ok(true);
+    }
     let (status, from, to) = match request.range {
         None => (200, 0, total),
         Some((from, to)) => {
@@ -228,6 +272,9 @@ async fn send_file(stream: &mut TcpStream, root: &Path, request: &Request) -> Re
         "Content-Type: application/octet-stream\r\nAccept-Ranges: bytes\r\nContent-Length: {}\r\n",
         to - from
     );
+    if request.is_tagged {
+        headers += &format!("ETag: {etag}\r\n");
+    }
     if status == 206 {
         headers += &format!(
             "Content-Range: bytes {from}-{}/{total}\r\n",
@@ -236,6 +283,10 @@ async fn send_file(stream: &mut TcpStream, root: &Path, request: &Request) -> Re
     }
     send_head(stream, status, &headers).await?;
     if request.method != "HEAD" {
+        shared
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .bytes_sent += (to - from) as u64;
         stream.write_all(&bytes[from..to]).await?;
     }
     Ok(true)
@@ -259,7 +310,7 @@ async fn misbehave(
             send_head(stream, 302, &headers).await?;
             return Ok(true);
         }
-        Trouble::HangsUp => {}
+        Trouble::HangsUp | Trouble::Replaced { .. } => {}
         Trouble::Truncated => {
             send_head(stream, 200, &length).await?;
             stream.write_all(&bytes[..bytes.len() / 2]).await?;

@@ -237,6 +237,10 @@ pub(crate) struct TimingBody {
     pub(crate) segments: u32,
     /// Number of segments reused from the cache.
     pub(crate) segments_from_cache: u32,
+    /// Number of frames that `encoding.smart_copy` takes from the sources. The admin API's job list omits it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub(crate) frames_copied: Option<u64>,
 }
 
 /// A page of renders, newest first.

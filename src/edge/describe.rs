@@ -100,7 +100,10 @@ impl Shared {
             }),
             warnings: warnings(details),
             idempotency_key: job.idempotency_key.clone(),
-            timing: timing(job),
+            timing: TimingBody {
+                frames_copied: Some(details.found.as_ref().map_or(0, |(_, frames)| *frames)),
+                ..timing(job)
+            },
             kind: "render",
             workspace_id: job.workspace.clone(),
             updated_at: rfc3339(
@@ -338,7 +341,10 @@ fn destination(job: &Job, details: &Details) -> Option<DestinationBody> {
 pub(super) fn warnings(details: &Details) -> Vec<WarningBody> {
     let request = details.request.as_deref();
     let accepted = request.map_or(&[][..], |request| request.warnings.as_slice());
-    merged_warnings(accepted, details.warnings.as_deref().unwrap_or_default())
+    merged_warnings(
+        accepted,
+        details.found.as_ref().map_or(&[], |(warnings, _)| warnings),
+    )
 }
 
 /// Layout is checked at admission and again after probing; each finding is listed once.
@@ -404,5 +410,6 @@ pub(super) fn timing(job: &Job) -> TimingBody {
         join_ms: job.artifact.as_ref().map(|artifact| artifact.join_millis),
         segments: job.segment_count,
         segments_from_cache: job.segments_from_cache,
+        frames_copied: None,
     }
 }

@@ -34,14 +34,17 @@ const PAUSE: Duration = Duration::from_secs(2);
 /// A read that fails within this time is not slow.
 const SOON: Duration = Duration::from_millis(100);
 
+/// What responses show of a render's findings.
+pub(super) type Found = (Arc<[Warning]>, u64);
+
 /// The objects behind one render's answers. One that is gone or damaged leaves its fields out rather
 /// than failing the answer: state comes from the log, not from here.
 #[derive(Debug, Clone)]
 pub(super) struct Details {
     /// The accepted request.
     pub(super) request: Option<Arc<AcceptedRequest>>,
-    /// Warnings of prepare.
-    pub(super) warnings: Option<Arc<[Warning]>>,
+    /// Warnings of prepare, and the frames that are copied.
+    pub(super) found: Option<Found>,
     /// Whether the store answered. If it did not, it may have what is missing here.
     pub(super) is_whole: bool,
 }
@@ -64,7 +67,7 @@ impl Details {
 pub(super) struct DetailCache {
     requests: Cache<JobId, Arc<AcceptedRequest>, Bytes>,
     /// By the findings that hold them; a job planned at level 0 has no digest of them.
-    warnings: Cache<(JobId, Option<Digest>), Arc<[Warning]>, Bytes>,
+    warnings: Cache<(JobId, Option<Digest>), Found, Bytes>,
     /// When a read for an item of a list last failed slowly.
     failed: Mutex<Option<Instant>>,
 }
@@ -79,8 +82,8 @@ impl Weighter<JobId, Arc<AcceptedRequest>> for Bytes {
     }
 }
 
-impl Weighter<(JobId, Option<Digest>), Arc<[Warning]>> for Bytes {
-    fn weight(&self, _: &(JobId, Option<Digest>), warnings: &Arc<[Warning]>) -> u64 {
+impl Weighter<(JobId, Option<Digest>), Found> for Bytes {
+    fn weight(&self, _: &(JobId, Option<Digest>), (warnings, _): &Found) -> u64 {
         let bytes = warnings.iter().map(weight_of_warning).sum::<usize>() + size_of::<JobId>();
         u64::try_from(bytes).unwrap_or(u64::MAX)
     }
@@ -114,7 +117,7 @@ impl DetailCache {
         Details {
             is_whole: request.is_some() && (warnings.is_some() || !has_findings(job)),
             request,
-            warnings,
+            found: warnings,
         }
     }
 
@@ -158,7 +161,7 @@ impl Shared {
         Details {
             is_whole: request.is_ok() && warnings.is_ok(),
             request: request.unwrap_or_default(),
-            warnings: warnings.unwrap_or_default(),
+            found: warnings.unwrap_or_default(),
         }
     }
 
@@ -213,7 +216,7 @@ impl Shared {
         }
     }
 
-    async fn found_warnings(&self, job: &Job) -> Result<Option<Arc<[Warning]>>, ApiError> {
+    async fn found_warnings(&self, job: &Job) -> Result<Option<Found>, ApiError> {
         let place = warnings_of(job);
         if let Some(warnings) = self.details.warnings.get(&place) {
             return Ok(Some(warnings));
@@ -221,9 +224,9 @@ impl Shared {
         let Some(findings) = self.findings(job).await? else {
             return Ok(None);
         };
-        let warnings: Arc<[Warning]> = findings.warnings.into();
-        self.details.warnings.insert(place, Arc::clone(&warnings));
-        Ok(Some(warnings))
+        let found: Found = (findings.warnings.into(), findings.frames_copied);
+        self.details.warnings.insert(place, found.clone());
+        Ok(Some(found))
     }
 
     /// What was found out about a render, if anything has been.
@@ -344,7 +347,9 @@ mod tests {
         let cache = DetailCache::new();
         for id in 0..10 {
             cache.remember(JobId(id), request(10));
-            cache.warnings.insert((JobId(id), None), Arc::default());
+            cache
+                .warnings
+                .insert((JobId(id), None), (Arc::default(), 0));
         }
         cache.retain(|job| job == JobId(3));
         let left: Vec<_> = cache.requests.iter().map(|(job, _)| job).collect();

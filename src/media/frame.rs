@@ -35,3 +35,26 @@ pub enum PixelFormat {
     /// 8-bit RGBA, alpha premultiplied (as every picture inside the renderer is).
     Rgba,
 }
+
+impl Frame {
+    /// A grey frame in the output's format, for trial encodes.
+    #[doc(hidden)]
+    pub fn grey(width: u32, height: u32) -> Self {
+        let plane = |divisor| {
+            let (stride, rows) = (
+                width.div_ceil(divisor) as usize,
+                height.div_ceil(divisor) as usize,
+            );
+            Plane {
+                data: vec![128; stride * rows].into(),
+                stride,
+            }
+        };
+        Self {
+            width,
+            height,
+            format: PixelFormat::I420(YuvColor::OUTPUT),
+            planes: [1, 2, 2].map(plane).into(),
+        }
+    }
+}

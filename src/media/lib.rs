@@ -168,6 +168,15 @@ pub struct EncodeSettings {
     pub threads: u32,
 }
 
+/// What the bitstream of an H.264 segment must match, and may omit.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Conformance {
+    /// The `avcC` record of copied segments. `None`: that of the encoder's usual output.
+    pub avc_config: Option<Vec<u8>>,
+    /// How often each distinct frame is pushed. Empty: every frame is encoded.
+    pub holds: Vec<u32>,
+}
+
 /// The order of a join.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct JoinSettings {
@@ -236,6 +245,80 @@ pub trait MediaEngine: Send + Sync {
         settings: &EncodeSettings,
         file: &Path,
     ) -> Result<Box<dyn FrameSink>, MediaError>;
+
+    /// [`MediaEngine::encode`] for a segment between copied ones, or with repeated frames.
+    ///
+    /// # Errors
+    /// As [`MediaEngine::encode`]; the sink fails if it cannot match the parameter sets.
+    fn encode_conformed(
+        &self,
+        settings: &EncodeSettings,
+        _conformance: &Conformance,
+        file: &Path,
+    ) -> Result<Box<dyn FrameSink>, MediaError> {
+        self.encode(settings, file)
+    }
+
+    /// The indices of a video's keyframes, where they are known.
+    ///
+    /// # Errors
+    /// As [`MediaEngine::probe`].
+    fn keyframes(&self, _file: &Path) -> Result<Vec<u64>, MediaError> {
+        Ok(Vec::new())
+    }
+
+    /// Checks that `frames` of an H.264 source are closed GOPs, and returns the `avcC` record of their copy at `rate`.
+    ///
+    /// # Errors
+    /// [`MediaError::Unsupported`] says why they cannot be copied.
+    fn check_copy(
+        &self,
+        _file: &Path,
+        _frames: FrameRange,
+        _rate: FrameRate,
+    ) -> Result<Vec<u8>, MediaError> {
+        Err(unavailable("smart copy"))
+    }
+
+    /// Writes `frames` of a source, which [`MediaEngine::check_copy`] has accepted, as a segment file.
+    ///
+    /// # Errors
+    /// When they cannot be read or written.
+    fn copy(
+        &self,
+        _file: &Path,
+        _frames: FrameRange,
+        _settings: &EncodeSettings,
+        _out: &Path,
+    ) -> Result<EncodedSegment, MediaError> {
+        Err(unavailable("smart copy"))
+    }
+
+    /// Writes `samples` samples of a clip's source in place of a mix, without decoding them. `false`: they need encoding.
+    ///
+    /// # Errors
+    /// When they cannot be read or written.
+    fn copy_audio(
+        &self,
+        _file: &Path,
+        _clip: &MixClip,
+        _samples: u64,
+        _out: &Path,
+    ) -> Result<bool, MediaError> {
+        Ok(false)
+    }
+
+    /// The byte ranges that an excerpt of an MP4 file lacks for decoding `spans`, in nanoseconds of source time.
+    ///
+    /// # Errors
+    /// When the whole file is needed.
+    fn missing_ranges(
+        &self,
+        _file: &Path,
+        _spans: &[(i64, i64)],
+    ) -> Result<Vec<std::ops::Range<u64>>, MediaError> {
+        Err(unavailable("reading an excerpt"))
+    }
 
     /// Mixes and encodes the timeline's sound into a file at `out` that [`MediaEngine::join`] takes. `files[n]` is source `n`
     /// of the plan's clips. `progress` is called with the samples done.
@@ -312,4 +395,8 @@ pub trait MediaEngine: Send + Sync {
 
     /// What of the engine can change pixels or bytes: versions, decoders, encoder settings.
     fn fingerprint(&self) -> String;
+}
+
+fn unavailable(feature: &str) -> MediaError {
+    MediaError::Unsupported(format!("this media engine does not support {feature}"))
 }

@@ -290,6 +290,7 @@ fn host_settings(settings: &Settings) -> HostSettings {
         cuts: CutSettings {
             segment_frames: settings.render.segment_frames,
             segment_pixels: settings.render.segment_pixels,
+            encoder_threads: settings.render.encoder_threads.into(),
         },
         source_bytes: settings.limits.source_bytes.as_u64(),
     }

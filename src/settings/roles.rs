@@ -20,14 +20,30 @@ pub struct SharedSettings {
     segment_pixels: u64,
     quota: Quota,
     artifacts: Duration,
-    /// Workspaces and prefix of the destinations that have any. Left out if there are none, so older builds can join
-    /// exactly while there is nothing that they would fail to enforce.
+    /// Left out at its defaults, so older builds can join exactly while there is nothing that they would fail to enforce.
     #[serde(
         default,
-        skip_serializing_if = "BTreeMap::is_empty",
+        skip_serializing_if = "is_default",
         deserialize_with = "empty_if_absent"
     )]
+    later: Later,
+}
+
+/// Settings that older builds lack.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+struct Later {
+    /// Workspaces and prefix of the destinations that have any.
     access: BTreeMap<String, (Vec<String>, String)>,
+    #[serde(
+        default,
+        skip_serializing_if = "is_default",
+        deserialize_with = "empty_if_absent"
+    )]
+    encoder_threads: u8,
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 /// bincode has no optional fields: an absent last one is an error.
@@ -67,7 +83,10 @@ impl Settings {
         SharedSettings {
             limits: self.limits.clone(),
             destinations,
-            access,
+            later: Later {
+                access,
+                encoder_threads: self.render.encoder_threads,
+            },
             segment_frames: self.render.segment_frames,
             segment_pixels: self.render.segment_pixels,
             quota: self.quota.clone(),
@@ -90,7 +109,7 @@ impl Settings {
             ],
         ) in shared.destinations
         {
-            let (workspaces, prefix) = shared.access.get(&name).cloned().unwrap_or_default();
+            let (workspaces, prefix) = shared.later.access.get(&name).cloned().unwrap_or_default();
             let one = DestinationSettings {
                 endpoint,
                 region,
@@ -104,6 +123,7 @@ impl Settings {
         }
         self.render.segment_frames = shared.segment_frames;
         self.render.segment_pixels = shared.segment_pixels;
+        self.render.encoder_threads = shared.later.encoder_threads;
         self.quota = shared.quota;
         self.retention.artifacts = shared.artifacts;
     }

@@ -9,8 +9,9 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use framelane_types::Digest;
-use sha2::{Digest as _, Sha256};
 use tokio::runtime::{Builder, Runtime};
+
+use crate::sha256::Sha256;
 
 /// How much less processor time a thread gets than others, as `nice` has it: a tenth.
 const NICENESS: i32 = 10;
@@ -77,7 +78,7 @@ impl Written {
 
     /// SHA-256 and length of what was written.
     pub(super) fn digest(&self) -> (Digest, u64) {
-        (Digest(self.hasher.clone().finalize().into()), self.size)
+        (self.hasher.clone().finish(), self.size)
     }
 }
 

@@ -12,6 +12,7 @@ mod prompt;
 pub mod purge;
 pub mod s3;
 pub mod segment_cache;
+mod sha256;
 pub mod source_cache;
 
 use std::ops::Range;
@@ -86,6 +87,15 @@ pub trait ObjectStore: Send + Sync + 'static {
         file: &'a Path,
         about: Option<&'a ObjectAbout>,
     ) -> BoxFuture<'a, Result<ObjectRef, StoreError>>;
+
+    /// [`Self::put_file`] for a file that the caller hashed while writing it, and that nobody changes.
+    fn put_hashed<'a>(
+        &'a self,
+        object: &'a ObjectRef,
+        file: &'a Path,
+    ) -> BoxFuture<'a, Result<ObjectRef, StoreError>> {
+        self.put_file(object.key.clone(), file, None)
+    }
 
     /// The whole object.
     fn get<'a>(&'a self, key: &'a ObjectKey) -> BoxFuture<'a, Result<Bytes, StoreError>>;
@@ -230,8 +240,9 @@ pub struct Listed {
 
 /// SHA-256 of bytes in memory.
 pub fn digest(bytes: &[u8]) -> Digest {
-    use sha2::Digest as _;
-    Digest(sha2::Sha256::digest(bytes).into())
+    let mut hasher = sha256::Sha256::default();
+    hasher.update(bytes);
+    hasher.finish()
 }
 
 /// Why the store did not do it.

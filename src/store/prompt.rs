@@ -130,6 +130,14 @@ impl ObjectStore for PromptStore {
         self.0.put_file(key, file, about)
     }
 
+    fn put_hashed<'a>(
+        &'a self,
+        object: &'a ObjectRef,
+        file: &'a Path,
+    ) -> BoxFuture<'a, Result<ObjectRef, StoreError>> {
+        self.0.put_hashed(object, file)
+    }
+
     fn get<'a>(&'a self, key: &'a ObjectKey) -> BoxFuture<'a, Result<Bytes, StoreError>> {
         in_time(fail_fast(&*self.0).get(key))
     }

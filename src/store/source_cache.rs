@@ -353,7 +353,7 @@ impl SourceCache {
         Ok(())
     }
 
-    fn pin(self: &Arc<Self>, digest: Digest) -> Pinned {
+    pub(crate) fn pin(self: &Arc<Self>, digest: Digest) -> Pinned {
         self.index().pins.entry(digest).or_default().count += 1;
         Pinned {
             cache: Arc::clone(self),

@@ -44,3 +44,8 @@ pub use webhook::{
     Delivery, DeliveryAttempt, DeliveryLease, DeliveryStatus, Disabled, Endpoint, Event, EventKind,
     Sealed, Secret, Subject, Target,
 };
+
+/// The first bytes of an excerpt, version 1: some byte ranges of a longer file. Big-endian `u64`s follow: that file's
+/// length, then the offset and length of each range before its bytes.
+#[doc(hidden)]
+pub const EXCERPT_MAGIC: [u8; 8] = *b"FLEXCPT1";

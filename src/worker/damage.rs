@@ -8,6 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use super::carried::{self, Name};
 use crate::composition::Warning;
+use crate::composition::time::{FrameIndex, MediaTime};
+use crate::plan::Plan;
 
 /// Code of the warnings.
 pub(super) const CODE: &str = "source_damaged";
@@ -46,6 +48,31 @@ impl Damage {
                 self.add(*element, from, to);
             }
         }
+    }
+
+    /// The damage of a duplicate segment that is `frames` later.
+    pub(super) fn moved(&self, plan: &Plan, frames: u64) -> Self {
+        let rate = plan.timeline.composition.frame_rate;
+        // Spans are whole frames, rounded down to nanoseconds.
+        let frame = |nanos: i64| MediaTime::from_nanos(nanos.saturating_add(1)).frame_at(rate);
+        let later = |nanos| {
+            i64::try_from(
+                MediaTime::of_frame(FrameIndex(frame(nanos) + frames), rate).floor_nanos(),
+            )
+            .unwrap_or(i64::MAX)
+        };
+        let mut moved = Self::default();
+        for (&element, spans) in &self.0 {
+            for &(from, to) in spans {
+                let counterpart = plan.counterpart(
+                    element,
+                    FrameIndex(frame(from)),
+                    FrameIndex(frame(from) + frames),
+                );
+                moved.add(counterpart.unwrap_or(element), later(from), later(to));
+            }
+        }
+        moved
     }
 
     /// Writes it at the end of a file of boxes, unless nothing is damaged.

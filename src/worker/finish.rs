@@ -41,6 +41,17 @@ pub(super) fn audio(tools: &Tools, order: &AudioOrder, run: &Run) -> Result<(), 
         return Err(failure::engine("the timeline has no audio to mix"));
     };
     let file = order.out.join("audio.mp4");
+    if let Some(clip) = plan.copied_audio()
+        && let Some(source) = order.sources.get(clip.source)
+    {
+        let engine = tools.engine()?;
+        let copied = while_measured(&order.out, run, || {
+            engine.copy_audio(source, &clip, mix.samples, &file)
+        });
+        if copied.map_err(|error| of_mix(&error, &plan))? {
+            return run.made(&Made::Audio { file });
+        }
+    }
     let mut progress = |samples| run.reach(samples);
     let report = tools
         .engine()?
@@ -93,6 +104,13 @@ pub(super) fn join(tools: &Tools, order: &JoinOrder, run: &Run) -> Result<(), Fa
     }
     let began = Instant::now();
     let plan = read_plan(&order.plan)?;
+    let originals = &plan.reuse.duplicates;
+    let segments = (0..order.segments.len())
+        .filter_map(|index| order.segments.get(*originals.get(&index).unwrap_or(&index)));
+    let order = &JoinOrder {
+        segments: segments.cloned().collect(),
+        ..order.clone()
+    };
     let composition = &plan.timeline.composition;
     let (rate, container) = (composition.frame_rate, composition.output_format);
     let settings = JoinSettings {
@@ -115,9 +133,17 @@ pub(super) fn join(tools: &Tools, order: &JoinOrder, run: &Run) -> Result<(), Fa
     .map_err(|error| failure::of_media(&error, None))?;
     check(engine.as_ref(), &file, &plan)?;
     let mut damage = Damage::default();
-    for part in order.segments.iter().chain(&order.audio) {
+    for (index, part) in order.segments.iter().chain(&order.audio).enumerate() {
         let found = Damage::of(part).map_err(|error| failure::of_io(&error))?;
-        damage.extend(&found);
+        let ranges = originals
+            .get(&index)
+            .and_then(|original| plan.segments.get(*original).zip(plan.segments.get(index)));
+        damage.extend(&match ranges {
+            Some((original, duplicate)) => {
+                found.moved(&plan, duplicate.start.saturating_sub(original.start))
+            }
+            None => found,
+        });
     }
     let mut warnings = damage.warnings(|element| composition.path_of(element));
     if let Some(audio) = &order.audio {

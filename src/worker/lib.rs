@@ -35,6 +35,7 @@ pub mod sandbox;
 pub mod scratch;
 mod segment;
 pub mod settings;
+mod smart_copy;
 mod stages;
 mod test_clip;
 #[cfg(test)]

@@ -1,16 +1,17 @@
 //! What a node asks of its worker process, and what the worker reports it made. The actors carry
 //! both as opaque bytes; both ends are always the same build.
 
+use std::ops::Range;
 use std::path::PathBuf;
 
-use cluster::model::{ObjectRef, PlanFacts};
+use cluster::model::{Digest, ObjectRef, PlanFacts};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::composition::time::MediaTime;
 use crate::composition::{Composition, SourceKind, Warning};
 use crate::media::Report;
-use crate::plan::{CutSettings, Placeholder, Probe};
+use crate::plan::{CutSettings, Placeholder, Probe, Spans};
 use crate::render::path::PathCounts;
 
 /// One run's work. Every path is of a file on this machine.
@@ -28,6 +29,13 @@ pub enum Order {
     Ingest(IngestOrder),
     /// Draw single frames.
     Preview(PreviewOrder),
+    /// List the byte ranges that an excerpt lacks.
+    Ranges {
+        /// The excerpt so far.
+        file: PathBuf,
+        /// What is to be decoded.
+        spans: Spans,
+    },
 }
 
 /// [`Order::Ingest`].
@@ -102,6 +110,16 @@ pub struct FetchedSource {
     pub object: ObjectRef,
     /// Its bytes.
     pub file: PathBuf,
+    /// What stands for it in cache keys, if not the object's digest.
+    #[serde(default)]
+    pub identity: Option<Digest>,
+}
+
+impl FetchedSource {
+    /// What stands for it in scenes and cache keys.
+    pub(crate) fn digest(&self) -> Digest {
+        self.identity.unwrap_or(self.object.sha256)
+    }
 }
 
 /// [`Order::Segments`].
@@ -194,6 +212,8 @@ pub enum Made {
         /// That of the first frame, on request.
         layout: Option<crate::timeline::FrameLayout>,
     },
+    /// The byte ranges that an excerpt lacks.
+    Ranges(Vec<Range<u64>>),
     /// What an upload or import is.
     Probed {
         /// What was found.

@@ -4,18 +4,19 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use cluster::model::{Failure, PlanFacts};
+use cluster::model::{Failure, FrameRange, PlanFacts};
 
 use super::child::Run;
 use super::failure;
 use super::memory::Budget;
 use super::order::{FetchedSource, Made, PrepareOrder};
+use super::smart_copy::{self, Search};
 use super::tools::{Font, Tools, text_warnings};
 use crate::composition::time::MediaTime;
 use crate::composition::{Composition, Limits, SourceKind, TextStyle, Warning};
 use crate::media::{MediaInfo, VideoInfo};
 use crate::output::Holds;
-use crate::plan::{self, Findings, Placeholder, Plan, PlannedFont};
+use crate::plan::{self, Boundaries, CutSettings, Findings, Placeholder, Plan, PlannedFont, Reuse};
 use crate::render::lut;
 use crate::render::occlusion::is_opaque_source;
 use crate::render::text::TextEngine;
@@ -59,7 +60,7 @@ pub(super) fn resolve(
     let mut infos = Vec::with_capacity(media.len());
     for source in &media {
         infos.push(Source {
-            digest: source.object.sha256,
+            digest: source.digest(),
             info: probe(tools, source)
                 .map_err(|failure| super::wrong_kind::explain(failure, source))?,
         });
@@ -127,30 +128,12 @@ pub(super) fn prepare(tools: &mut Tools, order: PrepareOrder, run: &Run) -> Resu
     let Known {
         timeline,
         media,
+        files,
         fonts,
-        warnings,
+        mut warnings,
         ..
     } = known;
-    let composition = &timeline.composition;
-    let segments = if composition.output_format.facts().holds == Holds::Sound {
-        Vec::new()
-    } else {
-        let grid = plan::cut(
-            timeline.frames,
-            plan::frame_pixels(&timeline),
-            composition.frame_rate,
-            composition.encoding.keyframe_interval,
-            order.cuts,
-        );
-        plan::split_by_passes(&timeline, grid, order.cuts)
-    };
-    let facts = PlanFacts {
-        frames: timeline.frames,
-        rate: composition.frame_rate,
-        segments: segments.clone(),
-        has_audio: timeline.mix().is_some(),
-    };
-    let plan = Plan {
+    let mut plan = Plan {
         timeline,
         sources: media.into_iter().map(|source| source.object).collect(),
         fonts: fonts
@@ -160,7 +143,22 @@ pub(super) fn prepare(tools: &mut Tools, order: PrepareOrder, run: &Run) -> Resu
                 object: font.object,
             })
             .collect(),
-        segments,
+        segments: Vec::new(),
+        encoder_threads: order.cuts.encoder_threads,
+        reuse: Reuse::default(),
+    };
+    warnings.extend(plan_segments(
+        tools,
+        &mut plan,
+        &files,
+        (order.cuts, &order.out),
+        run,
+    )?);
+    let facts = PlanFacts {
+        frames: plan.timeline.frames,
+        rate: plan.timeline.composition.frame_rate,
+        segments: plan.segments.clone(),
+        has_audio: plan.timeline.mix().is_some(),
     };
     let (width, height) = plan.output_size();
     let findings = Findings {
@@ -168,6 +166,12 @@ pub(super) fn prepare(tools: &mut Tools, order: PrepareOrder, run: &Run) -> Resu
         frames: facts.frames,
         width,
         height,
+        frames_copied: plan
+            .reuse
+            .copies
+            .values()
+            .map(|copied| copied.frames.count())
+            .sum(),
         warnings,
         frame_digests: Vec::new(),
     };
@@ -195,6 +199,95 @@ pub(super) fn prepare(tools: &mut Tools, order: PrepareOrder, run: &Run) -> Resu
         write(findings_file, &json)?;
     }
     run.made(&made)
+}
+
+/// Sets the plan's segments and what of them is reused. Returns why smart copy is not used, if it was asked for.
+fn plan_segments(
+    tools: &Tools,
+    plan: &mut Plan,
+    files: &[PathBuf],
+    (cuts, scratch): (CutSettings, &Path),
+    run: &Run,
+) -> Result<Option<Warning>, Failure> {
+    let (timeline, engine) = (&plan.timeline, tools.engine()?);
+    let composition = &timeline.composition;
+    let keyframes = timeline.sources.iter().zip(files).map(|(source, file)| {
+        run.advance(1);
+        let is_video = source.info.moves() && source.info.has_video_codec();
+        if is_video {
+            engine.keyframes(file)
+        } else {
+            Ok(Vec::new())
+        }
+    });
+    let keyframes = &keyframes
+        .collect::<Result<Vec<_>, _>>()
+        .map_err(|error| failure::of_media(&error, None))?;
+    let search = Search {
+        engine: &*engine,
+        plan,
+        files,
+        keyframes,
+        scratch,
+        run,
+    };
+    let (found, mut warning) = match composition
+        .encoding
+        .smart_copy
+        .then(|| search.find())
+        .transpose()
+    {
+        Ok(found) => (found, None),
+        Err(warning) => (None, Some(warning)),
+    };
+    if composition.output_format.facts().holds == Holds::Sound {
+        return Ok(warning);
+    }
+    let (avc_config, copies) = found.unzip();
+    let (mut segments, mut reuse) = (
+        Vec::new(),
+        Reuse {
+            avc_config,
+            ..Reuse::default()
+        },
+    );
+    let boundaries = Boundaries::new(timeline, keyframes, cuts);
+    let mut start = 0;
+    for copy in copies.into_iter().flatten().map(Some).chain([None]) {
+        let gap = FrameRange::new(
+            start,
+            copy.map_or(timeline.frames, |(frames, _)| frames.start),
+        );
+        segments.extend(
+            gap.into_iter()
+                .flat_map(|gap| plan::split_by_passes(timeline, boundaries.segments(gap), cuts)),
+        );
+        if let Some((frames, copied)) = copy {
+            reuse.copies.insert(segments.len(), copied);
+            segments.push(frames);
+            start = frames.end;
+        }
+        run.advance(1);
+    }
+    if segments.len() as u64 > plan::MAX_SEGMENTS {
+        let (pixels, interval) = (
+            plan::frame_pixels(timeline),
+            composition.encoding.keyframe_interval,
+        );
+        segments = plan::cut(
+            timeline.frames,
+            pixels,
+            composition.frame_rate,
+            interval,
+            cuts,
+        );
+        warning = warning.or(std::mem::take(&mut reuse)
+            .avc_config
+            .map(|_| smart_copy::unused("the render would have too many segments")));
+    }
+    (plan.segments, plan.reuse) = (segments, reuse);
+    plan.reuse.duplicates = plan.find_duplicates(|| run.advance(1));
+    Ok(warning)
 }
 
 /// Finds out what a source is. Pictures are opened by the renderer, which draws them; all

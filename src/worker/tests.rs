@@ -78,6 +78,7 @@ impl Bench {
             };
             self.sources.push(file.clone());
             sources.push(FetchedSource {
+                identity: None,
                 url: used.url,
                 path: used.path,
                 kind: used.kind,
@@ -91,6 +92,7 @@ impl Bench {
             cuts: CutSettings {
                 segment_frames,
                 segment_pixels: u64::MAX,
+                encoder_threads: 0,
             },
             max_duration: Limits::default().duration,
             max_render_pixels: Limits::default().render_pixels,
@@ -112,9 +114,15 @@ impl Bench {
             segments: segments.to_vec(),
             out: self.path().to_owned(),
         }))?;
-        Ok(made
-            .iter()
-            .map(|made| match made {
+        let plan = crate::finish::read_plan(&self.path().join("plan.bin"))?;
+        let originals = (0..made.len()).map(|index| {
+            plan.reuse
+                .duplicates
+                .get(&index)
+                .map_or(index, |first| *first)
+        });
+        Ok(originals
+            .map(|index| match &made[index] {
                 Made::Segment { file, .. } => SyntheticFile::read(file).unwrap().indices,
                 other => panic!("{other:?} is no segment"),
             })

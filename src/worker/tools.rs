@@ -86,6 +86,13 @@ impl Tools {
             Order::Join(order) => finish::join(self, &order, run),
             Order::Ingest(order) => ingest::ingest(self, &order, run),
             Order::Preview(order) => preview::preview(self, order, run),
+            Order::Ranges { file, spans } if run.begin(0) => {
+                let ranges = self.engine()?.missing_ranges(&file, &spans);
+                run.made(&order::Made::Ranges(
+                    ranges.map_err(|error| failure::of_media(&error, None))?,
+                ))
+            }
+            Order::Ranges { .. } => Ok(()),
         }
     }
 

@@ -42,6 +42,7 @@ mod render_nodes;
 mod responses;
 mod scenes;
 mod slow_sources;
+mod smart_copy;
 mod source_kinds;
 mod stops;
 mod templates;

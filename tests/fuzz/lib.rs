@@ -7,6 +7,7 @@
 use std::sync::LazyLock;
 
 use framelane_media::bitstream;
+use framelane_media::bitstream::avc::{ParameterSets, Rewriter};
 use framelane_media::container::{self, Codec, Input, Packets, TrackKind};
 use framelane_media::presentation::{origin, present};
 use framelane_media::sound::{entry, pieces};
@@ -17,7 +18,7 @@ use framelane_model::plan::{Plan, RequestObject};
 use framelane_model::scene::Rect;
 use framelane_model::timeline::{Source, TextBlock, TextMeasure, Timeline, subtitles};
 use framelane_render::text::{Drawing, TextEngine};
-use framelane_types::Digest;
+use framelane_types::{Digest, FrameRate};
 
 /// Packets of a track that are looked into.
 const PACKETS: usize = 64;
@@ -53,6 +54,41 @@ pub fn film(bytes: &[u8]) {
             if let Some(description) = description {
                 headers(&description.codec, &description.config, &data);
             }
+        }
+    }
+}
+
+/// Conforms H.264 packets to other parameter sets. The input is the source's `avcC` record, the target's, and packets,
+/// with `SPLIT` between them.
+pub fn slices(bytes: &[u8]) {
+    let mut rest = Some(bytes);
+    let mut parts = std::iter::from_fn(|| {
+        let bytes = rest.take()?;
+        let end = bytes.windows(5).position(|window| window == b"SPLIT");
+        rest = end.map(|end| &bytes[end + 5..]);
+        Some(&bytes[..end.unwrap_or(bytes.len())])
+    });
+    let mut sets = || ParameterSets::parse(&Codec::H264, parts.next()?, &[]).ok();
+    let (Some(from), Some(to), Some(rate)) = (sets(), sets(), FrameRate::new(30, 1)) else {
+        return;
+    };
+    drop((to.x264_options(), to.output_config(rate)));
+    let Ok(mut rewriter) = Rewriter::new(&from, &to, 2) else {
+        return;
+    };
+    // What the rewriter writes must be valid under the target's sets.
+    let output = to
+        .output_config(rate)
+        .and_then(|config| ParameterSets::parse(&Codec::H264, &config, &[]));
+    for packet in parts.take(PACKETS) {
+        let read = from.slices(packet);
+        if let (Ok((rewritten, _)), Ok(_), Ok(output)) = (rewriter.rewrite(packet), read, &output) {
+            assert!(output.slices(&rewritten).is_ok());
+            assert!(
+                rewriter
+                    .repeat()
+                    .is_ok_and(|skipped| output.slices(&skipped).is_ok())
+            );
         }
     }
 }
@@ -319,6 +355,7 @@ mod tests {
         adts: film;
         ogg: film;
         bitstreams: packets;
+        rewriter: slices;
         stored: objects;
         avif: film;
         pictures: pictures_of_files;

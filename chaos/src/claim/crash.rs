@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::{Bench, Figure, Figures, RENDER_LIMIT, Scale};
 use crate::api::{Api, Job, SegmentAttempt, is_terminal};
-use crate::compositions::busy;
+use crate::compositions::partly_copied;
 use crate::measure::probe::stream_digests;
 use crate::node::Node;
 use crate::process::descendants;
@@ -35,12 +35,17 @@ pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
     tokio::fs::copy(clip, bench.file("clip.mp4")).await?;
     let origin = bench.origin().await?;
     let size = scale.pick((640, 360), (1280, 720));
-    let composition = busy(&origin.url("clip.mp4"), size, scale.pick(6, 12));
+    let composition = partly_copied(&origin, size, scale.pick(6, 12)).await?;
     let mut node = bench.node().segment_frames(30).start().await?;
     // The first render warms the node up, the second is the measure.
     drop(bench.rendered(&node.api()?, &composition).await?);
     let begun = Instant::now();
     let made = bench.rendered(&node.api()?, &composition).await?;
+    ensure!(
+        made.render["timing"]["frames_copied"].as_u64() > Some(0),
+        "nothing was copied: {}",
+        made.render
+    );
     let trial = Trial {
         scale,
         composition,

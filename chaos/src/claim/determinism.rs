@@ -4,7 +4,7 @@
 use anyhow::{Result, ensure};
 
 use super::{Bench, Figure, Figures, Scale};
-use crate::compositions::{busy, everything};
+use crate::compositions::{everything, partly_copied};
 use crate::measure::probe::stream_digests;
 
 /// A table of colours that makes pictures a little warmer.
@@ -23,12 +23,17 @@ pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
     tokio::fs::copy(clip, bench.file("clip.mp4")).await?;
     let origin = bench.origin().await?;
     let size = scale.pick((480, 270), (1280, 720));
-    let composition = busy(&origin.url("clip.mp4"), size, scale.pick(4, 10));
+    let composition = partly_copied(&origin, size, scale.pick(4, 10)).await?;
     let mut digests = Vec::new();
     for slots in [1, 2] {
         let node = bench.node().slots(slots).segment_frames(30).start().await?;
         for _ in 0..slots {
             let made = bench.rendered(&node.api()?, &composition).await?;
+            ensure!(
+                made.render["timing"]["frames_copied"].as_u64() > Some(0),
+                "nothing was copied: {}",
+                made.render
+            );
             digests.push(stream_digests(&made.file).await?);
         }
     }

@@ -5,6 +5,7 @@ use std::fs::File;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
+use super::excerpt::Excerpt;
 use crate::MediaError;
 
 /// Bytes read ahead at a time.
@@ -24,6 +25,7 @@ pub struct Input {
 #[derive(Debug)]
 enum Source {
     File(File),
+    Excerpt(File, Excerpt),
     Memory(Vec<u8>),
 }
 
@@ -35,7 +37,13 @@ impl Input {
     pub fn open(path: &Path) -> Result<Self, MediaError> {
         let file = File::open(path)?;
         let length = file.metadata()?.len();
-        Ok(Self::new(Source::File(file), length))
+        Ok(match Excerpt::open(&file, length)? {
+            Some(excerpt) => Self {
+                length: excerpt.length,
+                ..Self::new(Source::Excerpt(file, excerpt), 0)
+            },
+            None => Self::new(Source::File(file), length),
+        })
     }
 
     /// Bytes in memory, for tests and fuzzing.
@@ -58,6 +66,14 @@ impl Input {
     #[must_use]
     pub fn length(&self) -> u64 {
         self.length
+    }
+
+    /// Where reading on from `offset` ends: at the end of the file, or at a gap of an excerpt.
+    pub(crate) fn available_end(&self, offset: u64) -> u64 {
+        match &self.bytes {
+            Source::Excerpt(_, excerpt) => excerpt.available_end(offset).min(self.length),
+            Source::File(_) | Source::Memory(_) => self.length,
+        }
     }
 
     /// Up to `count` bytes from `offset` on; fewer at the end of the file, none beyond it.
@@ -84,17 +100,17 @@ impl Input {
         }
         let window_end = self.window_at + self.window.len() as u64;
         if offset < self.window_at || end > window_end {
-            let wanted = usize::try_from(self.length - offset)
-                .unwrap_or(usize::MAX)
-                .min(WINDOW.max(count));
-            self.window.resize(wanted, 0);
+            let ahead = usize::try_from(self.available_end(offset) - offset).unwrap_or(usize::MAX);
+            self.window.resize(ahead.min(WINDOW).max(count), 0);
             self.window_at = offset;
-            if let Source::File(file) = &self.bytes
-                && let Err(error) = file.read_exact_at(&mut self.window, offset)
-            {
-                self.window.clear();
-                return Err(error.into());
-            }
+            let read = match &self.bytes {
+                Source::File(file) => file
+                    .read_exact_at(&mut self.window, offset)
+                    .map_err(MediaError::from),
+                Source::Excerpt(file, excerpt) => excerpt.read(file, &mut self.window, offset),
+                Source::Memory(_) => Ok(()),
+            };
+            read.inspect_err(|_| self.window.clear())?;
         }
         let start = usize::try_from(offset - self.window_at).unwrap_or(usize::MAX);
         Ok(self.window.get(start..start + count).unwrap_or_default())

@@ -11,6 +11,7 @@ mod aiff;
 mod avi;
 mod chain;
 mod description;
+mod excerpt;
 mod flac;
 mod input;
 mod matroska;

@@ -386,7 +386,11 @@ impl FrameSource for VideoReader {
                 continue;
             }
             // It did not come: once more from before, then the picture ahead of it stays.
-            let again = self.entry_for(packet, earlier + 1)?;
+            let again = match self.entry_for(packet, earlier + 1) {
+                // An excerpt starts here.
+                Err(MediaError::Engine(_)) => from,
+                again => again?,
+            };
             if earlier < EARLIER && again < from {
                 earlier += 1;
                 self.begin(again, packet)?;

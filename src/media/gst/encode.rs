@@ -97,7 +97,7 @@ impl FrameSink for PairWriter {
 }
 
 /// Writes one segment.
-struct SegmentWriter {
+pub(super) struct SegmentWriter {
     encoder: &'static Encoder,
     /// Set if `encoder` is not a default row.
     selected: Option<SelectedEncoder>,
@@ -110,9 +110,20 @@ struct SegmentWriter {
 
 impl SegmentWriter {
     /// Begins a segment file at `out`.
-    fn create(
+    pub(super) fn create(
         settings: &EncodeSettings,
         selected: Option<&SelectedEncoder>,
+        out: &Path,
+        stall: Duration,
+    ) -> Result<Self, MediaError> {
+        Self::configured(settings, selected, &|_| Ok(()), out, stall)
+    }
+
+    /// The same, with further properties that `configure` sets on the encoder element.
+    pub(super) fn configured(
+        settings: &EncodeSettings,
+        selected: Option<&SelectedEncoder>,
+        configure: &dyn Fn(&gst::Element) -> Result<(), MediaError>,
         out: &Path,
         stall: Duration,
     ) -> Result<Self, MediaError> {
@@ -136,6 +147,7 @@ impl SegmentWriter {
                 (encoder, None, encoder.elements(settings)?)
             }
         };
+        coders.first().map(configure).transpose()?;
         let muxed = Scratch::beside(out);
         let source = gst_app::AppSrc::builder()
             .caps(&input_caps(encoder, settings)?)
@@ -195,7 +207,7 @@ impl FrameSink for SegmentWriter {
             },
             video: Some((self.pushed, self.settings.rate)),
             sound: None,
-            priming: Priming::Hidden,
+            priming: Priming::Hidden(0),
         };
         let track = moov::rewrite(self.muxed.path(), &self.out, &intended)?
             .ok_or_else(|| MediaError::Engine("the segment has no video track".into()))?;
@@ -231,7 +243,7 @@ fn input_caps(encoder: &Encoder, settings: &EncodeSettings) -> Result<gst::Caps,
         .build())
 }
 
-fn time_of(frame: u64, rate: FrameRate) -> gst::ClockTime {
+pub(super) fn time_of(frame: u64, rate: FrameRate) -> gst::ClockTime {
     let nanos = u128::from(frame) * u128::from(rate.denominator()) * 1_000_000_000
         / u128::from(rate.numerator());
     gst::ClockTime::from_nseconds(u64::try_from(nanos).unwrap_or(u64::MAX - 1))

@@ -3,11 +3,14 @@
 mod audio_decode;
 mod bus;
 mod coded;
+mod conform;
+mod copy;
 mod decode;
 mod develop;
 mod encode;
 mod encoders;
 mod errors;
+mod excerpt;
 mod feed;
 mod init;
 mod joins;
@@ -23,6 +26,7 @@ mod pictures;
 mod plugins;
 mod probe;
 mod property;
+mod remux;
 mod resample;
 mod scratch;
 mod selected;
@@ -37,12 +41,13 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use framelane_model::output::Container;
-use framelane_types::FrameRange;
+use framelane_types::{FrameRange, FrameRate};
 
 use self::selected::{SelectedDecoder, SelectedEncoder};
 use super::{
-    CodecSelection, DamagedClip, EncodeSettings, FrameSink, FrameSource, JoinSettings, MediaEngine,
-    MediaError, MediaInfo, MixPlan, MixReport, Report, VideoInfo,
+    CodecSelection, Conformance, DamagedClip, EncodeSettings, EncodedSegment, FrameSink,
+    FrameSource, JoinSettings, MediaEngine, MediaError, MediaInfo, MixClip, MixPlan, MixReport,
+    Report, VideoInfo,
 };
 
 /// How long nothing may move before a pipeline is given up.
@@ -131,6 +136,12 @@ impl GstEngine {
         Ok(mixer.report().damaged)
     }
 
+    fn selected(&self, settings: &EncodeSettings) -> Option<&SelectedEncoder> {
+        self.encoders
+            .iter()
+            .find(|encoder| Some(encoder.row.codec) == settings.coding.codec)
+    }
+
     /// The elements that rendering needs and this installation lacks.
     pub fn missing_elements() -> Vec<&'static str> {
         init::missing()
@@ -192,11 +203,77 @@ impl MediaEngine for GstEngine {
         settings: &EncodeSettings,
         file: &Path,
     ) -> Result<Box<dyn FrameSink>, MediaError> {
-        let selected = self
-            .encoders
-            .iter()
-            .find(|encoder| Some(encoder.row.codec) == settings.coding.codec);
-        encode::begin(settings, selected, file, self.stall)
+        encode::begin(settings, self.selected(settings), file, self.stall)
+    }
+
+    fn encode_conformed(
+        &self,
+        settings: &EncodeSettings,
+        conformance: &Conformance,
+        file: &Path,
+    ) -> Result<Box<dyn FrameSink>, MediaError> {
+        // Only x264 can be conformed. Smart copy requires it, and skip frames yield to another encoder.
+        if conformance.avc_config.is_none()
+            && (conformance.holds.is_empty() || self.selected(settings).is_some())
+        {
+            return self.encode(settings, file);
+        }
+        Ok(Box::new(conform::ConformedWriter::create(
+            settings,
+            conformance,
+            file,
+            self.stall,
+        )?))
+    }
+
+    fn keyframes(&self, file: &Path) -> Result<Vec<u64>, MediaError> {
+        copy::keyframes(file)
+    }
+
+    fn check_copy(
+        &self,
+        file: &Path,
+        frames: FrameRange,
+        rate: FrameRate,
+    ) -> Result<Vec<u8>, MediaError> {
+        let sets = copy::parameter_sets(file)?;
+        copy::read_gops(file, &sets, frames, |_, _, _| Ok(()))?;
+        sets.output_config(rate)
+    }
+
+    fn copy(
+        &self,
+        file: &Path,
+        frames: FrameRange,
+        settings: &EncodeSettings,
+        out: &Path,
+    ) -> Result<EncodedSegment, MediaError> {
+        copy::video(file, frames, settings, out, self.stall)
+    }
+
+    fn copy_audio(
+        &self,
+        file: &Path,
+        clip: &MixClip,
+        samples: u64,
+        out: &Path,
+    ) -> Result<bool, MediaError> {
+        copy::audio(file, clip, samples, out, self.stall)
+    }
+
+    fn missing_ranges(
+        &self,
+        file: &Path,
+        spans: &[(i64, i64)],
+    ) -> Result<Vec<std::ops::Range<u64>>, MediaError> {
+        let ranges = excerpt::missing_ranges(file, spans)?;
+        // The probe must not find less than it would in the whole file.
+        if ranges.is_empty() && self.probe(file)?.refusal.is_some() {
+            return Err(MediaError::Unsupported(
+                "the video cannot be decoded".into(),
+            ));
+        }
+        Ok(ranges)
     }
 
     fn mix(

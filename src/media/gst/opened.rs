@@ -101,11 +101,15 @@ impl Opened {
         Some((index, self.contents.tracks.get(index)?))
     }
 
+    /// The video track, of a file that must have one.
+    pub(super) fn required_video(&self) -> Result<&Track, MediaError> {
+        let track = self.video_track().map(|(_, track)| track);
+        track.ok_or_else(|| MediaError::Invalid("no video track".into()))
+    }
+
     /// What of the picture track is shown; `file` is the one this was made of.
     pub(super) fn pictured(&self, file: &Path) -> Result<Arc<Pictured>, MediaError> {
-        let Some((_, track)) = self.video_track() else {
-            return Err(MediaError::Invalid("no video track".into()));
-        };
+        let track = self.required_video()?;
         if let Some(known) = self.pictures.get() {
             return known.clone().map_err(MediaError::from);
         }

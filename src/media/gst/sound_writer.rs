@@ -186,7 +186,7 @@ impl Stream {
             container: Container::Mp4,
             video: None,
             sound: Some(self.sound),
-            priming: Priming::Kept,
+            priming: Priming::Kept(0),
         };
         moov::rewrite(self.muxed.path(), &self.out, &intended)?;
         Ok(())

@@ -1,7 +1,7 @@
 //! Digests of what a segment shows and what the audio mix plays: the basis of the segment cache's keys.
 //!
-//! A worker writes the plan, so the digests inside it are not trusted: sources and fonts count by the objects that the
-//! node verified, and texts by their style.
+//! A worker writes the plan, so the digests inside it are not trusted: the node checks those of sources when it accepts the
+//! plan, fonts count by their objects, and texts by their style.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,8 +42,7 @@ impl ContentHasher {
     /// `None`: the plan is inconsistent, and nothing of it is to be cached.
     pub fn new(plan: Plan) -> Option<Self> {
         let timeline = &plan.timeline;
-        let objects = plan.sources.iter().map(|object| object.sha256);
-        if !objects.eq(timeline.sources.iter().map(|source| source.digest)) {
+        if plan.sources.len() != timeline.sources.len() {
             return None;
         }
         let elements = timeline.composition.elements.iter().zip(&timeline.texts);
@@ -144,11 +143,12 @@ impl ContentHasher {
         } = self.plan.timeline.mix()?;
         let clips = clips.into_iter().map(|clip| {
             Some((
-                self.plan.sources.get(clip.source)?.sha256,
+                self.plan.timeline.sources.get(clip.source)?.digest,
                 MixClip { source: 0, ..clip },
             ))
         });
         let clips: Vec<_> = clips.collect::<Option<_>>()?;
+        let settings = (settings, self.plan.copied_audio().is_some());
         Some(ContentDigest {
             content: digest(&("audio", settings, samples, clips, codec, kbps, loudness))?,
             context: digest(&self.plan.timeline.heard_elements())?,
@@ -178,7 +178,7 @@ fn take_seed(transition: &mut Change) -> Option<Vec<u8>> {
     }))
 }
 
-fn encoded(value: &impl Serialize) -> Option<Vec<u8>> {
+pub(super) fn encoded(value: &impl Serialize) -> Option<Vec<u8>> {
     bincode::serde::encode_to_vec(value, bincode::config::standard()).ok()
 }
 
@@ -192,6 +192,7 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
+    use crate::plan::Reuse;
     use crate::timeline::testing::{frames, timeline, video, with_sound};
 
     /// Three seconds: a title in the first, and a transition in the second.
@@ -215,6 +216,8 @@ mod tests {
             sources: vec![object],
             fonts: Vec::new(),
             segments: Vec::new(),
+            encoder_threads: 0,
+            reuse: Reuse::default(),
         }
     }
 
@@ -314,13 +317,6 @@ mod tests {
                 ["https://example.com/a", "https://example.com/b"].map(|url| body(url, transition));
             assert_eq!(changed(&a, &b), expected, "{transition}");
         }
-    }
-
-    #[test]
-    fn a_plan_cannot_claim_another_source() {
-        let mut forged = plan(&body("https://example.com/a", "cross_dissolve"));
-        forged.timeline.sources[0].digest = Digest([9; 32]);
-        assert!(ContentHasher::new(forged).is_none());
     }
 
     #[test]

@@ -15,6 +15,9 @@ pub struct Findings {
     pub width: u32,
     /// Height of the file.
     pub height: u32,
+    /// Frames that smart copy takes from sources.
+    #[serde(default)]
+    pub frames_copied: u64,
     /// Beyond those that validation gave.
     pub warnings: Vec<Warning>,
     /// SHA-256 of each frame as it went to the encoder, in hexadecimal digits, where they are kept.

@@ -1,26 +1,33 @@
 //! The plan: what prepare leaves behind so that every later task only has to carry it out.
 
+mod anchors;
 mod assets;
 mod content;
+mod excerpts;
 mod findings;
 mod passes;
 mod preview;
 mod probe;
 mod request;
+mod reuse;
 mod segments;
 mod stored;
 
 use framelane_types::{FrameRange, ObjectRef};
 use serde::{Deserialize, Serialize};
 
+pub use anchors::Boundaries;
 pub use assets::{asset_of, asset_url, assets_used, has_remote_sources};
 pub use content::{ContentDigest, ContentHasher};
+#[doc(hidden)]
+pub use excerpts::{Spans, excerpt};
 pub use findings::Findings;
 pub use passes::split_by_passes;
 pub use preview::{Placeholder, placeholders};
 pub use probe::{Probe, ProbeAudio, ProbeColor};
 pub use request::{RequestObject, RequestObjectError};
-pub use segments::{CutSettings, cut, frame_pixels};
+pub use reuse::{Copied, Reuse};
+pub use segments::{CutSettings, MAX_SEGMENTS, cut, frame_pixels};
 pub use stored::{MAX_BYTES, PlanError, VERSION};
 
 use crate::output::Holds;
@@ -37,6 +44,10 @@ pub struct Plan {
     pub fonts: Vec<PlannedFont>,
     /// The cuts.
     pub segments: Vec<FrameRange>,
+    /// `render.encoder_threads`; 0: by the frame size.
+    pub encoder_threads: u32,
+    /// The segments that are not encoded.
+    pub reuse: Reuse,
 }
 
 /// A font file of the composition.
@@ -49,19 +60,19 @@ pub struct PlannedFont {
 }
 
 impl Plan {
-    /// Sliced threads for the encoder of each segment: more than one where there are too few segments to fill a
-    /// machine. A function of the plan alone, because it changes the bytes.
+    /// x264's sliced threads for each segment: 2 at 720p, 4 at 1080p, 8 at 4K. They change the bytes, so they depend
+    /// neither on the machine nor on the output's length.
     pub fn encoder_threads(&self) -> u32 {
         /// Lower slices cost noticeable bitrate.
         const MIN_SLICE_HEIGHT: u32 = 256;
-        let threads = match self.segments.len() {
-            1 => 4,
-            2 | 3 => 2,
-            _ => 1,
-        };
-        threads
-            .min(self.timeline.composition.render_size().1 / MIN_SLICE_HEIGHT)
-            .max(1)
+        const PIXELS_PER_THREAD: u32 = 1280 * 360;
+        if self.encoder_threads > 0 {
+            return self.encoder_threads;
+        }
+        let (width, height) = self.timeline.composition.render_size();
+        (width.saturating_mul(height) / PIXELS_PER_THREAD)
+            .min(height / MIN_SLICE_HEIGHT)
+            .clamp(1, 8)
     }
 
     /// Width and height of the file: those of the scaled canvas, made even where the coding needs that. Of sound alone, 0.

@@ -6,6 +6,7 @@
 use framelane_types::{FrameIndex, FrameRange};
 use kurbo::Shape as _;
 
+use super::anchors::moved;
 use super::segments::{CutSettings, MAX_SEGMENTS, frame_pixels, shorten};
 use crate::composition::Fill;
 use crate::scene::{Content, Graphic, Layer, Node, Scene};
@@ -49,10 +50,7 @@ pub fn split_by_passes(
             split.push(segment);
             continue;
         }
-        let parts = shorten(frames, interval, length).into_iter();
-        split.extend(parts.filter_map(|part| {
-            FrameRange::new(segment.start + part.start, segment.start + part.end)
-        }));
+        split.extend(moved(shorten(frames, interval, length), segment));
     }
     if split.len() as u64 > MAX_SEGMENTS {
         return segments;
@@ -156,6 +154,7 @@ mod tests {
     const SETTINGS: CutSettings = CutSettings {
         segment_frames: 0,
         segment_pixels: 375_000_000,
+        encoder_threads: 0,
     };
 
     /// The segment lengths of 24 s of 1080p video, with `element` on top from 8 s to 12 s.

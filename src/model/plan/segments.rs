@@ -18,7 +18,7 @@ const GRID_SECONDS: u128 = 4;
 const PREFERRED_SEGMENTS: u64 = 200;
 /// No output has more segments than this, whatever their size: their state is kept by every
 /// coordinator.
-pub(super) const MAX_SEGMENTS: u64 = 20_000;
+pub const MAX_SEGMENTS: u64 = 20_000;
 /// A frame of a smaller canvas counts as one of 640×360: each has costs that no size lowers.
 const LEAST_PIXELS: u64 = 640 * 360;
 /// What a frame shows of sources and texts counts as this many eighths of its pixels. They take about
@@ -34,6 +34,9 @@ pub struct CutSettings {
     /// `render.segment_pixels`: most frames times [`frame_pixels`] in one segment, so that none
     /// holds a slot for long.
     pub segment_pixels: u64,
+    /// `render.encoder_threads`; 0: by the frame size.
+    #[serde(default)]
+    pub encoder_threads: u32,
 }
 
 /// What each frame of `timeline` counts for in a segment, in pixels of the canvas: the canvas, or
@@ -63,9 +66,7 @@ pub fn cut(
     settings: CutSettings,
 ) -> Vec<FrameRange> {
     let interval = u64::from(keyframe_interval.unwrap_or(1)).max(1);
-    let most = (settings.segment_pixels / pixels.max(1))
-        .max(frames.div_ceil(MAX_SEGMENTS))
-        .max(1);
+    let most = max_frames(frames, pixels, settings);
     let preferred = prefer(frames, rate, interval, settings.segment_frames);
     let longest = preferred.iter().map(|range| range.count()).max();
     if longest.is_none_or(|longest| longest <= most) && preferred.len() as u64 <= MAX_SEGMENTS {
@@ -78,7 +79,14 @@ pub fn cut(
     shorten(frames, interval, most)
 }
 
-fn is_short(frames: u64, rate: FrameRate) -> bool {
+/// The longest segment of an output of `frames` frames of `pixels` each.
+pub(super) fn max_frames(frames: u64, pixels: u64, settings: CutSettings) -> u64 {
+    (settings.segment_pixels / pixels.max(1))
+        .max(frames.div_ceil(MAX_SEGMENTS))
+        .max(1)
+}
+
+pub(super) fn is_short(frames: u64, rate: FrameRate) -> bool {
     u128::from(frames) * u128::from(rate.denominator())
         <= EQUAL_PARTS_SECONDS * u128::from(rate.numerator())
 }
@@ -108,7 +116,6 @@ fn prefer(frames: u64, rate: FrameRate, interval: u64, segment_frames: u32) -> V
         let step = u64::from(segment_frames).max(frames.div_ceil(MAX_SEGMENTS));
         return grid(frames, whole_intervals(step, interval));
     }
-    let (numerator, denominator) = (u128::from(rate.numerator()), u128::from(rate.denominator()));
     if is_short(frames, rate) {
         let most = (frames / MIN_FRAMES).max(1);
         let parts = 1_u64 << most.ilog2();
@@ -117,12 +124,18 @@ fn prefer(frames: u64, rate: FrameRate, interval: u64, segment_frames: u32) -> V
         }
         return grid(frames, whole_intervals(frames.div_ceil(parts), interval));
     }
+    grid(frames, grid_step(frames, rate, interval))
+}
+
+/// The grid's step in a long output.
+pub(super) fn grid_step(frames: u64, rate: FrameRate, interval: u64) -> u64 {
+    let (numerator, denominator) = (u128::from(rate.numerator()), u128::from(rate.denominator()));
     let rounded = (2 * GRID_SECONDS * numerator + denominator) / (2 * denominator);
     let mut step = whole_intervals(u64::try_from(rounded).unwrap_or(u64::MAX), interval);
     while grid_count(frames, step) > PREFERRED_SEGMENTS {
         step = step.saturating_mul(2);
     }
-    grid(frames, step)
+    step
 }
 
 /// `start..end` in pieces of `step` frames, the last one as long as is left.
@@ -142,7 +155,7 @@ fn whole_intervals(step: u64, interval: u64) -> u64 {
 }
 
 /// `parts` ranges whose lengths differ by one frame at most.
-fn equal(frames: u64, parts: u64) -> Vec<FrameRange> {
+pub(super) fn equal(frames: u64, parts: u64) -> Vec<FrameRange> {
     (0..parts)
         .filter_map(|part| FrameRange::new(part * frames / parts, (part + 1) * frames / parts))
         .collect()
@@ -159,7 +172,7 @@ fn grid_count(frames: u64, step: u64) -> u64 {
 }
 
 /// Cuts at the multiples of `step`.
-fn grid(frames: u64, step: u64) -> Vec<FrameRange> {
+pub(super) fn grid(frames: u64, step: u64) -> Vec<FrameRange> {
     let count = grid_count(frames, step);
     (0..count)
         .filter_map(|part| {
@@ -191,6 +204,7 @@ mod tests {
         let settings = CutSettings {
             segment_frames,
             segment_pixels: u64::MAX,
+            encoder_threads: 0,
         };
         super::cut(frames, 100, rate, interval, settings)
     }
@@ -199,6 +213,7 @@ mod tests {
         let settings = CutSettings {
             segment_frames: 0,
             segment_pixels,
+            encoder_threads: 0,
         };
         super::cut(frames, 100, rate(30, 1), interval, settings)
     }
@@ -287,6 +302,7 @@ mod tests {
             let settings = CutSettings {
                 segment_frames,
                 segment_pixels,
+                encoder_threads: 0,
             };
             let made = super::cut(frames, 100, rate, None, settings);
             assert!(made.len() as u64 <= MAX_SEGMENTS, "{}", made.len());
@@ -299,6 +315,7 @@ mod tests {
         let default = CutSettings {
             segment_frames: 0,
             segment_pixels: 375_000_000,
+            encoder_threads: 0,
         };
         let pixels = [230_400, 921_600, 1920 * 1080, 1920 * 1200, 8_294_400];
         for (per_second, pixels) in [24, 60, 120, 240]
@@ -344,6 +361,7 @@ mod tests {
         let settings = CutSettings {
             segment_frames: 0,
             segment_pixels: 375_000_000,
+            encoder_threads: 0,
         };
         let pixels = frame_pixels(&timeline);
         let made = super::cut(timeline.frames, pixels, rate(per_second, 1), None, settings);

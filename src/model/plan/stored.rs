@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 11;
+pub const VERSION: u32 = 12;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -77,7 +77,7 @@ mod tests {
     use sha2::{Digest as _, Sha256};
 
     use super::*;
-    use crate::plan::PlannedFont;
+    use crate::plan::{PlannedFont, Reuse};
     use crate::timeline::testing::{frames, picture, sound, try_resolve, video, with_sound};
 
     /// A plan with something of every kind in it.
@@ -106,6 +106,8 @@ mod tests {
                 object,
             }],
             segments: FrameRange::new(0, 30).into_iter().collect(),
+            encoder_threads: 0,
+            reuse: Reuse::default(),
         }
     }
 
@@ -117,8 +119,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                11,
-                "dd982786dc24881741ecaf8e805be52e6af966aff221ea0f4be7d5fc8872aef8"
+                12,
+                "24e80e349cc18d930c3602d75e584791d60afd90a4fc93e8c3d0c00e80ec399d"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );
@@ -144,6 +146,8 @@ mod tests {
                 sources: Vec::new(),
                 fonts: Vec::new(),
                 segments: Vec::new(),
+                encoder_threads: 0,
+                reuse: Reuse::default(),
             };
             let bytes = plan.to_bytes().expect("written").len();
             assert!(bytes < 256 << 10, "{bytes} bytes");

@@ -116,6 +116,23 @@ impl Timeline {
         }
     }
 
+    /// The only audio clip, if it is at most trimmed, and plays until the output or its source ends.
+    pub(crate) fn unprocessed_clip(&self) -> Option<MixClip> {
+        let mix = self.mix().filter(|mix| mix.loudness.is_none())?;
+        let [clip] = <[MixClip; 1]>::try_from(mix.clips).ok()?;
+        let frame = sample(MediaTime::of_frame(
+            FrameIndex(1),
+            self.composition.frame_rate,
+        ));
+        let is_whole = clip.length + frame > mix.samples
+            || clip.source_end() + ROUNDING >= self.audible(&clip).1;
+        let is_plain = (clip.start, clip.gain, clip.course) == (0, 1.0, None)
+            && clip.fade_in.max(clip.fade_out) <= DECLICK
+            && clip.crossfade_in.max(clip.crossfade_out) == 0
+            && clip.volume.is_empty();
+        (is_whole && is_plain).then_some(clip)
+    }
+
     /// The clips of an element, or in a scene, that play at its start or its end.
     fn clips_at_edge(
         &self,

@@ -31,6 +31,7 @@ mod scene_tests;
 mod scenes;
 mod seams;
 mod sequence;
+mod shots;
 mod shown;
 mod slips;
 mod source;

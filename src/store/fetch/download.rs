@@ -1,6 +1,7 @@
 //! One URL into one scratch file: redirects, retries, resuming, limits. Knows nothing of the
 //! store.
 
+use std::ops::Range;
 use std::path::Path;
 
 use bytes::Bytes;
@@ -11,7 +12,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 use url::Url;
 
 use super::FetchLimits;
-use super::answer::Answer;
+use super::answer::{Answer, text};
 use super::error::FetchError;
 use super::guard::{Guard, NoWay};
 use super::gzip::{Decoder, is_gzip};
@@ -35,6 +36,8 @@ pub(super) struct Download<'a> {
     pub(super) size_limit: Option<SizeLimit>,
     /// Sent to the URL's own host and to no other.
     pub(super) cookies: Option<String>,
+    /// The only bytes that are requested, and the `ETag` for `If-Range`. The server may still send the whole file.
+    pub(super) range: Option<(Range<u64>, Option<String>)>,
     pub(super) meter: &'a dyn Meter,
     /// The disk's, where it has some.
     pub(super) marks: Option<&'a Marks>,
@@ -54,6 +57,8 @@ pub(super) struct Body {
     pub(super) sha256: Digest,
     pub(super) size: u64,
     pub(super) answer: Answer,
+    /// The `Content-Range`, if the body is only the requested range.
+    pub(super) part: Option<String>,
 }
 
 impl Download<'_> {
@@ -119,6 +124,9 @@ impl Download<'_> {
         known: Option<&Known>,
     ) -> Result<Downloaded, FetchError> {
         let mut url = self.url.clone();
+        if partial.is_range {
+            partial.restart().await?;
+        }
         for _ in 0..=self.limits.redirects {
             self.guard.admit_url(&url)?;
             let known = known.filter(|known| known.is_from(url.as_str()) && partial.length() == 0);
@@ -184,6 +192,15 @@ impl Download<'_> {
         if partial.length() > 0 {
             return partial.ask_for_rest(url, request);
         }
+        if let Some((range, etag)) = &self.range {
+            request = request.header(
+                header::RANGE,
+                format!("bytes={}-{}", range.start, range.end - 1),
+            );
+            if let Some(etag) = etag {
+                request = request.header(header::IF_RANGE, etag);
+            }
+        }
         match known.map(|known| (&known.etag, &known.last_modified)) {
             Some((Some(etag), _)) => request.header(header::IF_NONE_MATCH, etag),
             Some((None, Some(date))) => request.header(header::IF_MODIFIED_SINCE, date),
@@ -199,6 +216,7 @@ impl Download<'_> {
     ) -> Result<Downloaded, FetchError> {
         let status = response.status();
         match status.as_u16() {
+            206 if self.range.is_some() && partial.length() == 0 => partial.is_range = true,
             206 if partial.is_continued_by(response.headers()) => {}
             // The rest was asked for and something else came: begin again.
             206 | 416 if partial.length() > 0 => {
@@ -221,6 +239,11 @@ impl Download<'_> {
         let mut got = partial.length();
         partial.url = Some(url.clone());
         let answer = Answer::of(url, response.headers());
+        let part = partial.is_range.then(|| {
+            text(response.headers(), &header::CONTENT_RANGE)
+                .unwrap_or_default()
+                .to_owned()
+        });
         let mut pace = Pace::begin(self.limits, partial.length());
         loop {
             let chunk = self
@@ -251,6 +274,7 @@ impl Download<'_> {
             sha256,
             size,
             answer,
+            part,
         })))
     }
 }

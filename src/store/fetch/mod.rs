@@ -7,6 +7,7 @@
 mod answer;
 mod download;
 mod error;
+mod excerpt;
 mod guard;
 mod gzip;
 mod import;
@@ -36,6 +37,8 @@ use tokio::sync::{Mutex, Semaphore};
 use url::Url;
 
 pub use error::{FetchError, is_full};
+#[doc(hidden)]
+pub use excerpt::{MIN_EXCERPTED, Wanted};
 pub use guard::{Forbidden, Guard, Names, NoWay, SystemNames, is_public};
 pub use import::Imported;
 pub use limits::FetchLimits;
@@ -292,6 +295,7 @@ impl Fetcher {
             url,
             size_limit,
             cookies: None,
+            range: None,
             meter,
             marks: self.marks.as_deref(),
         }
@@ -381,7 +385,7 @@ impl Fetcher {
             let put = async {
                 // It is never closed.
                 let _turn = self.puts.acquire().await;
-                self.store.put_file(object.key.clone(), file, None).await
+                self.store.put_hashed(&object, file).await
             };
             moving_file(size, || meter.waiting(), put).await?;
             self.note_use(&object.key);

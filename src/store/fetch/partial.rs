@@ -24,6 +24,8 @@ pub(super) struct Partial {
     pub(super) size_limit: Option<SizeLimit>,
     /// Where the bytes so far came from, after redirects.
     pub(super) url: Option<Url>,
+    /// Whether they are a requested range, which is not resumed.
+    pub(super) is_range: bool,
 }
 
 /// How a server identifies the version of a file it sends.
@@ -45,6 +47,7 @@ impl Partial {
             head: Vec::new(),
             size_limit: None,
             url: None,
+            is_range: false,
         })
     }
 
@@ -130,6 +133,7 @@ impl Partial {
         self.version = Version::default();
         self.head.clear();
         self.size_limit = None;
+        self.is_range = false;
         if self.length() == 0 {
             return Ok(());
         }

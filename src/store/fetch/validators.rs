@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
-use framelane_types::ObjectRef;
+use framelane_types::{Digest, ObjectRef};
 use quick_cache::unsync::Cache;
 use serde::{Deserialize, Serialize};
 
@@ -29,12 +29,20 @@ pub(super) struct Known {
     pub(super) last_modified: Option<String>,
     /// What the bytes became.
     pub(super) object: ObjectRef,
+    /// For an excerpt: the identity of the whole file, and the digest of the spans that it holds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) excerpt: Option<(Digest, Digest)>,
 }
 
 impl Known {
     /// Whether the validators came from `url`.
     pub(super) fn is_from(&self, url: &str) -> bool {
         self.target == url_digest(url)
+    }
+
+    /// Whether both came from the same URL with the same `ETag`.
+    pub(super) fn is_version_of(&self, other: &Self) -> bool {
+        (&self.target, &self.etag) == (&other.target, &other.etag)
     }
 
     /// Whether a 304 is about this version. Servers also send one for a file with an older date, so the date must match.
@@ -97,6 +105,17 @@ impl Validators {
 
     /// Stores the validators of a download, if it may be reused.
     pub(super) fn store(&self, url: &str, answer: &Answer, object: &ObjectRef) {
+        self.store_excerpt(url, answer, object, None);
+    }
+
+    /// The same with the field [`Known::excerpt`].
+    pub(super) fn store_excerpt(
+        &self,
+        url: &str,
+        answer: &Answer,
+        object: &ObjectRef,
+        excerpt: Option<(Digest, Digest)>,
+    ) {
         let mut known = self.lock();
         if answer.is_reusable {
             let entry = Known {
@@ -104,6 +123,7 @@ impl Validators {
                 etag: answer.etag.clone(),
                 last_modified: answer.last_modified.clone(),
                 object: object.clone(),
+                excerpt,
             };
             known.insert(url_digest(url), entry);
         } else if known.remove(&url_digest(url)).is_none() {

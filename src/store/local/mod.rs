@@ -15,7 +15,7 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use framelane_types::{ObjectKey, ObjectRef};
+use framelane_types::{Digest, ObjectKey, ObjectRef};
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt, StreamExt};
@@ -95,6 +95,30 @@ impl LocalStore {
         }
     }
 
+    fn take(
+        &self,
+        key: ObjectKey,
+        file: &Path,
+        known: Option<(Digest, u64)>,
+    ) -> BoxFuture<'static, Result<ObjectRef, StoreError>> {
+        let file = file.to_owned();
+        let is_source = Purpose::of(&key) == Purpose::Source;
+        let shared = Arc::clone(&self.shared);
+        let take = move || {
+            let path = shared.path(&key)?;
+            // Its bytes are on the disk already, if it is the same disk.
+            shared.admit(&key, 0)?;
+            let (sha256, size) = shared.take_file(&file, &path, known)?;
+            shared.verified.remember(&key, sha256, &path);
+            Ok(ObjectRef { key, sha256, size })
+        };
+        if is_source {
+            bulk::run(take).boxed()
+        } else {
+            blocking(take).boxed()
+        }
+    }
+
     fn blocking<T: Send + 'static>(
         &self,
         work: impl FnOnce(&Shared) -> Result<T, StoreError> + Send + 'static,
@@ -156,22 +180,15 @@ impl ObjectStore for LocalStore {
         file: &'a Path,
         _about: Option<&'a ObjectAbout>,
     ) -> BoxFuture<'a, Result<ObjectRef, StoreError>> {
-        let file = file.to_owned();
-        let is_source = Purpose::of(&key) == Purpose::Source;
-        let shared = Arc::clone(&self.shared);
-        let take = move || {
-            let path = shared.path(&key)?;
-            // Its bytes are on the disk already, if it is the same disk.
-            shared.admit(&key, 0)?;
-            let (sha256, size) = shared.take_file(&file, &path)?;
-            shared.verified.remember(&key, sha256, &path);
-            Ok(ObjectRef { key, sha256, size })
-        };
-        if is_source {
-            bulk::run(take).boxed()
-        } else {
-            blocking(take).boxed()
-        }
+        self.take(key, file, None)
+    }
+
+    fn put_hashed<'a>(
+        &'a self,
+        object: &'a ObjectRef,
+        file: &'a Path,
+    ) -> BoxFuture<'a, Result<ObjectRef, StoreError>> {
+        self.take(object.key.clone(), file, Some((object.sha256, object.size)))
     }
 
     fn get<'a>(&'a self, key: &'a ObjectKey) -> BoxFuture<'a, Result<Bytes, StoreError>> {

@@ -10,10 +10,10 @@ use bytes::Bytes;
 use framelane_types::{Digest, ObjectKey, ObjectRef};
 use futures::StreamExt as _;
 use futures::stream::BoxStream;
-use sha2::{Digest as _, Sha256};
 
 use super::{CHUNK, LocalStore, Shared, fine_if_missing};
 use crate::landing::{Landed, Landing};
+use crate::sha256::Sha256;
 use crate::{StoreError, from_io};
 
 /// Where files are written, below the root. No key begins with a dot.
@@ -94,10 +94,16 @@ impl Shared {
         Ok(true)
     }
 
-    /// Moves `file` to `path`, or copies it there from another file system.
-    pub(super) fn take_file(&self, file: &Path, path: &Path) -> Result<(Digest, u64), StoreError> {
+    /// Moves `file` to `path`, or copies it there from another file system. It is hashed unless its digest and length
+    /// are `known`.
+    pub(super) fn take_file(
+        &self,
+        file: &Path,
+        path: &Path,
+        known: Option<(Digest, u64)>,
+    ) -> Result<(Digest, u64), StoreError> {
         let parent = make_parent(&self.root, path)?;
-        let (sha256, size) = hash_file(file).map_err(from_io)?;
+        let (sha256, size) = known.map_or_else(|| hash_file(file), Ok).map_err(from_io)?;
         File::open(file)
             .and_then(|file| file.sync_all())
             .map_err(from_io)?;
@@ -177,13 +183,13 @@ pub(super) fn open_incoming(root: &Path) -> Result<PathBuf, StoreError> {
 /// Whatever reading it meets.
 pub fn hash_file(path: &Path) -> io::Result<(Digest, u64)> {
     let mut file = File::open(path)?;
-    let mut hasher = Sha256::new();
+    let mut hasher = Sha256::default();
     let mut buffer = vec![0; CHUNK];
     let mut size = 0;
     loop {
         let read = file.read(&mut buffer)?;
         if read == 0 {
-            return Ok((Digest(hasher.finalize().into()), size));
+            return Ok((hasher.finish(), size));
         }
         hasher.update(&buffer[..read]);
         size += read as u64;

@@ -69,7 +69,7 @@ impl Destination {
     ) -> Result<ObjectRef, StoreError> {
         let key = ObjectKey(key.to_owned());
         let path = self.bucket.path(&key)?;
-        self.bucket.put_file(key, path, file, about).await
+        self.bucket.put_file(key, path, file, about, None).await
     }
 
     /// Puts a small object, and deletes it if that is allowed.

@@ -19,7 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use framelane_types::{LogTime, ObjectKey, ObjectRef};
+use framelane_types::{Digest, LogTime, ObjectKey, ObjectRef};
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt, StreamExt, TryStreamExt};
@@ -128,6 +128,7 @@ impl S3Store {
                 key: to,
                 path: target,
                 about: None,
+                sha256: None,
                 size: Some(size),
             };
             let bytes = self.open_range(from, None).await?;
@@ -258,6 +259,7 @@ impl ObjectStore for S3Store {
                 key: &key,
                 path: self.bucket.path(&key)?,
                 about: None,
+                sha256: None,
                 size: None,
             };
             let (sha256, size) = self.bucket.upload(upload, bytes).await?;
@@ -274,7 +276,21 @@ impl ObjectStore for S3Store {
     ) -> BoxFuture<'a, Result<ObjectRef, StoreError>> {
         async move {
             let path = self.bucket.path(&key)?;
-            self.bucket.put_file(key, path, file, about).await
+            self.bucket.put_file(key, path, file, about, None).await
+        }
+        .boxed()
+    }
+
+    fn put_hashed<'a>(
+        &'a self,
+        object: &'a ObjectRef,
+        file: &'a FilePath,
+    ) -> BoxFuture<'a, Result<ObjectRef, StoreError>> {
+        async move {
+            let path = self.bucket.path(&object.key)?;
+            self.bucket
+                .put_file(object.key.clone(), path, file, None, Some(object.sha256))
+                .await
         }
         .boxed()
     }
@@ -399,6 +415,7 @@ impl Bucket {
         path: Path,
         file: &FilePath,
         about: Option<&ObjectAbout>,
+        sha256: Option<Digest>,
     ) -> Result<ObjectRef, StoreError> {
         let file = tokio::fs::File::open(file).await.map_err(from_io)?;
         let size = file.metadata().await.map_err(from_io)?.len();
@@ -407,6 +424,7 @@ impl Bucket {
             key: &key,
             path,
             about,
+            sha256,
             size: Some(size),
         };
         let (sha256, size) = self.upload(upload, bytes.boxed()).await?;

@@ -15,12 +15,12 @@ use object_store::{
     Attribute, Attributes, Error, ObjectStore as _, ObjectStoreExt as _, PutMultipartOptions,
     PutOptions, PutPayload,
 };
-use sha2::{Digest as _, Sha256};
 use tokio::task::JoinSet;
 
 use super::bucket::Bucket;
 use super::error;
 use crate::landing::blocking;
+use crate::sha256::Sha256;
 use crate::{ObjectAbout, StoreError};
 
 /// Parts being sent at a time.
@@ -36,6 +36,8 @@ pub(super) struct Upload<'a> {
     pub(super) about: Option<&'a ObjectAbout>,
     /// How much is coming, where that is known.
     pub(super) size: Option<u64>,
+    /// Its digest, if that need not be computed.
+    pub(super) sha256: Option<Digest>,
 }
 
 impl Bucket {
@@ -50,7 +52,8 @@ impl Bucket {
             bytes,
             part_bytes: part_bytes.max(self.limits.part_bytes),
             over: VecDeque::new(),
-            hasher: Sha256::new(),
+            hasher: Sha256::default(),
+            known: upload.sha256,
             size: 0,
         };
         let attributes = attributes(upload.about);
@@ -212,6 +215,7 @@ struct Cutter<'a> {
     /// Read, but of the next part.
     over: VecDeque<Bytes>,
     hasher: Sha256,
+    known: Option<Digest>,
     size: u64,
 }
 
@@ -240,6 +244,9 @@ impl Cutter<'_> {
         }
         let part: PutPayload = part.into_iter().collect();
         self.size += part.content_length() as u64;
+        if self.known.is_some() {
+            return Ok(Some(part));
+        }
         let (hashed, mut hasher) = (part.clone(), std::mem::take(&mut self.hasher));
         self.hasher = blocking(move || {
             for bytes in &hashed {
@@ -252,7 +259,10 @@ impl Cutter<'_> {
     }
 
     fn finish(self) -> (Digest, u64) {
-        (Digest(self.hasher.finalize().into()), self.size)
+        (
+            self.known.unwrap_or_else(|| self.hasher.finish()),
+            self.size,
+        )
     }
 }
 

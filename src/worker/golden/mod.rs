@@ -123,6 +123,7 @@ impl Golden<'_> {
                 let file = self.path(name);
                 fs::write(&file, bytes).map_err(|error| failure::of_io(&error))?;
                 Ok(FetchedSource {
+                    identity: None,
                     url: used.url,
                     path: used.path,
                     kind: used.kind,
@@ -143,6 +144,7 @@ impl Golden<'_> {
             cuts: CutSettings {
                 segment_frames: SEGMENT_FRAMES,
                 segment_pixels: u64::MAX,
+                encoder_threads: 0,
             },
             max_duration: limits.duration,
             max_render_pixels: limits.render_pixels,
@@ -169,7 +171,7 @@ impl Golden<'_> {
                     | Made::Segment { file, .. }
                     | Made::Audio { file }
                     | Made::Artifact { file, .. } => Some(file),
-                    Made::Probed { .. } | Made::Preview { .. } => None,
+                    Made::Probed { .. } | Made::Preview { .. } | Made::Ranges(_) => None,
                 })
             })
             .filter_map(Result::transpose)

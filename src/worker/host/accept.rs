@@ -8,7 +8,7 @@ use cluster::model::{Failure, PlanFacts};
 use serde::de::DeserializeOwned;
 
 use crate::composition::{SourceKind, Warning};
-use crate::order::PrepareOrder;
+use crate::order::{FetchedSource, PrepareOrder};
 use crate::plan::{self, Findings, Plan};
 use crate::{damage, ducking, failure, loudness};
 
@@ -88,7 +88,17 @@ pub(super) fn plan(
         wanted.map(|source| &source.object)
     };
     let fonts = plan.fonts.iter().map(|font| &font.object);
-    let same = objects(|kind| kind != SourceKind::Font).eq(plan.sources.iter())
+    // Cache keys are made of these.
+    let media = order
+        .sources
+        .iter()
+        .filter(|source| source.kind != SourceKind::Font);
+    let same = media.map(FetchedSource::digest).eq(plan
+        .timeline
+        .sources
+        .iter()
+        .map(|source| source.digest))
+        && objects(|kind| kind != SourceKind::Font).eq(plan.sources.iter())
         && objects(|kind| kind == SourceKind::Font).eq(fonts);
     if !same {
         return Err(impossible("source mismatch"));

@@ -124,7 +124,7 @@ async fn fetched(
         .await;
     let object =
         fetched.map_err(|error| without_element(failure::of_fetch(&error, "source_url")))?;
-    let file = sources::local_file(shared, &object, scratch, progress).await;
+    let file = sources::local_file(shared, (&object, None), scratch, progress).await;
     let (file, _pinned) = file.map_err(|error| failure::of_store(&error))?;
     Ok(Taken {
         content_type: sniffed(&file, None, "").await?,

@@ -6,6 +6,7 @@
 
 mod accept;
 mod deliver;
+mod excerpts;
 mod ingest;
 mod previews;
 mod publish;
@@ -22,8 +23,8 @@ mod turns;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock, Weak};
 
 use actors::Inventory;
 use actors::ports::{Assignment, SourceDownload, Staged, TaskHost, Transferred};
@@ -77,6 +78,9 @@ struct Shared {
     libraries: Arc<InstalledLibraries>,
     segments: Option<SegmentCache>,
     plans: segment_cache::Plans,
+    excerpts: excerpts::Excerpts,
+    /// Without it, sources are fetched whole.
+    single: OnceLock<Weak<previews::PreviewWorker>>,
     /// Locked from one check for purged sources until the next is due.
     purge_check: Arc<tokio::sync::Mutex<()>>,
     /// The constant part of its inventory.
@@ -112,6 +116,8 @@ impl Host {
                 libraries,
                 segments: None,
                 plans: segment_cache::Plans::default(),
+                excerpts: excerpts::Excerpts::default(),
+                single: OnceLock::new(),
                 purge_check: Arc::default(),
                 inventory: Inventory::default(),
             }),

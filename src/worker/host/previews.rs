@@ -8,18 +8,20 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use actors::WorkerCommand;
-use cluster::model::{Failure, ObjectRef};
+use cluster::model::Failure;
 use framelane_model::preview::{Preview, PreviewError, PreviewRequest};
 
+use super::excerpts::UsedSpans;
 use super::single::SingleWorker;
-use super::stage::{Files, Unfinished, asset_object};
+use super::stage::{Files, Unfinished, asset_object, stored};
 use super::take::take;
+use super::transfer::Fetched;
 use super::turns::{Ticket, Turns};
 use super::{Host, Shared, accept, transfer};
 use crate::composition::SourceUse;
 use crate::failure;
 use crate::order::{self, FetchedSource, Made, Order, PreviewOrder};
-use crate::plan::asset_of;
+use crate::plan::{self, Spans, asset_of};
 use crate::scratch::RunDirs;
 use crate::store::Purpose;
 
@@ -47,11 +49,18 @@ impl std::fmt::Debug for FetchedPreview {
 /// Draws previews on this node, one at a time.
 pub struct Previews {
     shared: Arc<Shared>,
-    worker: SingleWorker,
-    slot: usize,
-    turns: Turns,
-    /// What URLs stood for, by workspace and URL.
-    fetched: Mutex<HashMap<(String, String), (ObjectRef, Instant)>>,
+    single: Arc<PreviewWorker>,
+    fetched: Mutex<Recent>,
+}
+
+/// What URLs stood for, by workspace, URL and spans.
+type Recent = HashMap<(String, String, Option<Spans>), (Fetched, Instant)>;
+
+/// The worker that draws previews, and lists the byte ranges of excerpts.
+pub(super) struct PreviewWorker {
+    pub(super) worker: SingleWorker,
+    pub(super) slot: usize,
+    pub(super) turns: Turns,
 }
 
 impl std::fmt::Debug for Previews {
@@ -66,11 +75,15 @@ impl Host {
     /// # Errors
     /// When no thread can be started.
     pub fn previews(&self, worker: WorkerCommand, slot: usize) -> io::Result<Previews> {
-        Ok(Previews {
-            shared: Arc::clone(&self.shared),
+        let single = Arc::new(PreviewWorker {
             worker: SingleWorker::new(worker, slot)?,
             slot,
             turns: Turns::default(),
+        });
+        self.shared.single.get_or_init(|| Arc::downgrade(&single));
+        Ok(Previews {
+            shared: Arc::clone(&self.shared),
+            single,
             fetched: Mutex::default(),
         })
     }
@@ -92,13 +105,14 @@ impl Previews {
     /// [`PreviewError`].
     pub async fn fetch(&self, request: PreviewRequest) -> Result<FetchedPreview, PreviewError> {
         let ticket = self
+            .single
             .turns
             .admit(&request.workspace)
             .ok_or(PreviewError::Busy)?;
         let scratch = &self.shared.scratch;
         let dirs = scratch
             .admit(Purpose::Render, 0)
-            .and_then(|()| scratch.fresh(self.slot, "preview"))
+            .and_then(|()| scratch.fresh(self.single.slot, "preview"))
             .map_err(|error| failure::of_io(&error))?;
         // Removed when this is over, however it ends.
         let removed = Unfinished(Some(dirs.clone()));
@@ -108,10 +122,16 @@ impl Previews {
             ..dirs.clone()
         };
         rename(&dirs.input, &parked.input)?;
-        let files = Files::new(&self.shared, &parked, &progress);
+        let mut files = Files::new(&self.shared, &parked, &progress);
+        files.spans = UsedSpans::of(&request.composition, |url| {
+            stored(url, &request.assets, None)
+        });
         let mut sources = Vec::new();
         for used in request.shown_sources() {
-            let object = self.object(&request, &used, &dirs.own, &progress).await?;
+            let (object, identity) = self
+                .object(&request, &used, &dirs.own, &progress)
+                .await?
+                .into_parts();
             let file = files.one(&object).await?;
             sources.push(FetchedSource {
                 file: dirs.input.join(file.file_name().unwrap_or_default()),
@@ -119,6 +139,7 @@ impl Previews {
                 path: used.path,
                 kind: used.kind,
                 object,
+                identity,
             });
         }
         let limits = &self.shared.settings.limits;
@@ -202,10 +223,14 @@ impl Previews {
     ) -> Result<Vec<Vec<u8>>, Failure> {
         let order = order::encode(&Order::Preview(order.clone()))
             .map_err(|error| failure::engine(error.to_string()))?;
-        let (_worker, contention) = self.turns.worker().await;
+        let (_worker, contention) = self.single.turns.worker().await;
         let start = Instant::now();
         rename(&parked_inputs(dirs), &dirs.input)?;
-        let outputs = self.worker.carry_out(order, contention, *time_left).await;
+        let outputs = self
+            .single
+            .worker
+            .carry_out(order, contention, *time_left)
+            .await;
         rename(&dirs.input, &parked_inputs(dirs))?;
         *time_left = time_left.saturating_sub(start.elapsed());
         outputs
@@ -218,17 +243,24 @@ impl Previews {
         used: &SourceUse,
         own: &Path,
         progress: &Arc<AtomicU64>,
-    ) -> Result<ObjectRef, Failure> {
+    ) -> Result<Fetched, Failure> {
         if let Some(asset) = asset_of(&used.url) {
-            return asset_object(asset, &request.assets, used);
+            return asset_object(asset, &request.assets, used).map(Fetched::Whole);
         }
-        let key = (request.workspace.clone(), used.url.clone());
+        let spans = plan::excerpt(&request.composition, |url| url == used.url);
+        let key = (request.workspace.clone(), used.url.clone(), spans);
         let known = self.known().get(&key).cloned();
         if let Some((object, _)) = known.filter(|(_, since)| since.elapsed() < FRESH) {
             return Ok(object);
         }
-        let object =
-            transfer::fetch_one(&self.shared, &request.workspace, used, own, progress).await?;
+        let object = transfer::fetch_one(
+            &self.shared,
+            &request.workspace,
+            (used, key.2.as_ref()),
+            own,
+            progress,
+        )
+        .await?;
         let mut known = self.known();
         if known.len() >= REMEMBERED {
             known.retain(|_, (_, since)| since.elapsed() < FRESH);
@@ -239,7 +271,7 @@ impl Previews {
         Ok(object)
     }
 
-    fn known(&self) -> std::sync::MutexGuard<'_, HashMap<(String, String), (ObjectRef, Instant)>> {
+    fn known(&self) -> std::sync::MutexGuard<'_, Recent> {
         self.fetched.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

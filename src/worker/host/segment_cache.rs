@@ -116,9 +116,20 @@ async fn entry<'a>(shared: &Shared, assignment: &'a Assignment) -> Option<Entry<
     let hash = move || match task.kind {
         TaskKind::Segment(index) => {
             let (plan, digest) = (known.hasher.plan(), known.segments.get(index as usize)?);
-            let frames = *plan.segments.get(index as usize)?;
+            // A copy is as cheap as a cache hit.
+            let (index, reuse) = (index as usize, &plan.reuse);
+            let frames = *plan
+                .segments
+                .get(index)
+                .filter(|_| !reuse.copies.contains_key(&index))?;
             digest.get().copied().or_else(|| {
-                let settings = (salt, encode_settings(plan, frames));
+                let settings = (
+                    salt,
+                    encode_settings(plan, frames),
+                    plan.allows_skip_frames(),
+                    &reuse.avc_config,
+                    reuse.duplicates.contains_key(&index),
+                );
                 let computed = known.hasher.segment_while(frames, &settings, is_wanted)?;
                 Some(*digest.get_or_init(|| computed))
             })

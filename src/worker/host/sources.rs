@@ -10,10 +10,13 @@ use actors::ports::{Assignment, SourceDownload, SourcePins};
 use cluster::model::{ObjectRef, TaskKind};
 use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _};
 
-use super::transfer::{self, SOURCES_AT_ONCE};
-use super::{Shared, goes_on, segment_cache};
+use super::excerpts::{self, UsedSpans};
+use super::transfer::{self, Fetched, SOURCES_AT_ONCE};
+use super::{Shared, goes_on, segment_cache, stage};
 use crate::failure;
-use crate::store::source_cache::Pinned;
+use crate::plan::Spans;
+use crate::store::fetch::MIN_EXCERPTED;
+use crate::store::source_cache::{Pinned, SourceCache};
 use crate::store::{StoreError, keys, moving_file};
 use crate::telemetry::metrics;
 
@@ -41,10 +44,10 @@ pub(super) fn follow_purges(shared: &Shared) {
     });
 }
 
-/// A verified file with the object's bytes, which lasts as long as the pin and `scratch`.
+/// A verified file with the object's bytes, or an excerpt with its `spans`. It lasts as long as the pin and `scratch`.
 pub(super) async fn local_file(
     shared: &Shared,
-    object: &ObjectRef,
+    (object, spans): (&ObjectRef, Option<&Spans>),
     scratch: &Path,
     progress: &AtomicU64,
 ) -> Result<(PathBuf, Option<Pinned>), StoreError> {
@@ -59,10 +62,25 @@ pub(super) async fn local_file(
         if cache.has(object) {
             metrics::cache_hit("source", object.size);
         }
-        let pinned = cache.get(&shared.store, object).await?;
+        let pinned = pin(shared, cache, (object, spans), progress).await?;
         Ok((pinned.path(), Some(pinned)))
     };
     moving_file(object.size, goes_on(progress), file).await
+}
+
+/// The object in the cache. If it is not there, an excerpt is preferred to a download.
+async fn pin(
+    shared: &Shared,
+    cache: &Arc<SourceCache>,
+    (object, spans): (&ObjectRef, Option<&Spans>),
+    progress: &AtomicU64,
+) -> Result<Pinned, StoreError> {
+    if let Some(spans) = spans.filter(|_| !cache.has(object))
+        && let Some(pinned) = excerpts::cached(shared, object, spans, progress).await
+    {
+        return Ok(pinned);
+    }
+    cache.get(&shared.store, object).await
 }
 
 /// The download of a task's sources, unless all are cached. Staging reports whatever cannot be read here.
@@ -72,17 +90,26 @@ pub(super) async fn missing(
     progress: Arc<AtomicU64>,
 ) -> Option<SourceDownload> {
     let cache = Arc::clone(shared.fetcher.cache()?);
-    let sources = of_task(&shared, &assignment).await?;
-    if sources.iter().all(|source| cache.has(source)) {
+    let (sources, spans) = of_task(&shared, &assignment, &cache).await?;
+    let has_excerpt = |source| {
+        spans
+            .get(source)
+            .is_some_and(|spans| excerpts::is_cached(&shared, source, spans))
+    };
+    if sources
+        .iter()
+        .all(|source| cache.has(source) || has_excerpt(source))
+    {
         return None;
     }
     let download = async move {
         let (cache, shared, progress, assignment) = (&cache, &shared, &progress, &assignment);
+        let spans = &spans;
         let downloads = futures::stream::iter(sources).map(|source| async move {
             let pinned = moving_file(
                 source.size,
                 goes_on(progress),
-                cache.get(&shared.store, &source),
+                pin(shared, cache, (&source, spans.get(&source)), progress),
             )
             .await;
             let is_fetched = assignment.fetched.is_some()
@@ -104,34 +131,52 @@ pub(super) async fn missing(
     Some(download.boxed())
 }
 
-async fn of_task(shared: &Shared, assignment: &Assignment) -> Option<Vec<ObjectRef>> {
+async fn of_task(
+    shared: &Shared,
+    assignment: &Assignment,
+    cache: &SourceCache,
+) -> Option<(Vec<ObjectRef>, UsedSpans)> {
     let task = assignment.granted.task;
     match task.kind {
         TaskKind::Prepare => {
-            let mut sources: Vec<_> = assignment
+            let fetched = match assignment.fetched {
+                Some(epoch) => Some(transfer::fetched(shared, task.job, epoch).await.ok()?),
+                None => None,
+            };
+            let remote = fetched
+                .iter()
+                .flat_map(|fetched| fetched.by_url.values().map(Fetched::object));
+            let sources: Vec<_> = assignment
                 .assets
                 .iter()
-                .map(|(_, object)| object.clone())
+                .map(|(_, object)| object)
+                .chain(remote)
+                .cloned()
                 .collect();
-            if let Some(epoch) = assignment.fetched {
-                sources.extend(
-                    transfer::fetched_sources(&*shared.store, task.job, epoch)
-                        .await
-                        .ok()?,
-                );
+            if sources
+                .iter()
+                .all(|source| source.size < MIN_EXCERPTED || cache.has(source))
+            {
+                return Some((sources, UsedSpans::default()));
             }
-            Some(sources)
+            let composition = stage::composition(&*shared.store, &assignment.request)
+                .await
+                .ok()?;
+            Some((
+                sources,
+                UsedSpans::of(&composition, |url| {
+                    stage::stored(url, &assignment.assets, fetched.as_ref())
+                }),
+            ))
         }
         TaskKind::Audio | TaskKind::Segment(_) => {
             let known = segment_cache::plan(shared, assignment.plan.as_ref()?).await?;
             let plan = known.hasher.plan();
-            Some(
-                plan.sources
-                    .iter()
-                    .chain(plan.fonts.iter().map(|font| &font.object))
-                    .cloned()
-                    .collect(),
-            )
+            let sources = plan
+                .sources
+                .iter()
+                .chain(plan.fonts.iter().map(|font| &font.object));
+            Some((sources.cloned().collect(), UsedSpans::of_plan(plan)))
         }
         TaskKind::Join | TaskKind::Fetch | TaskKind::Ingest | TaskKind::Deliver => None,
     }

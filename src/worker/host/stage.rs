@@ -14,6 +14,7 @@ use actors::ports::{Assignment, Staged};
 use cluster::model::{AssetId, AssetKind, Failure, ObjectRef, TaskKind};
 use futures::{StreamExt, TryStreamExt};
 
+use super::excerpts::UsedSpans;
 use super::ingest::Taken;
 use super::transfer::{self, FetchedSources, SOURCES_AT_ONCE};
 use super::{Shared, sources};
@@ -134,9 +135,9 @@ async fn order(
     progress: &Arc<AtomicU64>,
 ) -> Result<Order, Failure> {
     let out = dirs.output.clone();
-    let files = Files::new(shared, dirs, progress);
+    let mut files = Files::new(shared, dirs, progress);
     if first.granted.task.kind == TaskKind::Prepare {
-        let prepare = prepare(&files, first, out).await?;
+        let prepare = prepare(&mut files, first, out).await?;
         return Ok(Order::Prepare(prepare));
     }
     if let Some(asset) = &first.ingest {
@@ -172,6 +173,7 @@ async fn order(
         }
         TaskKind::Audio => {
             let plan = read_plan(&plan_file).await?;
+            files.spans = UsedSpans::of_plan(&plan);
             Order::Audio(AudioOrder {
                 plan: plan_file,
                 sources: files.all(&plan.sources).await?,
@@ -180,6 +182,7 @@ async fn order(
         }
         _ => {
             let plan = read_plan(&plan_file).await?;
+            files.spans = UsedSpans::of_plan(&plan);
             let fonts: Vec<_> = plan.fonts.into_iter().map(|font| font.object).collect();
             Order::Segments(SegmentsOrder {
                 plan: plan_file,
@@ -202,7 +205,7 @@ fn segment_indices(run: &[Assignment]) -> Result<Vec<u32>, Failure> {
 }
 
 async fn prepare(
-    files: &Files<'_>,
+    files: &mut Files<'_>,
     assignment: &Assignment,
     out: PathBuf,
 ) -> Result<PrepareOrder, Failure> {
@@ -215,7 +218,10 @@ async fn prepare(
         }
         None => None,
     };
-    let uses = composition.source_urls();
+    files.spans = UsedSpans::of(&composition, |url| {
+        stored(url, &assignment.assets, fetched.as_ref())
+    });
+    let (files, uses) = (&*files, composition.source_urls());
     let sources = futures::stream::iter(uses)
         .map(|used| obtain(files, used, assignment, fetched.as_ref()))
         .buffered(SOURCES_AT_ONCE)
@@ -266,25 +272,29 @@ async fn obtain(
     fetched: Option<&FetchedSources>,
 ) -> Result<FetchedSource, Failure> {
     let (shared, own) = (files.shared, &files.dirs.own);
-    let (object, file) = match (asset_of(&used.url), fetched) {
+    let ((object, identity), file) = match (asset_of(&used.url), fetched) {
         (Some(asset), _) => {
             let object = asset_object(asset, &assignment.assets, &used)?;
             let file = files.one(&object).await?;
-            (object, file)
+            ((object, None), file)
         }
         (None, Some(fetched)) => {
-            let object = fetched.by_url.get(&used.url).cloned().ok_or_else(|| {
+            let source = fetched.by_url.get(&used.url).cloned().ok_or_else(|| {
                 failure::engine(format!("{} is missing from the fetched sources", used.path))
             })?;
-            let file = files.local(&object).await;
-            (object, file.map_err(|error| transfer::lost(&error))?)
+            let file = files.local(source.object()).await;
+            (
+                source.into_parts(),
+                file.map_err(|error| transfer::lost(&error))?,
+            )
         }
         // A render that was admitted before there were fetches.
         (None, None) => {
             let workspace = &assignment.workspace;
-            let object = transfer::fetch_one(shared, workspace, &used, own, files.progress).await?;
-            let file = files.one(&object).await?;
-            (object, file)
+            let source =
+                transfer::fetch_one(shared, workspace, (&used, None), own, files.progress).await?;
+            let file = files.one(source.object()).await?;
+            (source.into_parts(), file)
         }
     };
     Ok(FetchedSource {
@@ -293,7 +303,23 @@ async fn obtain(
         kind: used.kind,
         object,
         file,
+        identity,
     })
+}
+
+/// The stored file of a URL: an upload's or import's, or a fetched one.
+pub(super) fn stored<'a>(
+    url: &str,
+    assets: &'a [(AssetId, ObjectRef)],
+    fetched: Option<&'a FetchedSources>,
+) -> Option<&'a ObjectRef> {
+    match asset_of(url) {
+        Some(asset) => assets
+            .iter()
+            .find(|(id, _)| *id == asset)
+            .map(|(_, object)| object),
+        None => Some(fetched?.by_url.get(url)?.object()),
+    }
 }
 
 pub(super) fn asset_object(
@@ -323,6 +349,8 @@ pub(super) struct Files<'a> {
     progress: &'a Arc<AtomicU64>,
     /// How many there are, to name the next.
     given: AtomicUsize,
+    /// The sources of which an excerpt is enough.
+    pub(super) spans: UsedSpans,
 }
 
 impl<'a> Files<'a> {
@@ -333,12 +361,18 @@ impl<'a> Files<'a> {
             dirs,
             progress,
             given: AtomicUsize::new(0),
+            spans: UsedSpans::default(),
         }
     }
 
     async fn local(&self, object: &ObjectRef) -> Result<PathBuf, StoreError> {
-        let (file, _pinned) =
-            sources::local_file(self.shared, object, &self.dirs.own, self.progress).await?;
+        let (file, _pinned) = sources::local_file(
+            self.shared,
+            (object, self.spans.get(object)),
+            &self.dirs.own,
+            self.progress,
+        )
+        .await?;
         self.progress.fetch_add(object.size, Ordering::Relaxed);
         let number = self.given.fetch_add(1, Ordering::Relaxed);
         let given = self.dirs.input.join(number.to_string());

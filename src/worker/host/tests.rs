@@ -30,6 +30,7 @@ fn by_length() -> CutSettings {
     CutSettings {
         segment_frames: 0,
         segment_pixels: u64::MAX,
+        encoder_threads: 0,
     }
 }
 
@@ -68,12 +69,15 @@ impl Made {
             sources: Vec::new(),
             fonts: Vec::new(),
             segments,
+            encoder_threads: 0,
+            reuse: plan::Reuse::default(),
         };
         let findings = Findings {
             version: plan::VERSION,
             frames: facts.frames,
             width: 64,
             height: 64,
+            frames_copied: 0,
             frame_digests: Vec::new(),
             warnings: Vec::new(),
         };
@@ -125,7 +129,13 @@ fn laying_out_text_counts_as_progress() {
 fn a_plan_is_taken_only_if_it_is_of_the_order_and_described_as_it_is() {
     assert!(Made::honestly().is_accepted());
     type Lie = fn(&mut Made);
-    let lies: [(&str, Lie); 7] = [
+    let lies: [(&str, Lie); 8] = [
+        ("another source's digest", |made| {
+            made.plan.timeline.sources.push(crate::timeline::Source {
+                digest: crate::store::digest(b"other"),
+                info: crate::media::MediaInfo::of_table(),
+            });
+        }),
         ("another's object", |made| {
             made.plan.sources.push(ObjectRef {
                 key: ObjectKey("jobs/another/output.mp4".to_owned()),

@@ -6,14 +6,16 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use actors::ports::{Assignment, LOST_SOURCES, Transferred};
-use cluster::model::{Epoch, Failure, JobId, ObjectRef, TaskKind, TaskOutput};
+use cluster::model::{Digest, Epoch, Failure, JobId, ObjectRef, TaskKind, TaskOutput};
 use framelane_types::SizeLimit;
 use futures::{StreamExt, TryStreamExt};
 use serde::{Deserialize, Serialize};
 
+use super::excerpts::WantedSpans;
 use super::{Shared, deliver, ingest, stage};
 use crate::composition::{SourceKind, SourceUse};
-use crate::plan::asset_of;
+use crate::plan::{self, Spans, asset_of};
+use crate::store::fetch::Wanted;
 use crate::store::{ObjectStore, StoreError, keys};
 use crate::{failure, order};
 
@@ -24,7 +26,33 @@ pub const SOURCES_AT_ONCE: usize = 4;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct FetchedSources {
     /// Where the bytes of each URL are in the store.
-    pub(super) by_url: BTreeMap<String, ObjectRef>,
+    pub(super) by_url: BTreeMap<String, Fetched>,
+}
+
+/// One remote source. An older build fails to parse the second form, so a newer node prepares such a render.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged)]
+pub(super) enum Fetched {
+    Whole(ObjectRef),
+    /// An excerpt, or a whole file that was first read as one.
+    Identified {
+        object: ObjectRef,
+        identity: Digest,
+    },
+}
+
+impl Fetched {
+    pub(super) fn object(&self) -> &ObjectRef {
+        let (Self::Whole(object) | Self::Identified { object, .. }) = self;
+        object
+    }
+
+    pub(super) fn into_parts(self) -> (ObjectRef, Option<Digest>) {
+        match self {
+            Self::Whole(object) => (object, None),
+            Self::Identified { object, identity } => (object, Some(identity)),
+        }
+    }
 }
 
 /// Moves the bytes of a transfer.
@@ -72,11 +100,20 @@ async fn fetch(
     let composition = stage::composition(&*shared.store, &assignment.request).await?;
     let mut uses = composition.source_urls();
     uses.retain(|used| asset_of(&used.url).is_none());
+    let composition = &composition;
     let by_url = futures::stream::iter(uses)
         .map(|used| async move {
             let workspace = &assignment.workspace;
-            let fetched = fetch_one(shared, workspace, &used, scratch, progress).await?;
-            let marker = keys::source_use(assignment.granted.task.job, fetched.sha256);
+            let spans = plan::excerpt(composition, |url| url == used.url);
+            let fetched = fetch_one(
+                shared,
+                workspace,
+                (&used, spans.as_ref()),
+                scratch,
+                progress,
+            )
+            .await?;
+            let marker = keys::source_use(assignment.granted.task.job, fetched.object().sha256);
             let recorded = shared.store.put(marker, bytes::Bytes::new()).await;
             recorded.map_err(|error| failure::of_store(&error))?;
             Ok::<_, Failure>((used.url, fetched))
@@ -91,14 +128,14 @@ async fn fetch(
     written.map(drop).map_err(|error| failure::of_store(&error))
 }
 
-/// Fetches a source that an element names, for `workspace`.
+/// Fetches a source that an element names, for `workspace`: only its `spans`, if that saves much.
 pub(super) async fn fetch_one(
     shared: &Shared,
     workspace: &str,
-    used: &SourceUse,
+    (used, spans): (&SourceUse, Option<&Spans>),
     scratch: &Path,
     progress: &Arc<AtomicU64>,
-) -> Result<ObjectRef, Failure> {
+) -> Result<Fetched, Failure> {
     let fetcher = &shared.fetcher;
     let limit = match used.kind {
         SourceKind::Captions => Some(SizeLimit::CAPTIONS),
@@ -106,9 +143,25 @@ pub(super) async fn fetch_one(
         SourceKind::Font => Some(SizeLimit::FONT),
         SourceKind::Video | SourceKind::Image | SourceKind::Audio => None,
     };
-    let fetched = fetcher
-        .fetch_limited(workspace, &used.url, limit, scratch, progress)
-        .await;
+    let fetched = if limit.is_some() {
+        fetcher
+            .fetch_limited(workspace, &used.url, limit, scratch, progress)
+            .await
+            .map(Fetched::Whole)
+    } else {
+        let wanted = spans.map(|spans| WantedSpans(shared, spans));
+        let wanted = wanted.as_ref().map(|wanted| wanted as &dyn Wanted);
+        let fetched = fetcher
+            .fetch_wanted(workspace, &used.url, wanted, scratch, progress)
+            .await;
+        fetched.map(|(object, identity)| {
+            if identity == object.sha256 {
+                Fetched::Whole(object)
+            } else {
+                Fetched::Identified { object, identity }
+            }
+        })
+    };
     fetched.map_err(|error| failure::of_fetch(&error, &used.path))
 }
 
@@ -137,7 +190,11 @@ pub async fn fetched_sources(
     let bytes = store.get(&key).await?;
     let sources: FetchedSources =
         order::decode(&bytes).map_err(|_| StoreError::Damaged(key.clone()))?;
-    Ok(sources.by_url.into_values().collect())
+    Ok(sources
+        .by_url
+        .into_values()
+        .map(|fetched| fetched.into_parts().0)
+        .collect())
 }
 
 /// A fetched source that cannot be read. One that is gone has its fetch done again.

@@ -8,7 +8,7 @@ mod painter;
 mod tests;
 
 use std::collections::VecDeque;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use cluster::model::{Failure, FrameIndex, FrameRange};
@@ -20,11 +20,13 @@ use super::finish::read_plan;
 use super::frames::FrameDigests;
 use super::memory::Budget;
 use super::order::{Made, SegmentsOrder};
+use super::stages::StageTimes;
 use super::tools::{Font, Tools};
 use crate::composition::Named;
-use crate::media::{EncodeSettings, EncodedSegment, Frame, MediaEngine};
+use crate::media::{Conformance, EncodeSettings, Frame, MediaError};
 use crate::plan::Plan;
 use crate::render::Stage;
+use crate::render::path::PathCounts;
 use crate::render::text::TextEngine;
 use crate::timeline::Timeline;
 use decoders::Decoders;
@@ -32,6 +34,8 @@ use painter::Painter;
 
 /// Frames that are drawn at once: while the compositor works on one, the next is prepared.
 const UNDER_WAY: usize = 2;
+/// Longer than a segment, which is then one GOP unless the encoder detects a scene cut.
+const DEFAULT_KEYINT: u32 = 10_000;
 
 /// Renders a run of segments, one output each, until it is ordered to stop or all are made.
 pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> Result<(), Failure> {
@@ -47,21 +51,56 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
         if !run.begin(output) {
             return Ok(());
         }
-        let range = usize::try_from(segment)
-            .ok()
-            .and_then(|segment| plan.segments.get(segment).copied())
+        let index = segment as usize;
+        let range = *plan
+            .segments
+            .get(index)
             .ok_or_else(|| failure::engine(format!("the plan has no segment {segment}")))?;
         let file = order.out.join(format!("segment-{segment:05}.mp4"));
+        if plan.reuse.duplicates.contains_key(&index) {
+            // The join reads the original instead.
+            std::fs::write(&file, "duplicate").map_err(|error| failure::of_io(&error))?;
+            run.made(&Made::Segment {
+                file,
+                paths: PathCounts::default(),
+                cpu: StageTimes::default(),
+            })?;
+            continue;
+        }
         let mut digests = keeps_digests.then(FrameDigests::default);
-        let start = painter.stage_times();
-        let encoded = render(
-            engine.as_ref(),
-            &encode_settings(&plan, range),
-            &mut painter,
-            range,
-            &file,
-            (run, &mut digests),
-        )?;
+        let (start, settings) = (painter.stage_times(), encode_settings(&plan, range));
+        let encoded = if let Some(copied) = plan.reuse.copies.get(&index) {
+            if digests.is_some() {
+                paint(&mut painter, range, (run, &mut digests), |_| Ok(()))?;
+            }
+            let source = order
+                .sources
+                .get(copied.source)
+                .ok_or_else(|| failure::engine("a copy has no source"))?;
+            engine
+                .copy(source, copied.frames, &settings, &file)
+                .inspect(|_| run.reach(range.count()))
+        } else {
+            let conformance = Conformance {
+                avc_config: plan.reuse.avc_config.clone(),
+                holds: plan.holds(range),
+            };
+            let mut sink = engine
+                .encode_conformed(&settings, &conformance, &file)
+                .map_err(|error| of_encoder(&error))?;
+            paint(&mut painter, range, (run, &mut digests), |frame| {
+                sink.push(frame)
+            })?;
+            sink.finish()
+        };
+        let encoded = encoded.map_err(|error| of_encoder(&error))?;
+        if encoded.frames != range.count() {
+            return Err(failure::engine(format!(
+                "the encoder wrote {} of {} frames",
+                encoded.frames,
+                range.count()
+            )));
+        }
         let damage = painter.take_damage();
         let carried = damage.append_to(&file);
         let carried = carried.and_then(|()| digests.unwrap_or_default().append_to(&file));
@@ -78,22 +117,23 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
     Ok(())
 }
 
-fn render(
-    engine: &dyn MediaEngine,
-    settings: &EncodeSettings,
+fn of_encoder(error: &MediaError) -> Failure {
+    failure::of_media(error, None)
+}
+
+/// Passes the frames of `range` to `take`.
+fn paint(
     painter: &mut Painter<'_>,
     range: FrameRange,
-    file: &Path,
     (run, digests): (&Run, &mut Option<FrameDigests>),
-) -> Result<EncodedSegment, Failure> {
-    let of_encoder = |error| failure::of_media(&error, None);
-    let mut sink = engine.encode(settings, file).map_err(of_encoder)?;
+    mut take: impl FnMut(&Frame) -> Result<(), MediaError>,
+) -> Result<(), Failure> {
     let mut push = |painter: &mut Painter<'_>, begun| {
         let picture = painter.finish(begun)?;
         if let Some(digests) = digests {
             digests.add(&picture);
         }
-        sink.push(&picture).map_err(of_encoder)?;
+        take(&picture).map_err(|error| of_encoder(&error))?;
         run.advance(1);
         Ok::<(), Failure>(())
     };
@@ -106,18 +146,9 @@ fn render(
         }
         under_way.push_back(painter.begin(frame)?);
     }
-    for begun in under_way {
-        push(painter, begun)?;
-    }
-    let encoded = sink.finish().map_err(of_encoder)?;
-    if encoded.frames != range.count() {
-        return Err(failure::engine(format!(
-            "the encoder wrote {} of {} frames",
-            encoded.frames,
-            range.count()
-        )));
-    }
-    Ok(encoded)
+    under_way
+        .into_iter()
+        .try_for_each(|begun| push(painter, begun))
 }
 
 /// Draws single frames of `timeline`, whose source `n` is in `files[n]`, as they would go to the encoder; also what of
@@ -159,14 +190,10 @@ fn stage(tools: &mut Tools, plan: &Plan, order: &SegmentsOrder) -> Result<Stage,
     })
 }
 
-/// How every segment of a plan is encoded. The same for all of them: an interval that
-/// followed each segment's own length could change the parameter sets, which the join needs
-/// to be equal.
+/// How a segment is encoded. Nothing in it depends on the other segments, so edits elsewhere keep its cache key.
 pub(super) fn encode_settings(plan: &Plan, segment: FrameRange) -> EncodeSettings {
     let encoding = &plan.timeline.composition.encoding;
     let (width, height) = plan.output_size();
-    let longest = plan.segments.iter().map(|range| range.count()).max();
-    let longest = u32::try_from(longest.unwrap_or(1)).unwrap_or(u32::MAX);
     EncodeSettings {
         coding: plan.timeline.composition.coding(),
         width,
@@ -175,7 +202,7 @@ pub(super) fn encode_settings(plan: &Plan, segment: FrameRange) -> EncodeSetting
         crf: encoding.constant_rate_factor(),
         preset: encoding.speed.name().to_owned(),
         kbps: encoding.video_bitrate,
-        keyframe_interval: encoding.keyframe_interval.unwrap_or(longest).max(1),
+        keyframe_interval: encoding.keyframe_interval.unwrap_or(DEFAULT_KEYINT).max(1),
         frames: segment.count(),
         threads: plan.encoder_threads(),
     }

@@ -5,6 +5,7 @@ mod edits;
 mod faults;
 mod fields;
 mod placement;
+mod ranges;
 mod sources;
 
 use std::path::{Path, PathBuf};

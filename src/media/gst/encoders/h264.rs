@@ -3,7 +3,8 @@
 use gstreamer as gst;
 
 use super::super::property::set;
-use super::{Encoder, ending, set_preset};
+use super::{Encoder, ending, pace, set_preset};
+use crate::bitstream::avc::ParameterSets;
 use crate::{EncodeSettings, MediaError};
 use framelane_model::output::VideoCodec;
 
@@ -49,4 +50,48 @@ fn configure(encoder: &gst::Element, settings: &EncodeSettings) -> Result<(), Me
         }
     }
     Ok(())
+}
+
+/// Reconfigures the encoder for frames that are rewritten for `target`. `holds`: how often each is shown, unless once.
+pub(in crate::gst) fn conform(
+    encoder: &gst::Element,
+    settings: &EncodeSettings,
+    target: &ParameterSets,
+    holds: &[u32],
+) -> Result<(), MediaError> {
+    let zones = if holds.is_empty() {
+        ending(settings.frames)
+    } else {
+        hold_zones(holds, settings.frames, pace(settings)?)
+    };
+    // From subme 6, which starts at `fast`, psy-RD shifts the chroma QP offset, and I_PCM macroblocks are possible, whose
+    // alignment a new header would break.
+    let subme = if pace(settings)? >= 4 { ":subme=5" } else { "" };
+    set(
+        encoder,
+        "option-string",
+        format!(
+            "cpu-independent=1:scenecut=0:{}{subme}:{zones}",
+            target.x264_options()
+        ),
+    )?;
+    if !target.allows_sliced_threads() {
+        set(encoder, "threads", 1_u32)?;
+        set(encoder, "sliced-threads", false)?;
+    }
+    set(encoder, "bframes", 0_u32)
+}
+
+/// Gives each frame the QP that MB-tree would, if it saw the repeats. Most of the first frame lasts for all `frames`.
+fn hold_zones(holds: &[u32], frames: u64, pace: usize) -> String {
+    /// Each preset's lookahead. The two fastest have no MB-tree, and refine static frames instead.
+    const REACH: [u64; 10] = [80, 80, 12, 20, 30, 40, 50, 60, 60, 60];
+    let lifetimes =
+        std::iter::once(frames).chain(holds.iter().skip(1).map(|hold| u64::from(*hold)));
+    let zones = lifetimes.enumerate().map(|(frame, lifetime)| {
+        let factor = 0.56 * libm::cbrt(lifetime.min(REACH[pace]) as f64);
+        format!("{frame},{frame},b={factor:.2}")
+    });
+    // `qcomp=1` turns MB-tree off, and keeps x264 from lowering the QP of simple frames.
+    format!("qcomp=1:zones={}", zones.collect::<Vec<_>>().join("/"))
 }

@@ -1,7 +1,7 @@
 //! What encodes pictures: a row for each codec, in a file of its own.
 
 mod av1;
-mod h264;
+pub(super) mod h264;
 mod h265;
 mod nvenc;
 mod openh264;

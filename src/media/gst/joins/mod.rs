@@ -44,7 +44,7 @@ pub(super) fn join(
                 container: Container::M4a,
                 video: None,
                 sound: Some((SoundCodec::Aac, samples)),
-                priming: Priming::Hidden,
+                priming: Priming::Hidden(0),
             };
             moov::rewrite(file, out, &intended)?;
             Ok(())

@@ -49,7 +49,9 @@ pub(super) fn join(
         container: settings.container,
         video: Some((settings.frames, settings.rate)),
         sound: sound.map(|(_, samples)| (SoundCodec::Aac, samples)),
-        priming: Priming::Hidden,
+        priming: sound.map_or(Ok(Priming::Hidden(0)), |(file, samples)| {
+            moov::priming(file, samples)
+        })?,
     };
     let track = moov::rewrite(muxed.path(), out, &intended)?
         .ok_or_else(|| MediaError::Engine("the joined file has no video track".into()))?;

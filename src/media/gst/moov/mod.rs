@@ -39,13 +39,13 @@ pub(super) struct Intended {
     pub(super) priming: Priming,
 }
 
-/// The silence that an encoder puts before the first sample.
+/// The silence that an encoder puts before the first sample. Copied audio has the given number of samples more.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Priming {
     /// Cut off by an edit list, as players expect.
-    Hidden,
+    Hidden(u64),
     /// Left in sight: the file goes on into a muxer, which would drop what an edit cuts off.
-    Kept,
+    Kept(u64),
 }
 
 /// What a file's picture track holds.
@@ -71,6 +71,16 @@ pub(super) fn video_track(path: &Path) -> Result<VideoTrack, MediaError> {
     let mut file = BufReader::new(File::open(path)?);
     let layout = layout(&mut file)?;
     facts(&read_index(&mut file, &layout)?)
+}
+
+/// How to hide the priming of an AAC file of `samples` audible samples, in which it was kept.
+pub(super) fn priming(path: &Path, samples: u64) -> Result<Priming, MediaError> {
+    let mut file = BufReader::new(File::open(path)?);
+    let layout = layout(&mut file)?;
+    let total = read_index(&mut file, &layout)?.moov.mvhd.duration;
+    Ok(Priming::Hidden(total.saturating_sub(
+        samples + times::framing(SoundCodec::Aac).1,
+    )))
 }
 
 /// Copies `from` to `to` with an exact index in front, and returns what the picture track holds.

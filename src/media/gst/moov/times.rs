@@ -11,7 +11,7 @@ use framelane_model::composition::time::FrameRate;
 use framelane_model::output::SoundCodec;
 
 /// Samples in a packet, and those that a decoder gives before the first sound.
-const fn framing(codec: SoundCodec) -> (u64, u64) {
+pub(super) const fn framing(codec: SoundCodec) -> (u64, u64) {
     match codec {
         SoundCodec::Aac => (1024, 1024),
         SoundCodec::Opus => (960, 312),
@@ -39,10 +39,10 @@ pub(super) fn retime(moov: &mut Moov, intended: &Intended) -> Result<(), MediaEr
             let (scale, step) = timescale(rate);
             (scale, frames * u64::from(step))
         }
-        (None, Some((codec, samples))) if intended.priming == Priming::Kept => {
-            (SOUND_RATE, samples + framing(codec).1)
-        }
-        (None, Some((_, samples))) => (SOUND_RATE, samples),
+        (None, Some((codec, samples))) => match intended.priming {
+            Priming::Kept(extra) => (SOUND_RATE, samples + framing(codec).1 + extra),
+            Priming::Hidden(_) => (SOUND_RATE, samples),
+        },
         (None, None) => return Err(damaged("neither video nor audio was requested")),
     };
     moov.mvhd.creation_time = 0;
@@ -172,7 +172,8 @@ fn retime_audio(
     let stbl = &mut track.mdia.minf.stbl;
     let packets = sample_count(stbl);
     let (packet, primed) = framing(codec);
-    let total = packets * packet;
+    let (Priming::Hidden(extra) | Priming::Kept(extra)) = priming;
+    let (total, primed) = (packets * packet, primed + extra);
     if total < primed + samples {
         return Err(MediaError::Invalid(format!(
             "the encoded audio has {total} samples, expected {samples} plus priming"
@@ -191,8 +192,8 @@ fn retime_audio(
     track.mdia.mdhd.timescale = SOUND_RATE;
     track.mdia.mdhd.duration = total;
     let (hidden, audible) = match priming {
-        Priming::Hidden => (primed, samples),
-        Priming::Kept => (0, primed + samples),
+        Priming::Hidden(_) => (primed, samples),
+        Priming::Kept(_) => (0, primed + samples),
     };
     let exact = u128::from(audible) * u128::from(movie_scale);
     let rate = u128::from(SOUND_RATE);

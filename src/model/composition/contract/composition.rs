@@ -104,6 +104,9 @@ object! {
         loudness: f64, optional = Number { min: -36.0, max: -9.0, above: false };
         /// Adds a silent audio track if nothing is audible. Formats without audio ignore it.
         silent_audio: bool, or "false" = Bool;
+        /// Copies the H.264 GOPs that are shown unchanged, instead of encoding them again. The source must match the
+        /// output's size and frame rate. Copied video and audio keep their own bitrate.
+        smart_copy: bool, or "false" = Bool;
     }
 
     /// External storage that the finished output is copied to.

@@ -39,6 +39,7 @@ fn every(segment_frames: u32) -> CutSettings {
     CutSettings {
         segment_frames,
         segment_pixels: u64::MAX,
+        encoder_threads: 0,
     }
 }
 

@@ -95,6 +95,7 @@ async fn race(store: &Arc<dyn ObjectStore>, dir: &Path, check: usize, delete: us
         cuts: CutSettings {
             segment_frames: 0,
             segment_pixels: 1,
+            encoder_threads: 0,
         },
         source_bytes: u64::MAX,
     };

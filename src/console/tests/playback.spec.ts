@@ -1,0 +1,51 @@
+/** Chromium shows the right frames of outputs whose bitstream is copied or rewritten. */
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { expect, test } from "@playwright/test";
+import { BINARY } from "./fixtures";
+
+/** The frame number in eight bars, with noise. */
+const NUMBERED = "color=s=320x180:r=30:d=4,geq=lum='40+170*bitand(N/pow(2,floor(X/40)),1)+9*random(0)':cb=128:cr=128";
+
+for (const profile of ["high", "baseline"]) {
+  test(`smart copy of a ${profile} profile source, then skip frames`, async ({ page }) => {
+    const cwd = mkdtempSync(`${tmpdir()}/framelane-`);
+    const options = `-v error -f lavfi -i ${NUMBERED} -g 20 -sc_threshold 0 -profile:v ${profile} -colorspace bt709 a.mp4`;
+    execFileSync("ffmpeg", options.split(" "), { cwd });
+    const elements = [
+      { type: "video", source_url: `${cwd}/a.mp4`, in_point: 0.5, duration: 2 },
+      { type: "video", source_url: `${cwd}/a.mp4`, time: 2, duration: 1, freeze_at: 3 },
+    ];
+    const input = JSON.stringify({ width: 320, height: 180, encoding: { smart_copy: true }, elements });
+    execFileSync(BINARY, ["render", "-", "-o", `${cwd}/b.mp4`], { input, stdio: "pipe" });
+    await page.goto(`file://${cwd}/b.mp4`);
+    const { played, sought } = await page.locator("video").evaluate(async (video) => {
+      const context = new OffscreenCanvas(8, 1).getContext("2d");
+      const number = (image) => {
+        context.drawImage(image, 0, 0, 8, 1);
+        const bits = context.getImageData(0, 0, 8, 1).data.filter((_, index) => index % 4 === 0);
+        return bits.reduce((sum, value, bit) => sum + (value > 128 ? 2 ** bit : 0), 0);
+      };
+      const event = (name) => new Promise((resolve) => video.addEventListener(name, resolve, { once: true }));
+      const [played, sought] = [[], []];
+      const record = () => {
+        const frame = new VideoFrame(video);
+        played.push([Math.round(frame.timestamp * 30e-6), number(frame)]);
+        frame.close();
+        if (!video.ended) video.requestVideoFrameCallback(record);
+      };
+      video.requestVideoFrameCallback(record);
+      await Promise.all([video.play(), event("ended")]);
+      for (const frame of [44, 3, 89, 5, 45, 60, 4, 59, 25]) {
+        video.currentTime = (frame + 0.5) / 30;
+        await Promise.all([event("seeked"), new Promise((resolve) => video.requestVideoFrameCallback(resolve))]);
+        sought.push([frame, number(video)]);
+      }
+      return { played, sought };
+    });
+    rmSync(cwd, { recursive: true });
+    expect(played.length).toBeGreaterThan(9);
+    expect([...played, ...sought].filter(([frame, shown]) => shown !== (frame < 60 ? frame + 15 : 90))).toEqual([]);
+  });
+}

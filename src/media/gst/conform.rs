@@ -1,0 +1,121 @@
+//! Encodes a segment for a given SPS and PPS, with skip frames in place of repeated frames.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use super::encode::SegmentWriter;
+use super::encoders::h264;
+use super::remux::PacketWriter;
+use super::scratch::Scratch;
+use crate::bitstream::avc::{ParameterSets, Rewriter};
+use crate::container::{self, Codec, Input, Packets, Track};
+use crate::{Conformance, EncodeSettings, EncodedSegment, Frame, FrameSink, MediaError};
+
+/// Encodes the distinct frames into a temporary file, and rewrites that at the end.
+pub(super) struct ConformedWriter {
+    encoder: Box<SegmentWriter>,
+    encoded: Scratch,
+    target: ParameterSets,
+    config: Vec<u8>,
+    holds: Vec<u32>,
+    /// The distinct frames so far, and the coming frames that repeat the last of them.
+    distinct: usize,
+    repeats: u32,
+    settings: EncodeSettings,
+    out: PathBuf,
+    stall: Duration,
+}
+
+impl ConformedWriter {
+    pub(super) fn create(
+        settings: &EncodeSettings,
+        conformance: &Conformance,
+        out: &Path,
+        stall: Duration,
+    ) -> Result<Self, MediaError> {
+        let encoded = Scratch::beside(&out.with_extension("x264"));
+        let config = match &conformance.avc_config {
+            Some(config) => config.clone(),
+            None => default_config(settings, encoded.path(), stall)?,
+        };
+        let target = ParameterSets::parse(&Codec::H264, &config, &[])?;
+        let holds = conformance.holds.clone();
+        let configure = |encoder: &_| h264::conform(encoder, settings, &target, &holds);
+        Ok(Self {
+            encoder: Box::new(SegmentWriter::configured(
+                settings,
+                None,
+                &configure,
+                encoded.path(),
+                stall,
+            )?),
+            encoded,
+            target,
+            config,
+            holds,
+            distinct: 0,
+            repeats: 0,
+            settings: settings.clone(),
+            out: out.to_owned(),
+            stall,
+        })
+    }
+}
+
+impl FrameSink for ConformedWriter {
+    fn push(&mut self, frame: &Frame) -> Result<(), MediaError> {
+        if self.repeats > 0 {
+            self.repeats -= 1;
+            return Ok(());
+        }
+        self.repeats = repeats(&self.holds, self.distinct);
+        self.distinct += 1;
+        self.encoder.push(frame)
+    }
+
+    fn finish(self: Box<Self>) -> Result<EncodedSegment, MediaError> {
+        self.encoder.finish()?;
+        let (track, config) = only_track(self.encoded.path())?;
+        let sets = ParameterSets::parse(&Codec::H264, &config, &[])?;
+        let mut rewriter = Rewriter::new(&sets, &self.target, self.settings.frames)?;
+        let mut writer = PacketWriter::h264(&self.config, &self.settings, &self.out, self.stall)?;
+        let (mut packets, mut bytes) =
+            (Packets::new(Input::open(self.encoded.path())?), Vec::new());
+        for (index, packet) in track.packets.iter().enumerate() {
+            packets.read(&track, packet, &mut bytes)?;
+            let (frame, is_idr) = rewriter.rewrite(&bytes)?;
+            writer.push(frame, None, is_idr)?;
+            for _ in 0..repeats(&self.holds, index) {
+                writer.push(rewriter.repeat()?, None, false)?;
+            }
+        }
+        writer.finish_segment(&self.out)
+    }
+}
+
+fn repeats(holds: &[u32], frame: usize) -> u32 {
+    holds.get(frame).map_or(0, |hold| hold.saturating_sub(1))
+}
+
+/// The `avcC` record of the render's other segments. x264 derives it from the settings alone.
+fn default_config(
+    settings: &EncodeSettings,
+    file: &Path,
+    stall: Duration,
+) -> Result<Vec<u8>, MediaError> {
+    let mut encoder = Box::new(SegmentWriter::create(settings, None, file, stall)?);
+    encoder.push(&Frame::grey(settings.width, settings.height))?;
+    encoder.finish()?;
+    Ok(only_track(file)?.1)
+}
+
+/// The track of a segment, and its `avcC` record.
+fn only_track(file: &Path) -> Result<(Track, Vec<u8>), MediaError> {
+    let track = container::read(file)?.tracks.pop();
+    let config = track
+        .as_ref()
+        .and_then(|track| Some(track.description(0)?.config.clone()));
+    track
+        .zip(config)
+        .ok_or_else(|| MediaError::Engine("the segment has no video track".into()))
+}

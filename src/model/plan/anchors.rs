@@ -1,0 +1,168 @@
+//! Segment boundaries that move with the content. Every rule is local, so an edit that shifts time changes only the
+//! segments next to it, and the segment cache hits for the others.
+
+use framelane_types::FrameRange;
+
+use super::segments::{
+    CutSettings, cut, equal, frame_pixels, grid, grid_step, is_short, max_frames,
+};
+use crate::composition::Element;
+use crate::timeline::Timeline;
+
+/// Plans the boundaries of one timeline.
+#[derive(Debug)]
+pub struct Boundaries<'a> {
+    timeline: &'a Timeline,
+    /// The keyframes of each source, as frame indices.
+    keyframes: &'a [Vec<u64>],
+    settings: CutSettings,
+    shots: Vec<(FrameRange, &'a Element)>,
+    pixels: u64,
+    /// The longest segment that `segment_pixels` allows.
+    max: u64,
+    /// The usual segment length.
+    step: u64,
+}
+
+impl<'a> Boundaries<'a> {
+    /// `keyframes[n]` are the sorted keyframes of source `n`, if they are known.
+    pub fn new(timeline: &'a Timeline, keyframes: &'a [Vec<u64>], settings: CutSettings) -> Self {
+        let pixels = frame_pixels(timeline);
+        let max = max_frames(timeline.frames, pixels, settings);
+        let step = grid_step(timeline.frames, timeline.composition.frame_rate, 1).min(max);
+        Self {
+            timeline,
+            keyframes,
+            settings,
+            shots: timeline.shots(),
+            pixels,
+            max,
+            step,
+        }
+    }
+
+    /// The segments of `range`, in order and without gaps.
+    pub fn segments(&self, range: FrameRange) -> Vec<FrameRange> {
+        let composition = &self.timeline.composition;
+        let (rate, interval) = (
+            composition.frame_rate,
+            composition.encoding.keyframe_interval,
+        );
+        let by_length = |part: FrameRange| {
+            moved(
+                cut(part.count(), self.pixels, rate, interval, self.settings),
+                part,
+            )
+        };
+        if interval.is_some() || self.settings.segment_frames > 0 {
+            return by_length(range).collect();
+        }
+        let edges = self
+            .shots
+            .iter()
+            .flat_map(|(frames, _)| [frames.start, frames.end]);
+        let mut edges: Vec<u64> = edges
+            .filter(|edge| range.start < *edge && *edge < range.end)
+            .collect();
+        edges.sort_unstable();
+        edges.dedup();
+        let shots = self.split(range, &edges);
+        if is_short(self.timeline.frames, rate) {
+            // Equal parts finish together.
+            return shots.into_iter().flat_map(by_length).collect();
+        }
+        let marks: Vec<u64> = between(range, edges)
+            .flat_map(|part| self.source_marks(part))
+            .collect();
+        let parts = shots.into_iter().flat_map(|shot| self.split(shot, &marks));
+        let parts = parts.flat_map(|part| moved(grid(part.count(), self.step), part));
+        parts
+            .flat_map(|part| moved(equal(part.count(), part.count().div_ceil(self.max)), part))
+            .collect()
+    }
+
+    /// Splits `range` at those of the sorted `candidates` that are far enough from its start and from the next one.
+    fn split(&self, range: FrameRange, candidates: &[u64]) -> Vec<FrameRange> {
+        let min = self.step.div_ceil(4);
+        let index = |frame| candidates.partition_point(|candidate| *candidate < frame);
+        let within = candidates
+            .get(index(range.start + min)..index(range.end))
+            .unwrap_or_default();
+        let long = between(range, within.iter().copied())
+            .skip(1)
+            .filter(|part| part.count() >= min);
+        between(range, long.map(|part| part.start)).collect()
+    }
+
+    /// The frames at which the video in `part` loops, or crosses a grid in source time that snaps to its keyframes.
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "a positive number of frames"
+    )]
+    fn source_marks(&self, part: FrameRange) -> Vec<u64> {
+        let videos = self
+            .shots
+            .iter()
+            .filter(|(frames, _)| (frames.start..frames.end).contains(&part.start));
+        let videos = videos.filter_map(|(frames, element)| {
+            Some((frames.start, *element, self.timeline.source_step(element)?))
+        });
+        // B-roll starts after the video that it covers.
+        let Some((_, element, speed)) = videos.max_by_key(|(start, ..)| *start) else {
+            return Vec::new();
+        };
+        let source = self.timeline.source_of(element.index);
+        let keyframes = source
+            .and_then(|(index, _)| self.keyframes.get(index))
+            .map_or(&[][..], Vec::as_slice);
+        let in_source = |frames: u64| (frames as f64 * speed).round() as u64;
+        let (step, reach) = (
+            in_source(self.step).max(1),
+            in_source((self.step / 4).min((self.max - self.step) / 2)),
+        );
+        let cell = |frame: u64| {
+            let line = (frame + step / 2) / step * step;
+            let next = keyframes.partition_point(|keyframe| *keyframe < line);
+            let near = keyframes
+                .iter()
+                .skip(next.saturating_sub(1))
+                .take(2)
+                .copied();
+            let mark = near
+                .min_by_key(|keyframe| keyframe.abs_diff(line))
+                .filter(|keyframe| keyframe.abs_diff(line) <= reach);
+            line / step + u64::from(frame >= mark.unwrap_or(line))
+        };
+        let shown = (part.start..part.end)
+            .filter_map(|frame| Some((frame, self.timeline.source_frame_at(element, frame)?)));
+        let mut previous = None;
+        let is_mark = |(_, now): &(u64, u64)| {
+            previous
+                .replace(*now)
+                .is_some_and(|before| *now < before || cell(*now) != cell(before))
+        };
+        shown.filter(is_mark).map(|(frame, _)| frame).collect()
+    }
+}
+
+/// `range` split at the sorted frames `cuts`.
+fn between(
+    range: FrameRange,
+    cuts: impl IntoIterator<Item = u64>,
+) -> impl Iterator<Item = FrameRange> {
+    let mut start = range.start;
+    cuts.into_iter()
+        .chain([range.end])
+        .filter_map(move |end| FrameRange::new(std::mem::replace(&mut start, end), end))
+}
+
+/// `parts`, which count from the start of `whole`, in output frames.
+pub(super) fn moved(parts: Vec<FrameRange>, whole: FrameRange) -> impl Iterator<Item = FrameRange> {
+    parts
+        .into_iter()
+        .filter_map(move |part| FrameRange::new(whole.start + part.start, whole.start + part.end))
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,126 @@
+//! What need not be encoded: segments that equal an earlier one, GOPs that are copied from a source, and repeated frames.
+
+use std::collections::BTreeMap;
+
+use framelane_types::{FrameIndex, FrameRange};
+use serde::{Deserialize, Serialize};
+
+use super::content::encoded;
+use super::{ContentHasher, Plan};
+use crate::output::VideoCodec;
+use crate::timeline::MixClip;
+
+/// A segment is static if its frames are shown this often on average.
+const MIN_MEAN_HOLD: u64 = 4;
+/// In a shorter segment, skip frames save less than rewriting costs.
+const MIN_STATIC_FRAMES: u64 = 15;
+
+/// The segments of a plan that are not encoded.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Reuse {
+    /// For a segment, the earlier one with the same frames, which the join uses instead.
+    pub duplicates: BTreeMap<usize, usize>,
+    /// The segments that smart copy takes from a source.
+    pub copies: BTreeMap<usize, Copied>,
+    /// With copies, the `avcC` record that every segment conforms to.
+    pub avc_config: Option<Vec<u8>>,
+}
+
+/// Whole GOPs of a source.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Copied {
+    /// Index in the plan's sources.
+    pub source: usize,
+    /// Source frames, in presentation order.
+    pub frames: FrameRange,
+}
+
+impl Plan {
+    /// Finds the segments that equal an earlier one. `progress` is called for each frame that is compared.
+    pub fn find_duplicates(&self, progress: impl Fn()) -> BTreeMap<usize, usize> {
+        let Some(hasher) = (self.segments.len() > 1)
+            .then(|| ContentHasher::new(self.clone()))
+            .flatten()
+        else {
+            return BTreeMap::new();
+        };
+        let digest = |frames| {
+            let digest = hasher.segment_while(frames, &(), || {
+                progress();
+                true
+            });
+            Some(digest?.content)
+        };
+        // Most segments differ in length or in their first frame, which is cheap to find out.
+        let mut similar: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (index, frames) in self
+            .segments
+            .iter()
+            .enumerate()
+            .filter(|(index, _)| !self.reuse.copies.contains_key(index))
+        {
+            let first = FrameRange::new(frames.start, frames.start + 1).and_then(digest);
+            similar
+                .entry((frames.count(), first))
+                .or_default()
+                .push((index, *frames));
+        }
+        let mut originals = BTreeMap::new();
+        let candidates = similar
+            .into_values()
+            .filter(|group| group.len() > 1)
+            .flatten();
+        let pairs = candidates.filter_map(|(index, frames)| {
+            Some((index, *originals.entry(digest(frames)?).or_insert(index)))
+        });
+        pairs
+            .filter(|(index, original)| index != original)
+            .collect()
+    }
+
+    /// Whether repeated frames may become skip frames. Their rate control would override a client's own.
+    pub fn allows_skip_frames(&self) -> bool {
+        let composition = &self.timeline.composition;
+        let encoding = &composition.encoding;
+        composition.coding().codec == Some(VideoCodec::H264)
+            && (
+                encoding.crf,
+                encoding.video_bitrate,
+                encoding.keyframe_interval,
+            ) == (None, None, None)
+    }
+
+    /// How often each distinct frame of a static segment is shown. Empty: every frame is to be encoded.
+    pub fn holds(&self, segment: FrameRange) -> Vec<u32> {
+        if !self.allows_skip_frames() || segment.count() < MIN_STATIC_FRAMES {
+            return Vec::new();
+        }
+        let (mut holds, mut previous) = (Vec::<u32>::new(), None);
+        for frame in segment.iter() {
+            // Cache keys are made of the same bytes, so equal keys give equal holds.
+            let scene = encoded(&self.timeline.evaluate(frame).scene);
+            match holds.last_mut() {
+                Some(hold) if scene.is_some() && scene == previous => *hold += 1,
+                _ => holds.push(1),
+            }
+            if holds.len() as u64 * MIN_MEAN_HOLD > segment.count() {
+                return Vec::new();
+            }
+            previous = scene;
+        }
+        holds
+    }
+
+    /// The audio clip that smart copy may take from its source: the only one, unprocessed, and playing throughout.
+    pub fn copied_audio(&self) -> Option<MixClip> {
+        self.reuse.avc_config.as_ref()?;
+        self.timeline.unprocessed_clip()
+    }
+
+    /// The element that shows in frame `to` what `element` shows in the equal frame `from`.
+    pub fn counterpart(&self, element: usize, from: FrameIndex, to: FrameIndex) -> Option<usize> {
+        let (from, to) = (self.timeline.evaluate(from), self.timeline.evaluate(to));
+        let mut pairs = from.all_layers().into_iter().zip(to.all_layers());
+        pairs.find_map(|((_, own), (_, other))| other.filter(|_| own == Some(element)))
+    }
+}

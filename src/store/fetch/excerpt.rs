@@ -1,0 +1,363 @@
+//! Range reads: only the index of a long MP4 file and the packets that a composition uses. The server reads just the
+//! headers of the top-level boxes; a sandboxed worker parses the index. Whenever anything is amiss, the file is fetched
+//! whole.
+
+use std::ops::Range;
+use std::path::Path;
+use std::sync::atomic::AtomicU64;
+
+use framelane_types::{Digest, EXCERPT_MAGIC, ObjectRef};
+use futures::TryStreamExt as _;
+use futures::future::BoxFuture;
+use url::Url;
+
+use super::answer::Answer;
+use super::download::Downloaded;
+use super::progress::Meter;
+use super::{FetchError, Fetcher, Scratch, share};
+use crate::sha256::Sha256;
+use crate::source_cache::Pinned;
+use crate::{BulkFile, Purpose, digest, keys};
+
+/// Smaller files are fetched whole.
+pub const MIN_EXCERPTED: u64 = 8 << 20;
+/// The first request.
+const HEAD: u64 = 64 << 10;
+/// The most bytes in one request.
+const CHUNK: u64 = 8 << 20;
+/// A file with more top-level boxes is fragmented.
+const MAX_BOXES: usize = 16;
+/// The first keyframe, the spans, and the check that nothing is missing.
+const ROUNDS: usize = 3;
+const MAX_RANGES: usize = 4096;
+
+/// What is wanted of a source.
+pub trait Wanted: Sync {
+    /// Equal for equal spans.
+    fn digest(&self) -> Digest;
+    /// The byte ranges that an excerpt lacks. `None`: the whole file is needed.
+    fn missing<'a>(&'a self, excerpt: &'a Path) -> BoxFuture<'a, Option<Vec<Range<u64>>>>;
+}
+
+enum Origin<'a> {
+    /// The response to the first request.
+    Url(&'a Answer),
+    Object(&'a ObjectRef),
+}
+
+/// Writes one excerpt.
+struct Builder<'a> {
+    fetcher: &'a Fetcher,
+    origin: Origin<'a>,
+    length: u64,
+    /// The first bytes, which need no further request.
+    head: Vec<u8>,
+    scratch: &'a Path,
+    meter: &'a dyn Meter,
+}
+
+/// The key of a URL's latest excerpt among the validators.
+fn record(url: &str) -> String {
+    format!("excerpt {url}")
+}
+
+impl Fetcher {
+    /// Like [`Self::fetch`], but only an excerpt if little is `wanted`. Also returns the source's identity in cache keys,
+    /// which does not depend on the ranges.
+    ///
+    /// # Errors
+    /// [`FetchError`], after all retries.
+    #[doc(hidden)]
+    pub async fn fetch_wanted(
+        &self,
+        workspace: &str,
+        url: &str,
+        wanted: Option<&dyn Wanted>,
+        scratch: &Path,
+        progress: &AtomicU64,
+    ) -> Result<(ObjectRef, Digest), FetchError> {
+        let (admitted, mut object) = (self.guard.admit(url)?, None);
+        if let Some(wanted) = wanted.filter(|_| share::direct(&admitted).is_none()) {
+            let _turn = self.turn(workspace, &admitted, progress).await?;
+            object = self
+                .fetch_ranges((url, admitted), wanted, scratch, progress)
+                .await?;
+        }
+        let object = match object {
+            Some((excerpt, Some(identity))) => return Ok((excerpt, identity)),
+            Some((whole, None)) => whole,
+            None => self.fetch(workspace, url, scratch, progress).await?,
+        };
+        // An edit that outgrows its excerpts keeps its cache keys.
+        let whole = self
+            .validators
+            .get(url)
+            .filter(|whole| whole.object == object);
+        let excerpt = self
+            .validators
+            .get(&record(url))
+            .filter(|excerpt| whole.is_some_and(|whole| whole.is_version_of(excerpt)));
+        let identity = excerpt
+            .and_then(|known| known.excerpt)
+            .map_or(object.sha256, |(identity, _)| identity);
+        Ok((object, identity))
+    }
+
+    /// An excerpt with its identity, or the whole file if that is cached or the server sends it. `None`: neither.
+    async fn fetch_ranges(
+        &self,
+        (url, admitted): (&str, Url),
+        wanted: &dyn Wanted,
+        scratch: &Path,
+        meter: &dyn Meter,
+    ) -> Result<Option<(ObjectRef, Option<Digest>)>, FetchError> {
+        let excerpt = self.validators.get(&record(url));
+        let excerpt = excerpt.filter(|known| {
+            known
+                .excerpt
+                .is_some_and(|(_, spans)| spans == wanted.digest())
+        });
+        let mut known = None;
+        for candidate in [excerpt, self.validators.get(url)].into_iter().flatten() {
+            if self.store.head(&candidate.object.key).await? == Some(candidate.object.size) {
+                known = Some(candidate);
+            }
+        }
+        let (file, mut download) = (
+            Scratch::within(scratch),
+            self.download(admitted, None, meter),
+        );
+        download.range = Some((0..HEAD, None));
+        let body = match (download.run(&file.0, known.as_ref()).await, known) {
+            (Ok(Downloaded::Body(body)), _) => body,
+            (Ok(Downloaded::Unchanged), Some(known)) if self.holds(&known.object).await? => {
+                return Ok(Some((
+                    known.object,
+                    known.excerpt.map(|(identity, _)| identity),
+                )));
+            }
+            // The server may object to the range alone.
+            (
+                Ok(Downloaded::Unchanged)
+                | Err(FetchError::Refused(400 | 405 | 416) | FetchError::Unavailable(501)),
+                _,
+            ) => return Ok(None),
+            (Err(error), _) => return Err(error),
+        };
+        if body
+            .part
+            .as_ref()
+            .is_none_or(|part| *part == content_range(&(0..body.size), body.size))
+        {
+            return Ok(Some((self.keep(url, &body, &file, meter).await?, None)));
+        }
+        let (answer, part) = (&body.answer, body.part.as_deref().unwrap_or_default());
+        let length = part
+            .strip_prefix(&format!("bytes 0-{}/", HEAD - 1))
+            .and_then(|length| length.parse().ok());
+        let length = length.filter(|length| {
+            (MIN_EXCERPTED..=self.limits.bytes).contains(length) && body.size == HEAD
+        });
+        let etag = answer
+            .etag
+            .as_ref()
+            .filter(|etag| !etag.starts_with("W/") && answer.is_reusable);
+        let (Some(length), Some(etag)) = (length, etag) else {
+            return Ok(None);
+        };
+        let head = super::read_head(&file.0, HEAD).await?;
+        let builder = Builder {
+            fetcher: self,
+            origin: Origin::Url(answer),
+            length,
+            head,
+            scratch,
+            meter,
+        };
+        let Some((excerpt, index)) = builder.build(wanted, &file.0).await else {
+            return Ok(None);
+        };
+        let identity = digest(format!("{}\n{etag}\n{length}\n{index}", answer.url).as_bytes());
+        let object = self.put(None, excerpt, &file.0, meter).await?;
+        self.validators.store_excerpt(
+            &record(url),
+            answer,
+            &object,
+            Some((identity, wanted.digest())),
+        );
+        Ok(Some((object, Some(identity))))
+    }
+
+    /// Reads an excerpt of a stored source into the node's source cache, and not into the store. `None`: the whole is needed.
+    #[doc(hidden)]
+    pub async fn cache_excerpt(
+        &self,
+        object: &ObjectRef,
+        wanted: &dyn Wanted,
+        scratch: &Path,
+        progress: &AtomicU64,
+    ) -> Option<(ObjectRef, Pinned)> {
+        let (cache, file) = (self.cache.as_ref()?, Scratch::within(scratch));
+        let mut builder = Builder {
+            fetcher: self,
+            origin: Origin::Object(object),
+            length: object.size,
+            head: Vec::new(),
+            scratch,
+            meter: progress,
+        };
+        builder.head = builder.read(&(0..HEAD.min(object.size))).await?;
+        let ((sha256, size), _) = builder.build(wanted, &file.0).await?;
+        let (excerpt, pinned) = (
+            ObjectRef {
+                key: keys::source(sha256),
+                sha256,
+                size,
+            },
+            cache.pin(sha256),
+        );
+        cache.adopt(&excerpt, &file.0);
+        cache.has(&excerpt).then_some((excerpt, pinned))
+    }
+}
+
+fn content_range(range: &Range<u64>, length: u64) -> String {
+    format!(
+        "bytes {}-{}/{length}",
+        range.start,
+        range.end.saturating_sub(1)
+    )
+}
+
+impl Builder<'_> {
+    /// The excerpt's digest and length, and the digest of the `moov` box.
+    async fn build(&self, wanted: &dyn Wanted, path: &Path) -> Option<((Digest, u64), Digest)> {
+        self.head.get(4..8).filter(|kind| *kind == b"ftyp")?;
+        let mut file = BulkFile::create(path).ok()?;
+        file.append(&[EXCERPT_MAGIC, self.length.to_be_bytes()].concat())
+            .await
+            .ok()?;
+        self.add(&mut file, 0..self.head.len() as u64, None).await?;
+        let index = self.add_index(&mut file).await?;
+        for _ in 0..ROUNDS {
+            let written = file.finish().await.ok()?;
+            let ranges = wanted.missing(path).await?;
+            if ranges.is_empty() {
+                return Some((written, index));
+            }
+            let total = ranges.iter().try_fold(written.1, |total, range| {
+                total.checked_add(range.end.checked_sub(range.start)?)
+            })?;
+            if ranges.len() > MAX_RANGES || total > self.length / 2 {
+                return None;
+            }
+            for range in ranges {
+                self.add(&mut file, range, None).await?;
+            }
+        }
+        None
+    }
+
+    /// Adds the headers of the top-level boxes and the `moov` box, whose digest it returns.
+    async fn add_index(&self, file: &mut BulkFile) -> Option<Digest> {
+        let (mut offset, mut index) = (0, None);
+        for _ in 0..MAX_BOXES {
+            let header = self
+                .add(file, offset..self.length.min(offset + 16), None)
+                .await?;
+            let size = match u32::from_be_bytes(*header.first_chunk()?) {
+                0 => self.length - offset,
+                1 => u64::from_be_bytes(*header.get(8..)?.first_chunk()?),
+                size => size.into(),
+            };
+            let end = offset
+                .checked_add(size)
+                .filter(|end| size >= 8 && *end <= self.length)?;
+            match header.get(4..8)? {
+                b"moov" if index.is_none() && size <= self.length / 2 => {
+                    self.add(file, offset..end, Some(index.insert(Sha256::default())))
+                        .await?;
+                }
+                b"moov" | b"moof" => return None,
+                _ => {}
+            }
+            if end == self.length {
+                return index.map(Sha256::finish);
+            }
+            offset = end;
+        }
+        None
+    }
+
+    /// Appends a range to the excerpt, and returns its last chunk.
+    async fn add(
+        &self,
+        file: &mut BulkFile,
+        range: Range<u64>,
+        mut hasher: Option<&mut Sha256>,
+    ) -> Option<Vec<u8>> {
+        file.append(
+            [range.start, range.end - range.start]
+                .map(u64::to_be_bytes)
+                .as_flattened(),
+        )
+        .await
+        .ok()?;
+        let mut bytes = Vec::new();
+        for start in range.clone().step_by(usize::try_from(CHUNK).ok()?) {
+            bytes = self
+                .read(&(start..range.end.min(start.saturating_add(CHUNK))))
+                .await?;
+            if let Some(marks) = &self.fetcher.marks {
+                marks.admit(Purpose::Source, bytes.len() as u64).ok()?;
+            }
+            if let Some(hasher) = &mut hasher {
+                hasher.update(&bytes);
+            }
+            file.append(&bytes).await.ok()?;
+        }
+        Some(bytes)
+    }
+
+    /// Exactly these bytes, of the same version of the file as the first ones.
+    async fn read(&self, range: &Range<u64>) -> Option<Vec<u8>> {
+        if let Some(bytes) = self
+            .head
+            .get(usize::try_from(range.start).ok()?..usize::try_from(range.end).ok()?)
+        {
+            return Some(bytes.to_vec());
+        }
+        let bytes = match self.origin {
+            Origin::Url(first) => {
+                let (file, mut download) = (
+                    Scratch::within(self.scratch),
+                    self.fetcher.download(first.url.clone(), None, self.meter),
+                );
+                download.range = Some((range.clone(), first.etag.clone()));
+                let Ok(Downloaded::Body(body)) = download.run(&file.0, None).await else {
+                    return None;
+                };
+                // Some servers ignore `If-Range`.
+                let is_same = (&body.answer.url, &body.answer.etag) == (&first.url, &first.etag);
+                body.part
+                    .filter(|part| is_same && *part == content_range(range, self.length))?;
+                super::read_head(&file.0, CHUNK + 1).await.ok()?
+            }
+            Origin::Object(object) => {
+                let chunks = self
+                    .fetcher
+                    .store
+                    .read(&object.key, Some(range.clone()))
+                    .await
+                    .ok()?;
+                chunks
+                    .inspect_ok(|_| self.meter.waiting())
+                    .map_ok(Vec::from)
+                    .try_concat()
+                    .await
+                    .ok()?
+            }
+        };
+        (bytes.len() as u64 == range.end - range.start).then_some(bytes)
+    }
+}

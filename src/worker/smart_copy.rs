@@ -1,0 +1,228 @@
+//! Plans smart copy: which GOPs of the sources the output shows unchanged, or why there are none.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use cluster::model::{FrameIndex, FrameRange};
+
+use super::child::Run;
+use super::segment::encode_settings;
+use crate::composition::{ElementKind, Warning};
+use crate::media::{Conformance, Frame, MediaEngine, MediaError, VideoInfo};
+use crate::output::VideoCodec;
+use crate::plan::{Copied, Plan};
+use crate::render::path;
+use crate::scene::Content;
+use crate::timeline::Timeline;
+
+/// Consecutive GOPs are one task up to this many frames.
+const MAX_FRAMES: u64 = 900;
+
+/// Output frames with the source frames that they show, in order.
+pub(super) type Copies = Vec<(FrameRange, Copied)>;
+
+/// The search for GOPs to copy.
+pub(super) struct Search<'a> {
+    pub(super) engine: &'a dyn MediaEngine,
+    /// It has no segments yet.
+    pub(super) plan: &'a Plan,
+    /// The file and the keyframes of each source.
+    pub(super) files: &'a [PathBuf],
+    pub(super) keyframes: &'a [Vec<u64>],
+    pub(super) scratch: &'a Path,
+    pub(super) run: &'a Run,
+}
+
+/// The warning of a render in which nothing is copied.
+pub(super) fn unused(reason: &str) -> Warning {
+    Warning::new(
+        "encoding.smart_copy",
+        "smart_copy_unused",
+        format!("no frames were copied: {reason}"),
+    )
+}
+
+impl Search<'_> {
+    /// The `avcC` record that covers most frames, and its copies.
+    pub(super) fn find(&self) -> Result<(Vec<u8>, Copies), Warning> {
+        let timeline = &self.plan.timeline;
+        let composition = &timeline.composition;
+        if composition.coding().codec != Some(VideoCodec::H264) {
+            return Err(unused("the output is not H.264"));
+        }
+        if composition.encoding.keyframe_interval.is_some() {
+            return Err(unused(
+                "copied GOPs keep their length; remove `keyframe_interval`",
+            ));
+        }
+        let (mut by_config, mut reasons) = (BTreeMap::<_, Copies>::new(), BTreeMap::new());
+        for (frames, copied) in self.unchanged_gops() {
+            match self.engine.check_copy(
+                &self.files[copied.source],
+                copied.frames,
+                composition.frame_rate,
+            ) {
+                Ok(config) => extend(by_config.entry(config).or_default(), frames, copied),
+                Err(error) => drop(reasons.insert(copied.source, reason(error))),
+            }
+            self.run.advance(1);
+        }
+        let mut candidates: Vec<_> = by_config.into_iter().collect();
+        candidates.sort_by_cached_key(|(_, copies)| {
+            copies.iter().map(|(frames, _)| frames.count()).sum::<u64>()
+        });
+        while let Some((config, copies)) = candidates.pop() {
+            match self.try_encoder(&config) {
+                Ok(()) => return Ok((config, copies)),
+                Err(error) => drop(reasons.insert(copies[0].1.source, reason(error))),
+            }
+            self.run.advance(1);
+        }
+        Err(unused(&explain(timeline, &reasons)))
+    }
+
+    /// The GOPs whose frames follow one another in the output, each alone on the canvas.
+    fn unchanged_gops(&self) -> Copies {
+        let (mut gops, mut current) = (Vec::new(), None::<(Copied, u64)>);
+        let timeline = &self.plan.timeline;
+        for frame in 0..timeline.frames {
+            self.run.advance(1);
+            current = unchanged_frame(timeline, frame).and_then(|(source, index, video)| {
+                let continued = current.filter(|(gop, start)| {
+                    gop.source == source && gop.frames.start + frame - start == index
+                });
+                continued.or_else(|| {
+                    let keyframes = self.keyframes.get(source)?;
+                    let end = keyframes
+                        .get(keyframes.binary_search(&index).ok()? + 1)
+                        .copied();
+                    // Next to another IDR frame, a single one might have the same `idr_pic_id`.
+                    let frames = FrameRange::new(index, end.unwrap_or(video.frames.len()))
+                        .filter(|frames| frames.count() > 1)?;
+                    Some((Copied { source, frames }, frame))
+                })
+            });
+            if let Some((gop, start)) =
+                current.take_if(|(gop, start)| *start + gop.frames.count() == frame + 1)
+            {
+                gops.extend(FrameRange::new(start, frame + 1).map(|frames| (frames, gop)));
+            }
+        }
+        gops
+    }
+
+    /// Encodes two frames for `config`, so that no segment fails for it later.
+    fn try_encoder(&self, config: &[u8]) -> Result<(), MediaError> {
+        let (settings, file) = (
+            encode_settings(self.plan, FrameRange { start: 0, end: 2 }),
+            self.scratch.join("trial.mp4"),
+        );
+        let conformance = Conformance {
+            avc_config: Some(config.to_vec()),
+            holds: Vec::new(),
+        };
+        let mut sink = self
+            .engine
+            .encode_conformed(&settings, &conformance, &file)?;
+        let frame = Frame::grey(settings.width, settings.height);
+        sink.push(&frame)?;
+        sink.push(&frame)?;
+        sink.finish()?;
+        Ok(std::fs::remove_file(file)?)
+    }
+}
+
+fn reason(error: MediaError) -> String {
+    match error {
+        MediaError::Unsupported(reason) => reason,
+        other => other.to_string(),
+    }
+}
+
+/// Appends a GOP, to the last copy if it continues that.
+fn extend(copies: &mut Copies, frames: FrameRange, gop: Copied) {
+    match copies.last_mut() {
+        Some((last, copied))
+            if (last.end, copied.source, copied.frames.end)
+                == (frames.start, gop.source, gop.frames.start)
+                && frames.end - last.start <= MAX_FRAMES =>
+        {
+            (last.end, copied.frames.end) = (frames.end, gop.frames.end);
+        }
+        _ => copies.push((frames, gop)),
+    }
+}
+
+/// The source and its frame that output frame `frame` equals.
+fn unchanged_frame(timeline: &Timeline, frame: u64) -> Option<(usize, u64, &VideoInfo)> {
+    let shown = timeline.evaluate(FrameIndex(frame));
+    let (source, info) = timeline.source_of((*shown.elements.last()?)?)?;
+    let video = info
+        .video
+        .as_ref()
+        .filter(|video| video.codec == "h264" && video.plain)?;
+    let is_alone = path::base(&shown.scene, |_| Some((video.width, video.height)))? + 1
+        == shown.scene.nodes.len();
+    match shown.scene.layers().last()?.content {
+        Content::Video { frame, .. } if is_alone => Some((source, frame, video)),
+        _ => None,
+    }
+}
+
+/// Why the longest video element is not copied. `reasons` are the media engine's, by source.
+fn explain(timeline: &Timeline, reasons: &BTreeMap<usize, String>) -> String {
+    let composition = &timeline.composition;
+    let videos = composition
+        .elements
+        .iter()
+        .filter(|element| element.is_visible() && matches!(element.kind, ElementKind::Video(_)));
+    let videos = videos.filter_map(|element| {
+        let ((source, info), (start, end)) =
+            (timeline.source_of(element.index)?, timeline.span(element)?);
+        Some((end - start, element.path(), source, info.video.as_ref()?))
+    });
+    let Some((_, path, source, video)) = videos.max_by_key(|(length, ..)| *length) else {
+        return "the composition has no video element".to_owned();
+    };
+    let rate = f64::from(composition.frame_rate.numerator())
+        / f64::from(composition.frame_rate.denominator());
+    let source_rate = (video.frames.average_rate().unwrap_or(rate) * 1000.0).round() / 1000.0;
+    let (width, height) = composition.render_size();
+    let changes = [
+        (
+            (video.width != width),
+            format!("`width` to {}", video.width),
+        ),
+        (
+            (video.height != height),
+            format!("`height` to {}", video.height),
+        ),
+        (
+            (source_rate - rate).abs() > 0.001,
+            format!("`frame_rate` to {source_rate}"),
+        ),
+    ];
+    let mut changes: Vec<_> = changes
+        .into_iter()
+        .filter_map(|(applies, change)| applies.then_some(change))
+        .collect();
+    if composition.render_scale != 1.0 && (width, height) != (video.width, video.height) {
+        changes.push("`render_scale` to 1".to_owned());
+    }
+    if video.codec != "h264" {
+        format!("{path} is {}, not H.264", video.codec)
+    } else if video.rotation != 0 || video.mirrored {
+        format!("{path} is stored rotated or mirrored")
+    } else if !video.plain {
+        format!("{path} is not progressive 8-bit 4:2:0 in limited-range BT.709 with square pixels")
+    } else if let Some(reason) = reasons.get(&source) {
+        format!("{path} does not qualify, because {reason}")
+    } else if changes.is_empty() {
+        format!("{path} shows no whole GOP unchanged, at normal speed and with nothing on top")
+    } else {
+        format!(
+            "{path} does not match the output; set {}",
+            changes.join(", ")
+        )
+    }
+}

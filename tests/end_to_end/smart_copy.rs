@@ -1,0 +1,341 @@
+//! Segments that are not simply encoded: copied GOPs, conformed frames, skip frames and duplicates.
+
+use std::path::Path;
+
+use anyhow::Result;
+use chaos::claim::Bench;
+use chaos::measure::pictures::mean_distance;
+use chaos::measure::probe::{packets, stream_digests};
+use chaos::measure::{run, sound};
+use serde_json::{Value, json};
+
+use super::observe::metric;
+use crate::support::server::{node, shared_turn};
+
+const FRAME_BYTES: usize = 320 * 180 * 3 / 2;
+const BT709: &str = "-colorspace bt709 -color_range tv";
+
+async fn command(line: &str) -> Result<Vec<u8>> {
+    let (program, arguments) = line.split_once(' ').unwrap_or_default();
+    run(program, arguments.split_whitespace()).await
+}
+
+/// Four seconds with a keyframe every 20 frames. No two frames are alike.
+async fn source(bench: &Bench, name: &str, options: &str) -> Result<()> {
+    let inputs = "-f lavfi -i testsrc2=320x180:30:4,hue=h=n*40 -f lavfi -i anoisesrc=d=4:a=0.2:c=brown:r=48000";
+    let file = bench.file(name);
+    command(&format!(
+        "ffmpeg -v error -y {inputs} -ac 2 -aac_pns 0 -c:v libx264 -g 20 -sc_threshold 0 {BT709} {options} {}",
+        file.display()
+    ))
+    .await
+    .map(drop)
+}
+
+async fn decoded(file: &Path, input_options: &str) -> Result<Vec<Vec<u8>>> {
+    let line = format!(
+        "ffmpeg -v error -xerror -err_detect explode {input_options} -i {} -fps_mode passthrough -f rawvideo -",
+        file.display()
+    );
+    Ok(command(&line)
+        .await?
+        .chunks(FRAME_BYTES)
+        .map(<[u8]>::to_vec)
+        .collect())
+}
+
+/// The frames of an output, which are the same in `GStreamer`, after a seek, and after a remux to Annex B.
+async fn frames(file: &Path) -> Result<Vec<Vec<u8>>> {
+    let (path, remuxed) = (file.display(), file.with_extension("ts"));
+    let all = decoded(file, "").await?;
+    let gstreamer = command(&format!("gst-launch-1.0 -q filesrc location={path} ! qtdemux ! avdec_h264 ! video/x-raw,format=I420 ! fdsink")).await?;
+    command(&format!(
+        "ffmpeg -v error -y -i {path} -c copy {}",
+        remuxed.display()
+    ))
+    .await?;
+    assert!(gstreamer == all.concat(), "GStreamer");
+    assert!(decoded(&remuxed, "").await? == all, "remuxed");
+    assert!(
+        decoded(file, "-ss 1.49").await? == all[45..],
+        "after a seek"
+    );
+    assert!(packets(file, "v").await?.constant_step().is_some());
+    Ok(all)
+}
+
+/// Source frames 15 to 109, with a title over 45 to 47.
+fn trim(url: &str) -> Value {
+    json!({"width": 320, "height": 180, "encoding": {"smart_copy": true}, "elements": [
+        {"type": "video", "source_url": url, "in_point": 0.5, "duration": 95.0 / 30.0},
+        {"type": "text", "text": ".", "time": 1, "duration": 0.1, "font_size": 12, "z_index": 1},
+    ]})
+}
+
+#[tokio::test]
+async fn copied_gops_and_conformed_frames_decode_correctly() -> Result<()> {
+    let turn = shared_turn().await?;
+    let (bench, origin) = (&turn.bench, turn.bench.origin().await?);
+    let server = node().with("RENDER__ENCODER_THREADS", &2).start().await?;
+    let (openh264, raw) = (bench.file("openh264.mp4"), bench.file("raw.mp4"));
+    source(bench, "raw.mp4", "").await?;
+    let encode = "qtdemux ! avdec_h264 ! openh264enc gop-size=20 scene-change-detection=false bitrate=900000 ! h264parse ! mp4mux";
+    command(&format!(
+        "gst-launch-1.0 -q filesrc location={} ! {encode} ! filesink location={}",
+        raw.display(),
+        openh264.display()
+    ))
+    .await?;
+    for (name, options, speed) in [
+        ("high.mp4", Some("-refs 5"), "slow"),
+        ("baseline.mp4", Some("-profile:v baseline"), "medium"),
+        ("cavlc.mov", Some("-profile:v main -coder 0"), "veryfast"),
+        (
+            "matrices.mkv",
+            Some("-x264-params cqm=jvt:constrained-intra=1:chroma-qp-offset=3:slices=3"),
+            "ultrafast",
+        ),
+        (
+            "stream.ts",
+            Some("-x264-params nal-hrd=vbr -maxrate 2M -bufsize 2M -an"),
+            "veryfast",
+        ),
+        ("openh264.mp4", None, "veryfast"),
+    ] {
+        if let Some(options) = options {
+            source(bench, name, options).await?;
+        }
+        let mut composition = trim(&origin.url(name));
+        composition["encoding"]["speed"] = speed.into();
+        let made = bench.rendered(&server.api()?, &composition).await?;
+        assert_eq!(
+            made.render["timing"]["frames_copied"], 60,
+            "{name}: {}",
+            made.render["warnings"]
+        );
+        let (output, original) = (
+            frames(&made.file).await?,
+            decoded(&bench.file(name), "").await?,
+        );
+        // Matroska has no edit list, so its video starts after the audio's priming.
+        let first = original
+            .iter()
+            .position(|frame| *frame == output[10])
+            .unwrap()
+            - 10;
+        assert!(first == 15 || name.ends_with("mkv"), "{name}");
+        assert_eq!(output.len(), 95);
+        for (index, (ours, theirs)) in (first..).zip(output.iter().zip(&original[first..])) {
+            assert_eq!(
+                ours == theirs,
+                matches!(index / 20, 1 | 3 | 4),
+                "{name}, frame {index}"
+            );
+            assert!(mean_distance(ours, theirs) < 3.0, "{name}, frame {index}");
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn unprocessed_aac_is_copied_to_the_sample() -> Result<()> {
+    let turn = shared_turn().await?;
+    let (bench, origin, server) = (
+        &turn.bench,
+        turn.bench.origin().await?,
+        node().start().await?,
+    );
+    source(bench, "a.mp4", "").await?;
+    source(bench, "short.mp4", "-af atrim=end=3").await?;
+    for (name, in_point, field, value, is_copied) in [
+        ("a.mp4", 0.5, "volume", 100, true),
+        ("a.mp4", 0.0, "volume", 100, true),
+        ("short.mp4", 0.5, "volume", 100, true),
+        ("a.mp4", 0.5, "gain_db", 1, false),
+        ("a.mp4", 0.5, "fade_out_duration", 1, false),
+    ] {
+        let mut composition = trim(&origin.url(name));
+        composition["elements"][0]["in_point"] = in_point.into();
+        composition["elements"][0][field] = value.into();
+        let made = bench.rendered(&server.api()?, &composition).await?;
+        let (output, original) = (
+            sound::decode(&made.file).await?,
+            sound::decode(&bench.file(name)).await?,
+        );
+        let (original, length) = (
+            &original[if in_point > 0.0 { 24_000 } else { 0 }..],
+            95 * 1600,
+        );
+        let error = output
+            .iter()
+            .zip(original)
+            .take(length)
+            .map(|(ours, theirs)| (ours - theirs).abs())
+            .fold(0.0, f32::max);
+        assert_eq!(
+            error < 1e-6,
+            is_copied,
+            "{name} from {in_point} with {field}: {error}"
+        );
+        assert!(
+            (length..length + 1024).contains(&output.len()),
+            "{}",
+            output.len()
+        );
+        assert!(
+            output
+                .iter()
+                .skip(original.len() + 1024)
+                .all(|sample| *sample == 0.0)
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn what_does_not_qualify_renders_normally_with_a_warning() -> Result<()> {
+    let turn = shared_turn().await?;
+    let (bench, origin, server) = (
+        &turn.bench,
+        turn.bench.origin().await?,
+        node().start().await?,
+    );
+    for (name, options) in [
+        ("a.mp4", ""),
+        ("open.mp4", "-x264-params open-gop=1:b-adapt=0"),
+        ("full.mp4", "-color_range pc"),
+        ("25.mp4", "-r 25 -s 160x90"),
+    ] {
+        source(bench, name, &format!("-preset superfast -an {options}")).await?;
+    }
+    let changed = [
+        "flip_horizontal",
+        "contrast",
+        "border_radius",
+        "crop_left",
+        "opacity",
+        "speed",
+        "x",
+        "width",
+        "z_rotation",
+    ];
+    let values = [
+        json!(true),
+        json!(5),
+        json!(8),
+        json!(0.1),
+        json!(90),
+        json!(1.1),
+        json!("51%"),
+        json!("90%"),
+        json!(180),
+    ];
+    let changed = changed
+        .into_iter()
+        .zip(values)
+        .map(|(field, value)| ("a.mp4", "/elements/0", field, value, "no whole GOP"));
+    for (name, pointer, field, value, reason) in changed.chain([
+        ("open.mp4", "", "metadata", json!({}), "GOPs are open"),
+        ("full.mp4", "", "metadata", json!({}), "limited-range"),
+        (
+            "25.mp4",
+            "",
+            "metadata",
+            json!({}),
+            "set `width` to 160, `height` to 90, `frame_rate` to 25",
+        ),
+        (
+            "a.mp4",
+            "",
+            "render_scale",
+            json!(0.5),
+            "`render_scale` to 1",
+        ),
+        ("a.mp4", "", "output_format", json!("png"), "not H.264"),
+        (
+            "a.mp4",
+            "/encoding",
+            "keyframe_interval",
+            json!(9),
+            "remove `keyframe_interval`",
+        ),
+    ]) {
+        let mut composition = trim(&origin.url(name));
+        composition["elements"][0]["duration"] = 1.into();
+        composition["elements"].as_array_mut().unwrap().pop();
+        composition.pointer_mut(pointer).unwrap()[field] = value;
+        let made = bench.rendered(&server.api()?, &composition).await?;
+        let warning = made.render["warnings"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .find(|warning| warning["code"] == "smart_copy_unused");
+        assert!(
+            warning.is_some_and(|warning| warning["message"].as_str().unwrap().contains(reason)),
+            "{name} with {field}: {}",
+            made.render
+        );
+        assert_eq!(made.render["timing"]["frames_copied"], 0);
+        if name == "open.mp4" {
+            composition["encoding"] = json!({});
+            let normal = bench.rendered(&server.api()?, &composition).await?;
+            assert_eq!(
+                stream_digests(&made.file).await?,
+                stream_digests(&normal.file).await?
+            );
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn repeated_frames_are_skipped_and_equal_segments_are_encoded_once() -> Result<()> {
+    let turn = shared_turn().await?;
+    let (bench, origin, server) = (
+        &turn.bench,
+        turn.bench.origin().await?,
+        node().segment_frames(30).start().await?,
+    );
+    source(bench, "a.mp4", "-an -g 30").await?;
+    let mut composition = json!({"width": 320, "height": 180, "elements": [
+        {"type": "video", "source_url": origin.url("a.mp4"), "duration": 1},
+        {"type": "video", "source_url": origin.url("a.mp4"), "time": 1, "duration": 4, "freeze_at": 2},
+        {"type": "text", "text": "Caption", "time": 1.3, "duration": 0.4, "z_index": 1},
+    ]});
+    let mut painted = 0;
+    for encoding in [
+        json!({}),
+        json!({"speed": "ultrafast"}),
+        json!({"speed": "slow", "quality": "high"}),
+        json!({"smart_copy": true}),
+        json!({"crf": 20}),
+    ] {
+        composition["encoding"] = encoding.clone();
+        let output = frames(&bench.rendered(&server.api()?, &composition).await?.file).await?;
+        let changes: Vec<usize> = (31..150)
+            .filter(|frame| frame % 30 > 0 && output[*frame] != output[frame - 1])
+            .collect();
+        assert_eq!(
+            changes == [39, 51],
+            encoding["crf"].is_null(),
+            "{encoding}: {changes:?}"
+        );
+        let still = &decoded(&bench.file("a.mp4"), "").await?[60];
+        assert!(
+            output[51..]
+                .iter()
+                .all(|frame| mean_distance(frame, still) < 2.0),
+            "{encoding}"
+        );
+        let before = std::mem::replace(
+            &mut painted,
+            metric(&server, r#"frames_total{path="same"}"#).await?,
+        );
+        assert!(
+            (55..60).contains(&(painted - before)),
+            "two of four static segments are rendered: {}",
+            painted - before
+        );
+    }
+    Ok(())
+}
