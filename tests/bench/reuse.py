@@ -113,8 +113,8 @@ def quality(file: Path, reference: Path) -> tuple[float, int]:
     """The PSNR in dB, and the bytes of the video stream."""
     command = ["ffmpeg", "-nostdin", "-i", str(file), "-i", str(reference), "-lavfi", "psnr", "-an", "-f", "null", "-"]
     log = subprocess.check_output(command, stderr=subprocess.STDOUT, text=True)
-    sizes = ["ffprobe", "-v", "error", "-select_streams", "v", "-show_entries", "packet=size", "-of", "csv=p=0", file]
-    return float(re.findall(r"average:(\S+)", log)[-1]), sum(map(int, subprocess.check_output(sizes).split()))
+    sizes = ["ffprobe", "-v", "error", "-select_streams", "v", "-show_entries", "packet=size", "-of", "csv=p=0"]
+    return float(re.findall(r"average:(\S+)", log)[-1]), sum(map(int, subprocess.check_output([*sizes, file]).split()))
 
 
 def static(binary: Path, media: Path) -> bool:
