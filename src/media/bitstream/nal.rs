@@ -3,6 +3,8 @@
 
 use crate::container::Codec;
 
+pub(crate) const START_CODE: [u8; 4] = [0, 0, 0, 1];
+
 /// How units are separated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Form {
@@ -80,6 +82,43 @@ pub(super) fn unescaped(unit: &[u8]) -> Vec<u8> {
         out.push(byte);
     }
     out
+}
+
+/// Sequence and picture parameter sets of an `avcC` record (ISO 14496-15 §5.3.3).
+pub(crate) fn avc_parameter_sets(config: &[u8], out: &mut Vec<u8>) {
+    let Some(&count) = config.get(5) else { return };
+    let mut rest = config.get(6..).unwrap_or_default();
+    rest = take_units(rest, usize::from(count & 0x1f), out);
+    if let Some((&count, tail)) = rest.split_first() {
+        take_units(tail, usize::from(count), out);
+    }
+}
+
+/// The arrays of an `hvcC` record (ISO 14496-15 §8.3.3).
+pub(crate) fn hevc_parameter_sets(config: &[u8], out: &mut Vec<u8>) {
+    let Some(&arrays) = config.get(22) else {
+        return;
+    };
+    let mut rest = config.get(23..).unwrap_or_default();
+    for _ in 0..arrays {
+        let &[_, high, low, ..] = rest else { return };
+        let count = usize::from(u16::from_be_bytes([high, low]));
+        rest = take_units(&rest[3..], count, out);
+    }
+}
+
+/// Appends `count` units behind 16-bit lengths as a byte stream; returns what follows.
+fn take_units<'a>(mut rest: &'a [u8], count: usize, out: &mut Vec<u8>) -> &'a [u8] {
+    for _ in 0..count {
+        let Some((length, tail)) = rest.split_first_chunk::<2>() else {
+            return &[];
+        };
+        let length = usize::from(u16::from_be_bytes(*length)).min(tail.len());
+        out.extend_from_slice(&START_CODE);
+        out.extend_from_slice(&tail[..length]);
+        rest = &tail[length..];
+    }
+    rest
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use gstreamer as gst;
 use gstreamer::prelude::*;
 
 use super::super::MediaError;
+use super::super::bitstream::{START_CODE, avc_parameter_sets, hevc_parameter_sets};
 use super::super::container::{Codec, Description, Detail, VideoFormat, split_headers};
 use super::init::element;
 use super::property::set;
@@ -233,8 +234,6 @@ impl PacketForm {
     }
 }
 
-const START_CODE: [u8; 4] = [0, 0, 0, 1];
-
 /// Units behind lengths of `size` bytes as units behind start codes.
 fn byte_stream(packet: &[u8], size: usize, out: &mut Vec<u8>) {
     let mut rest = packet;
@@ -247,43 +246,6 @@ fn byte_stream(packet: &[u8], size: usize, out: &mut Vec<u8>) {
         out.extend_from_slice(unit);
         rest = &tail[unit.len()..];
     }
-}
-
-/// Sequence and picture parameter sets of an `avcC` record (ISO 14496-15 §5.3.3).
-fn avc_parameter_sets(config: &[u8], out: &mut Vec<u8>) {
-    let Some(&count) = config.get(5) else { return };
-    let mut rest = config.get(6..).unwrap_or_default();
-    rest = take_units(rest, usize::from(count & 0x1f), out);
-    if let Some((&count, tail)) = rest.split_first() {
-        take_units(tail, usize::from(count), out);
-    }
-}
-
-/// The arrays of an `hvcC` record (ISO 14496-15 §8.3.3).
-fn hevc_parameter_sets(config: &[u8], out: &mut Vec<u8>) {
-    let Some(&arrays) = config.get(22) else {
-        return;
-    };
-    let mut rest = config.get(23..).unwrap_or_default();
-    for _ in 0..arrays {
-        let &[_, high, low, ..] = rest else { return };
-        let count = usize::from(u16::from_be_bytes([high, low]));
-        rest = take_units(&rest[3..], count, out);
-    }
-}
-
-/// Appends `count` units behind 16-bit lengths as a byte stream; returns what follows.
-fn take_units<'a>(mut rest: &'a [u8], count: usize, out: &mut Vec<u8>) -> &'a [u8] {
-    for _ in 0..count {
-        let Some((length, tail)) = rest.split_first_chunk::<2>() else {
-            return &[];
-        };
-        let length = usize::from(u16::from_be_bytes(*length)).min(tail.len());
-        out.extend_from_slice(&START_CODE);
-        out.extend_from_slice(&tail[..length]);
-        rest = &tail[length..];
-    }
-    rest
 }
 
 #[cfg(test)]

@@ -7,7 +7,6 @@ mod rewrite;
 mod skip;
 
 use h264_reader::Context;
-use h264_reader::avcc::AvcDecoderConfigurationRecord;
 use h264_reader::nal::pps::PicParameterSet;
 use h264_reader::nal::slice::SliceHeader;
 use h264_reader::nal::sps::{
@@ -84,19 +83,15 @@ impl ParameterSets {
     /// [`MediaError::Unsupported`] says why x264's frames cannot be conformed to them.
     pub fn parse(codec: &Codec, config: &[u8], keyframe: &[u8]) -> Result<Self, MediaError> {
         let form = nal::form(codec, config);
-        let mut units: Vec<&[u8]> = nal::units(form, keyframe).collect();
-        let record = AvcDecoderConfigurationRecord::try_from(config);
-        match &record {
-            Ok(record) if *codec == Codec::H264 => {
-                units.extend(
-                    record
-                        .sequence_parameter_sets()
-                        .chain(record.picture_parameter_sets())
-                        .flatten(),
-                );
-            }
-            _ => units.extend(nal::units(nal::Form::StartCodes, config)),
+        // Not `h264_reader::avcc`, which panics or loops on a damaged record.
+        let mut stream = Vec::new();
+        match codec {
+            Codec::H264 => nal::avc_parameter_sets(config, &mut stream),
+            _ => stream.extend(config),
         }
+        let units: Vec<&[u8]> = nal::units(form, keyframe)
+            .chain(nal::units(nal::Form::StartCodes, &stream))
+            .collect();
         let only = |kind| {
             let mut sets = units
                 .iter()

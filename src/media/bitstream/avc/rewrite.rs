@@ -79,13 +79,15 @@ impl<'a> Rewriter<'a> {
             while bits.reader().is_none() {
                 unaligned.push(bits.read_bit("slice_data").map_err(invalid)?);
             }
+            let data = bits.into_reader();
+            // The CABAC decoder starts by reading nine bits.
+            if self.from.pps.entropy_coding_mode_flag && trimmed(data).len() < 2 {
+                return Err(unsupported("an encoded slice has no data"));
+            }
             if slice.is_idr {
                 (self.frame, is_idr) = (0, true);
             }
-            append(
-                &mut rewritten,
-                &self.write(&slice, &unaligned, bits.into_reader())?,
-            );
+            append(&mut rewritten, &self.write(&slice, &unaligned, data)?);
         }
         self.frame = self.frame.wrapping_add(1);
         Ok((rewritten, is_idr))
