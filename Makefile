@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: deb clients pictures golden-diff help setup setup-test demo cluster test test-browser test-schema lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
+.PHONY: speech deb clients pictures golden-diff help setup setup-test demo cluster test test-browser test-schema lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
 
 # Every release build selects the whole workspace, so that all resolve the same features and share their artifacts.
 RELEASE := cargo build --release --locked --workspace --bin framelane
@@ -32,9 +32,12 @@ demo: ## build, and render docs/examples/demo.json to demo.mp4
 	ended=$$(date +%s) && \
 	echo "demo.mp4 is ready: packages $$((installed - begun)) s, build $$((built - installed)) s, render $$((ended - built)) s, all $$((ended - begun)) s"
 
+speech: setup ## also build the speech engine, framelane-speech
+	$(RELEASE) --bin framelane-speech
+
 deb: ## build a Debian package in target/debian
 	@.ci/setup deb
-	$(RELEASE)
+	$(RELEASE) --bin framelane-speech
 	@.ci/deb
 
 clients: setup-test ## generate TypeScript and Python clients from the OpenAPI document, and render with each
@@ -110,9 +113,9 @@ pictures: setup-test ## regenerate the contact sheets in docs/pictures
 golden-diff: setup-test ## render the previous version of changed goldens (NAMES="text_bold")
 	@.ci/golden-diff $(NAMES)
 
-bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=batch, cache, copy, graphics, play, ranges, ripple, static or threads; FIELDS=1: the cost of single fields)
+bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=batch, cache, copy, cuts, graphics, play, ranges, ripple, speech, static or threads; FIELDS=1: the cost of single fields)
 	@.ci/setup bench
-	$(RELEASE)
+	$(RELEASE) $(if $(findstring speech,$(ONLY)),--bin framelane-speech)
 ifeq ($(ONLY),play)
 	@$(MAKE) --no-print-directory $(CONSOLE_TOOLS)
 	@BENCH=1 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) npm --prefix src/console test

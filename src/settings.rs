@@ -9,6 +9,7 @@ mod cgroup;
 mod load;
 mod quota;
 mod roles;
+mod speech;
 mod toml_errors;
 mod webhooks;
 
@@ -28,6 +29,7 @@ pub use framelane_types::is_workspace_name;
 pub use load::SettingsError;
 pub use quota::{Quota, WorkspaceQuota};
 pub use roles::SharedSettings;
+pub use speech::Speech;
 
 /// Everything an operator can set.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -49,6 +51,8 @@ pub struct Settings {
     pub render: Render,
     /// Fonts beside the bundled ones.
     pub fonts: Fonts,
+    /// Transcription.
+    pub speech: Speech,
     /// Where objects live.
     pub storage: Storage,
     /// The buckets that a composition's `destination` may name, by name.
@@ -375,6 +379,7 @@ impl Default for Settings {
             cluster: Cluster::default(),
             render: Render::default(),
             fonts: Fonts::default(),
+            speech: Speech::default(),
             storage: Storage::default(),
             destinations: BTreeMap::new(),
             redis: Redis::default(),

@@ -13,6 +13,8 @@ use crate::live::LiveFacts;
 pub(crate) struct Availability {
     /// The fingerprints of those that do.
     pub(crate) ready: Vec<Fingerprint>,
+    /// Whether one of them transcribes.
+    pub(crate) has_speech: bool,
     pub(crate) drained: usize,
     pub(crate) quarantined: usize,
     /// They have not polled lately.
@@ -42,7 +44,10 @@ impl Availability {
             (NodeState::Ready, None) => self.silent += 1,
             (NodeState::Ready, Some(node)) if node.is_draining => self.drained += 1,
             (NodeState::Ready, Some(node)) if !node.can_render => self.without_worker += 1,
-            (NodeState::Ready, Some(_)) => self.ready.push(info.fingerprint),
+            (NodeState::Ready, Some(node)) => {
+                self.ready.push(info.fingerprint);
+                self.has_speech |= node.can_transcribe;
+            }
         }
     }
 
@@ -88,6 +93,7 @@ mod tests {
             held: 0,
             is_draining: false,
             can_render: true,
+            can_transcribe: false,
             first_expiry: None,
         };
         let silent = LiveNode {

@@ -27,6 +27,8 @@ pub struct Inventory {
     pub warnings: Vec<String>,
     /// It takes one task beyond its slots, of a workspace that holds none.
     pub has_overflow_slot: bool,
+    /// The name of its speech model; empty if it cannot transcribe.
+    pub speech_model: String,
 }
 
 impl Inventory {

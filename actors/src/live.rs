@@ -26,6 +26,8 @@ pub(crate) struct LiveNode {
     pub(crate) is_draining: bool,
     /// It has a worker that renders, or one that is being started.
     pub(crate) can_render: bool,
+    /// It has a speech engine and a model.
+    pub(crate) can_transcribe: bool,
     /// When the first of its leases expires unless it polls.
     pub(crate) first_expiry: Option<Instant>,
 }

@@ -81,11 +81,12 @@ pub struct Assignment {
     pub workspace: String,
     /// The client's request.
     pub request: ObjectRef,
-    /// The plan; `None` for prepare.
+    /// The plan, or for a speech chunk the list of chunks; `None` for prepare.
     pub plan: Option<ObjectRef>,
     /// What the API reports of the plan; `None` for prepare, and for a plan of level 0.
     pub findings: Option<ObjectRef>,
-    /// For a join: the committed segment files in order, then the sound if there is any.
+    /// For a join: the committed segment files in order, then the sound if there is any. For a prepare: the
+    /// transcribed chunks.
     pub inputs: Vec<ObjectRef>,
     /// Whether the last input is sound.
     pub has_audio: bool,

@@ -126,7 +126,8 @@ proptest! {
                     let (TaskPhase::Done(_), Some(now)) = (&task.phase, after.jobs.get(id)) else {
                         continue;
                     };
-                    if now.status.is_terminal() {
+                    // Prepare runs again after its chunks, and its plan replaces them.
+                    if now.status.is_terminal() || job.chunks().next().is_some() && *kind != TaskKind::Fetch {
                         continue;
                     }
                     prop_assert_eq!(&task.phase, &now.tasks[kind].phase);
@@ -163,7 +164,13 @@ proptest! {
             let Some(reported) = after.jobs.get(&job) else {
                 return Ok(());
             };
-            if !(is_failure && reported.status.is_terminal()) {
+            // A prepare's output of the wrong kind ends its attempt, so it is stale when repeated.
+            let kind = round.reports[0].task.kind;
+            let is_misfit = !is_failure
+                && kind == TaskKind::Prepare
+                && reported.artifact.is_none()
+                && reported.tasks.get(&kind).is_none_or(|task| !task.is_done());
+            if !(is_misfit || is_failure && reported.status.is_terminal()) {
                 prop_assert_eq!(&repeated, outcome);
             }
             prop_assert_eq!(&again.jobs, &after.jobs);

@@ -13,7 +13,7 @@ use std::path::PathBuf;
 use cluster::State;
 use cluster::codec;
 use cluster::command::{Command, Stamped};
-use cluster::model::{Level, LogIndex};
+use cluster::model::{Day, Level, LogIndex};
 use cluster::state::Deletion;
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
@@ -89,6 +89,14 @@ fn write(path: &PathBuf, level: Level) {
                 has_deletion
             };
         }
+        if level == Level(11) {
+            let has_chunks = state.jobs.values().any(|job| !job.transcribed().is_empty());
+            is_typical = if kept.len() < 4 {
+                has_chunks
+            } else {
+                state.tasks_since("acme", Day(0)) > 0
+            };
+        }
         if is_typical && state.level == level {
             let snapshot = cluster::state::encode(&state).expect("a state encodes");
             kept.push((entries, snapshot));
@@ -113,7 +121,7 @@ fn read(level: Level) -> Vec<Kept> {
 
 #[test]
 fn a_log_of_an_earlier_level_replays_to_the_snapshot_of_its_time() {
-    for level in (0..=5).chain([8, 9, 10]).map(Level) {
+    for level in (0..=5).chain([8, 9, 10, 11]).map(Level) {
         let kept = read(level);
         assert_eq!(kept.len(), count(level));
         for (number, (entries, snapshot)) in kept.into_iter().enumerate() {

@@ -217,7 +217,7 @@ impl Api {
             .json(self.post(collection, body).header("idempotency-key", key))
             .await?;
         let id = created["id"].as_str().context("the response has no id")?;
-        let path = format!("{collection}/{id}");
+        let path = format!("{}/{id}", collection.trim_end_matches("/transcribe"));
         unfinished.push(path.clone());
         Ok((path, created))
     }
@@ -226,8 +226,16 @@ impl Api {
         self.unfinished.lock().await.retain(|other| other != path);
     }
 
+    /// The response as JSON; a text file as a string.
     pub(super) async fn json(&self, request: RequestBuilder) -> anyhow::Result<Value> {
-        let body = self.send(request).await?.bytes().await?;
+        let response = self.send(request).await?;
+        if response
+            .headers()
+            .contains_key(reqwest::header::CONTENT_DISPOSITION)
+        {
+            return Ok(response.text().await?.into());
+        }
+        let body = response.bytes().await?;
         serde_json::from_slice(&body)
             .with_context(|| format!("{} did not respond with JSON", self.base))
     }

@@ -84,6 +84,7 @@ pub(super) fn run(
     findings.extend(check_storage(&settings)?);
     findings.extend(check_redis(&settings)?);
     findings.push(check_yt_dlp(&settings));
+    findings.push(check_speech(&settings)?);
     findings.extend(check_sandbox(&settings)?);
     let healthy = findings.iter().all(|finding| finding.ok);
     let bench = || {
@@ -292,6 +293,23 @@ fn check_redis(settings: &Settings) -> anyhow::Result<Option<Finding>> {
         Ok(()) => found(WHAT, address.to_string()),
         Err(error) => missing(WHAT, format!("{address}: {error}"), REDIS_ADVICE),
     }))
+}
+
+fn check_speech(settings: &Settings) -> anyhow::Result<Finding> {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    Ok(
+        match runtime.block_on(crate::roles::speech::engine(settings)) {
+            Ok(Some(engine)) => found("speech", format!("model {}", engine.name())),
+            Ok(None) => Finding {
+                absent: true,
+                advice: Some("for captions from speech, run `framelane models pull base`"),
+                ..found("speech", "no model".to_owned())
+            },
+            Err(reason) => warning("speech", reason),
+        },
+    )
 }
 
 fn check_yt_dlp(settings: &Settings) -> Finding {

@@ -38,11 +38,11 @@ pub(super) fn run(call: &McpCall) -> anyhow::Result<ExitCode> {
         trusts_urls: false,
     };
     call.flags.run_on(private, async |api| {
-        framelane_mcp::serve_stdio(Local {
+        Box::pin(framelane_mcp::serve_stdio(Local {
             api: api.without_retries(),
             root,
             uploads: Mutex::default(),
-        })
+        }))
         .await?;
         Ok(ExitCode::SUCCESS)
     })

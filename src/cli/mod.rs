@@ -28,6 +28,7 @@ mod keys;
 mod local_files;
 mod manual;
 mod mcp;
+mod models;
 mod nodes;
 mod preview;
 mod private;
@@ -35,6 +36,7 @@ mod probe;
 mod progress;
 mod render;
 mod serve;
+mod transcribe;
 mod validate;
 mod values;
 
@@ -110,6 +112,8 @@ enum Command {
         #[command(flatten)]
         values: values::ValueFlags,
     },
+    /// Transcribe the speech of a file, as JSON, SRT or VTT.
+    Transcribe(transcribe::TranscribeCall),
     /// Serve AI agents over the Model Context Protocol, on stdio.
     Mcp(mcp::McpCall),
     /// Validate a composition and list its violations and warnings.
@@ -157,6 +161,9 @@ enum Command {
     Jobs(jobs::JobsCall),
     /// List, install and add font families.
     Fonts(fonts::FontsCall),
+    /// Download speech models.
+    #[command(subcommand)]
+    Models(models::Command),
     /// Check codecs, GPU, fonts and sandbox, and list missing packages.
     Doctor {
         /// Print the findings as JSON.
@@ -276,6 +283,8 @@ pub fn run() -> ExitCode {
         Command::Nodes(call) => report(nodes::run(&call)),
         Command::Jobs(call) => report(jobs::run(&call)),
         Command::Fonts(call) => report(fonts::run(&call)),
+        Command::Models(command) => report(models::run(&command)),
+        Command::Transcribe(call) => report(transcribe::run(&call)),
         Command::Doctor { json, bench, flags } => report(doctor::run(json, bench, &flags)),
         Command::RotateSigningKey {
             forget,

@@ -74,6 +74,7 @@ mod tests {
             warnings: Vec::new(),
             public_url: String::new(),
             destination_prefix: String::new(),
+            is_transcription: false,
         };
         AcceptedRequest::of(request).expect("a composition")
     }

@@ -7,14 +7,14 @@ use cluster::model::ProjectId;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-/// A render.
+/// A render, or a transcription task.
 #[derive(Debug, Clone, PartialEq, Serialize, ToSchema)]
 #[schema(as = Render)]
 pub(crate) struct RenderBody {
-    /// ID: `render_` and a ULID.
+    /// ID: `render_` or `task_`, and a ULID.
     #[schema(example = "render_01JABCDEFGHJKMNPQRSTVWXYZ0")]
     pub(crate) id: String,
-    /// Always `render`.
+    /// `render` or `task`.
     #[schema(example = "render")]
     pub(crate) object: &'static str,
     /// `queued`, `processing`, `completed`, `failed` or `cancelled`; the last three are final.
@@ -38,7 +38,7 @@ pub(crate) struct RenderBody {
     pub(crate) eta_seconds: Option<f64>,
     /// Frames rendered.
     pub(crate) frames: FramesBody,
-    /// Summary of the composition. Null in a list while the object store is unavailable; `metadata`
+    /// Summary of the composition. Null for a task, and in a list while the object store is unavailable; `metadata`
     /// and `warnings` may then be incomplete too.
     pub(crate) composition: Option<CompositionBody>,
     /// The output file, once completed.
@@ -67,10 +67,10 @@ pub(crate) struct RenderBody {
     /// `progress` in percent, rounded down.
     #[schema(minimum = 0, maximum = 100)]
     pub(crate) progress_percent: u8,
-    /// `downloading`, `compositing` or `encoding` while processing; `uploading` during delivery to
+    /// `downloading`, `transcribing`, `compositing` or `encoding` while processing; `uploading` during delivery to
     /// `destination`; otherwise null.
     pub(crate) progress_stage: Option<&'static str>,
-    /// Always null.
+    /// `transcribe` for a task; null for a render.
     pub(crate) task_type: Option<String>,
     /// The project that it was made from, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -78,6 +78,43 @@ pub(crate) struct RenderBody {
     /// The batch that it belongs to, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) batch: Option<BatchRefBody>,
+    /// What `keep`, `remove` and `remove_silence` have cut out, once the sources are probed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub(crate) cuts: Vec<CutsBody>,
+}
+
+/// The cuts of one element.
+#[derive(Debug, Clone, PartialEq, Serialize, ToSchema)]
+#[schema(as = Cuts)]
+pub(crate) struct CutsBody {
+    /// The element, such as `elements[0]`.
+    path: String,
+    /// What was removed between its trim points. As its `remove`, it gives the same cuts.
+    removed: Vec<RemovedBody>,
+}
+
+/// A range of source time.
+#[derive(Debug, Clone, PartialEq, Serialize, ToSchema)]
+#[schema(as = RemovedRange)]
+struct RemovedBody {
+    /// Start in seconds.
+    start: f64,
+    /// End in seconds.
+    end: f64,
+}
+
+impl From<&crate::timeline::Removed> for CutsBody {
+    fn from(cuts: &crate::timeline::Removed) -> Self {
+        let removed = cuts
+            .ranges
+            .iter()
+            .map(|&(start, end)| RemovedBody { start, end });
+        Self {
+            path: cuts.path.clone(),
+            removed: removed.collect(),
+        }
+    }
 }
 
 /// A version of a project.

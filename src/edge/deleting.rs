@@ -8,6 +8,7 @@ use cluster::model::{Asset, AssetId, Level, Subject};
 use super::assets::kind_name;
 use super::context::Edge;
 use super::error::{ApiError, Code};
+use crate::store::speech_cache::Entries;
 
 impl Edge {
     /// Proposes `command` if the cluster's level has it: an older member could not decode the log entry.
@@ -52,6 +53,15 @@ impl Edge {
             return Err(ApiError::new(Code::InvalidState, message));
         }
         self.store_pending_event(workspace, id).await?;
+        if let Some(ingested) = &asset.ingested {
+            let speech = Entries {
+                store: &*self.parts.store,
+                workspace,
+                source: ingested.object.sha256,
+                job: None,
+            };
+            speech.purge().await?;
+        }
         let command = Command::DeleteAsset {
             asset: id,
             workspace: workspace.to_owned(),

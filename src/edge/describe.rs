@@ -12,7 +12,7 @@ use cluster::state::Job;
 
 use super::accepted::AcceptedRequest;
 use super::body::{
-    BatchRefBody, CompositionBody, DestinationBody, FramesBody, OutputBody, RenderBody,
+    BatchRefBody, CompositionBody, CutsBody, DestinationBody, FramesBody, OutputBody, RenderBody,
     RenderErrorBody, TimingBody, WarningBody,
 };
 use super::context::Shared;
@@ -81,7 +81,7 @@ impl Shared {
             .get(&job.id)
             .copied()
             .unwrap_or_default();
-        Ok(RenderBody {
+        let body = RenderBody {
             id: job.id.to_string(),
             object: "render",
             status: job.status.name(),
@@ -101,7 +101,12 @@ impl Shared {
             warnings: warnings(details),
             idempotency_key: job.idempotency_key.clone(),
             timing: TimingBody {
-                frames_copied: Some(details.found.as_ref().map_or(0, |(_, frames)| *frames)),
+                frames_copied: Some(
+                    details
+                        .found
+                        .as_ref()
+                        .map_or(0, |found| found.frames_copied),
+                ),
                 ..timing(job)
             },
             kind: "render",
@@ -120,6 +125,17 @@ impl Shared {
                 id: id.to_string(),
                 row: index + 1,
             }),
+            cuts: details
+                .found
+                .iter()
+                .flat_map(|found| &found.removed)
+                .map(CutsBody::from)
+                .collect(),
+        };
+        Ok(if job.is_render() {
+            body
+        } else {
+            body.into_task(job)
         })
     }
 
@@ -266,6 +282,7 @@ fn percent(progress: f64) -> u8 {
 
 fn stage(job: &Job) -> Option<&'static str> {
     match job.status {
+        JobStatus::Processing if job.chunks().next().is_some() => Some("transcribing"),
         JobStatus::Processing if job.plan.is_none() => Some(status::FIRST_STAGE),
         JobStatus::Processing if job.rendered_at.is_none() => Some("compositing"),
         JobStatus::Processing => Some("encoding"),
@@ -343,7 +360,7 @@ pub(super) fn warnings(details: &Details) -> Vec<WarningBody> {
     let accepted = request.map_or(&[][..], |request| request.warnings.as_slice());
     merged_warnings(
         accepted,
-        details.found.as_ref().map_or(&[], |(warnings, _)| warnings),
+        details.found.as_ref().map_or(&[], |found| &found.warnings),
     )
 }
 

@@ -13,7 +13,6 @@ use quick_cache::sync::Cache;
 use super::accepted::{AcceptedRequest, weight_of_warning};
 use super::context::Shared;
 use super::error::ApiError;
-use crate::composition::Warning;
 use crate::plan::{Findings, RequestObject};
 use crate::store::{StoreError, keys};
 use crate::telemetry::metrics;
@@ -34,8 +33,8 @@ const PAUSE: Duration = Duration::from_secs(2);
 /// A read that fails within this time is not slow.
 const SOON: Duration = Duration::from_millis(100);
 
-/// What responses show of a render's findings.
-pub(super) type Found = (Arc<[Warning]>, u64);
+/// A render's findings, without the frame digests.
+pub(super) type Found = Arc<Findings>;
 
 /// The objects behind one render's answers. One that is gone or damaged leaves its fields out rather
 /// than failing the answer: state comes from the log, not from here.
@@ -43,7 +42,7 @@ pub(super) type Found = (Arc<[Warning]>, u64);
 pub(super) struct Details {
     /// The accepted request.
     pub(super) request: Option<Arc<AcceptedRequest>>,
-    /// Warnings of prepare, and the frames that are copied.
+    /// What prepare found.
     pub(super) found: Option<Found>,
     /// Whether the store answered. If it did not, it may have what is missing here.
     pub(super) is_whole: bool,
@@ -83,8 +82,18 @@ impl Weighter<JobId, Arc<AcceptedRequest>> for Bytes {
 }
 
 impl Weighter<(JobId, Option<Digest>), Found> for Bytes {
-    fn weight(&self, _: &(JobId, Option<Digest>), (warnings, _): &Found) -> u64 {
-        let bytes = warnings.iter().map(weight_of_warning).sum::<usize>() + size_of::<JobId>();
+    fn weight(&self, _: &(JobId, Option<Digest>), found: &Found) -> u64 {
+        let cuts = found
+            .removed
+            .iter()
+            .map(|cuts| cuts.path.len() + size_of_val(&*cuts.ranges));
+        let bytes = found
+            .warnings
+            .iter()
+            .map(weight_of_warning)
+            .chain(cuts)
+            .sum::<usize>()
+            + size_of::<Findings>();
         u64::try_from(bytes).unwrap_or(u64::MAX)
     }
 }
@@ -150,7 +159,7 @@ fn warnings_of(job: &Job) -> (JobId, Option<Digest>) {
 
 /// Whether prepare has stored what it found out: it does so before it reports.
 fn has_findings(job: &Job) -> bool {
-    job.frames.is_some()
+    job.frames.is_some() || job.findings.is_some()
 }
 
 impl Shared {
@@ -224,8 +233,11 @@ impl Shared {
         let Some(findings) = self.findings(job).await? else {
             return Ok(None);
         };
-        let found: Found = (findings.warnings.into(), findings.frames_copied);
-        self.details.warnings.insert(place, found.clone());
+        let found = Arc::new(Findings {
+            frame_digests: Vec::new(),
+            ..findings
+        });
+        self.details.warnings.insert(place, Arc::clone(&found));
         Ok(Some(found))
     }
 
@@ -296,9 +308,14 @@ mod tests {
         let request = AcceptedRequest::of(RequestObject {
             version: RequestObject::VERSION,
             composition: serde_json::json!({}),
-            warnings: vec![Warning::new("", "clamped", "x".repeat(bytes))],
+            warnings: vec![crate::composition::Warning::new(
+                "",
+                "clamped",
+                "x".repeat(bytes),
+            )],
             public_url: String::new(),
             destination_prefix: String::new(),
+            is_transcription: false,
         });
         Arc::new(request.expect("a composition"))
     }
@@ -347,9 +364,7 @@ mod tests {
         let cache = DetailCache::new();
         for id in 0..10 {
             cache.remember(JobId(id), request(10));
-            cache
-                .warnings
-                .insert((JobId(id), None), (Arc::default(), 0));
+            cache.warnings.insert((JobId(id), None), Arc::default());
         }
         cache.retain(|job| job == JobId(3));
         let left: Vec<_> = cache.requests.iter().map(|(job, _)| job).collect();

@@ -274,6 +274,17 @@ impl ApiError {
         }
     }
 
+    /// The same with its messages and paths changed by `reword`.
+    #[must_use]
+    pub(crate) fn reworded(mut self, reword: impl Fn(&mut String)) -> Self {
+        let details = self
+            .details
+            .iter_mut()
+            .flat_map(|detail| [&mut detail.path, &mut detail.message]);
+        details.chain([&mut self.message]).for_each(reword);
+        self
+    }
+
     /// The same with one more reason.
     #[must_use]
     pub(crate) fn with_detail(

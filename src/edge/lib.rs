@@ -50,6 +50,7 @@ mod serve;
 mod signing;
 mod sources;
 mod status;
+mod tasks;
 mod timestamp;
 mod unread;
 mod uploads;

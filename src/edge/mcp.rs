@@ -96,8 +96,13 @@ impl Backend for InProcess {
             .oneshot(request.body(Body::from(call.body))?)
             .await?;
         let is_success = response.status().is_success();
-        let body =
-            serde_json::from_slice(&axum::body::to_bytes(response.into_body(), usize::MAX).await?)?;
+        let is_file = response.headers().contains_key(header::CONTENT_DISPOSITION);
+        let body = axum::body::to_bytes(response.into_body(), usize::MAX).await?;
+        let body = if is_file {
+            String::from_utf8_lossy(&body).into()
+        } else {
+            serde_json::from_slice(&body)?
+        };
         anyhow::ensure!(is_success, framelane_mcp::ApiError(body));
         Ok(body)
     }

@@ -98,6 +98,8 @@ pub struct NodeDetails {
     pub missing_fonts: Vec<String>,
     /// Problems found at startup, such as an unusable GPU.
     pub warnings: Vec<String>,
+    /// Its speech model; empty if it cannot transcribe.
+    pub speech_model: String,
 }
 
 /// Whether a node polls.

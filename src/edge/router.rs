@@ -1,9 +1,11 @@
 //! Every route there is, once: the router and the `OpenAPI` document are made from the same
-//! list, so neither can name a route that the other does not have. Only the web pages and MCP are left out.
+//! list, so neither can name a route that the other does not have. Only the web pages, MCP and
+//! unsupported task types are left out.
 
 use axum::extract::Request;
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::IntoResponse;
+use axum::routing::post;
 use axum::{Extension, Router};
 use tower_http::catch_panic::CatchPanicLayer;
 use utoipa_axum::router::OpenApiRouter;
@@ -14,7 +16,7 @@ use super::error::ApiError;
 use super::openapi::Document;
 use super::{
     access, admin, api_keys, batches, capabilities, console, cors, envelope, files, imports, mcp,
-    openapi, ops, preview, probes, projects, renders, sources, unread, uploads, webhooks,
+    openapi, ops, preview, probes, projects, renders, sources, tasks, unread, uploads, webhooks,
     workspace,
 };
 
@@ -52,6 +54,14 @@ fn client_routes(edge: &Edge) -> OpenApiRouter<Edge> {
         .routes(routes!(renders::events))
         .routes(routes!(renders::download))
         .routes(routes!(renders::purge))
+        .routes(routes!(tasks::transcribe))
+        .routes(routes!(tasks::list))
+        .routes(routes!(tasks::read, tasks::cancel))
+        .routes(routes!(tasks::download))
+        .routes(routes!(tasks::purge))
+        .route("/v1/tasks/remove-background", post(tasks::unsupported))
+        .route("/v1/tasks/gaze-redirect", post(tasks::unsupported))
+        .route("/v1/tasks/super-resolution", post(tasks::unsupported))
         .routes(routes!(preview::preview))
         .routes(routes!(projects::store::create, projects::read::list))
         .routes(routes!(projects::read::read, projects::store::delete))

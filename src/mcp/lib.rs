@@ -50,7 +50,7 @@ pub trait Backend: Send + Sync + 'static {
     /// Whether [`Self::upload`] and [`Self::save`] work.
     const HAS_FILES: bool = false;
 
-    /// The body of a successful response. An error response is an [`ApiError`].
+    /// The body of a successful response; a text file as a string. An error response is an [`ApiError`].
     fn call(&self, call: Call) -> impl Future<Output = anyhow::Result<Value>> + Send;
 
     /// If `url` is a path, uploads the file and replaces it with the upload's URL.

@@ -18,6 +18,7 @@ fn sections() -> BTreeMap<String, &'static str> {
             include_str!("../../docs/templates.md"),
         ),
         ("outputs".to_owned(), include_str!("../../docs/outputs.md")),
+        ("speech".to_owned(), include_str!("../../docs/speech.md")),
         ("errors".to_owned(), include_str!("../../docs/errors.md")),
     ]);
     for (directory, prefix, extension) in

@@ -77,6 +77,7 @@ pub(crate) async fn run<B: Backend>(
             )
         }
         "get_asset_preview" => return previews::asset(api, &arguments).await,
+        "transcribe" => return transcribe(api, arguments).await,
         "list_templates" => {
             let page = get(
                 api,
@@ -133,6 +134,44 @@ pub(crate) async fn run<B: Backend>(
             &STATE,
         ),
     }))
+}
+
+/// Starts a task, or continues with `task_id`. Returns its subtitles, or its state if it is unfinished.
+async fn transcribe(api: &impl Backend, mut arguments: Value) -> anyhow::Result<Vec<ContentBlock>> {
+    /// Bytes of subtitles in one result: about ten minutes.
+    const PAGE: usize = 16_000;
+    let (mut id, offset) = (
+        take(&mut arguments, "task_id"),
+        take(&mut arguments, "offset"),
+    );
+    if id.is_null() {
+        id = post(api, "/v1/tasks/transcribe", &arguments).await?["id"].take();
+    }
+    let task = get(
+        api,
+        &format!("/v1/tasks/{}?wait={WAIT_SECONDS}", escaped(&id)),
+    )
+    .await?;
+    let mut result = pick(&task, &STATE);
+    ensure!(task["status"] != "failed", ApiError(result));
+    if task["status"] == "completed" {
+        let srt = get(
+            api,
+            &format!("/v1/tasks/{}/download?format=srt", escaped(&id)),
+        )
+        .await?;
+        let srt = srt.as_str().unwrap_or_default();
+        let start = srt.floor_char_boundary(usize::try_from(offset.as_u64().unwrap_or(0))?);
+        let rest = &srt[start..];
+        let page = rest[..rest.floor_char_boundary(PAGE)]
+            .rfind("\n\n")
+            .map_or(rest, |end| &rest[..end + 2]);
+        result["srt"] = page.into();
+        if page.len() < rest.len() {
+            result["next_offset"] = (start + page.len()).into();
+        }
+    }
+    Ok(text(result))
 }
 
 async fn wait(api: &impl Backend, path: &str, file: Option<&str>) -> anyhow::Result<Value> {

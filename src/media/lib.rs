@@ -22,6 +22,8 @@ pub mod presentation;
 mod report;
 mod selection;
 pub mod sound;
+#[doc(hidden)]
+pub mod speech;
 pub mod stills;
 #[cfg(feature = "gst")]
 mod stored;
@@ -356,11 +358,24 @@ pub trait MediaEngine: Send + Sync {
     /// When the track cannot be decoded.
     fn read_audio(
         &self,
-        _file: &Path,
+        file: &Path,
+        track: usize,
+        from: u64,
+        out: &mut [[f32; 2]],
+    ) -> Result<(), MediaError> {
+        self.open_audio(file, track, from)?.read(out)
+    }
+
+    /// The same samples as a stream.
+    ///
+    /// # Errors
+    /// When the track cannot be decoded.
+    fn open_audio<'a>(
+        &self,
+        _file: &'a Path,
         _track: usize,
         _from: u64,
-        _out: &mut [[f32; 2]],
-    ) -> Result<(), MediaError> {
+    ) -> Result<Box<dyn sound::SoundStream + 'a>, MediaError> {
         Err(MediaError::Engine(
             "this media engine cannot read audio samples".to_owned(),
         ))

@@ -5,6 +5,7 @@
 //! - [`template`]: variables, project ops and batch rows, which all become compositions.
 //! - [`scene`]: the content of one frame, as data.
 //! - [`timeline`]: a composition resolved against its sources, evaluated to scenes.
+//! - [`speech`]: speech regions, chunks, words and transcripts.
 //! - [`plan`]: a timeline cut into segments.
 //! - [`preview`]: a request for single frames, and its result.
 
@@ -14,5 +15,7 @@ pub mod output;
 pub mod plan;
 pub mod preview;
 pub mod scene;
+#[doc(hidden)]
+pub mod speech;
 pub mod template;
 pub mod timeline;

@@ -3,7 +3,7 @@
 
 mod golden;
 mod remote_leader;
-mod workers;
+pub(super) mod workers;
 
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
@@ -24,7 +24,9 @@ use crate::store::source_cache::{Bounds, SourceCache};
 use crate::store::{Marks, ObjectStore};
 use crate::telemetry::metrics;
 use crate::worker::fingerprint::{InstalledLibraries, RenderFacts};
-use crate::worker::host::{Host, HostSettings, Previews, SOURCES_AT_ONCE, SegmentCache};
+use crate::worker::host::{
+    Host, HostSettings, Previews, SOURCES_AT_ONCE, SegmentCache, SpeechEngine,
+};
 use crate::worker::scratch::Scratch;
 use crate::worker::settings::WorkerSettings;
 
@@ -37,6 +39,7 @@ pub(crate) struct Workers {
     settings: WorkerSettings,
     facts: RenderFacts,
     slots: u32,
+    speech: Option<SpeechEngine>,
     libraries: Arc<InstalledLibraries>,
 }
 
@@ -94,6 +97,11 @@ impl Workers {
             "compositor selected"
         );
         facts.warnings.extend(settings.memory_warning());
+        let speech = super::speech::engine(&settings).await;
+        let speech = speech.unwrap_or_else(|warning| {
+            facts.warnings.push(warning);
+            None
+        });
         for warning in &facts.warnings {
             tracing::warn!("{warning}");
         }
@@ -102,6 +110,7 @@ impl Workers {
             program,
             settings: worker,
             slots: settings.slot_count(),
+            speech,
             facts,
         })
     }
@@ -158,7 +167,8 @@ impl Workers {
                 has_overflow_slot: settings.render.overflow_slot,
                 ..actors::Inventory::default()
             },
-        );
+        )
+        .with_speech(self.speech);
         let worker = WorkerCommand {
             program: self.program,
             args: vec!["worker".to_owned()],

@@ -288,6 +288,7 @@ fn task(kind: TaskKind) -> String {
         TaskKind::Prepare => "prepare".to_owned(),
         TaskKind::Audio => "audio".to_owned(),
         TaskKind::Segment(index) => format!("segment-{index:05}"),
+        TaskKind::Transcribe(index) => format!("transcribe-{index:05}"),
         TaskKind::Join => "join".to_owned(),
         TaskKind::Ingest => "ingest".to_owned(),
         TaskKind::Deliver => "deliver".to_owned(),

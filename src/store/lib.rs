@@ -14,6 +14,8 @@ pub mod s3;
 pub mod segment_cache;
 mod sha256;
 pub mod source_cache;
+#[doc(hidden)]
+pub mod speech_cache;
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};

@@ -108,13 +108,22 @@ impl Entry<'_> {
     }
 
     async fn record_use(&self, store: &dyn ObjectStore) -> Result<(), StoreError> {
-        let key = ObjectKey(format!("{}{}", keys::cache_uses(self.job), self.key));
-        // Identical segments of a job share this key.
-        if store.head(&key).await?.is_some() {
-            return Ok(());
-        }
-        store.put(key, bytes::Bytes::new()).await.map(drop)
+        record_use(store, self.job, self.key).await
     }
+}
+
+/// Notes that a purge of `job` is to remove the entry `key`.
+pub(crate) async fn record_use(
+    store: &dyn ObjectStore,
+    job: JobId,
+    key: impl std::fmt::Display,
+) -> Result<(), StoreError> {
+    let key = ObjectKey(format!("{}{key}", keys::cache_uses(job)));
+    // Identical segments of a job share this key.
+    if store.head(&key).await?.is_some() {
+        return Ok(());
+    }
+    store.put(key, bytes::Bytes::new()).await.map(drop)
 }
 
 /// Removes the entries that `job` wrote or used. Safe to repeat.

@@ -53,7 +53,7 @@ pub struct Submission {
 }
 
 /// What a job is for. All kinds are leased, retried and watched by the same machinery; only
-/// renders are shown to clients as jobs.
+/// renders and transcriptions are shown to clients.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum JobKind {
     /// A client's render.
@@ -62,6 +62,8 @@ pub enum JobKind {
     Ingest(AssetId),
     /// Copies a completed render's file to its client's destination. Removed when it has ended.
     Deliver(JobId),
+    /// A client's transcription task. Its request is a composition, and its last prepare makes the artifact.
+    Transcription,
 }
 
 /// A new job with everything that a request can set.

@@ -39,7 +39,7 @@ pub use size_limit::SizeLimit;
 pub use task::{
     Attempt, AttemptOutcome, Failure, PlanFacts, SegmentMark, TaskKind, TaskOutput, TaskRef,
 };
-pub use ulids::{BatchId, DeliveryId, EndpointId, EventId, KeyId, ProjectId};
+pub use ulids::{BatchId, DeliveryId, EndpointId, EventId, KeyId, ProjectId, TaskId};
 pub use webhook::{
     Delivery, DeliveryAttempt, DeliveryLease, DeliveryStatus, Disabled, Endpoint, Event, EventKind,
     Sealed, Secret, Subject, Target,

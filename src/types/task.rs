@@ -24,6 +24,8 @@ pub enum TaskKind {
     Deliver,
     /// Bring a render's remote sources to the node that is to prepare it.
     Fetch,
+    /// Recognise the speech of one chunk that prepare asked for.
+    Transcribe(u32),
 }
 
 impl TaskKind {
@@ -43,6 +45,7 @@ impl TaskKind {
             Self::Join => "join",
             Self::Ingest => "ingest",
             Self::Deliver => "deliver",
+            Self::Transcribe(_) => "transcribe",
         }
     }
 }
@@ -184,6 +187,15 @@ pub enum TaskOutput {
         /// In place of the plan's findings, where making the file found out more.
         findings: Option<ObjectRef>,
     },
+    /// Prepare is to run again once these chunks are transcribed. Since level 11.
+    SpeechNeeded {
+        /// The chunks with their audio.
+        object: ObjectRef,
+        /// How many there are.
+        chunks: u32,
+    },
+    /// The words of a chunk.
+    Transcribed(ObjectRef),
 }
 
 /// What the coordinator uses of a plan.

@@ -70,6 +70,10 @@ ulid_id! {
     /// One batch of renders, `batch_` and a ULID in text.
     BatchId, "batch"
 }
+ulid_id! {
+    /// One transcription task, `task_` and the ULID of its job in text.
+    TaskId, "task"
+}
 
 #[cfg(test)]
 mod tests {

@@ -34,6 +34,10 @@ pub enum EventKind {
     BatchFailed,
     /// A batch was cancelled.
     BatchCancelled,
+    /// A task has its result.
+    TaskCompleted,
+    /// A task failed.
+    TaskFailed,
 }
 
 impl EventKind {
@@ -43,6 +47,9 @@ impl EventKind {
         Self::BatchFailed,
         Self::BatchCancelled,
     ];
+
+    /// The kinds about tasks, which exist from level 11 on.
+    pub const OF_TASKS: [Self; 2] = [Self::TaskCompleted, Self::TaskFailed];
 
     /// The kinds about renders and assets.
     pub const ALL: [Self; 8] = [
@@ -70,6 +77,17 @@ impl EventKind {
             Self::BatchCompleted => "batch.completed",
             Self::BatchFailed => "batch.failed",
             Self::BatchCancelled => "batch.cancelled",
+            Self::TaskCompleted => "task.completed",
+            Self::TaskFailed => "task.failed",
+        }
+    }
+
+    /// The ID by which clients know the job of such an event.
+    pub fn job_id(self, job: JobId) -> String {
+        if Self::OF_TASKS.contains(&self) {
+            super::TaskId(job.0).to_string()
+        } else {
+            job.to_string()
         }
     }
 
@@ -157,7 +175,7 @@ pub struct Endpoint {
 /// What an event is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Subject {
-    /// A render.
+    /// A render or a task.
     Job(JobId),
     /// An upload or import.
     Asset(AssetId),

@@ -36,6 +36,7 @@ pub mod scratch;
 mod segment;
 pub mod settings;
 mod smart_copy;
+mod speech;
 mod stages;
 mod test_clip;
 #[cfg(test)]

@@ -8,6 +8,8 @@ use cluster::model::{Digest, ObjectRef, PlanFacts};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use framelane_model::speech::{Chunk, Speech};
+
 use crate::composition::time::MediaTime;
 use crate::composition::{Composition, SourceKind, Warning};
 use crate::media::Report;
@@ -36,6 +38,8 @@ pub enum Order {
         /// What is to be decoded.
         spans: Spans,
     },
+    /// Only confirm: staging has done the work, by the speech engine.
+    Confirm,
 }
 
 /// [`Order::Ingest`].
@@ -62,6 +66,9 @@ pub struct PrepareOrder {
     pub max_duration: MediaTime,
     /// `limits.render_pixels`.
     pub max_render_pixels: u64,
+    /// Makes the transcript of its captions instead of a plan.
+    #[serde(default)]
+    pub is_transcription: bool,
     /// Where outputs go.
     pub out: PathBuf,
 }
@@ -113,6 +120,9 @@ pub struct FetchedSource {
     /// What stands for it in cache keys, if not the object's digest.
     #[serde(default)]
     pub identity: Option<Digest>,
+    /// What is known of its speech.
+    #[serde(default)]
+    pub speech: Speech,
 }
 
 impl FetchedSource {
@@ -214,6 +224,22 @@ pub enum Made {
     },
     /// The byte ranges that an excerpt lacks.
     Ranges(Vec<Range<u64>>),
+    /// Prepare needs these chunks first.
+    SpeechNeeded {
+        /// Their audio, one after another, as s16le.
+        file: PathBuf,
+        /// Each with the digest of its source's object.
+        chunks: Vec<(Digest, Chunk)>,
+    },
+    /// The result of a transcription task.
+    Transcript {
+        /// Its JSON.
+        file: PathBuf,
+        /// Beyond those that validation gave.
+        warnings: Vec<Warning>,
+    },
+    /// The answer to [`Order::Confirm`].
+    Confirmed,
     /// What an upload or import is.
     Probed {
         /// What was found.

@@ -7,11 +7,11 @@ use std::sync::Arc;
 use cluster::model::{Failure, FrameRange, PlanFacts};
 
 use super::child::Run;
-use super::failure;
 use super::memory::Budget;
 use super::order::{FetchedSource, Made, PrepareOrder};
 use super::smart_copy::{self, Search};
 use super::tools::{Font, Tools, text_warnings};
+use super::{failure, speech};
 use crate::composition::time::MediaTime;
 use crate::composition::{Composition, Limits, SourceKind, TextStyle, Warning};
 use crate::media::{MediaInfo, VideoInfo};
@@ -20,7 +20,8 @@ use crate::plan::{self, Boundaries, CutSettings, Findings, Placeholder, Plan, Pl
 use crate::render::lut;
 use crate::render::occlusion::is_opaque_source;
 use crate::render::text::TextEngine;
-use crate::timeline::{Source, TextBlock, TextMeasure, Timeline, subtitles};
+use crate::timeline::{Source, TextBlock, TextMeasure, Timeline, speech_tracks, subtitles};
+use framelane_model::speech::Speech;
 
 /// A composition whose sources are known.
 pub(super) struct Known {
@@ -31,6 +32,8 @@ pub(super) struct Known {
     pub(super) files: Vec<PathBuf>,
     pub(super) fonts: Vec<FetchedSource>,
     pub(super) text: Arc<TextEngine>,
+    /// That of each of the timeline's sources.
+    pub(super) speech: Vec<Speech>,
     /// Beyond those that validation gave.
     pub(super) warnings: Vec<Warning>,
 }
@@ -45,13 +48,15 @@ impl TextMeasure for Counted<'_> {
     }
 }
 
-/// Probes the sources of a composition and resolves it. `limits`: of its length, and of frames times pixels.
+/// Probes the sources of a composition and resolves it. `limits`: of its length, and of frames times pixels. A preview
+/// detects speech only for cuts.
 pub(super) fn resolve(
     tools: &mut Tools,
     mut composition: Composition,
     sources: Vec<FetchedSource>,
     placeholders: &[Placeholder],
     limits: (MediaTime, u64),
+    (out, is_preview): (&Path, bool),
     run: &Run,
 ) -> Result<Known, Failure> {
     let (fonts, media): (Vec<_>, Vec<_>) = sources
@@ -89,8 +94,10 @@ pub(super) fn resolve(
         render_pixels: limits.1,
         ..Limits::default()
     };
+    let tracks = speech_tracks(&composition, &infos, !is_preview);
+    let speech = speech::detect(tools, tracks, (&infos, &files), &media, out, run)?;
     let (timeline, mut warnings) =
-        Timeline::resolve(composition, infos, &Counted(&text, run), &limits)
+        Timeline::resolve_with_speech(composition, infos, &speech, &Counted(&text, run), &limits)
             .map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))?;
     warnings.extend(text_warnings(&text, &timeline, run)?);
     warnings.extend(timeline.layout_warnings(|element| {
@@ -114,6 +121,7 @@ pub(super) fn resolve(
         media,
         fonts,
         text,
+        speech,
         warnings,
     })
 }
@@ -124,7 +132,24 @@ pub(super) fn prepare(tools: &mut Tools, order: PrepareOrder, run: &Run) -> Resu
         return Ok(());
     }
     let limits = (order.max_duration, order.max_render_pixels);
-    let known = resolve(tools, order.composition, order.sources, &[], limits, run)?;
+    let known = resolve(
+        tools,
+        order.composition,
+        order.sources,
+        &[],
+        limits,
+        (&order.out, false),
+        run,
+    )?;
+    if let Some(made) = speech::instead_of_plan(
+        &*tools.engine()?,
+        &known,
+        order.is_transcription,
+        &order.out,
+        run,
+    )? {
+        return run.made(&made);
+    }
     let Known {
         timeline,
         media,
@@ -172,6 +197,7 @@ pub(super) fn prepare(tools: &mut Tools, order: PrepareOrder, run: &Run) -> Resu
             .values()
             .map(|copied| copied.frames.count())
             .sum(),
+        removed: plan.timeline.removed(),
         warnings,
         frame_digests: Vec::new(),
     };

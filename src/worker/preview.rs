@@ -56,6 +56,7 @@ pub(super) fn preview(
         order.sources,
         &order.placeholders,
         limits,
+        (&order.out, true),
         run,
     )?;
     let rate = timeline.composition.frame_rate;

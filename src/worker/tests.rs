@@ -79,6 +79,7 @@ impl Bench {
             self.sources.push(file.clone());
             sources.push(FetchedSource {
                 identity: None,
+                speech: Default::default(),
                 url: used.url,
                 path: used.path,
                 kind: used.kind,
@@ -87,6 +88,7 @@ impl Bench {
             });
         }
         let order = Order::Prepare(PrepareOrder {
+            is_transcription: false,
             composition: composition.clone(),
             sources,
             cuts: CutSettings {

@@ -92,7 +92,8 @@ impl Tools {
                     ranges.map_err(|error| failure::of_media(&error, None))?,
                 ))
             }
-            Order::Ranges { .. } => Ok(()),
+            Order::Confirm if run.begin(0) => run.made(&order::Made::Confirmed),
+            Order::Ranges { .. } | Order::Confirm => Ok(()),
         }
     }
 
@@ -212,7 +213,18 @@ pub(super) fn text_warnings(
         _ => None,
     });
     let captions = timeline.captions.iter();
-    let captions = captions.map(|caption| (caption.element, &caption.style, "captions_url"));
+    let captions = captions.map(|caption| {
+        (
+            caption.element,
+            &caption.style,
+            match &timeline.composition.elements[caption.element].kind {
+                ElementKind::Text(text) if text.style.transcript_source.is_some() => {
+                    "transcript_source"
+                }
+                _ => "captions_url",
+            },
+        )
+    });
     let mut incomplete = BTreeSet::new();
     let mut seen = BTreeSet::new();
     for (element, style, written) in texts.chain(captions) {

@@ -93,6 +93,8 @@ async fn another_workspaces_ids_are_not_found_on_any_route() {
     let import = made("/v1/imports", import).await;
     let probe = json!({"source_url": "https://example.com/a.mp4"});
     let probe = made("/v1/probe?wait=0", probe).await;
+    let task = json!({"source_url": "https://example.com/a.mp4"});
+    let task = made("/v1/tasks/transcribe", task).await;
     let webhook = json!({"url": "https://example.com/hook"});
     let webhook = made("/v1/webhooks", webhook).await;
     let project = made("/v1/projects", json!({"render_request": composition()})).await;
@@ -105,6 +107,7 @@ async fn another_workspaces_ids_are_not_found_on_any_route() {
         ("/v1/uploads/{id}", &upload),
         ("/v1/imports/{id}", &import),
         ("/v1/probe/{id}", &probe),
+        ("/v1/tasks/{id}", &task),
         ("/v1/webhooks/{id}", &webhook),
         ("/v1/webhooks/deliveries/", &webhook),
         ("/v1/sources/{id}", &upload),
@@ -132,6 +135,7 @@ async fn another_workspaces_ids_are_not_found_on_any_route() {
         "/v1/webhooks",
         "/v1/projects",
         "/v1/batches",
+        "/v1/tasks",
     ] {
         let data = world.ask("GET", list, Some(&ours)).await.json()["data"].clone();
         assert_eq!(data, json!([]), "{list}");

@@ -18,8 +18,9 @@ use cluster::coordinator::ChangeError;
 use cluster::model::{JobId, LogTime, NodeId, RanTime};
 use framelane::composition::{Dialect, Limits};
 use framelane::edge::{
-    Access, ActorBody, Edge, EdgeConfig, EdgeLimits, NodeHealth, NodeSight, ObservedProgress,
-    Observer, Parts, Previewer, Quota, RaftBody, SigningKey, draw_key, publish_changes, router,
+    Access, ActorBody, Edge, EdgeConfig, EdgeLimits, NodeDetails, NodeHealth, NodeSight,
+    ObservedProgress, Observer, Parts, Previewer, Quota, RaftBody, SigningKey, draw_key,
+    publish_changes, router,
 };
 use framelane::store::fetch::Guard;
 use framelane::telemetry::metrics::Exposition;
@@ -453,6 +454,14 @@ impl Observer for Sights {
 
     fn progress_changes(&self) -> broadcast::Receiver<JobId> {
         self.changes.subscribe()
+    }
+
+    fn node_details(&self) -> BoxFuture<'static, BTreeMap<u64, NodeDetails>> {
+        let details = NodeDetails {
+            speech_model: "tiny".to_owned(),
+            ..NodeDetails::default()
+        };
+        Box::pin(async { BTreeMap::from([(NODE.0, details)]) })
     }
 
     fn nodes(&self) -> BTreeMap<NodeId, NodeSight> {

@@ -97,7 +97,11 @@ async fn every_example_previews_without_warnings() -> Result<()> {
     let examples = files(&Path::new(ROOT).join("docs/examples"), "json")?;
     ensure!(examples.len() >= 12, "{examples:?}");
     let frame = turn.bench.file("frame.png");
-    for example in examples {
+    // `speech` tests that one: its captions need a model.
+    for example in examples
+        .into_iter()
+        .filter(|file| !file.ends_with("talking-clip.json"))
+    {
         let done = Command::new(BINARY)
             .args(["preview", "--at", "2", "--server", node.api()?.edge(), "-o"])
             .args([&frame, &example])

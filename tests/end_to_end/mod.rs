@@ -44,6 +44,7 @@ mod scenes;
 mod slow_sources;
 mod smart_copy;
 mod source_kinds;
+mod speech;
 mod stops;
 mod templates;
 mod thumbnails;

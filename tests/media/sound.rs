@@ -30,6 +30,7 @@ pub(super) fn whole(source: usize, length: u64) -> MixClip {
         duck: None,
         crossfade_in: 0,
         crossfade_out: 0,
+        splices: Vec::new(),
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use cluster::command::{Command, Outcome};
 use cluster::model::{AttemptOutcome, Epoch, JobId, RanTime, TaskKind};
-use cluster::state::{Job, TaskPhase};
+use cluster::state::{Job, Task, TaskPhase};
 
 use super::limits;
 use super::rate::Rate;
@@ -61,6 +61,9 @@ pub(crate) struct JobDriver {
     is_proposing: bool,
     without_node_since: Option<Instant>,
     without_fingerprint_since: Option<Instant>,
+    without_speech_since: Option<Instant>,
+    /// The part of the progress that transcription has made.
+    transcribed: f64,
     rate: Rate,
     shown: JobProgress,
 }
@@ -80,6 +83,8 @@ impl JobDriver {
             is_proposing: false,
             without_node_since: None,
             without_fingerprint_since: None,
+            without_speech_since: None,
+            transcribed: 0.0,
             rate: Rate::default(),
             shown,
         }
@@ -121,6 +126,11 @@ impl JobDriver {
         let (any, fits) = (!sight.nodes.ready.is_empty(), fingerprint_lives(job, sight));
         limits::since(&mut self.without_node_since, !any, now);
         limits::since(&mut self.without_fingerprint_since, any && !fits, now);
+        limits::since(
+            &mut self.without_speech_since,
+            !sight.nodes.has_speech && !job.chunks().all(Task::is_done),
+            now,
+        );
         let due = || self.overdue(job, sight, now);
         let spoiled = self.spoiled(job).or_else(|| self.lost_sources(job));
         if let Some(command) = spoiled.or_else(due)
@@ -190,6 +200,12 @@ impl JobDriver {
         let since = self.without_node_since;
         limits::past_deadline(job, sight.ran, &self.timings)
             .or_else(|| limits::without_node(job, since, now, &sight.nodes, &self.timings))
+            .or_else(|| {
+                let message =
+                    "no render node with a speech model is available (see `framelane doctor`)";
+                limits::is_over(self.without_speech_since, now, self.timings.no_node)
+                    .then(|| limits::fail(self.id, "engine_error", message.to_owned()))
+            })
             .or_else(replan)
     }
 
@@ -202,9 +218,10 @@ impl JobDriver {
         self.rate.note(done, now);
         let fps = self.rate.per_second(now);
         let left = total.map(|total| total.saturating_sub(done));
-        let fraction = total
-            .map_or(0.0, |total| share(done, total))
-            .max(self.shown.fraction);
+        self.transcribed = self.transcribed.max(transcribed(job));
+        let rendered = total.map_or(0.0, |total| share(done, total));
+        let fraction =
+            (self.transcribed + (1.0 - self.transcribed) * rendered).max(self.shown.fraction);
         let progress = JobProgress {
             frames_done: done,
             frames_total: total,
@@ -225,6 +242,17 @@ impl JobDriver {
 fn fingerprint_lives(job: &Job, sight: &Sight) -> bool {
     job.fingerprint
         .is_none_or(|wanted| sight.nodes.ready.contains(&wanted))
+}
+
+/// The progress that speech chunks have made: up to a third of a render's.
+fn transcribed(job: &Job) -> f64 {
+    /// The first chunk detects the language, before the number of the others is known.
+    const MIN_CHUNKS: usize = 4;
+    let (done, all) = (
+        job.chunks().filter(|task| task.is_done()).count(),
+        job.chunks().count(),
+    );
+    share(done as u64, all.max(MIN_CHUNKS) as u64) / if job.is_render() { 3.0 } else { 1.0 }
 }
 
 fn frames_done(job: &Job, sight: &Sight) -> u64 {

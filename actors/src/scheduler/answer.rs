@@ -164,21 +164,25 @@ pub(super) fn assignment(state: &State, granted: &Granted) -> Option<Assignment>
     if !is_live || job.status.is_terminal() {
         return None;
     }
-    let plan = job.plan.as_ref().map(|plan| plan.object.clone());
+    let plan = match granted.task.kind {
+        TaskKind::Transcribe(_) => Some(job.tasks.get(&TaskKind::Prepare)?.mark()?.object.clone()),
+        _ => job.plan.as_ref().map(|plan| plan.object.clone()),
+    };
     let (inputs, has_audio) = match granted.task.kind {
         TaskKind::Join => (job.join_inputs()?, job.tasks.contains_key(&TaskKind::Audio)),
+        TaskKind::Prepare => (job.transcribed(), false),
         _ => (Vec::new(), false),
     };
     let ingest = match job.kind {
         JobKind::Ingest(asset) => Some(state.assets.get(&asset)?.as_ref().clone()),
-        JobKind::Render | JobKind::Deliver(_) => None,
+        JobKind::Render | JobKind::Transcription | JobKind::Deliver(_) => None,
     };
     let deliver = match job.kind {
         JobKind::Deliver(render) => {
             let artifact = state.jobs.get(&render)?.artifact.clone()?;
             Some((render, artifact))
         }
-        JobKind::Render | JobKind::Ingest(_) => None,
+        JobKind::Render | JobKind::Transcription | JobKind::Ingest(_) => None,
     };
     // A job is granted once all of them are ready.
     let assets = job

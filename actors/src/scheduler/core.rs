@@ -387,6 +387,7 @@ impl SchedulerCore {
                     held: u32::try_from(facts.held.len()).unwrap_or(u32::MAX),
                     is_draining: facts.is_draining,
                     can_render: facts.can_render(now, &self.timings),
+                    can_transcribe: !self.inventories.of(id).speech_model.is_empty(),
                     first_expiry,
                 };
                 (id, live)

@@ -82,7 +82,7 @@ impl<'a> Loads<'a> {
 
 /// Whether the job is a render that has not begun.
 fn is_new(job: &Job) -> bool {
-    job.is_render() && job.status == JobStatus::Queued
+    !job.is_transfer() && job.status == JobStatus::Queued
 }
 
 /// Whether this task of the job may hold its slot for long. To prepare a render without sources

@@ -55,6 +55,10 @@ impl<'a> Locality<'a> {
         self.backlogged.contains(&(node, job.id))
     }
 
+    pub(super) fn transcribes(&self, node: NodeId) -> bool {
+        !self.inventories.of(node).speech_model.is_empty()
+    }
+
     /// Free slots that could share a job with `node`.
     pub(super) fn pool(&self, node: &FreeSlots) -> u32 {
         self.pools.get(&node.fingerprint).copied().unwrap_or(0)

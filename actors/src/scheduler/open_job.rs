@@ -24,7 +24,7 @@ pub(super) const LONGEST_RUN: usize = 64;
 /// A job's open tasks, and what it got in this round.
 pub(super) struct OpenJob<'a> {
     pub(super) job: &'a Job,
-    /// Prepare, join or sound: one task, one slot.
+    /// Prepare, join, audio or a speech chunk: one task, one slot.
     single: VecDeque<TaskKind>,
     segments: VecDeque<u32>,
     failures: Failures,
@@ -42,7 +42,9 @@ impl<'a> OpenJob<'a> {
             match kind {
                 TaskKind::Segment(index) => segments.push_back(index),
                 // The film can be joined, or its sound must be mixed: never both.
-                TaskKind::Prepare | TaskKind::Join | TaskKind::Audio => single.push_back(kind),
+                TaskKind::Prepare | TaskKind::Join | TaskKind::Audio | TaskKind::Transcribe(_) => {
+                    single.push_back(kind);
+                }
                 TaskKind::Fetch | TaskKind::Ingest | TaskKind::Deliver => {}
             }
         }
@@ -148,12 +150,22 @@ impl<'a> OpenJob<'a> {
         slots: &[FreeSlots],
         locality: &Locality<'_>,
     ) -> Option<usize> {
+        let is_chunk = matches!(kind, TaskKind::Transcribe(_));
+        let fingerprint = fingerprint.filter(|_| !is_chunk);
         // The node that prepares a job decides its fingerprint, and so its fonts. After a failure, any node will do.
         let is_by_fonts =
             kind == TaskKind::Prepare && fingerprint.is_none() && !self.failures.has_any(kind);
         let with_fonts = is_by_fonts
             .then(|| locality.best_for_fonts(self.job, slots))
             .flatten();
+        // A chunk that failed must not wait for a node that cannot transcribe.
+        let able: Option<Vec<_>> = is_chunk.then(|| {
+            slots
+                .iter()
+                .copied()
+                .filter(|node| locality.transcribes(node.node))
+                .collect()
+        });
         slots
             .iter()
             .enumerate()
@@ -163,8 +175,16 @@ impl<'a> OpenJob<'a> {
                     .as_ref()
                     .is_none_or(|best| best.contains(&node.node))
             })
+            .filter(|(_, node)| !is_chunk || locality.transcribes(node.node))
             .filter(|(_, node)| fingerprint.is_none_or(|wanted| wanted == node.fingerprint))
-            .filter(|(_, node)| self.failures.admit(kind, node.node, fingerprint, slots))
+            .filter(|(_, node)| {
+                self.failures.admit(
+                    kind,
+                    node.node,
+                    fingerprint,
+                    able.as_deref().unwrap_or(slots),
+                )
+            })
             .min_by_key(|(_, node)| {
                 (
                     self.failures.count(kind, node.node),

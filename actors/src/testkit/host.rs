@@ -232,6 +232,7 @@ impl TaskHost for FakeHost {
             }),
             TaskKind::Deliver => TaskOutput::Delivered,
             TaskKind::Fetch => TaskOutput::Fetched,
+            TaskKind::Transcribe(_) => TaskOutput::Transcribed(object),
             TaskKind::Join => TaskOutput::Artifact(Artifact {
                 object,
                 filename: "out.mp4".to_owned(),

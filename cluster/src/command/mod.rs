@@ -243,6 +243,8 @@ pub enum Command {
         /// The workspace of the request.
         workspace: String,
     },
+    /// Admits a transcription task, or finds the one its idempotency key already admitted.
+    AdmitTranscription(NewRender),
 }
 
 impl Command {
@@ -267,6 +269,7 @@ impl Command {
                 | Self::PutProject(_)
                 | Self::CreateBatch(_)
                 | Self::AdmitFrom(..)
+                | Self::AdmitTranscription(_)
                 | Self::StopBatch { .. }
                 | Self::PurgeBatch { .. }
                 | Self::Reseal(_)
@@ -319,6 +322,15 @@ impl Command {
             | Self::AdmitFrom(..)
             | Self::StopBatch { .. }
             | Self::PurgeBatch { .. } => Level(10)..=Level::NEWEST,
+            Self::AdmitTranscription(_) => Level(11)..=Level::NEWEST,
+            Self::CreateEndpoint(endpoint)
+                if endpoint
+                    .events
+                    .iter()
+                    .any(|kind| EventKind::OF_TASKS.contains(kind)) =>
+            {
+                Level(11)..=Level::NEWEST
+            }
             Self::CreateEndpoint(endpoint)
                 if endpoint
                     .events

@@ -10,7 +10,7 @@ impl State {
         let Some((job, mut editor)) = self.open_job(job) else {
             return Outcome::Rejected(Rejection::UnknownJob);
         };
-        if job.workspace != workspace || !job.is_render() {
+        if job.workspace != workspace || job.is_transfer() {
             return Outcome::Rejected(Rejection::UnknownJob);
         }
         match job.status {

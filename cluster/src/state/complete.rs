@@ -74,6 +74,16 @@ pub(super) fn accept(
             task.phase = TaskPhase::Done(None);
             job.open_first_task();
         }
+        TaskOutput::SpeechNeeded { object, chunks } => {
+            task.phase = TaskPhase::Done(Some(mark(object, false)));
+            job.add_chunks(chunks);
+            editor.touch(job);
+        }
+        TaskOutput::Transcribed(object) => {
+            task.phase = TaskPhase::Done(Some(mark(object, false)));
+            job.resume_prepare();
+            editor.touch(job);
+        }
         // A transfer job's report ends its job and never comes here.
         TaskOutput::Ingested(_) | TaskOutput::Delivered => {}
     }

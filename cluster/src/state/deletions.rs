@@ -53,7 +53,7 @@ impl State {
 
     pub(super) fn purge_render(&mut self, id: JobId, workspace: String) -> Outcome {
         let job = self.jobs.get(&id);
-        let Some(job) = job.filter(|job| job.is_render() && job.workspace == workspace) else {
+        let Some(job) = job.filter(|job| !job.is_transfer() && job.workspace == workspace) else {
             return Outcome::Rejected(Rejection::UnknownJob);
         };
         if !job.status.is_terminal() {

@@ -112,7 +112,11 @@ pub(super) fn count_loss(
 /// Whether a task of this kind makes a render from what is here already.
 fn is_rendering(kind: TaskKind) -> bool {
     match kind {
-        TaskKind::Prepare | TaskKind::Segment(_) | TaskKind::Audio | TaskKind::Join => true,
+        TaskKind::Prepare
+        | TaskKind::Segment(_)
+        | TaskKind::Audio
+        | TaskKind::Join
+        | TaskKind::Transcribe(_) => true,
         TaskKind::Fetch | TaskKind::Ingest | TaskKind::Deliver => false,
     }
 }
@@ -124,6 +128,7 @@ pub(super) fn work_of(kind: TaskKind) -> String {
         TaskKind::Prepare => "preparing the render".to_owned(),
         TaskKind::Audio => "mixing the sound".to_owned(),
         TaskKind::Segment(segment) => format!("rendering segment {segment}"),
+        TaskKind::Transcribe(chunk) => format!("transcribing chunk {chunk}"),
         TaskKind::Join => "joining the segments".to_owned(),
         TaskKind::Ingest => "taking in the file".to_owned(),
         TaskKind::Deliver => "copying the file to its destination".to_owned(),

@@ -100,7 +100,7 @@ fn check(
     // that takes the place of one which some node could not read.
     let is_bound = match kind {
         TaskKind::Prepare | TaskKind::Audio | TaskKind::Segment(_) | TaskKind::Join => true,
-        TaskKind::Fetch | TaskKind::Ingest | TaskKind::Deliver => false,
+        TaskKind::Fetch | TaskKind::Ingest | TaskKind::Deliver | TaskKind::Transcribe(_) => false,
     };
     let is_other = job.fingerprint.is_some_and(|own| own != grant.fingerprint);
     if node.fingerprint != grant.fingerprint || (is_bound && is_other) {

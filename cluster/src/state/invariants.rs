@@ -257,14 +257,29 @@ fn check_shape(job: &Job) -> Result<(), Violation> {
     let Some(plan) = &job.plan else {
         let has_fetch = job.tasks.contains_key(&TaskKind::Fetch);
         let want: &[TaskKind] = match job.kind {
-            JobKind::Render if has_fetch => &[TaskKind::Prepare, TaskKind::Fetch],
-            JobKind::Render => &[TaskKind::Prepare],
+            JobKind::Render | JobKind::Transcription if has_fetch => {
+                &[TaskKind::Prepare, TaskKind::Fetch]
+            }
+            JobKind::Render | JobKind::Transcription => &[TaskKind::Prepare],
             JobKind::Ingest(_) => &[TaskKind::Ingest],
             JobKind::Deliver(_) => &[TaskKind::Deliver],
         };
+        let chunks = (0..).map(TaskKind::Transcribe).take(job.chunks().count());
         require(
-            job.tasks.keys().eq(want),
-            "a job without a plan has only its first tasks",
+            job.tasks
+                .keys()
+                .copied()
+                .eq(want.iter().copied().chain(chunks)),
+            "a job without a plan has only its first tasks, and chunks",
+            id,
+        )?;
+        let is_waiting = job
+            .tasks
+            .get(&TaskKind::Prepare)
+            .is_some_and(|prepare| prepare.is_done());
+        require(
+            is_waiting != job.chunks().all(Task::is_done),
+            "prepare waits exactly while chunks are open",
             id,
         )?;
         let is_fetching = job
@@ -341,10 +356,13 @@ fn check_task(job: &Job, kind: TaskKind, task: &Task) -> Result<(), Violation> {
         "only an open task has attempts",
         id,
     )?;
-    let keeps_file = matches!(kind, TaskKind::Segment(_) | TaskKind::Audio);
+    let keeps_file = matches!(
+        kind,
+        TaskKind::Segment(_) | TaskKind::Audio | TaskKind::Transcribe(_)
+    ) || kind == TaskKind::Prepare && job.plan.is_none();
     require(
         !task.is_done() || task.mark().is_some() == keeps_file,
-        "exactly done segments and sound keep a file",
+        "exactly done segments, audio, chunks and a waiting prepare keep a file",
         id,
     )?;
     require(

@@ -170,7 +170,12 @@ impl Job {
             .map(|(attempt, _)| attempt)
     }
 
-    /// Whether it is a client's render; other jobs are the server's own transfer jobs.
+    /// Whether it is one of the server's own transfer jobs, and not a client's render or task.
+    pub fn is_transfer(&self) -> bool {
+        matches!(self.kind, JobKind::Ingest(_) | JobKind::Deliver(_))
+    }
+
+    /// Whether it is a client's render.
     pub fn is_render(&self) -> bool {
         self.kind == JobKind::Render
     }

@@ -15,6 +15,7 @@
 //! | 8 | renders are purged and assets deleted; a job is bound to the fingerprint of the node whose plan is accepted |
 //! | 9 | keys create keys that share their rate limit; workspace secrets are rotated; a purge reduces the stored request to its outline |
 //! | 10 | projects and batches |
+//! | 11 | prepare waits for transcribed chunks; transcription tasks |
 
 use super::State;
 use crate::command::{Outcome, Rejection};

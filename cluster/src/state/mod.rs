@@ -31,6 +31,7 @@ mod report;
 mod retention;
 mod round;
 mod side_effects;
+mod speech;
 mod stored_bytes;
 mod submit;
 mod tally;
@@ -70,7 +71,8 @@ use side_effects::SideEffect;
 use crate::command::{Command, Outcome, Rejection, Stamped};
 use crate::model::{
     Admission, ApiKey, Asset, AssetId, Boot, Day, DayUsage, Delivery, DeliveryId, Digest, Endpoint,
-    EndpointId, Epoch, JobId, KeyId, Level, LogIndex, LogTime, NodeId, NodeInfo, RanTime, Secret,
+    EndpointId, Epoch, JobId, JobKind, KeyId, Level, LogIndex, LogTime, NodeId, NodeInfo, RanTime,
+    Secret,
 };
 
 /// Applied state. Fields are readable so that the scheduler's pure core and the edge can
@@ -130,6 +132,9 @@ pub struct State {
     /// Projects and batches. Snapshots append it from level 10 on.
     #[serde(skip)]
     pub library: Library,
+    /// Completed tasks by workspace and day. Snapshots append it from level 11 on.
+    #[serde(skip)]
+    pub(crate) task_counts: OrdMap<(String, Day), u64>,
     /// Recent events, for observers.
     #[serde(skip)]
     pub(crate) journal: Journal,
@@ -194,6 +199,11 @@ impl State {
                 jobs_before,
             } => self.sweep(idempotency_before, jobs_before),
             Command::Admit(admission) => self.submit(admission, false),
+            Command::AdmitTranscription(new) => self.submit_as(
+                JobKind::Transcription,
+                new.admission,
+                new.has_remote_sources,
+            ),
             Command::CreateAsset(new) => self.create_asset(new),
             Command::AssetArrived { asset, arrival } => self.asset_arrived(asset, arrival),
             Command::AbandonAsset { asset, workspace } => self.abandon_asset(asset, &workspace),

@@ -113,6 +113,7 @@ impl State {
                     | TaskKind::Audio
                     | TaskKind::Join
                     | TaskKind::Ingest
+                    | TaskKind::Transcribe(_)
                     | TaskKind::Deliver => true,
                 };
             for attempt in former {

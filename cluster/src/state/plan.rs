@@ -79,6 +79,8 @@ pub(super) fn withdraw(job: &mut Job, level: Level) {
 
 /// Sets up the tasks of a whole plan; the prepare task itself is the caller's.
 pub(super) fn adopt(job: &mut Job, object: ObjectRef, facts: PlanFacts, prepared_by: NodeId) {
+    // The plan has their words.
+    job.tasks = job.tasks.split(&TaskKind::Transcribe(0)).0;
     job.generation = Generation(job.generation.0 + 1);
     job.tally = Tally::default();
     job.frames = Some(facts.frames);

@@ -45,9 +45,9 @@ impl Place {
         let key = (job.priority.saturating_neg(), job.id);
         match job.status {
             JobStatus::Completed | JobStatus::Failed | JobStatus::Cancelled => Self::Nowhere,
-            JobStatus::Processing if job.is_render() => Self::Begun,
+            JobStatus::Processing if !job.is_transfer() => Self::Begun,
             JobStatus::Processing => Self::Transferring,
-            JobStatus::Queued if !job.is_render() => Self::ToTransfer(job.workspace.clone(), key),
+            JobStatus::Queued if job.is_transfer() => Self::ToTransfer(job.workspace.clone(), key),
             JobStatus::Queued if job.waits_on.is_empty() => {
                 if job.tasks.contains_key(&TaskKind::Fetch) {
                     Self::ToFetch(job.workspace.clone(), key)

@@ -35,6 +35,9 @@ impl State {
                 }
                 continue;
             }
+            if matches!(kind, TaskKind::Prepare | TaskKind::Transcribe(_)) {
+                continue;
+            }
             // Only what leaves a file can have lost it; an open task is being done again.
             let Some(task) = task_mut(&mut job.tasks, kind).filter(|task| task.mark().is_some())
             else {
@@ -76,6 +79,7 @@ impl State {
 /// takes back what was charged to the prepare; whether it has done so too often.
 fn fetch_again(job: &mut Job, editor: &JobEditor<'_>) -> bool {
     let is_lost = job.plan.is_none()
+        && job.chunks().all(super::Task::is_done)
         && job
             .tasks
             .get(&TaskKind::Fetch)

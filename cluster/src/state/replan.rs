@@ -36,7 +36,11 @@ impl State {
         let kinds: Vec<TaskKind> = job.tasks.keys().copied().collect();
         for kind in kinds {
             let phase = match kind {
-                TaskKind::Fetch | TaskKind::Prepare | TaskKind::Ingest | TaskKind::Deliver => {
+                TaskKind::Fetch
+                | TaskKind::Prepare
+                | TaskKind::Ingest
+                | TaskKind::Deliver
+                | TaskKind::Transcribe(_) => {
                     continue;
                 }
                 TaskKind::Audio | TaskKind::Segment(_) => TaskPhase::Open,

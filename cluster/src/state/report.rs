@@ -3,7 +3,7 @@
 use super::journal::start_of;
 use super::{AttemptEnd, Job, State, TaskPhase};
 use crate::command::{Rejection, Report};
-use crate::model::{AttemptOutcome, Failure, Level, RanTime, TaskKind, TaskOutput};
+use crate::model::{AttemptOutcome, Failure, JobKind, Level, RanTime, TaskKind, TaskOutput};
 
 impl State {
     /// `retry_at`: after a failure, the task is not granted again before this.
@@ -18,7 +18,7 @@ impl State {
         admit(job, &report)?;
         let kind = report.task.kind;
         let fits = match &report.result {
-            Ok(output) => is_fitting(output, kind, editor.level),
+            Ok(output) => is_fitting(output, job.kind, kind, editor.level),
             Err(_) => true,
         };
         if !fits && editor.level == Level(0) {
@@ -39,7 +39,7 @@ impl State {
             };
             editor.log_attempt(report.task, attempt, end);
         }
-        if fits && !job.is_render() && report.result.is_ok() {
+        if fits && job.is_transfer() && report.result.is_ok() {
             return self.finish_transfer(report);
         }
         let result = if fits {
@@ -69,8 +69,14 @@ impl State {
 }
 
 /// Whether an output is one that a task of this kind makes.
-fn is_fitting(output: &TaskOutput, kind: TaskKind, level: Level) -> bool {
+fn is_fitting(output: &TaskOutput, job: JobKind, kind: TaskKind, level: Level) -> bool {
     match (output, kind) {
+        (TaskOutput::SpeechNeeded { chunks, .. }, TaskKind::Prepare) => {
+            level > Level(10) && (1..=super::speech::MAX_CHUNKS).contains(chunks)
+        }
+        (output, TaskKind::Prepare) if job == JobKind::Transcription => {
+            matches!(output, TaskOutput::Published { .. })
+        }
         (TaskOutput::Plan { facts, .. }, TaskKind::Prepare) => super::plan::is_whole(facts, level),
         (TaskOutput::Planned { facts, .. }, TaskKind::Prepare) => {
             level > Level(0) && super::plan::is_whole(facts, level)
@@ -81,6 +87,7 @@ fn is_fitting(output: &TaskOutput, kind: TaskKind, level: Level) -> bool {
         | (TaskOutput::Artifact(_), TaskKind::Join)
         | (TaskOutput::Ingested(_), TaskKind::Ingest)
         | (TaskOutput::Delivered, TaskKind::Deliver)
+        | (TaskOutput::Transcribed(_), TaskKind::Transcribe(_))
         | (TaskOutput::Fetched, TaskKind::Fetch) => true,
         _ => false,
     }
@@ -123,7 +130,7 @@ fn admit(job: &Job, report: &Report) -> Result<(), Rejection> {
 fn is_repeated(job: &Job, report: &Report) -> bool {
     if let Ok(TaskOutput::Artifact(artifact) | TaskOutput::Published { artifact, .. }) =
         &report.result
-        && report.task.kind == TaskKind::Join
+        && (report.task.kind == TaskKind::Join || job.kind == JobKind::Transcription)
         && job.artifact.as_ref() == Some(artifact)
     {
         return true;
@@ -138,9 +145,16 @@ fn is_repeated(job: &Job, report: &Report) -> bool {
                 && task.ended_as(report.epoch, &AttemptOutcome::Done)
                 && job.plan.as_ref().is_some_and(|plan| plan.object == *object)
         }
-        Ok(TaskOutput::Segment { object, .. } | TaskOutput::Audio { object, .. }) => task
+        Ok(
+            TaskOutput::Segment { object, .. }
+            | TaskOutput::Audio { object, .. }
+            | TaskOutput::Transcribed(object),
+        ) => task
             .mark()
             .is_some_and(|mark| mark.epoch == report.epoch && mark.object == *object),
+        Ok(TaskOutput::SpeechNeeded { .. }) => {
+            job.chunks().next().is_some() && task.ended_as(report.epoch, &AttemptOutcome::Done)
+        }
         Ok(TaskOutput::Fetched) => {
             task.is_done() && task.ended_as(report.epoch, &AttemptOutcome::Done)
         }

@@ -42,7 +42,7 @@ impl State {
         let Some((job, _)) = self.open_job(id) else {
             return;
         };
-        if job.kind != JobKind::Render {
+        if job.is_transfer() {
             if status.is_terminal() {
                 self.settle_transfer(id);
             }
@@ -54,6 +54,9 @@ impl State {
         } else {
             job.webhook_url.clone()
         };
+        if job.kind == JobKind::Transcription {
+            return self.task_reached(&workspace, (id, status, sequence), own_url);
+        }
         let is_completed = status == JobStatus::Completed;
         let wants_delivery = is_completed && job.destination.is_some();
         let kind = EventKind::of_status(status);

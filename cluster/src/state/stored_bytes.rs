@@ -36,7 +36,7 @@ impl State {
     /// renders under way have made so far, and the bodies of their events.
     pub fn held_by_workspace(&self, artifacts_before: LogTime) -> BTreeMap<&str, u64> {
         let mut held = self.stored_by_workspace(artifacts_before);
-        for job in self.jobs.values().filter(|job| job.is_render()) {
+        for job in self.jobs.values().filter(|job| !job.is_transfer()) {
             let sum = held.entry(&job.workspace).or_default();
             *sum = sum.saturating_add(job.request.size);
         }

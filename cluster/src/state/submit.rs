@@ -16,6 +16,15 @@ pub const IDEMPOTENCY_WINDOW_MILLIS: u64 = 24 * 60 * 60 * 1000;
 
 impl State {
     pub(super) fn submit(&mut self, admission: Admission, has_remote_sources: bool) -> Outcome {
+        self.submit_as(JobKind::Render, admission, has_remote_sources)
+    }
+
+    pub(super) fn submit_as(
+        &mut self,
+        kind: JobKind,
+        admission: Admission,
+        has_remote_sources: bool,
+    ) -> Outcome {
         let Admission {
             submission,
             assets,
@@ -69,13 +78,7 @@ impl State {
             waits_on,
             webhook_url,
             destination: has_destination.then_some(DestinationStatus::Pending),
-            ..Job::new(
-                id,
-                JobKind::Render,
-                submission.workspace,
-                submission.request,
-                tasks,
-            )
+            ..Job::new(id, kind, submission.workspace, submission.request, tasks)
         };
         if job.waits_on.is_empty() {
             job.open_first_task();

@@ -69,6 +69,10 @@ impl State {
         for day in days {
             self.usage.remove(&day);
         }
+        let counts = std::mem::take(&mut self.task_counts).into_iter();
+        self.task_counts = counts
+            .filter(|((_, day), _)| *day >= trim.usage_before)
+            .collect();
         Outcome::Accepted
     }
 

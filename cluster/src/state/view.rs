@@ -13,6 +13,7 @@ impl Job {
             | TaskKind::Audio
             | TaskKind::Join
             | TaskKind::Ingest
+            | TaskKind::Transcribe(_)
             | TaskKind::Deliver => None,
         })
     }

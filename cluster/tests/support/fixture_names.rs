@@ -48,6 +48,7 @@ pub(crate) fn name(command: &Command) -> &'static str {
         Command::DeleteProject { .. } => "delete_project",
         Command::CreateBatch(_) => "create_batch",
         Command::AdmitFrom(..) => "admit_from",
+        Command::AdmitTranscription(_) => "admit_transcription",
         Command::StopBatch { .. } => "stop_batch",
         Command::PurgeBatch { .. } => "purge_batch",
     }

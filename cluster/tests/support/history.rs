@@ -228,7 +228,12 @@ impl Step {
         if level == Level(0) {
             return Command::Admit(admission);
         }
-        Command::AdmitRender(NewRender {
+        let admit = if level > Level(10) && job.0 == 3 {
+            Command::AdmitTranscription
+        } else {
+            Command::AdmitRender
+        };
+        admit(NewRender {
             admission,
             has_remote_sources: self.pick[2].is_multiple_of(2),
         })
@@ -460,8 +465,32 @@ impl Step {
     fn output(&self, level: Level, task: TaskRef) -> TaskOutput {
         let object = object(self.pick[3], 7);
         let from_cache = self.pick[3].is_multiple_of(5);
+        let artifact = Artifact {
+            object: object.clone(),
+            filename: "out.mp4".to_owned(),
+            content_type: "video/mp4".to_owned(),
+            width: 640,
+            height: 360,
+            frames: 10,
+            rate: FrameRate::new(25, 1).expect("25 is a rate"),
+            thumbnail: None,
+            join_millis: 5,
+        };
         match task.kind {
             _ if self.spoil == 0 => TaskOutput::Audio { object, from_cache },
+            TaskKind::Prepare if level > Level(10) && self.pick[1] % 4 == 1 => {
+                TaskOutput::SpeechNeeded {
+                    object,
+                    chunks: u32::from(self.pick[2] % 3),
+                }
+            }
+            TaskKind::Prepare if level > Level(10) && task.job.0 == 3 && self.pick[1] % 4 > 1 => {
+                TaskOutput::Published {
+                    artifact,
+                    findings: Some(object),
+                }
+            }
+            TaskKind::Transcribe(_) => TaskOutput::Transcribed(object),
             TaskKind::Prepare => {
                 // A job that is prepared anew has the same frames.
                 let segments = if task.job.0.is_multiple_of(2) { 1 } else { 3 };
@@ -485,17 +514,7 @@ impl Step {
             }
             TaskKind::Segment(_) => TaskOutput::Segment { object, from_cache },
             TaskKind::Audio => TaskOutput::Audio { object, from_cache },
-            TaskKind::Join => TaskOutput::Artifact(Artifact {
-                object,
-                filename: "out.mp4".to_owned(),
-                content_type: "video/mp4".to_owned(),
-                width: 640,
-                height: 360,
-                frames: 10,
-                rate: FrameRate::new(25, 1).expect("25 is a rate"),
-                thumbnail: None,
-                join_millis: 5,
-            }),
+            TaskKind::Join => TaskOutput::Artifact(artifact),
             TaskKind::Ingest => TaskOutput::Ingested(Ingested {
                 object,
                 content_type: "video/mp4".to_owned(),

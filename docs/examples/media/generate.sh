@@ -29,6 +29,9 @@ say answer-1.mp3 'Canberra.'
 say question-2.mp3 'Which planet in our solar system has the shortest day? <break time="1500ms"/>'
 say answer-2.mp3 'Jupiter.'
 
+ffmpeg -i clip.mp4 -i ../../../tests/media/speech.opus -map 0:v -map 1:a -t 10.5 -r 25 \
+    -vf 'setpts=2*PTS,crop=404:720:250:0,scale=360:640,setsar=1' -crf 30 -preset slow -colorspace bt709 -b:a 48k talk.mp4
+
 # A 9-point teal and orange LUT with an S-curve.
 awk 'function curve(v) { v = v < 0 ? 0 : v > 1 ? 1 : v; return 0.6 * v + 0.4 * v * v * (3 - 2 * v) }
 BEGIN {

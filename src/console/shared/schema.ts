@@ -63,6 +63,7 @@ export type CompositionSummary = {
   output_format: string;
   width: number;
 };
+export type Cuts = { path: string; removed: RemovedRange[] };
 export type DryRun = { expanded?: { [key: string]: unknown } | null; valid: boolean; violations: Violation[] };
 export type EditDiff = { added_ids: string[]; removed_ids: string[]; transitions_changed: boolean };
 export type EditResult = {
@@ -135,6 +136,7 @@ export type Node = {
   render_fingerprints: string[];
   roles: string[];
   slots: Slots;
+  speech_model?: string | null;
   state: string;
   version: string;
   warnings: string[];
@@ -208,11 +210,13 @@ export type Raft = {
   voters: RaftMember[];
 };
 export type RaftMember = { address: string; id: number; lag?: number | null; reachable: boolean };
+export type RemovedRange = { end: number; start: number };
 export type Render = {
   batch?: BatchRef | null;
   completed_at?: string | null;
   composition?: CompositionSummary | null;
   created_at: string;
+  cuts?: Cuts[];
   error?: RenderError | null;
   eta_seconds?: number | null;
   finished_at?: string | null;
@@ -271,6 +275,7 @@ export type Task = {
 };
 export type ThroughputMinute = { completed: number; failed: number; frames: number; start: string };
 export type Timing = {
+  frames_copied?: number;
   join_ms?: number | null;
   queued_ms?: number | null;
   render_ms?: number | null;

@@ -52,7 +52,7 @@ pub(crate) struct UsageBody {
     period_end: String,
     /// Same as `renders`.
     renders_count: u64,
-    /// Always 0: this server has no `/v1/tasks`.
+    /// Completed transcription tasks.
     task_count: u64,
     /// Same as `bytes_out`; downloads are not metered.
     egress_bytes: u64,
@@ -122,7 +122,7 @@ pub(crate) async fn usage(
         period_start: rfc3339(start),
         period_end: rfc3339(end),
         renders_count: used.renders,
-        task_count: 0,
+        task_count: edge.state().tasks_since(&workspace, first),
         egress_bytes: used.output_bytes,
         render_minutes_limit: edge.config().quota.minutes_of(&workspace),
         workspace,

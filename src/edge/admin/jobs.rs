@@ -230,7 +230,7 @@ pub(crate) async fn cancel_job(
     params.only(&[])?;
     let job = found(&edge, id)?;
     let cancelled = match job.kind {
-        JobKind::Render => {
+        JobKind::Render | JobKind::Transcription => {
             end(&edge, job.workspace.clone(), id).await?;
             edge.caught_up(id, |job| job.status.is_terminal()).await?
         }
@@ -399,6 +399,7 @@ fn summarise(edge: &Edge, state: &cluster::State, job: &Arc<Job>) -> JobBody {
     JobBody {
         kind: match job.kind {
             JobKind::Render => "render",
+            JobKind::Transcription => "transcription",
             JobKind::Ingest(_) => "ingest",
             JobKind::Deliver(_) => "delivery",
         },

@@ -32,6 +32,8 @@ pub(crate) struct NodeBody {
     name: Option<String>,
     /// Compositing backend, `cpu` or `gpu`; null like `name`.
     backend: Option<String>,
+    /// Name of its speech model; null if it cannot transcribe.
+    speech_model: Option<String>,
     /// Font families that another live node has and this one lacks.
     missing_fonts: Vec<String>,
     /// Problems found at startup, such as an unusable GPU.
@@ -228,6 +230,9 @@ fn describe(node: &NodeInfo, sight: Option<NodeSight>, details: Option<&NodeDeta
         id: node.id.0,
         name: details.map(|node| node.name.clone()),
         backend: details.map(|node| node.backend.clone()),
+        speech_model: details
+            .map(|node| node.speech_model.clone())
+            .filter(|name| !name.is_empty()),
         missing_fonts: details.map_or_else(Vec::new, |node| node.missing_fonts.clone()),
         warnings: details.map_or_else(Vec::new, |node| node.warnings.clone()),
         roles: roles

@@ -45,6 +45,10 @@ pub(crate) struct ImportRequest {}
 #[derive(Debug, Deserialize, ToSchema)]
 pub(crate) struct ProbeRequest {}
 
+/// Stands for the schema of a transcription's request.
+#[derive(Debug, Deserialize, ToSchema)]
+pub(crate) struct TranscriptionRequest {}
+
 /// Stands for the schema of a webhook's request.
 #[derive(Debug, Deserialize, ToSchema)]
 #[schema(as = WebhookRequest)]
@@ -79,6 +83,7 @@ impl Document {
         });
         document["tags"] = json!([
             {"name": "renders", "description": "Submit compositions and follow their renders"},
+            {"name": "tasks", "description": "Transcribe speech"},
             {"name": "projects", "description": "Stored, versioned compositions and templates"},
             {"name": "batches", "description": "One render for each row of a table"},
             {"name": "media", "description": "Upload, import and probe media files"},

@@ -32,6 +32,11 @@ pub(super) fn add(document: &mut Value) {
         ("batch.cancelled", "A batch was cancelled."),
     ];
     add_events(document, "BatchWebhookEvent", &reference("Batch"), &batches);
+    let tasks = [
+        ("task.completed", "A task completed."),
+        ("task.failed", "A task failed."),
+    ];
+    add_events(document, "TaskWebhookEvent", &reference("Render"), &tasks);
     let endpoint = json!({
         "type": "object",
         "required": ["id", "object"],

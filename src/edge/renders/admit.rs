@@ -37,6 +37,7 @@ pub(crate) struct Checked {
     bytes: Bytes,
     /// What answers show of it.
     accepted: AcceptedRequest,
+    is_transcription: bool,
 }
 
 impl Edge {
@@ -64,6 +65,17 @@ impl Edge {
         values: &[&Values],
         base: String,
     ) -> Result<Checked, ApiError> {
+        self.check_job(workspace, template, values, (base, false))
+    }
+
+    /// The same for a render or a transcription task.
+    pub(crate) fn check_job(
+        &self,
+        workspace: &str,
+        template: &Template,
+        values: &[&Values],
+        (base, is_transcription): (String, bool),
+    ) -> Result<Checked, ApiError> {
         let expanded = self
             .expand(template, values, Missing::Reject)
             .map_err(ApiError::validation)?;
@@ -77,10 +89,12 @@ impl Edge {
                 .map_err(|error| ApiError::unexpected("parse a canonicalised request", error))?,
             warnings,
             public_url: base,
+            is_transcription,
             destination_prefix: prefix.map_err(|violation| invalid(vec![violation]))?,
         };
         Ok(Checked {
             composition,
+            is_transcription,
             bytes: request.to_bytes(),
             accepted: AcceptedRequest::of(request).ok_or_else(ApiError::internal)?,
         })
@@ -121,7 +135,9 @@ pub(crate) async fn admit(
         composition,
         bytes,
         accepted,
+        is_transcription,
     } = request;
+    edge.require_speech(&composition).await?;
     let id = edge.fresh_job_id();
     let wanted = ComingRender {
         job: id,
@@ -151,6 +167,7 @@ pub(crate) async fn admit(
     };
     let command = match origin {
         Some(origin) => Command::AdmitFrom(render, origin),
+        None if is_transcription => Command::AdmitTranscription(render),
         None if render.has_remote_sources && edge.state().level >= Level(1) => {
             Command::AdmitRender(render)
         }

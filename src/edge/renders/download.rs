@@ -5,6 +5,7 @@ use axum::extract::State;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use cluster::model::JobStatus;
+use cluster::state::Job;
 
 use crate::body::DownloadBody;
 use crate::context::Edge;
@@ -44,10 +45,18 @@ pub(crate) async fn download(
     params: Params,
 ) -> Result<Response, ApiError> {
     let params = params.only(&["redirect"])?;
+    download_job(&edge, &*edge.job(&workspace, id)?, &params).await
+}
+
+/// The same for a render or a task.
+pub(crate) async fn download_job(
+    edge: &Edge,
+    job: &Job,
+    params: &Params,
+) -> Result<Response, ApiError> {
     let redirects = params
         .choice("redirect", &[("true", true), ("false", false)])?
         .unwrap_or(true);
-    let job = edge.job(&workspace, id)?;
     let Some(artifact) = job
         .artifact
         .as_ref()
@@ -59,14 +68,12 @@ pub(crate) async fn download(
             format!("Cannot download the output: the render is {status}, not completed."),
         ));
     };
-    let is_kept = edge.keeps_files_of(&job);
+    let is_kept = edge.keeps_files_of(job);
     if !is_kept || edge.parts.store.head(&artifact.object.key).await?.is_none() {
         return Err(expired());
     }
-    let details = edge.details(&job).await.whole()?;
-    let link = edge
-        .link(&job, artifact, FilePart::Output, &details)
-        .await?;
+    let details = edge.details(job).await.whole()?;
+    let link = edge.link(job, artifact, FilePart::Output, &details).await?;
     let no_store = (
         header::CACHE_CONTROL,
         HeaderValue::from_static("private, no-store"),

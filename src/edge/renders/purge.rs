@@ -4,6 +4,7 @@ use axum::Json;
 use axum::extract::State;
 use cluster::command::{Command, Outcome, Rejection};
 use cluster::model::{JobId, Level};
+use cluster::state::Job;
 
 use crate::body::RenderBody;
 use crate::context::Edge;
@@ -15,7 +16,7 @@ use crate::store::{self, ObjectStore, StoreError, keys};
 
 /// Purge a finished render.
 ///
-/// Deletes its composition, output, thumbnail, working files and downloads, and the cached segments that it wrote or used.
+/// Deletes its composition, output, thumbnail, working files and downloads, and the cached segments and speech that it wrote or used.
 /// The render record remains. Idempotent.
 #[utoipa::path(
     post,
@@ -38,7 +39,12 @@ pub(crate) async fn purge(
     params: Params,
 ) -> Result<Json<RenderBody>, ApiError> {
     params.only(&[])?;
-    let status = edge.job(&workspace, id)?.status.name();
+    purge_job(&edge, &*edge.job(&workspace, id)?).await
+}
+
+/// The same for a render or a task.
+pub(crate) async fn purge_job(edge: &Edge, job: &Job) -> Result<Json<RenderBody>, ApiError> {
+    let (id, workspace, status) = (job.id, &job.workspace, job.status.name());
     let command = Command::PurgeRender {
         job: id,
         workspace: workspace.clone(),
@@ -66,20 +72,15 @@ pub(crate) async fn purge(
         }
     }
     // If this fails or is interrupted, the leader completes the queued deletion.
-    match purge_render(
-        edge.parts.store.as_ref(),
-        edge.state().level,
-        &workspace,
-        id,
-    )
-    .await
-    {
+    match purge_render(edge.parts.store.as_ref(), edge.state().level, workspace, id).await {
         // The files are gone, and the outline is stored once there is space.
         Ok(()) | Err(StoreError::Full) => {}
         Err(error) => return Err(error.into()),
     }
     edge.once(|state| state.is_purged(id).then_some(())).await?;
-    Ok(Json(edge.describe(&edge.job(&workspace, id)?).await?))
+    Ok(Json(
+        edge.describe(&edge.caught_up(id, |_| true).await?).await?,
+    ))
 }
 
 /// Deletes a render's files, and replaces its request with an outline if every server at `level` can read one. Safe to

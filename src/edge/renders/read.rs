@@ -46,14 +46,25 @@ pub(crate) async fn read(
     RenderId(id): RenderId,
     params: Params,
 ) -> Result<Json<RenderBody>, ApiError> {
-    let params = params.only(&["wait"])?;
-    let wait = params.integer("wait", 0..=MAX_WAIT)?.unwrap_or(0);
-    let mut job = edge.job(&client.workspace, id)?;
+    read_job(&edge, &client, edge.job(&client.workspace, id)?, params).await
+}
+
+/// The same for a render or a task.
+pub(crate) async fn read_job(
+    edge: &Edge,
+    client: &Client,
+    mut job: Arc<Job>,
+    params: Params,
+) -> Result<Json<RenderBody>, ApiError> {
+    let wait = params
+        .only(&["wait"])?
+        .integer("wait", 0..=MAX_WAIT)?
+        .unwrap_or(0);
     if wait > 0
         && !job.status.is_terminal()
         && let Some(_place) = edge.places.waits.take(&client.workspace)
     {
-        job = ended(&edge, &client, id, Duration::from_secs(wait)).await?;
+        job = ended(edge, client, job.id, Duration::from_secs(wait)).await?;
     }
     Ok(Json(edge.describe_whole(&job).await?))
 }
@@ -80,5 +91,9 @@ async fn ended(
         () = edge.parts.draining.cancelled() => {}
         () = client.standing().ended(edge.clone()) => return Err(ApiError::revoked()),
     }
-    edge.job(&client.workspace, id)
+    edge.state()
+        .jobs
+        .get(&id)
+        .cloned()
+        .ok_or_else(|| ApiError::not_found("render"))
 }

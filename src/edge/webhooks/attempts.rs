@@ -166,7 +166,7 @@ impl Row {
             status: status_name(self.status()),
             created_at: rfc3339(delivery.event.at),
             job_id: match delivery.event.subject {
-                Subject::Job(job) => Some(job.to_string()),
+                Subject::Job(job) => Some(delivery.event.kind.job_id(job)),
                 Subject::Asset(_) | Subject::Batch(_) => None,
             },
             status_code: attempt.and_then(|attempt| attempt.status),

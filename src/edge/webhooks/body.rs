@@ -198,7 +198,7 @@ impl DeliveryBody {
                 id: delivery.event.id.to_string(),
                 r#type: delivery.event.kind.name(),
                 object_id: match delivery.event.subject {
-                    Subject::Job(job) => job.to_string(),
+                    Subject::Job(job) => delivery.event.kind.job_id(job),
                     Subject::Asset(asset) => asset.to_string(),
                     Subject::Batch(batch) => batch.to_string(),
                 },

@@ -51,6 +51,7 @@ pub(crate) async fn create(
         Some(Chosen(wanted)) => EventKind::ALL
             .into_iter()
             .chain(EventKind::OF_BATCHES)
+            .chain(EventKind::OF_TASKS)
             .filter(|kind| wanted.iter().any(|event| event.name() == kind.name()))
             .collect(),
         None => EventKind::ALL

@@ -8,7 +8,7 @@ use framelane_model::timeline::SAMPLE_RATE;
 use num_rational::Ratio;
 
 use super::super::sound::automation::{Ducker, WINDOW, apply_volume, levels};
-use super::super::sound::{Limiter, Part, SoundStream, Stereo, Stretch, amplitude};
+use super::super::sound::{Limiter, Part, SoundStream, Spliced, Stereo, Stretch, amplitude};
 use super::super::{Course, DamagedClip, MediaError, MixClip, MixPlan, MixReport};
 use super::audio_decode::AudioReader;
 use super::resample::Resampled;
@@ -219,6 +219,14 @@ fn open<'a>(
     let (rate, audible) = AudioReader::extent(file, clip.track)?;
     let decode = move |from| AudioReader::open(file, clip.track, from, stall);
     let stream: Stream<'a> = match clip.course.filter(|course| course.repeats) {
+        looped if !clip.splices.is_empty() => {
+            let open = move |from| resampled(decode, rate, audible.clone(), from);
+            let spliced = move || Spliced::new(open.clone(), &clip.splices, clip.source_start);
+            match looped {
+                Some(course) => Box::new(Part::new(move || Ok(spliced()), course.length, true)),
+                None => Box::new(spliced()),
+            }
+        }
         // Loops before resampling: at its own rate, a seamless file has an integer sample count.
         Some(course) => {
             let first = Ratio::new(

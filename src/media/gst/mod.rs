@@ -296,16 +296,15 @@ impl MediaEngine for GstEngine {
         mix::mix(plan, files, out, self.stall, progress)
     }
 
-    fn read_audio(
+    fn open_audio<'a>(
         &self,
-        file: &Path,
+        file: &'a Path,
         track: usize,
         from: u64,
-        out: &mut [[f32; 2]],
-    ) -> Result<(), MediaError> {
+    ) -> Result<Box<dyn crate::sound::SoundStream + 'a>, MediaError> {
         let (rate, audible) = audio_decode::AudioReader::extent(file, track)?;
         let decode = |from| audio_decode::AudioReader::open(file, track, from, self.stall);
-        mixer::resampled(decode, rate, audible, from)?.read(out)
+        mixer::resampled(decode, rate, audible, from)
     }
 
     fn join(

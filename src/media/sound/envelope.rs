@@ -53,6 +53,7 @@ mod tests {
             duck: None,
             crossfade_in: 0,
             crossfade_out: 0,
+            splices: Vec::new(),
         }
     }
 

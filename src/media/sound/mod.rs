@@ -11,6 +11,7 @@ mod limiter;
 pub(crate) mod loudness;
 mod part;
 mod pieces;
+mod spliced;
 mod stretch;
 #[cfg(test)]
 mod testing;
@@ -24,6 +25,7 @@ pub use part::Part;
 #[cfg(feature = "gst")]
 pub(crate) use pieces::pieces_at;
 pub use pieces::{MOST_CHANGES, Piece, audible, entry, packet_ticks, pieces, unread_speed};
+pub(crate) use spliced::Spliced;
 pub use stretch::Stretch;
 
 use super::MediaError;

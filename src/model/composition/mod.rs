@@ -24,7 +24,10 @@ mod values;
 pub use canonical::{body_digest, canonical_bytes};
 pub use capabilities::{Capabilities, FeatureList, capabilities};
 pub use captions::Caption;
-pub use check::{validate, validate_import, validate_probe, validate_upload, validate_webhook};
+pub use check::{
+    validate, validate_import, validate_probe, validate_transcription, validate_upload,
+    validate_webhook,
+};
 pub use contract::{
     Audio, BackgroundStyle, ChromaSettings, Clip, Common, Composition, ContentType, Counter,
     CounterFormat, CurveName, CustomAnimation, CustomAnimations, CustomKeyframe, Destination,
@@ -33,10 +36,11 @@ pub use contract::{
     ImportRequest, KeyTime, Keyframes, LayoutType, Letterbox, LineCap, LineJoin, Motion,
     MotionScope, Offset, PictureLook, Point, Primitive, ProbeRequest, Quality, RadialGeometry,
     RadialSize, RelativeDuration, RelativeEnd, RelativeTime, S3Destination, SceneElement, Shape,
-    Share, Speed, StackAlign, StackDirection, StackLayout, StyledWord, Text, TextAlign,
-    TextDecoration, TextDirection, TextFit, TextStyle, TextTransform, TextWrap, Transition,
-    TransitionAudio, Trim, TrimKeyframe, UploadRequest, VerticalAlign, Video, Visual, Waveform,
-    WaveformStyle, WebhookRequest, Word, WordAnimation, WordStyle,
+    Share, SilenceRemoval, SourceRange, Speed, StackAlign, StackDirection, StackLayout, StyledWord,
+    Text, TextAlign, TextDecoration, TextDirection, TextFit, TextStyle, TextTransform, TextWrap,
+    TranscribeRequest, Transition, TransitionAudio, Trim, TrimKeyframe, UploadRequest,
+    VerticalAlign, Video, Visual, Waveform, WaveformStyle, WebhookRequest, Word, WordAnimation,
+    WordStyle,
 };
 pub use fields::names::{Chosen, Named};
 #[cfg(test)]
@@ -50,6 +54,6 @@ pub use limits::Limits;
 pub use outline::Outline;
 pub use path_data::PathData;
 pub use problem::{Violation, ViolationCode, Warning};
-pub use schema::{json_schema, probe_schema, request_schemas, webhook_schema};
+pub use schema::{json_schema, probe_schema, request_schemas, transcribe_schema, webhook_schema};
 pub use source_use::{SourceKind, SourceUse};
 pub use values::{Length, Rgba, Size, TrackChoice};

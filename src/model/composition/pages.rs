@@ -15,15 +15,17 @@ use super::contract::{
 use super::fields::object::{Object as _, Presence, Table};
 use super::{
     Counter, CustomAnimation, CustomAnimations, CustomKeyframe, Duck, Emphasis, Focus, Gradient,
-    GradientStop, Group, KeyTime, RelativeEnd, RelativeTime, Share, StackLayout, StyledWord, Trim,
-    TrimKeyframe,
+    GradientStop, Group, KeyTime, RelativeEnd, RelativeTime, Share, SilenceRemoval, SourceRange,
+    StackLayout, StyledWord, Trim, TrimKeyframe,
 };
 
 /// Enums with more values are listed in the catalogue instead of the field table.
 const MAX_LISTED: usize = 12;
 
 /// Every object except the elements, with a link to the section that documents it.
-const OBJECTS: [(&Table, &str); 27] = [
+const OBJECTS: [(&Table, &str); 29] = [
+    (SourceRange::TABLE, "video.md#cuts"),
+    (SilenceRemoval::TABLE, "video.md#cuts"),
     (Focus::TABLE, "image.md#focus"),
     (Trim::TABLE, "shape.md#trim"),
     (TrimKeyframe::TABLE, "shape.md#trim"),

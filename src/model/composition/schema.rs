@@ -28,7 +28,7 @@ pub fn json_schema() -> Value {
         };
         // Exactly one of the two. Client generators would read `oneOf` as the element's type and
         // drop its other fields.
-        text["if"] = given("captions_url");
+        text["if"] = json!({ "anyOf": [given("captions_url"), given("transcript_source")] });
         text["then"] = json!({ "not": given("text") });
         text["else"] = given("text");
     }
@@ -78,6 +78,11 @@ pub fn webhook_schema() -> Value {
 /// The body of `POST /v1/probe`.
 pub fn probe_schema() -> Value {
     request_schema::<ProbeRequest>()
+}
+
+/// The body of `POST /v1/tasks/transcribe`.
+pub fn transcribe_schema() -> Value {
+    request_schema::<super::TranscribeRequest>()
 }
 
 /// The bodies of `POST /v1/uploads` and `POST /v1/imports`.

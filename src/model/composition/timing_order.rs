@@ -33,6 +33,25 @@ pub(crate) fn extending<'a>(
     })
 }
 
+/// The scenes that can cut off the clip `id` but not `captions`, if those follow it.
+pub(crate) fn scenes_of_followed<'a>(
+    composition: &'a Composition,
+    captions: &'a Element,
+    id: &str,
+) -> impl Iterator<Item = &'a Element> + use<'a> {
+    let clip = composition
+        .element(id)
+        .filter(|_| captions.followed() == Some(id));
+    let scenes = clip
+        .into_iter()
+        .flat_map(|clip| composition.ancestors(clip));
+    scenes.filter(|scene| {
+        composition
+            .ancestors(captions)
+            .all(|own| own.index != scene.index)
+    })
+}
+
 /// Each relative time after those that it needs, or one that is part of a cycle. The output's end comes as late as
 /// possible, so that it can be derived from all elements that do not depend on it.
 pub(crate) fn timing_order(composition: &Composition) -> Result<Vec<Unknown>, Unknown> {
@@ -67,7 +86,12 @@ pub(crate) fn timing_order(composition: &Composition) -> Result<Vec<Unknown>, Un
                 Vec::from_iter(index_of(&share.of).map(Unknown::Duration))
             }
             Some(RelativeDuration::Until(end)) => {
-                end_of(index_of(&end.until)).chain([start]).collect()
+                let scenes = scenes_of_followed(composition, element, &end.until);
+                let ends = scenes.flat_map(|scene| end_of(Some(scene.index)));
+                end_of(index_of(&end.until))
+                    .chain(ends)
+                    .chain([start])
+                    .collect()
             }
             None if element.scene().is_some() && common.duration.is_none() => {
                 let ends =

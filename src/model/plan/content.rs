@@ -58,8 +58,7 @@ impl ContentHasher {
                 .rfind(|font| style.font_url.as_ref() == Some(&font.url));
             let style = TextStyle {
                 font_url: None,
-                captions_url: None,
-                ..style.clone()
+                ..style.without_origin()
             };
             let bytes = encoded(&(style, font.map(|font| font.object.sha256)))?;
             // Evaluating a frame allocates for each unit.

@@ -19,11 +19,14 @@ pub fn excerpt(composition: &Composition, is_source: impl Fn(&str) -> bool) -> O
             .iter()
             .filter(|element| element.is_visible())
     };
-    // Waveforms decode audio in blocks of their own.
+    // Speech is detected in the whole track, and waveforms decode audio in blocks of their own.
     if composition
         .background_image_url
         .as_deref()
         .is_some_and(&is_source)
+        || composition
+            .spoken_clips()
+            .any(|element| element.kind.source().is_some_and(|(url, _)| is_source(url)))
         || elements().any(|element| matches!(element.kind, ElementKind::Waveform(_)))
     {
         return None;
@@ -73,6 +76,19 @@ fn span(composition: &Composition, element: &Element, handle: f64) -> Option<(i6
         Some(at) if element.gain() <= 0.0 => (at, at),
         // A transition into a loop shows the end of the loop.
         _ if clip.repeats => (start, clip.out_point?.as_f64()),
+        _ if element.has_cuts() => {
+            let kept = clip.keep.as_deref().unwrap_or_default();
+            let end = kept
+                .iter()
+                .map(|range| range.end)
+                .max()
+                .or(clip.out_point)?;
+            (
+                kept.first()
+                    .map_or(start, |range| range.start.as_f64().max(start)),
+                end.as_f64(),
+            )
+        }
         _ => (
             start,
             played

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::composition::Warning;
 
 /// The object at `store::keys::findings`, JSON.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Findings {
     /// Format of this object.
     pub version: u32,
@@ -18,6 +18,9 @@ pub struct Findings {
     /// Frames that smart copy takes from sources.
     #[serde(default)]
     pub frames_copied: u64,
+    /// What cuts have removed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub removed: Vec<crate::timeline::Removed>,
     /// Beyond those that validation gave.
     pub warnings: Vec<Warning>,
     /// SHA-256 of each frame as it went to the encoder, in hexadecimal digits, where they are kept.

@@ -20,7 +20,10 @@ pub fn placeholders(
     if composition.has_relative_times()
         || composition.elements.iter().any(ends_with_cues)
         || composition.elements.iter().any(|element| {
-            element.has_speed_ramp() || matches!(element.kind, ElementKind::Waveform(_))
+            element.has_speed_ramp()
+                || element.has_cuts()
+                || element.followed().is_some()
+                || matches!(element.kind, ElementKind::Waveform(_))
         })
         || !composition.groups.is_empty()
     {

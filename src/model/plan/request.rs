@@ -21,6 +21,9 @@ pub struct RequestObject {
     /// What the server puts before the composition's `destination.s3.key`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub destination_prefix: String,
+    /// The result is the transcript of the composition's captions.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_transcription: bool,
 }
 
 /// Why stored bytes are not a request object.
@@ -110,6 +113,7 @@ mod tests {
             warnings: Vec::new(),
             public_url: "http://127.0.0.1:8080".to_owned(),
             destination_prefix: String::new(),
+            is_transcription: false,
         };
         let read = RequestObject::from_bytes(&object.to_bytes()).expect("its own bytes");
         assert_eq!(read, object);

@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 12;
+pub const VERSION: u32 = 13;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -119,8 +119,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                12,
-                "24e80e349cc18d930c3602d75e584791d60afd90a4fc93e8c3d0c00e80ec399d"
+                13,
+                "e576201b05cfec6022b0f75737c0932c241c508ef872a00115882f5f13eb1563"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );

@@ -335,9 +335,14 @@ fn edit(name: &str, element: &mut Value, is_top_level: bool, op: &mut Fields<'_>
     if is_top_level
         && let Some((from, to)) = start(&element["time"]).zip(fields.get("time").and_then(start))
     {
+        let word_times: &[&str] = if element["follow"].is_null() {
+            &["start", "end"]
+        } else {
+            &[]
+        };
         for (list, names) in [
             ("/motion", &["time"][..]),
-            ("/word_animation/words", &["start", "end"]),
+            ("/word_animation/words", word_times),
         ] {
             for item in element
                 .pointer_mut(list)

@@ -204,7 +204,9 @@ impl Links {
                 *duration = json!(offset);
             }
         }
-        self.point(object.get_mut("audio_source"), false);
+        for field in ["audio_source", "follow", "transcript_source"] {
+            self.point(object.get_mut(field), false);
+        }
         self.relink_lists(object);
     }
 

@@ -1,5 +1,8 @@
-//! What texts show when that take their captions from a file.
+//! What texts show when that take their captions from a file or a transcript.
 
+use std::ops::Range;
+
+use crate::speech::Speech;
 use framelane_types::{FrameIndex, FrameRange};
 use serde::{Deserialize, Serialize};
 
@@ -180,6 +183,7 @@ impl Timeline {
     pub(super) fn lay_out_captions(
         &mut self,
         measure: &dyn TextMeasure,
+        speech: &[Speech],
         limits: &Limits,
     ) -> Result<Vec<Warning>, ResolveError> {
         let uses = self.composition.source_urls();
@@ -191,42 +195,84 @@ impl Timeline {
             .iter()
             .filter(|one| one.is_visible())
         {
-            let (ElementKind::Text(text), Some(url)) = (&element.kind, element.captions_url())
+            let ElementKind::Text(text) = &element.kind else {
+                continue;
+            };
+            let (Some(field), Some((begin, end))) = (text.style.cue_field(), self.span(element))
             else {
                 continue;
             };
-            let is_it =
-                |used: &crate::composition::SourceUse| used.is_of(url, SourceKind::Captions);
-            let source = uses.iter().position(is_it);
-            let source = source.and_then(|source| self.sources.get(source));
-            let cues = source.map(|source| &*source.info.cues).unwrap_or_default();
-            let path = format!("{}.captions_url", element.path());
-            let notices = source.iter().flat_map(|source| &source.info.notices);
-            warnings.extend(notices.map(|one| Warning::new(&path, &one.code, &one.message)));
-            let pages = text
-                .style
-                .max_words
-                .map(|count| paging::of_cues(cues, count));
-            let shown = shown(text, pages.as_deref().unwrap_or(cues), limits).map_err(
-                |(code, message)| ResolveError {
+            let path = format!("{}.{field}", element.path());
+            let (mut cues, mut is_pending) = (Vec::new(), false);
+            if let Some(url) = element.captions_url() {
+                let source = uses
+                    .iter()
+                    .position(|used| used.is_of(url, SourceKind::Captions));
+                if let Some(source) = source.and_then(|source| self.sources.get(source)) {
+                    cues.clone_from(&source.info.cues);
+                    warnings.extend(
+                        source
+                            .info
+                            .notices
+                            .iter()
+                            .map(|one| Warning::new(&path, &one.code, &one.message)),
+                    );
+                }
+            } else {
+                let (transcript, missing) = self.transcript(element, text, speech)?;
+                (cues, is_pending) = (
+                    transcript.cues(),
+                    missing.is_none_or(|missing| !missing.is_empty()),
+                );
+            }
+            let origin = if element.followed().is_some() {
+                let rounds = self.rounds(element, cues.len())?;
+                cues = rounds
+                    .iter()
+                    .flat_map(|round| cues.iter().filter_map(|cue| round.cue(cue)))
+                    .collect();
+                if is_pending {
+                    warnings.push(Warning::new(
+                        &path,
+                        "transcript_pending",
+                        "captions are omitted until a render or a task has transcribed this speech",
+                    ));
+                } else if cues.is_empty() {
+                    let what = if field == "captions_url" {
+                        "no cue lies in"
+                    } else {
+                        "no speech was found in"
+                    };
+                    warnings.push(Warning::new(
+                        &path,
+                        "captions_empty",
+                        format!("{what} the part of the source that is played"),
+                    ));
+                }
+                MediaTime::ZERO
+            } else {
+                let outside = cues
+                    .iter()
+                    .filter(|cue| begin + millis(cue.start) >= end)
+                    .count();
+                // With an in_point, the element is meant to be an excerpt.
+                if outside > 0 && text.style.in_point == MediaTime::ZERO {
+                    let message = format!(
+                        "{outside} cue(s) start after the element ends; increase its duration"
+                    );
+                    warnings.push(Warning::new(&path, "caption_outside_element", message));
+                }
+                begin - text.style.in_point
+            };
+            if let Some(count) = text.style.max_words {
+                cues = paging::of_cues(&cues, count);
+            }
+            let shown =
+                shown(text, origin, &cues, limits).map_err(|(code, message)| ResolveError {
                     code: code.to_owned(),
                     message,
-                    path: path.clone(),
-                },
-            )?;
-            let Some((begin, end)) = self.span(element) else {
-                continue;
-            };
-            let outside = cues
-                .iter()
-                .filter(|cue| begin + millis(cue.start) >= end)
-                .count();
-            // With an in_point, the element is meant to be an excerpt.
-            if outside > 0 && text.style.in_point == MediaTime::ZERO {
-                let message =
-                    format!("{outside} cue(s) start after the element ends; increase its duration");
-                warnings.push(Warning::new(path, "caption_outside_element", message));
-            }
+                    path,
+                })?;
             let width = layout::text_width(&text.visual, self.canvas_of(element).0);
             let seen = shown
                 .into_iter()
@@ -255,9 +301,14 @@ struct Shown {
     style: TextStyle,
 }
 
-/// What `text` shows of `cues`, which are in the order of their beginnings, one after the other.
-fn shown(text: &Text, cues: &[Cue], limits: &Limits) -> Result<Vec<Shown>, (&'static str, String)> {
-    let begin = text.common.time - text.style.in_point;
+/// What `text` shows of `cues`, which are in the order of their beginnings and count from `begin`, one after the other.
+fn shown(
+    text: &Text,
+    begin: MediaTime,
+    cues: &[Cue],
+    limits: &Limits,
+) -> Result<Vec<Shown>, (&'static str, String)> {
+    let blank = text.style.without_origin();
     let mut edges: Vec<i64> = cues.iter().flat_map(|cue| [cue.start, cue.end]).collect();
     edges.sort_unstable();
     edges.dedup();
@@ -298,8 +349,7 @@ fn shown(text: &Text, cues: &[Cue], limits: &Limits) -> Result<Vec<Shown>, (&'st
         }
         let mut style = TextStyle {
             text: Some(written),
-            captions_url: None,
-            ..text.style.clone()
+            ..blank.clone()
         };
         if let Some(animation) = &mut style.word_animation {
             animation.words = there.iter().flat_map(|cue| words(cue, begin)).collect();
@@ -343,6 +393,19 @@ pub(super) fn words(cue: &Cue, begin: MediaTime) -> Vec<Word> {
         }
     }
     words
+}
+
+/// The text of a cue, its words, and their bytes in it.
+pub(super) fn located_words(cue: &Cue) -> (String, Vec<Word>, Vec<Range<usize>>) {
+    let text: String = cue.pieces.iter().map(|piece| piece.text.as_str()).collect();
+    let timed = words(cue, MediaTime::ZERO);
+    let ranges = timed.iter().scan(0, |position, word| {
+        let start = *position + text[*position..].find(&word.text)?;
+        *position = start + word.text.len();
+        Some(start..*position)
+    });
+    let ranges = ranges.collect();
+    (text, timed, ranges)
 }
 
 fn letters(word: &str) -> i64 {
@@ -420,7 +483,7 @@ mod tests {
         let text: Text = example(&style);
         let shown = |file: &str| {
             let cues = subtitles::read(file.as_bytes()).unwrap();
-            let shown = shown(&text, &cues, &Limits::default())?;
+            let shown = shown(&text, text.common.time, &cues, &Limits::default())?;
             let shown = shown.into_iter().map(|one| {
                 let ((from, to), (begin, end)) = (one.span, one.whole);
                 let whole = (begin.as_f64(), end.as_f64());

@@ -62,12 +62,13 @@ impl Timeline {
                 && (start..self.scene_end(element).map_or(end, |cut| cut.min(end)))
                     .contains(&middle))
             .then_some(())?;
-            let index = |time| i64::try_from(sample(time)).unwrap_or(i64::MAX);
+            let index = |time| i64::try_from(sample(self.uncut(element, time))).unwrap_or(i64::MAX);
+            let in_point = self.in_point(element, clip);
             Some(Wave {
                 source: self.sources.get(source)?.digest,
                 track: info.sound(clip.audio_track.as_ref())?.track,
-                position: index(clip.in_point + self.position(element, clip, middle - start)?),
-                range: (index(clip.in_point), index(self.out_point(element, clip)?)),
+                position: index(in_point + self.position(element, clip, middle - start)?),
+                range: (index(in_point), index(self.out_point(element, clip)?)),
                 gain: libm::exp10(clip.gain_db / 20.0),
                 ..silent
             })

@@ -129,7 +129,8 @@ impl Timeline {
         let is_plain = (clip.start, clip.gain, clip.course) == (0, 1.0, None)
             && clip.fade_in.max(clip.fade_out) <= DECLICK
             && clip.crossfade_in.max(clip.crossfade_out) == 0
-            && clip.volume.is_empty();
+            && clip.volume.is_empty()
+            && clip.splices.is_empty();
         (is_whole && is_plain).then_some(clip)
     }
 
@@ -174,9 +175,12 @@ impl Timeline {
             .flatten()
             .find(|track| track.track == clip.track);
         track.map_or((0, 0), |track| {
+            let end = sample(MediaTime::from_nanos(track.end));
             (
                 sample(MediaTime::from_nanos(track.start)),
-                sample(MediaTime::from_nanos(track.end)),
+                clip.splices
+                    .last()
+                    .map_or(end, |(at, start)| (end + at).saturating_sub(*start)),
             )
         })
     }
@@ -188,6 +192,7 @@ impl Timeline {
         before.end().abs_diff(after.start) <= slack
             && before.start < after.start
             && (before.course, after.course) == (None, None)
+            && before.splices.is_empty()
             && [
                 before.fade_out,
                 before.crossfade_out,

@@ -217,7 +217,11 @@ pub(super) fn identity(element: &Element) -> String {
 
 /// Drops the members after those that seed noise, so that adding a field changes no existing render.
 fn keep_seeding_fields(value: &mut Value, name: &str) {
-    const LATER_FIELDS: [&str; 6] = [
+    const LATER_FIELDS: [&str; 10] = [
+        "transcript_source",
+        "language",
+        "word_boost",
+        "follow",
         "fill_rule",
         "radial",
         "primitive",

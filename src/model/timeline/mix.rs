@@ -42,6 +42,9 @@ pub struct MixClip {
     pub crossfade_in: u64,
     /// Samples of equal-power fall at the clip's end.
     pub crossfade_out: u64,
+    /// The cuts: from each first sample on, the source continues at the second. `source_start` counts as the first do.
+    #[serde(default)]
+    pub splices: Vec<(u64, u64)>,
 }
 
 /// The ducking of a clip, with its references resolved.
@@ -150,7 +153,8 @@ impl Timeline {
         }
         let sound = info.sound(clip.audio_track.as_ref())?;
         let (time, whole) = (element.common().time, self.played_length(element, clip)?);
-        let trimmed = self.out_point(element, clip)? - clip.in_point;
+        let in_point = self.in_point(element, clip);
+        let trimmed = self.out_point(element, clip)? - in_point;
         let volume = element
             .common()
             .keyframes
@@ -179,7 +183,7 @@ impl Timeline {
                 track: sound.track,
                 start,
                 length,
-                source_start: sample(clip.in_point + skipped),
+                source_start: sample(in_point + skipped),
                 gain,
                 // A fade longer than the clip takes all of it.
                 fade_in: sample(clip.fade_in_duration - from).min(end - start),
@@ -193,6 +197,7 @@ impl Timeline {
                 duck: None,
                 crossfade_in: 0,
                 crossfade_out: 0,
+                splices: self.splices(element),
             })
         };
         Some(

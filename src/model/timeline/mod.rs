@@ -7,8 +7,10 @@ mod captions;
 mod cues;
 #[cfg(test)]
 mod cut_tests;
+mod cuts;
 mod drawn;
 mod evaluate;
+mod follow;
 mod frame_table;
 mod graphics;
 mod groups;
@@ -36,6 +38,8 @@ mod shown;
 mod slips;
 mod source;
 mod span;
+#[cfg(test)]
+mod speech_tests;
 mod stack;
 mod stills;
 pub mod subtitles;
@@ -44,20 +48,24 @@ pub(crate) mod testing;
 mod text_fit;
 #[cfg(test)]
 mod timing_tests;
+mod transcripts;
 mod transitions;
 mod unprobed;
 mod visibility;
 mod warnings;
-mod words;
+pub(crate) mod words;
 
 pub use crate::scene::Evaluated;
 pub use boxes::{ElementBox, ElementSpan, FrameLayout};
 pub use cues::Caption;
+pub use cuts::Removed;
 pub use frame_table::FrameTable;
 pub use groups::Groups;
 pub use mix::{Course, MixClip, MixDuck, MixPlan, SAMPLE_RATE};
 pub use resolve::{ResolveError, Resolved, TextBlock, TextMeasure, Timeline};
 pub use source::{AudioInfo, Matrix, MediaInfo, Notice, Source, VideoInfo, YuvColor};
 pub use stills::StillsBeyond;
+#[doc(hidden)]
+pub use transcripts::{Missing, speech_tracks};
 pub use transitions::Passage;
 pub use unprobed::layout_warnings;

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::subtitles::{Cue, Piece};
-use super::{Caption, TextMeasure, Timeline, cues, layout, words};
+use super::{Caption, ResolveError, TextMeasure, Timeline, cues, layout, words};
 use crate::composition::time::MediaTime;
 use crate::composition::{ElementKind, TextStyle, TextTransform, Word, WordAnimation};
 
@@ -103,14 +103,7 @@ pub(super) fn of_cues(cues: &[Cue], max_words: u16) -> Vec<Cue> {
                 previous.end = cue.end;
             }
         }
-        let text: String = cue.pieces.iter().map(|piece| piece.text.as_str()).collect();
-        let timed = cues::words(cue, MediaTime::ZERO);
-        let ranges = timed.iter().scan(0, |position, word| {
-            let start = *position + text[*position..].find(&word.text)?;
-            *position = start + word.text.len();
-            Some(start..*position)
-        });
-        let ranges: Vec<_> = ranges.collect();
+        let (text, timed, ranges) = cues::located_words(cue);
         let span = (cues::millis(cue.start), cues::millis(cue.end));
         for page in pages(&text, &timed, &ranges, max_words, span) {
             let (mut pieces, mut from) = (Vec::new(), page.text.start);
@@ -142,21 +135,44 @@ pub(super) fn of_cues(cues: &[Cue], max_words: u16) -> Vec<Cue> {
 }
 
 impl Timeline {
-    /// Replaces each text that has timed words and `max_words` by captions.
-    pub(super) fn page_texts(&mut self, measure: &dyn TextMeasure) {
+    /// Replaces each text that has timed words, and `max_words` or `follow`, by captions.
+    pub(super) fn page_texts(&mut self, measure: &dyn TextMeasure) -> Result<(), ResolveError> {
         for element in &self.composition.elements {
             if let ElementKind::Text(text) = &element.kind
-                && let (Some(animation), Some(count)) =
-                    (&text.style.word_animation, text.style.max_words)
-                && let Some(span) = self.span(element)
+                && let Some(animation) = &text.style.word_animation
+                && (text.style.max_words.is_some() || text.style.follow.is_some())
+                && let Some((start, end)) = self.span(element)
                 && self
                     .texts
                     .get_mut(element.index)
                     .and_then(Option::take)
                     .is_some()
             {
+                let mut texts = vec![((start, end), text.style.clone())];
+                if text.style.follow.is_some() {
+                    let rounds = self.rounds(element, animation.words.len())?.into_iter();
+                    texts = rounds
+                        .map(|round| {
+                            (
+                                (round.span().0.max(start), round.span().1.min(end)),
+                                round.style(&text.style, animation),
+                            )
+                        })
+                        .collect();
+                }
+                let pages = texts
+                    .into_iter()
+                    .filter(|((from, to), _)| from < to)
+                    .flat_map(
+                        |(span, style)| match (&style.word_animation, style.max_words) {
+                            (Some(animation), Some(count)) => {
+                                of_text(&style, animation, count, span)
+                            }
+                            _ => vec![(vec![span], style)],
+                        },
+                    );
                 let width = layout::text_width(&text.visual, self.canvas_of(element).0);
-                for (spans, style) in of_text(&text.style, animation, count, span) {
+                for (spans, style) in pages {
                     let lines = measure.measure(&style, width);
                     self.captions.extend(spans.into_iter().map(|span| Caption {
                         element: element.index,
@@ -170,6 +186,7 @@ impl Timeline {
         }
         self.captions
             .sort_by_key(|caption| (caption.element, caption.span.0));
+        Ok(())
     }
 }
 

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{AudioInfo, FrameTable, MediaInfo, Source, VideoInfo, YuvColor};
 use crate::composition::time::MediaTime;
-use crate::composition::{Composition, Element, ElementKind, SourceKind, SourceUse};
+use crate::composition::{Audio, Composition, Element, ElementKind, SourceKind, SourceUse, Video};
 
 /// Stands in for a source that none of a preview's frames shows.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -77,17 +77,22 @@ impl Placeholder {
             .collect()
     }
 
-    /// A source that satisfies its elements; `None` for a font. Clears their `audio_track`, which it cannot satisfy.
+    /// A source that satisfies its elements; `None` for a font. Clears their `audio_track` and cuts, which it cannot satisfy.
     pub fn stand_in(&self, composition: &mut Composition) -> Option<Source> {
         for element in composition
             .elements
             .iter_mut()
             .filter(|element| self.elements.contains(&element.index))
         {
-            match &mut element.kind {
-                ElementKind::Video(video) => video.clip.audio_track = None,
-                ElementKind::Audio(audio) => audio.clip.audio_track = None,
-                _ => {}
+            if let ElementKind::Video(Video { clip, .. }) | ElementKind::Audio(Audio { clip, .. }) =
+                &mut element.kind
+            {
+                (
+                    clip.audio_track,
+                    clip.keep,
+                    clip.remove,
+                    clip.remove_silence,
+                ) = (None, None, Vec::new(), None);
             }
         }
         let info = match self.kind {

@@ -5,7 +5,7 @@ use framelane_types::FrameIndex;
 use super::ramp::Ramp;
 use super::{ResolveError, Timeline, keyframes};
 use crate::composition::time::MediaTime;
-use crate::composition::timing_order::{Unknown, extending, timing_order};
+use crate::composition::timing_order::{Unknown, extending, scenes_of_followed, timing_order};
 use crate::composition::{Composition, Element, ElementKind, RelativeDuration, Warning};
 
 /// As for times in a request. It keeps chains of factors from overflowing.
@@ -208,7 +208,10 @@ impl Timeline {
                         (end - start).times(share.factor) + MediaTime::from_f64(share.offset)
                     }
                     Some(RelativeDuration::Until(end)) => {
-                        span(&end.until)?.1 + MediaTime::from_f64(end.offset) - start
+                        let scenes = scenes_of_followed(composition, element, &end.until);
+                        let ends = scenes.filter_map(|scene| Some(self.span(scene)?.1));
+                        ends.fold(span(&end.until)?.1, Ord::min) + MediaTime::from_f64(end.offset)
+                            - start
                     }
                     None => {
                         let ends = extending(composition, element)
@@ -269,6 +272,7 @@ pub(super) fn move_to(element: &mut Element, start: MediaTime) {
             .style
             .word_animation
             .iter_mut()
+            .filter(|_| text.style.follow.is_none())
             .flat_map(|animation| &mut animation.words)
         {
             (word.start, word.end) = (start + word.start, start + word.end);

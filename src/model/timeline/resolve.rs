@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use framelane_types::Digest;
 use serde::{Deserialize, Serialize};
 
+use super::cuts::Cuts;
 use super::layout;
 use super::ramp::Ramp;
 use super::span;
@@ -17,6 +18,7 @@ use crate::composition::{
     Warning,
 };
 use crate::output::Holds;
+use crate::speech::Speech;
 
 /// Length of an output that nothing else determines.
 const DEFAULT_SECONDS: i128 = 10;
@@ -53,6 +55,8 @@ pub struct Timeline {
     pub groups: Groups,
     /// The speed ramps, by element index.
     pub(super) ramps: BTreeMap<usize, Ramp>,
+    /// The cuts, by element index.
+    pub(super) cuts: BTreeMap<usize, Cuts>,
 }
 
 /// A text's lines, laid out.
@@ -102,6 +106,20 @@ impl Timeline {
         measure: &dyn TextMeasure,
         limits: &Limits,
     ) -> Result<Resolved, ResolveError> {
+        Self::resolve_with_speech(composition, sources, &[], measure, limits)
+    }
+
+    /// The same for a composition with `remove_silence` or `transcript_source`. `speech[n]` is that of source `n`.
+    ///
+    /// # Errors
+    /// As [`Self::resolve`].
+    pub fn resolve_with_speech(
+        composition: Composition,
+        sources: Vec<Source>,
+        speech: &[Speech],
+        measure: &dyn TextMeasure,
+        limits: &Limits,
+    ) -> Result<Resolved, ResolveError> {
         let uses = composition.source_urls();
         let source = |(url, kind): (&str, SourceKind)| {
             let is_it = |used: &SourceUse| used.is_of(url, kind);
@@ -131,6 +149,7 @@ impl Timeline {
             crossfades: Vec::new(),
             groups: Groups::default(),
             ramps: BTreeMap::new(),
+            cuts: BTreeMap::new(),
         };
         for element in timeline
             .composition
@@ -144,6 +163,7 @@ impl Timeline {
         for element in &mut timeline.composition.elements {
             element.common_mut().identity = Some(looks::identity(element));
         }
+        let uncut = timeline.resolve_cuts(speech)?;
         timeline.default_caption_durations()?;
         let leading_audio = timeline.leading_audio();
         let clamped = timeline.resolve_relative_times()?;
@@ -179,7 +199,7 @@ impl Timeline {
             .iter()
             .map(|element| match &element.kind {
                 ElementKind::Text(text)
-                    if text.common.visible && text.style.captions_url.is_none() =>
+                    if text.common.visible && text.style.cue_field().is_none() =>
                 {
                     let width = layout::text_width(&text.visual, timeline.canvas_of(element).0);
                     Some(measure.measure(&text.style, width))
@@ -187,8 +207,8 @@ impl Timeline {
                 _ => None,
             })
             .collect();
-        let outside = timeline.lay_out_captions(measure, limits)?;
-        timeline.page_texts(measure);
+        let outside = timeline.lay_out_captions(measure, speech, limits)?;
+        timeline.page_texts(measure)?;
         let overflowing = timeline.fit_texts(measure);
         timeline.groups = timeline.lay_out_groups();
         let (passages, ignored) = timeline.find_passages();
@@ -205,6 +225,7 @@ impl Timeline {
         let cut_off = |index| timeline.cut_off(index, duration);
         warnings.extend(leading_audio.into_iter().filter_map(cut_off));
         warnings.extend(ignored);
+        warnings.extend(uncut);
         warnings.extend(clamped);
         warnings.extend(outside);
         warnings.extend(overflowing);

@@ -95,7 +95,7 @@ impl Timeline {
 
     /// The output time that the trimmed source takes to play once.
     fn trimmed_length(&self, element: &Element, clip: &Clip) -> Option<MediaTime> {
-        let trimmed = self.out_point(element, clip)? - clip.in_point;
+        let trimmed = self.out_point(element, clip)? - self.in_point(element, clip);
         Some(self.elapsed(element, clip, trimmed))
     }
 
@@ -107,7 +107,7 @@ impl Timeline {
         elapsed: MediaTime,
     ) -> Option<MediaTime> {
         let mut played = self.played(element, clip, elapsed).ratio();
-        let length = (self.out_point(element, clip)? - clip.in_point).ratio();
+        let length = (self.out_point(element, clip)? - self.in_point(element, clip)).ratio();
         if clip.repeats && length > Ratio::ZERO {
             played -= (played / length).floor() * length;
         }
@@ -136,8 +136,8 @@ impl Timeline {
         }
         let (start, (first, end)) = (element.common().time, self.frame_span(element)?);
         let (in_point, out_point) = (
-            frames.on_frame(clip.in_point),
-            self.out_point(element, clip)?,
+            frames.on_frame(self.in_point(element, clip)),
+            self.uncut(element, self.out_point(element, clip)?),
         );
         // Time counts from the first frame, or a clip that starts a rounding error after it would repeat a frame.
         let elapsed = if at == start {
@@ -145,7 +145,7 @@ impl Timeline {
         } else {
             at - first
         };
-        let moment = in_point + self.position(element, clip, elapsed)?;
+        let moment = self.uncut(element, in_point + self.position(element, clip, elapsed)?);
         if !(first..end.max(start + MediaTime::from_nanos(1))).contains(&at) {
             return frames.nearest(moment);
         }
@@ -156,8 +156,11 @@ impl Timeline {
         frames.at(moment, (in_point, held(out_point)))
     }
 
-    /// Where in its source an element's media ends.
+    /// Where in its source an element's media ends; with cuts, in cut time.
     pub(super) fn out_point(&self, element: &Element, clip: &Clip) -> Option<MediaTime> {
+        if let Some(cuts) = self.cuts.get(&element.index) {
+            return Some(cuts.end);
+        }
         let end = || source_end(element, self);
         if !clip.repeats || element.visual().is_none() {
             return clip.out_point.or_else(end);

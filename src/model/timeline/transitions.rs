@@ -152,6 +152,7 @@ impl Timeline {
         let canvas = self.canvas_at(from, Some(at));
         let bounds = |element: &Element| {
             if element.captions_url().is_some()
+                || element.followed().is_some()
                 || !self.captions_of(element.index).is_empty()
                 || self.composition.overrides(element)
             {

@@ -21,6 +21,7 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
     let (mut assumed, mut budget) = (composition.clone(), SHAPING_BUDGET);
     let has_length = |element: &Element| {
         let is_open = element.clip().is_some_and(|clip| clip.out_point.is_none())
+            || element.has_cuts()
             || element.captions_url().is_some();
         !is_open
             || element.common().duration.is_some()
@@ -111,10 +112,9 @@ fn keeps_text(text: &mut Text, budget: &mut usize) -> bool {
         } else {
             1
         };
-    if let Some(rest) = budget
-        .checked_sub(cost)
-        .filter(|_| style.font_url.is_none() && style.captions_url.is_none())
-    {
+    if let Some(rest) = budget.checked_sub(cost).filter(|_| {
+        style.font_url.is_none() && style.cue_field().is_none() && style.follow.is_none()
+    }) {
         *budget = rest;
         return true;
     }
@@ -123,13 +123,12 @@ fn keeps_text(text: &mut Text, budget: &mut usize) -> bool {
     }
     text.style = TextStyle {
         text: Some(".".to_owned()),
-        captions_url: None,
         font_url: None,
         word_animation: None,
         words: Vec::new(),
         counter: None,
         text_fit: TextFit::None,
-        ..text.style.clone()
+        ..text.style.without_origin()
     };
     false
 }

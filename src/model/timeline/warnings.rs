@@ -171,16 +171,17 @@ impl<'a> Used<'a> {
             .unwrap_or(MediaTime::ZERO);
         let shown = timeline.played(element, clip, length);
         let end = source_end(element, timeline);
+        let in_point = timeline.in_point(element, clip);
         let (from, to) = match &element.kind {
             ElementKind::Video(video) if video.freeze_at.is_some() => {
                 let moment = video.freeze_at.unwrap_or(MediaTime::ZERO);
                 (moment, moment)
             }
             _ if clip.repeats => {
-                let last = timeline.out_point(element, clip).unwrap_or(clip.in_point);
-                (clip.in_point, last.min(clip.in_point + shown))
+                let last = timeline.out_point(element, clip).unwrap_or(in_point);
+                (in_point, last.min(in_point + shown))
             }
-            _ => (clip.in_point, clip.in_point + shown),
+            _ => (in_point, in_point + shown),
         };
         Self {
             timeline,
@@ -189,7 +190,7 @@ impl<'a> Used<'a> {
             info,
             path,
             from: nanos(from),
-            to: nanos(to),
+            to: nanos(timeline.uncut(element, to)),
             end,
             length,
         }
@@ -201,7 +202,10 @@ impl<'a> Used<'a> {
 
     /// A source time on the output's timeline, in seconds.
     fn output(&self, source: i64) -> f64 {
-        let gone = MediaTime::from_nanos(source.saturating_sub(self.from));
+        let gone = self
+            .timeline
+            .cut(self.element, MediaTime::from_nanos(source))
+            - MediaTime::from_nanos(self.from);
         let gone = self.timeline.elapsed(self.element, self.clip, gone);
         seconds(nanos(self.element.common().time + gone))
     }
@@ -209,7 +213,11 @@ impl<'a> Used<'a> {
     /// A warning about a part of the source, where the element shows any of it.
     fn between(&self, code: &str, message: String, from: i64, to: i64) -> Option<Warning> {
         let (from, to) = (from.max(self.from), to.min(self.to));
-        (from <= to).then(|| {
+        let is_chosen = self.timeline.is_chosen(
+            self.element,
+            (MediaTime::from_nanos(from), MediaTime::from_nanos(to)),
+        );
+        (from <= to && is_chosen).then(|| {
             Warning::new(self.path, code, message).between(self.output(from), self.output(to))
         })
     }

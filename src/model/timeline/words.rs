@@ -8,7 +8,7 @@ use icu_segmenter::WordSegmenter;
 use icu_segmenter::options::WordBreakInvariantOptions;
 
 /// Whether a character's script has no spaces between words: Thai, Lao, Burmese, Khmer, Japanese and Chinese.
-fn is_unspaced(character: char) -> bool {
+pub(crate) fn is_unspaced(character: char) -> bool {
     matches!(character,
         '\u{e00}'..='\u{eff}' | '\u{1000}'..='\u{109f}' | '\u{1780}'..='\u{17ff}' | '\u{3040}'..='\u{30ff}'
         | '\u{3400}'..='\u{9fff}' | '\u{f900}'..='\u{faff}' | '\u{20000}'..='\u{3ffff}')
@@ -41,7 +41,7 @@ fn tokens(text: &str) -> Vec<Range<usize>> {
 
 /// The byte offsets at which whole words start. Punctuation belongs to the previous word, unless it opens a phrase or a
 /// line, and a no-break space joins its neighbours.
-pub(super) fn starts(text: &str) -> Vec<usize> {
+pub(crate) fn starts(text: &str) -> Vec<usize> {
     let (mut starts, mut opening, mut previous_end) = (Vec::new(), None, 0);
     for token in tokens(text) {
         let (space, word) = (&text[previous_end..token.start], &text[token.clone()]);

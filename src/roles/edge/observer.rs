@@ -196,6 +196,7 @@ pub(crate) fn node_details(actors: &actors::Observer) -> BTreeMap<u64, NodeDetai
             name: inventory.name.clone(),
             backend: inventory.backend.clone(),
             warnings: inventory.warnings.clone(),
+            speech_model: inventory.speech_model.clone(),
             missing_fonts: fonts.difference(&inventory.fonts).cloned().collect(),
         };
         (node.id.0, details)

@@ -22,16 +22,20 @@ pub(crate) fn settings(settings: &Settings, data_dir: &Path) -> WorkerSettings {
         },
         pixels: settings.limits.pixels,
         frame_digests: settings.render.frame_digests,
-        sandbox: match settings.render.sandbox {
-            Sandbox::Auto => Mode::Auto,
-            Sandbox::Required => Mode::Required,
-            Sandbox::Off => Mode::Off,
-        },
+        sandbox: sandbox_mode(settings),
         memory: settings.worker_memory().unwrap_or_default(),
         address_space: 0,
         scratch: None,
         registry: Some(data_dir.join("gstreamer.registry")),
         fonts: None,
+    }
+}
+
+pub(crate) fn sandbox_mode(settings: &Settings) -> Mode {
+    match settings.render.sandbox {
+        Sandbox::Auto => Mode::Auto,
+        Sandbox::Required => Mode::Required,
+        Sandbox::Off => Mode::Off,
     }
 }
 

@@ -15,6 +15,7 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::process::ExitCode;
 
+use framelane_sandbox::{close_inherited, ignore_requests_to_stop};
 use rustix::process::{Signal, getpid, getppid, kill_process, set_parent_process_death_signal};
 
 pub use run::{Meter, Run};
@@ -86,30 +87,6 @@ pub fn slot() -> Option<usize> {
         .ok()?
         .parse()
         .ok()
-}
-
-/// Ignores the signals that ask a server to stop. Terminals and service managers send them to all of
-/// its processes, and a server that stops has its workers finish what they do: a worker that ended
-/// would make that the render's failure.
-fn ignore_requests_to_stop() {
-    for signal in [libc::SIGTERM, libc::SIGINT] {
-        #[expect(unsafe_code, reason = "the standard library has no such call")]
-        // SAFETY: no handler is installed, so no code of this process runs in one. It fails only
-        // for signals that cannot be ignored.
-        unsafe {
-            libc::signal(signal, libc::SIG_IGN);
-        }
-    }
-}
-
-/// Closes descriptors that the server, or its parent, left open by accident.
-fn close_inherited() {
-    #[expect(unsafe_code, reason = "the standard library has no such call")]
-    // SAFETY: no descriptor above 2 is owned by anything yet: this is the process's beginning,
-    // before any file was opened. An old kernel without the call leaves them open.
-    unsafe {
-        libc::syscall(libc::SYS_close_range, 3, u32::MAX, 0);
-    }
 }
 
 /// Moves the pipe away from descriptor 1, which becomes stderr: what libraries print must not

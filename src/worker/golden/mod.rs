@@ -124,6 +124,7 @@ impl Golden<'_> {
                 fs::write(&file, bytes).map_err(|error| failure::of_io(&error))?;
                 Ok(FetchedSource {
                     identity: None,
+                    speech: Default::default(),
                     url: used.url,
                     path: used.path,
                     kind: used.kind,
@@ -139,6 +140,7 @@ impl Golden<'_> {
         let files = sources.iter().map(|source| source.file.clone()).collect();
         let limits = Limits::default();
         self.carry_out(&Order::Prepare(PrepareOrder {
+            is_transcription: false,
             composition,
             sources,
             cuts: CutSettings {
@@ -171,7 +173,12 @@ impl Golden<'_> {
                     | Made::Segment { file, .. }
                     | Made::Audio { file }
                     | Made::Artifact { file, .. } => Some(file),
-                    Made::Probed { .. } | Made::Preview { .. } | Made::Ranges(_) => None,
+                    Made::Probed { .. }
+                    | Made::Preview { .. }
+                    | Made::Ranges(_)
+                    | Made::SpeechNeeded { .. }
+                    | Made::Transcript { .. }
+                    | Made::Confirmed => None,
                 })
             })
             .filter_map(Result::transpose)

@@ -13,6 +13,8 @@ mod publish;
 mod segment_cache;
 mod single;
 mod sources;
+mod speech;
+mod speech_engine;
 mod stage;
 mod take;
 #[cfg(test)]
@@ -37,6 +39,8 @@ pub use framelane_model::preview::{Preview, PreviewError, PreviewRequest};
 pub use previews::{FetchedPreview, Previews};
 #[doc(hidden)]
 pub use segment_cache::SegmentCache;
+#[doc(hidden)]
+pub use speech_engine::SpeechEngine;
 #[doc(hidden)]
 pub use stage::composition as stored_composition;
 pub use transfer::{SOURCES_AT_ONCE, fetched_sources};
@@ -77,6 +81,7 @@ struct Shared {
     /// What workers load when they start.
     libraries: Arc<InstalledLibraries>,
     segments: Option<SegmentCache>,
+    speech: Option<SpeechEngine>,
     plans: segment_cache::Plans,
     excerpts: excerpts::Excerpts,
     /// Without it, sources are fetched whole.
@@ -115,6 +120,7 @@ impl Host {
                 buckets,
                 libraries,
                 segments: None,
+                speech: None,
                 plans: segment_cache::Plans::default(),
                 excerpts: excerpts::Excerpts::default(),
                 single: OnceLock::new(),
@@ -129,6 +135,15 @@ impl Host {
     pub fn for_workers(mut self, segments: Option<SegmentCache>, inventory: Inventory) -> Self {
         let shared = Arc::get_mut(&mut self.shared).expect("a new host has no clones");
         (shared.segments, shared.inventory) = (segments, inventory);
+        self
+    }
+
+    /// Lets it transcribe, after [`Self::for_workers`] and before the host is cloned.
+    #[doc(hidden)]
+    pub fn with_speech(mut self, engine: Option<SpeechEngine>) -> Self {
+        let shared = Arc::get_mut(&mut self.shared).expect("a new host has no clones");
+        shared.inventory.speech_model = engine.as_ref().map(SpeechEngine::name).unwrap_or_default();
+        shared.speech = engine;
         self
     }
 }

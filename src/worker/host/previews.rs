@@ -17,7 +17,7 @@ use super::stage::{Files, Unfinished, asset_object, stored};
 use super::take::take;
 use super::transfer::Fetched;
 use super::turns::{Ticket, Turns};
-use super::{Host, Shared, accept, transfer};
+use super::{Host, Shared, accept, speech, transfer};
 use crate::composition::SourceUse;
 use crate::failure;
 use crate::order::{self, FetchedSource, Made, Order, PreviewOrder};
@@ -35,6 +35,7 @@ const REMEMBERED: usize = 1_000;
 /// A request whose sources are on this node. Its files are removed with it.
 pub struct FetchedPreview {
     order: PreviewOrder,
+    workspace: String,
     ticket: Ticket,
     dirs: RunDirs,
     _removed: Unfinished,
@@ -140,8 +141,12 @@ impl Previews {
                 kind: used.kind,
                 object,
                 identity,
+                speech: Default::default(),
             });
         }
+        self.speech(&request.workspace)
+            .fill(&request.composition, &mut sources, &[])
+            .await?;
         let limits = &self.shared.settings.limits;
         let order = PreviewOrder {
             composition: request.composition,
@@ -158,6 +163,7 @@ impl Previews {
         };
         Ok(FetchedPreview {
             order,
+            workspace: request.workspace,
             ticket,
             dirs,
             _removed: removed,
@@ -171,6 +177,7 @@ impl Previews {
     pub async fn draw_fetched(&self, fetched: FetchedPreview) -> Result<Preview, PreviewError> {
         let FetchedPreview {
             mut order,
+            workspace,
             ticket,
             dirs,
             _removed,
@@ -199,6 +206,9 @@ impl Previews {
                 warnings.append(&mut found);
             }
         }
+        self.speech(&workspace)
+            .keep_regions(&dirs, &order.sources)
+            .await;
         accept::digests(&digests, order.at.len() as u64)?;
         let taken = tokio::task::spawn_blocking(move || {
             take(&dirs, &file).map_err(|error| failure::engine(error.to_string()))
@@ -269,6 +279,14 @@ impl Previews {
             known.insert(key, (object.clone(), Instant::now()));
         }
         Ok(object)
+    }
+
+    fn speech<'a>(&'a self, workspace: &'a str) -> speech::Cache<'a> {
+        speech::Cache {
+            shared: &self.shared,
+            workspace,
+            job: None,
+        }
     }
 
     fn known(&self) -> std::sync::MutexGuard<'_, Recent> {

@@ -3,15 +3,20 @@
 use std::path::{Path, PathBuf};
 
 use actors::ports::Assignment;
-use cluster::model::{Artifact, Failure, ObjectKey, ObjectRef, PlanFacts, TaskKind, TaskOutput};
+use cluster::model::{
+    Artifact, Digest, Failure, FrameRate, ObjectKey, ObjectRef, PlanFacts, TaskId, TaskKind,
+    TaskOutput,
+};
+use framelane_model::speech::{Chunk, Transcript};
 
 use super::ingest::Taken;
 use super::take::{TakeError, take};
-use super::{Shared, accept, segment_cache, stage};
+use super::{Shared, accept, segment_cache, speech, stage};
 use crate::composition::Warning;
+use crate::composition::time::MediaTime;
 use crate::failure;
 use crate::order::{self, Made, PrepareOrder};
-use crate::plan::{Findings, Plan};
+use crate::plan::{self, Findings, Plan};
 use crate::scratch::RunDirs;
 use crate::store::{ObjectAbout, keys};
 use crate::telemetry::metrics;
@@ -46,6 +51,17 @@ pub(super) async fn publish(
                 facts,
             },
         ) => output.plan(&plan, &findings, facts).await?,
+        (TaskKind::Prepare, Made::SpeechNeeded { file, chunks }) => {
+            output.chunks(&file, chunks).await?
+        }
+        (TaskKind::Prepare, Made::Transcript { file, warnings }) => {
+            output.transcript(&file, warnings).await?
+        }
+        (TaskKind::Transcribe(_), Made::Confirmed) => TaskOutput::Transcribed(
+            output
+                .put(output.key("json"), &stage::kept_order(&output.dirs), None)
+                .await?,
+        ),
         (TaskKind::Segment(_), Made::Segment { file, paths, cpu }) => {
             let object = output.store(&file).await?;
             for (stage, time) in cpu.iter() {
@@ -99,6 +115,98 @@ struct Output<'a> {
 }
 
 impl Output<'_> {
+    /// The order of a prepare that has ended. Caches the speech regions that it detected.
+    async fn prepared(&self) -> Result<PrepareOrder, Failure> {
+        let order: PrepareOrder = accept::read_json(&stage::kept_order(&self.dirs)).await?;
+        speech::Cache::of(self.shared, self.assignment)
+            .keep_regions(&self.dirs, &order.sources)
+            .await;
+        Ok(order)
+    }
+
+    async fn chunks(
+        &self,
+        audio: &Path,
+        chunks: Vec<(Digest, Chunk)>,
+    ) -> Result<TaskOutput, Failure> {
+        let (order, audio) = (self.prepared().await?, self.take(audio).await?);
+        let audio = self.put(self.key("pcm"), &audio, None).await?;
+        // A chunk that is known already would be asked for forever.
+        let is_new = |digest: &Digest, chunk: &Chunk| {
+            let mut own = order
+                .sources
+                .iter()
+                .filter(|source| source.object.sha256 == *digest);
+            own.any(|source| {
+                source
+                    .speech
+                    .chunks
+                    .iter()
+                    .all(|known| known.chunk != *chunk)
+            })
+        };
+        let sizes = chunks
+            .iter()
+            .map(|(digest, chunk)| speech::bytes_of(chunk).filter(|_| is_new(digest, chunk)));
+        let count = u32::try_from(chunks.len())
+            .ok()
+            .filter(|_| sizes.sum::<Option<u64>>() == Some(audio.size));
+        let count =
+            count.ok_or_else(|| failure::engine("the worker returned invalid speech chunks"))?;
+        let list = speech::ChunkList {
+            first: self.assignment.inputs.len(),
+            chunks,
+            audio,
+        };
+        Ok(TaskOutput::SpeechNeeded {
+            object: self.put_json(self.key("json"), &list).await?,
+            chunks: count,
+        })
+    }
+
+    async fn transcript(&self, file: &Path, warnings: Vec<Warning>) -> Result<TaskOutput, Failure> {
+        let (_, taken) = (self.prepared().await?, self.take(file).await?);
+        let transcript: Transcript = accept::read_json(&taken).await?;
+        let filename = format!("{}.json", TaskId(self.assignment.granted.task.job.0));
+        let about = ObjectAbout {
+            content_type: "application/json".to_owned(),
+            filename: Some(filename.clone()),
+        };
+        let duration =
+            MediaTime::from_json_number(transcript.audio_duration).unwrap_or(MediaTime::ZERO);
+        let rate = FrameRate::new(1000, 1).ok_or_else(|| failure::engine("invalid rate"))?;
+        let artifact = Artifact {
+            object: self.put(self.key("json"), &taken, Some(&about)).await?,
+            filename,
+            content_type: about.content_type,
+            width: 0,
+            height: 0,
+            frames: duration.frame_count(rate),
+            rate,
+            thumbnail: None,
+            join_millis: 0,
+        };
+        let findings = Findings {
+            version: plan::VERSION,
+            frames: artifact.frames,
+            warnings,
+            ..Findings::default()
+        };
+        Ok(TaskOutput::Published {
+            artifact,
+            findings: Some(self.put_json(self.findings_key(), &findings).await?),
+        })
+    }
+
+    async fn put_json(
+        &self,
+        key: ObjectKey,
+        value: &(impl serde::Serialize + Sync),
+    ) -> Result<ObjectRef, Failure> {
+        let stored = self.shared.store.put(key, speech::json(value)?).await;
+        stored.map_err(|error| failure::of_store(&error))
+    }
+
     async fn plan(
         &self,
         plan: &Path,
@@ -106,7 +214,7 @@ impl Output<'_> {
         facts: PlanFacts,
     ) -> Result<TaskOutput, Failure> {
         let (plan, findings) = (self.take(plan).await?, self.take(findings).await?);
-        let order: PrepareOrder = accept::read_json(&stage::kept_order(&self.dirs)).await?;
+        let order = self.prepared().await?;
         let read = accept::read_plan(&plan).await?;
         let found: Findings = accept::read_json(&findings).await?;
         accept::plan(&order, &read, &found, &facts)?;
@@ -151,11 +259,9 @@ impl Output<'_> {
             accept::digests(&digests, findings.frames)?;
             findings.frame_digests = digests;
         }
-        let json = serde_json::to_vec(&findings).map_err(|error| {
-            failure::engine(format!("failed to serialise the results: {error}"))
-        })?;
-        let written = store.put(self.findings_key(), json.into()).await;
-        written.map(Some).map_err(|error| failure::of_store(&error))
+        self.put_json(self.findings_key(), &findings)
+            .await
+            .map(Some)
     }
 
     /// The published file, described by the plan, not by the worker, because clients see it.

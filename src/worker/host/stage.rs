@@ -17,7 +17,7 @@ use futures::{StreamExt, TryStreamExt};
 use super::excerpts::UsedSpans;
 use super::ingest::Taken;
 use super::transfer::{self, FetchedSources, SOURCES_AT_ONCE};
-use super::{Shared, sources};
+use super::{Shared, sources, speech};
 use crate::composition::{Composition, Json, Limits, SourceUse, validate};
 use crate::failure;
 use crate::order::{
@@ -53,6 +53,7 @@ pub(super) async fn stage(
         TaskKind::Segment(_) => "segments",
         TaskKind::Join => "join",
         TaskKind::Ingest => "ingest",
+        TaskKind::Transcribe(_) => "transcribe",
         TaskKind::Fetch | TaskKind::Deliver => {
             return Err(failure::engine(
                 "this task type does not run in a worker slot",
@@ -140,6 +141,14 @@ async fn order(
         let prepare = prepare(&mut files, first, out).await?;
         return Ok(Order::Prepare(prepare));
     }
+    if let TaskKind::Transcribe(number) = first.granted.task.kind {
+        keep(
+            dirs,
+            &speech::transcribe(shared, first, number, progress).await?,
+        )
+        .await?;
+        return Ok(Order::Confirm);
+    }
     if let Some(asset) = &first.ingest {
         let bytes = to_probe.ok_or_else(|| failure::engine("the ingest task has no file"))?;
         let taken: Taken = order::decode(bytes).map_err(|error| {
@@ -210,7 +219,7 @@ async fn prepare(
     out: PathBuf,
 ) -> Result<PrepareOrder, Failure> {
     let shared = files.shared;
-    let composition = composition(&*shared.store, &assignment.request).await?;
+    let (composition, is_transcription) = request(&*shared.store, &assignment.request).await?;
     let fetched = match assignment.fetched {
         Some(epoch) => {
             let job = assignment.granted.task.job;
@@ -222,12 +231,16 @@ async fn prepare(
         stored(url, &assignment.assets, fetched.as_ref())
     });
     let (files, uses) = (&*files, composition.source_urls());
-    let sources = futures::stream::iter(uses)
+    let mut sources: Vec<_> = futures::stream::iter(uses)
         .map(|used| obtain(files, used, assignment, fetched.as_ref()))
         .buffered(SOURCES_AT_ONCE)
         .try_collect()
         .await?;
+    speech::Cache::of(shared, assignment)
+        .fill(&composition, &mut sources, &assignment.inputs)
+        .await?;
     Ok(PrepareOrder {
+        is_transcription,
         composition,
         sources,
         cuts: shared.settings.cuts,
@@ -244,6 +257,14 @@ pub async fn composition(
     store: &dyn ObjectStore,
     request: &ObjectRef,
 ) -> Result<Composition, Failure> {
+    Ok(self::request(store, request).await?.0)
+}
+
+/// The same, and whether it is that of a transcription task.
+async fn request(
+    store: &dyn ObjectStore,
+    request: &ObjectRef,
+) -> Result<(Composition, bool), Failure> {
     let bytes = store
         .get(&request.key)
         .await
@@ -253,7 +274,7 @@ pub async fn composition(
     let json = Json::parse(request.composition.to_string().as_bytes())
         .map_err(|error| failure::engine(format!("failed to parse the stored request: {error}")))?;
     match validate(&json, &Limits::none()) {
-        Ok((composition, _warnings)) => Ok(composition),
+        Ok((composition, _warnings)) => Ok((composition, request.is_transcription)),
         Err(violations) => {
             let first = violations.first();
             let message = first.map_or("the composition is not valid", |v| v.message.as_str());
@@ -304,6 +325,7 @@ async fn obtain(
         object,
         file,
         identity,
+        speech: Default::default(),
     })
 }
 

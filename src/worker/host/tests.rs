@@ -46,6 +46,7 @@ impl Made {
     fn honestly() -> Self {
         let limits = Limits::default();
         let order = PrepareOrder {
+            is_transcription: false,
             composition: composition("one"),
             sources: Vec::new(),
             cuts: by_length(),
@@ -78,6 +79,7 @@ impl Made {
             width: 64,
             height: 64,
             frames_copied: 0,
+            removed: Vec::new(),
             frame_digests: Vec::new(),
             warnings: Vec::new(),
         };

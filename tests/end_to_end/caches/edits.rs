@@ -30,6 +30,8 @@ const COUPLED: [&str; 7] = [
 ];
 /// Fields that are expanded before a render is planned.
 const TEMPLATE: [&str; 5] = ["if", "repeat", "unless", "values", "variables"];
+/// Fields that need a speech model, which these servers lack.
+const SPEECH: [&str; 3] = ["language", "transcript_source", "word_boost"];
 const SEGMENTS: u64 = 6;
 /// Each has a counterpart with other content and the prefix `new-`.
 const SOURCES: [&str; 7] = [
@@ -142,7 +144,12 @@ impl Pair {
                 .into(),
         );
         let mut fields = editor.fields(base);
-        fields.retain(|field| !TEMPLATE.contains(&field.name.as_str()));
+        fields.retain(|field| {
+            !TEMPLATE
+                .iter()
+                .chain(&SPEECH)
+                .any(|name| field.name == *name)
+        });
         // One valid edit per name suffices: the search is slow where none exists.
         let mut missed: BTreeSet<_> = fields.iter().map(|field| field.name.as_str()).collect();
         missed.retain(|name| {

@@ -267,6 +267,7 @@ fn output(kind: TaskKind) -> TaskOutput {
             object,
             from_cache: false,
         },
+        TaskKind::Transcribe(_) => TaskOutput::Transcribed(object),
         TaskKind::Join => TaskOutput::Artifact(Artifact {
             object,
             filename: "out.mp4".to_owned(),

@@ -96,7 +96,8 @@ fn a_state_is_written_in_the_shape_of_its_level() {
         (&released.state, 3),
         (&World::of_level(Level(8)).state, 4),
         (&World::of_level(Level(9)).state, 5),
-        (&new.state, 6),
+        (&World::of_level(Level(10)).state, 6),
+        (&new.state, 7),
     ] {
         let bytes = encode(state).unwrap();
         assert_eq!(bytes[1], version);

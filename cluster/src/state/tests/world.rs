@@ -257,6 +257,7 @@ pub(in crate::state) fn output(kind: TaskKind) -> TaskOutput {
         TaskKind::Ingest => TaskOutput::Ingested(ingested()),
         TaskKind::Deliver => TaskOutput::Delivered,
         TaskKind::Fetch => TaskOutput::Fetched,
+        TaskKind::Transcribe(_) => TaskOutput::Transcribed(object("jobs/1/words")),
     }
 }
 

@@ -28,8 +28,11 @@ const WITH_DELETIONS: u8 = 4;
 /// Encoding version of level 9: the same, followed by [`State::key_roots`].
 const WITH_KEY_ROOTS: u8 = 5;
 
-/// Encoding version from level 10 on: the same, followed by [`State::library`].
+/// Encoding version of level 10: the same, followed by [`State::library`].
 const WITH_LIBRARY: u8 = 6;
+
+/// Encoding version from level 11 on: the same, followed by [`State::task_counts`].
+const WITH_TASK_COUNTS: u8 = 7;
 
 /// Encodes a state for a snapshot.
 ///
@@ -64,9 +67,20 @@ pub(crate) fn encode_into(state: &State, writer: &mut impl Write) -> Result<(), 
             WITH_KEY_ROOTS,
             writer,
         ),
-        _ => codec::encode_version_into(
+        Level(10) => codec::encode_version_into(
             &(state, &state.deletions, &state.key_roots, &state.library),
             WITH_LIBRARY,
+            writer,
+        ),
+        _ => codec::encode_version_into(
+            &(
+                state,
+                &state.deletions,
+                &state.key_roots,
+                &state.library,
+                &state.task_counts,
+            ),
+            WITH_TASK_COUNTS,
             writer,
         ),
     }
@@ -105,6 +119,15 @@ pub(crate) fn decode_from(
                         deletions,
                         key_roots,
                         library,
+                        ..state
+                    },
+                ),
+                WITH_TASK_COUNTS => codec::decode_payload_from(reader, length).map(
+                    |(state, deletions, key_roots, library, task_counts)| State {
+                        deletions,
+                        key_roots,
+                        library,
+                        task_counts,
                         ..state
                     },
                 ),

@@ -126,6 +126,7 @@ impl From<Second> for State {
             deletions: Deletions::default(),
             key_roots: OrdMap::new(),
             library: crate::state::Library::default(),
+            task_counts: OrdMap::new(),
             journal: Journal::default(),
             side_effects: Vec::new(),
             queues: Queues::default(),

@@ -8,7 +8,7 @@ use crate::composition::fields::object::{Part as _, read};
 use crate::composition::fields::report::{Report, element_at};
 use crate::composition::{
     Composition, ElementKind, Fill, Length, Limits, Primitive, RelativeDuration, RelativeEnd, Rgba,
-    SceneElement, Shape, Size, Visual,
+    SceneElement, Shape, Size, Text, Visual,
 };
 
 pub(super) fn apply(composition: &mut Composition, request: &Value) {
@@ -16,6 +16,7 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
         .and_then(SceneElement::build);
     // The latest visible scene of each list.
     let mut previous = BTreeMap::new();
+    let canvas = (composition.width, composition.height);
     for index in 0..composition.elements.len() {
         let element = &composition.elements[index];
         let is_hidden = composition
@@ -27,6 +28,17 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
         );
         let element = &mut composition.elements[index];
         element.common_mut().visible &= !is_hidden;
+        let timed_by = match &element.kind {
+            ElementKind::Waveform(waveform) => Some(waveform.audio_source.as_str()),
+            _ => element.followed(),
+        };
+        if let Some(until) = timed_by
+            .filter(|_| fields["duration"].is_null())
+            .map(str::to_owned)
+        {
+            element.common_mut().relative_duration =
+                Some(RelativeDuration::Until(RelativeEnd { until, offset: 0.0 }));
+        }
         match &mut element.kind {
             ElementKind::Scene(scene) => {
                 scene.follows = previous
@@ -47,18 +59,7 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                                 }
                     });
             }
-            ElementKind::Waveform(waveform) if fields["duration"].is_null() => {
-                let end = RelativeEnd {
-                    until: waveform.audio_source.clone(),
-                    offset: 0.0,
-                };
-                waveform.common.relative_duration = Some(RelativeDuration::Until(end));
-            }
-            ElementKind::Text(text)
-                if text.style.max_width.is_some() && fields["width"].is_null() =>
-            {
-                text.visual.width = Size::Auto;
-            }
+            ElementKind::Text(text) => of_text(text, fields, canvas),
             ElementKind::Shape(shape) => of_shape(shape, fields),
             _ => {}
         }
@@ -71,6 +72,36 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                 .take()
                 .map(|_| RelativeDuration::End);
         }
+    }
+}
+
+fn of_text(text: &mut Text, fields: &Value, (width, height): (u32, u32)) {
+    let lacks = |names: &[&str]| names.iter().all(|name| fields[name].is_null());
+    if text.style.transcript_source.is_some() {
+        if lacks(&["font_size"]) {
+            text.style.font_size = (f64::from(width.min(height)) / 15.0).round().max(1.0);
+        }
+        if lacks(&["font_weight"]) {
+            text.style.font_weight = 700;
+        }
+        if lacks(&["stroke", "stroke_color", "stroke_width", "background"]) {
+            (text.style.stroke_color, text.style.stroke_width) = (
+                Some(Rgba {
+                    a: 255,
+                    ..Rgba::NOTHING
+                }),
+                0.08,
+            );
+        }
+        if lacks(&["y", "height"]) {
+            text.visual.y = Length::Percent(if height > width { 68.0 } else { 85.0 });
+        }
+        if lacks(&["width"]) {
+            text.visual.width = Size::Length(Length::Percent(80.0));
+        }
+    }
+    if text.style.max_width.is_some() && lacks(&["width"]) {
+        text.visual.width = Size::Auto;
     }
 }
 

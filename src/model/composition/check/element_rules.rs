@@ -100,7 +100,12 @@ fn crop(element: &ElementGiven, path: &str, report: &mut Report<'_>) {
 
 fn text(text: &TextGiven, path: &str, report: &mut Report<'_>) {
     let (style, common, duration) = (&text.style, &text.common, member(path, "duration"));
+    let is_set =
+        |field: &Option<String>, name| field.is_some() || report.has_at(&member(path, name));
+    let is_transcribed = is_set(&style.transcript_source, "transcript_source");
     let has_end = common.duration.is_some()
+        || is_transcribed
+        || is_set(&style.follow, "follow")
         || common.relative_duration.is_some()
         || style.captions_url.is_some();
     let is_reported = report
@@ -118,8 +123,9 @@ fn text(text: &TextGiven, path: &str, report: &mut Report<'_>) {
         // One that is given and cannot be is reported already.
         (None, None) if report.has_at(&member(path, "text")) => {}
         (None, None) if report.has_at(&member(path, "captions_url")) => {}
-        (None, None) if style.counter.is_none() => {
-            let message = "a text element requires text, captions_url or counter";
+        (None, None) if style.counter.is_none() && !is_transcribed => {
+            let message =
+                "a text element requires text, captions_url, transcript_source or counter";
             report.violation(&member(path, "text"), ViolationCode::Required, message);
         }
         (Some(_), Some(_)) => {
@@ -134,14 +140,20 @@ fn text(text: &TextGiven, path: &str, report: &mut Report<'_>) {
         .as_ref()
         .and_then(|one| one.words.as_ref());
     if style.word_animation.is_some() {
-        let has_captions =
-            style.captions_url.is_some() || report.has_at(&member(path, "captions_url"));
+        let has_captions = is_transcribed
+            || style.captions_url.is_some()
+            || report.has_at(&member(path, "captions_url"));
         let path = member(&member(path, "word_animation"), "words");
         let is_empty = words.is_some_and(Vec::is_empty);
         if has_captions {
             if words.is_some() && !is_empty {
+                let field = if is_transcribed {
+                    "transcript_source"
+                } else {
+                    "captions_url"
+                };
                 let message =
-                    "words cannot be combined with captions_url, which provides the timing";
+                    format!("words cannot be combined with {field}, which provides the timing");
                 report.violation(&path, ViolationCode::Conflict, message);
             }
         } else if is_empty {

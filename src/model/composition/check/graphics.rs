@@ -69,6 +69,7 @@ fn counter(text: &Text, path: &str, report: &mut Report<'_>) {
         .any(|motion| motion.scope == MotionScope::Character || motion.preset.is_some());
     for (other, is_set) in [
         ("captions_url", style.captions_url.is_some()),
+        ("transcript_source", style.transcript_source.is_some()),
         ("word_animation", style.word_animation.is_some()),
         ("words", !style.words.is_empty()),
         ("animation_preset", style.animation_preset.is_some()),
@@ -90,11 +91,11 @@ fn words(text: &Text, path: &str, report: &mut Report<'_>) {
     let Some(missing) = text.style.words.get(matched) else {
         return;
     };
-    if text.style.captions_url.is_some() {
+    if let Some(field) = text.style.cue_field() {
         report.violation(
             path,
             ViolationCode::Conflict,
-            "words cannot be combined with captions_url; remove one",
+            format!("words cannot be combined with {field}; remove one"),
         );
     } else {
         let message = format!(

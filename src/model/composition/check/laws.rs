@@ -149,7 +149,8 @@ fn a_value_that_renders_changes_the_composition() {
                 "motion" => json!([{"type": "fade"}]),
                 // They go with some formats, words or references: the check's own tests have the rules.
                 "alpha" | "at" | "video_codec" | "word_animation" | "spacing" | "groups"
-                | "duck" | "audio_source" | "preset" | "custom" => continue,
+                | "duck" | "audio_source" | "preset" | "custom" | "keep" | "remove"
+                | "transcript_source" | "language" | "word_boost" | "follow" => continue,
                 _ => field.kind.another(),
             };
             let default = match field.presence {

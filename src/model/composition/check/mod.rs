@@ -13,9 +13,15 @@ mod references;
 mod rules;
 mod scenes;
 mod slips;
+mod speech;
 mod warnings;
 
-use super::contract::{ImportRequest, ProbeRequest, UploadGiven, UploadRequest, WebhookRequest};
+use serde_json::{Value, json};
+
+use super::contract::{
+    ImportRequest, ProbeRequest, TranscribeGiven, TranscribeRequest, UploadGiven, UploadRequest,
+    WebhookRequest,
+};
 use super::fields::object::{Object, Part, read};
 use super::fields::report::Report;
 use super::{Composition, Json, Limits, Violation, ViolationCode, Warning};
@@ -96,6 +102,36 @@ pub fn validate_import(json: &Json) -> Result<ImportRequest, Vec<Violation>> {
 /// Every violation at once, never an empty list.
 pub fn validate_probe(json: &Json) -> Result<String, Vec<Violation>> {
     request(json, |_, _| {}).map(|request: ProbeRequest| request.source_url)
+}
+
+/// Checks the body of `POST /v1/tasks/transcribe`, and returns the composition whose captions are its transcript.
+///
+/// # Errors
+/// Every violation at once, never an empty list.
+pub fn validate_transcription(json: &Json) -> Result<Value, Vec<Violation>> {
+    let body = json.value();
+    let _: TranscribeRequest = request(json, |_: &TranscribeGiven, report| {
+        let flags = body
+            .as_object()
+            .into_iter()
+            .flatten()
+            .filter(|(name, value)| **value == true && *name != "word_timings");
+        for (name, _) in flags {
+            if !report.has_at(name) {
+                report.violation(
+                    name,
+                    ViolationCode::UnsupportedFeature,
+                    format!("{name} is not supported; remove it"),
+                );
+            }
+        }
+    })?;
+    Ok(
+        json!({"output_format": "wav", "metadata": body["metadata"], "webhook_url": body["webhook_url"], "elements": [
+            {"type": "audio", "id": "source", "source_url": body["source_url"], "audio_track": body["audio_track"]},
+            {"type": "text", "transcript_source": "source", "language": body["language"], "word_boost": body["word_boost"]},
+        ]}),
+    )
 }
 
 /// Checks the body of `POST /v1/webhooks`.

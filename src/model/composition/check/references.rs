@@ -32,7 +32,9 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
     for element in &composition.elements {
         let path = element.path().to_owned();
         references.audio_source(element, &path);
+        references.followed(element, &path);
         references.timing(element, &path);
+        super::speech::check(element, references.report);
         references.duck(element, &path);
         references.motions(
             element.visual().map_or(&[], |visual| &visual.motion),
@@ -112,6 +114,7 @@ impl<'a> References<'a, '_> {
                     .is_some_and(|scene| !scene.is_visible())
                 || element.scene().is_some() && element.common().duration.is_none()
                 || element.clip().is_some_and(|clip| clip.out_point.is_none())
+                || element.has_cuts()
         };
         if self
             .find(id, path)
@@ -143,9 +146,11 @@ impl<'a> References<'a, '_> {
             Some(RelativeDuration::Of(share)) => {
                 self.find_timed(&share.of, &format!("{path}.duration.of"));
             }
-            // The default of a waveform, whose source is checked already.
+            // The default of a waveform or of captions, whose source is checked already.
             Some(RelativeDuration::Until(_))
-                if self.report.has_at(&format!("{path}.audio_source")) => {}
+                if ["audio_source", "follow", "transcript_source"]
+                    .iter()
+                    .any(|field| self.report.has_at(&format!("{path}.{field}"))) => {}
             Some(RelativeDuration::Until(end)) => {
                 self.find_timed(&end.until, &format!("{path}.duration.until"));
             }
@@ -165,6 +170,33 @@ impl<'a> References<'a, '_> {
                 }
                 _ => {}
             }
+        }
+    }
+
+    fn followed(&mut self, element: &Element, path: &str) {
+        let (ElementKind::Text(text), Some(id)) = (&element.kind, element.followed()) else {
+            return;
+        };
+        let field = if text.style.transcript_source.is_some() {
+            "transcript_source"
+        } else {
+            "follow"
+        };
+        let path = format!("{path}.{field}");
+        match self.find(id, &path) {
+            Some(clip) if clip.clip().is_none() => {
+                self.conflict(&path, "must be the id of a video or audio element");
+            }
+            Some(Element {
+                kind: ElementKind::Video(video),
+                ..
+            }) if video.freeze_at.is_some() => {
+                self.conflict(&path, "captions cannot follow a video with freeze_at");
+            }
+            Some(clip) if element.is_visible() && !clip.is_visible() => {
+                self.conflict(&path, "the clip has visible: false; to caption it without playing it, use a muted audio element");
+            }
+            _ => {}
         }
     }
 

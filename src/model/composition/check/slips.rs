@@ -318,7 +318,7 @@ fn of_text(style: &TextStyle) -> [Dependency; 6] {
         (
             "max_words",
             "captions_url or word_animation",
-            style.max_words.is_some() && style.captions_url.is_none() && animation.is_none(),
+            style.max_words.is_some() && style.cue_field().is_none() && animation.is_none(),
         ),
     ]
 }

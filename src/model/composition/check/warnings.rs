@@ -37,13 +37,16 @@ fn words(element: &Element, path: &str, report: &mut Report<'_>) {
     let Some(animation) = &text.style.word_animation else {
         return;
     };
-    if text.style.captions_url.is_some() {
+    if text.style.cue_field().is_some() {
         return;
     }
     let path = member(path, "word_animation");
     if !text.style.caption().is_own_text {
         let message = "word_animation.words do not match text; the words are drawn instead";
         report.warning(&path, "words_differ", message);
+    }
+    if element.followed().is_some() {
+        return;
     }
     let (begin, base) = if element.has_relative_start() {
         (MediaTime::ZERO, "count from its start")

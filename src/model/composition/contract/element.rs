@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::cuts::{RANGES, SilenceRemoval, SourceRange};
 use super::names::{Fit, Letterbox};
 use super::picture::PictureLook;
 use super::scene::{SceneElement, SceneElementGiven};
@@ -11,7 +12,7 @@ use super::visual::Visual;
 use super::waveform::{Waveform, WaveformGiven};
 use super::{Duck, Keyframes, RelativeDuration, RelativeTime, SPEED};
 use crate::composition::TrackChoice;
-use crate::composition::fields::adapters::{Anything, Computed, Synonym};
+use crate::composition::fields::adapters::{Anything, Array, Computed, Synonym};
 use crate::composition::fields::animated::{EndOrShare, Relative, SecondsOr};
 use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::nested::Nested;
@@ -103,7 +104,7 @@ object! {
         time: MediaTime, or "0" = SecondsOr(Seconds::MOMENT, Nested::<RelativeTime>::NEW);
         /// Duration in seconds. For video and audio it defaults to the length of the trimmed source. A clip up to 0.25 s
         /// shorter holds its last frame; a longer `duration` needs `loop` or `freeze_at`. Text requires it, except that
-        /// captions default to the end of the last cue. A scene defaults to the end of its last element.
+        /// captions default to the end of the last cue, or of the clip that they follow. A scene defaults to the end of its last element.
         duration: MediaTime, optional = SecondsOr(Seconds::LENGTH, EndOrShare);
         /// `false` disables the element: it is not drawn or mixed, and its media is not fetched.
         visible: bool, or "true" = Bool;
@@ -144,12 +145,30 @@ object! {
         gain_db: f64, or "0" = Number { min: -60.0, max: 24.0, above: false };
         /// Lowers the audio while other elements are audible.
         duck: Duck, optional = Nested::<Duck>::NEW;
+        /// Plays only these ranges of the source, one after another: up to 2,000, in ascending order.
+        keep: Vec<SourceRange>, optional = Array { min: 1, ..RANGES };
+        /// Cuts up to 2,000 ranges out of the source. Not allowed with `keep`.
+        remove: Vec<SourceRange>, or "[]" = RANGES;
+        /// Cuts the pauses in speech. `{}` uses the defaults.
+        remove_silence: SilenceRemoval, optional = Nested::<SilenceRemoval>::NEW;
         /// Not supported: use keyframes of `speed`.
         speed_ramp: bool, optional = Anything, unsupported;
     }
 }
 
 impl Clip {
+    /// The first field that cuts it.
+    pub(crate) fn cut_field(&self) -> Option<&'static str> {
+        let fields = [
+            ("keep", self.keep.is_some()),
+            ("remove", !self.remove.is_empty()),
+            ("remove_silence", self.remove_silence.is_some()),
+        ];
+        fields
+            .into_iter()
+            .find_map(|(name, is_set)| is_set.then_some(name))
+    }
+
     /// By how much `duration` may exceed a clip, which holds its last frame meanwhile.
     pub(crate) fn max_hold() -> MediaTime {
         MediaTime::new(1, 4)
@@ -266,6 +285,22 @@ impl Element {
             .keyframes
             .as_ref()
             .is_some_and(|keys| keys.speed.is_some())
+    }
+
+    pub(crate) fn has_cuts(&self) -> bool {
+        self.clip().is_some_and(|clip| clip.cut_field().is_some())
+    }
+
+    /// The ID of the clip in whose source time its captions are.
+    pub(crate) fn followed(&self) -> Option<&str> {
+        match &self.kind {
+            ElementKind::Text(text) => text
+                .style
+                .transcript_source
+                .as_deref()
+                .or(text.style.follow.as_deref()),
+            _ => None,
+        }
     }
 
     pub(crate) fn has_backdrop(&self) -> bool {
@@ -435,7 +470,12 @@ impl ElementGiven {
         let keyframes = self.common().keyframes.as_ref();
         let clip = self
             .clip()
-            .filter(|_| keyframes.is_none_or(|keys| keys.speed.is_none()))?;
+            .filter(|_| keyframes.is_none_or(|keys| keys.speed.is_none()))
+            .filter(|clip| {
+                clip.keep.is_none()
+                    && clip.remove.as_ref().is_none_or(Vec::is_empty)
+                    && clip.remove_silence.is_none()
+            })?;
         Some((clip.out_point? - clip.in_point?).as_f64() / clip.speed?)
     }
 

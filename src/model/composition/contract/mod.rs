@@ -5,6 +5,7 @@
 mod animation;
 mod composition;
 mod content_type;
+mod cuts;
 mod element;
 mod element_list;
 mod names;
@@ -25,6 +26,7 @@ pub use animation::{
 pub use composition::{Composition, Destination, Encoding, S3Destination, Transition};
 pub(super) use composition::{CompositionGiven, EncodingGiven, TransitionGiven};
 pub use content_type::ContentType;
+pub use cuts::{SilenceRemoval, SourceRange};
 pub use element::{Audio, Clip, Common, Element, ElementKind, ElementType, Image, Text, Video};
 pub(super) use element::{ElementGiven, TextGiven};
 pub(super) use element_list::Elements;
@@ -34,8 +36,8 @@ pub use names::{
 };
 pub use picture::{ChromaSettings, Effect, Focus, PictureLook};
 pub use relative::{Duck, RelativeDuration, RelativeEnd, RelativeTime, Share};
-pub(super) use requests::UploadGiven;
-pub use requests::{ImportRequest, ProbeRequest, UploadRequest, WebhookRequest};
+pub use requests::{ImportRequest, ProbeRequest, TranscribeRequest, UploadRequest, WebhookRequest};
+pub(super) use requests::{TranscribeGiven, UploadGiven};
 pub use scene::SceneElement;
 pub use shape::{
     Fill, FillRule, Gradient, GradientKind, GradientStop, LineCap, LineJoin, Primitive,

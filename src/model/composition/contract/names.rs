@@ -186,6 +186,10 @@ names! {
         BatchFailed = "batch.failed";
         /// A batch was cancelled.
         BatchCancelled = "batch.cancelled";
+        /// A task has its result.
+        TaskCompleted = "task.completed";
+        /// A task failed.
+        TaskFailed = "task.failed";
     }
 }
 

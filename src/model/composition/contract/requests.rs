@@ -1,11 +1,17 @@
-//! The requests that bring media or webhooks.
+//! The requests that bring media, tasks or webhooks.
+
+use std::collections::BTreeMap;
 
 use super::content_type::{ContentType, MimeType};
 use super::names::Event;
+use super::typography::WORD_BOOST;
+use crate::composition::TrackChoice;
+use crate::composition::fields::adapters::Anything;
 use crate::composition::fields::names::{Choices, Chosen};
+use crate::composition::fields::nested::Labels;
 use crate::composition::fields::numbers::{Bool, Integer, Number};
 use crate::composition::fields::object::object;
-use crate::composition::fields::spelled::{PlainUrl, WHOLE_FILE_NAME};
+use crate::composition::fields::spelled::{LANGUAGE, PlainUrl, TRACK, URL, WHOLE_FILE_NAME};
 
 object! {
     /// A request to upload a media file.
@@ -39,6 +45,42 @@ object! {
     ProbeRequest / ProbeGiven = "probe" {
         /// URL of the file to probe: HTTP(S), or the `source_url` of an upload or import.
         source_url: String, required = PlainUrl { most: 2048 };
+    }
+
+    /// A request to transcribe speech.
+    TranscribeRequest / TranscribeGiven = "transcription" {
+        /// URL of an audio or video file: HTTP(S), or the `source_url` of an upload or import.
+        source_url: String, required = URL;
+        /// Audio track: a zero-based index or a language tag. Defaults to the track flagged as default, otherwise the first.
+        audio_track: TrackChoice, optional = TRACK;
+        /// Spoken language, such as `en` or `pt-BR`. By default it is detected.
+        language: String, optional = LANGUAGE;
+        /// Up to 100 names and terms whose spelling the transcription should prefer.
+        word_boost: Vec<String>, or "[]" = WORD_BOOST;
+        /// Has no effect: words are always timed.
+        word_timings: bool, optional = Bool;
+        /// Strings for the client's own use, returned with the task.
+        metadata: BTreeMap<String, String>, or "{}" = Labels;
+        /// HTTP(S) URL that receives this task's events instead of the registered webhook endpoints.
+        webhook_url: String, optional = PlainUrl { most: 1024 };
+        /// Not supported: `true` is rejected.
+        speaker_labels: bool, or "false" = Bool;
+        /// Not supported: `true` is rejected.
+        sentiment_analysis: bool, or "false" = Bool;
+        /// Not supported: `true` is rejected.
+        entity_detection: bool, or "false" = Bool;
+        /// Not supported: `true` is rejected.
+        auto_highlights: bool, or "false" = Bool;
+        /// Not supported: `true` is rejected.
+        content_safety: bool, or "false" = Bool;
+        /// Not supported: `true` is rejected.
+        iab_categories: bool, or "false" = Bool;
+        /// Not supported: `true` is rejected.
+        disfluencies: bool, or "false" = Bool;
+        /// Not supported: speakers are not told apart.
+        speakers_expected: bool, optional = Anything, unsupported;
+        /// Not supported: the operator chooses the model.
+        speech_model: bool, optional = Anything, unsupported;
     }
 
     /// A request to register a webhook endpoint.

@@ -9,7 +9,7 @@ use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{List, Nested, Text};
 use crate::composition::fields::numbers::{Bool, Integer, Number, Percent, Seconds};
 use crate::composition::fields::object::object;
-use crate::composition::fields::spelled::{COLOR, DISTANCE, NAME, URL};
+use crate::composition::fields::spelled::{COLOR, DISTANCE, LANGUAGE, NAME, Spelled, URL};
 use crate::composition::time::MediaTime;
 use crate::composition::{Length, Rgba};
 
@@ -20,14 +20,31 @@ const HOLLOW: f64 = 0.03;
 /// What a marked word's plate has round it in em, across and down, where no padding is given.
 const ROUND_WORDS: (f64, f64) = (0.16, 0.06);
 
+pub(super) const WORD_BOOST: Array<Spelled<String>> = Array {
+    of: NAME,
+    min: 0,
+    max: 100,
+};
+
 object! {
     /// Content and typography of a text element.
     TextStyle / TextStyleGiven = "style" {
-        /// Text to draw; `\n` starts a new line, and an empty text draws nothing. Required unless `captions_url` or `counter` is set.
+        /// Text to draw; `\n` starts a new line, and an empty text draws nothing. Required unless `captions_url`,
+        /// `transcript_source` or `counter` is set.
         text: String, optional = Text;
         /// URL of an SRT, VTT or ASS subtitle file to burn in instead of `text`. Cue times are relative to the element's
         /// `time`. Add `word_animation` to highlight each word as it is spoken.
         captions_url: String, optional = URL;
+        /// ID of a video or audio element whose speech is transcribed and shown as captions instead of `text`. Implies
+        /// `follow`, and changes the default style to large, bold, outlined text in the lower third.
+        transcript_source: String, optional = NAME;
+        /// Spoken language for `transcript_source`, such as `en` or `pt-BR`. By default it is detected.
+        language: String, optional = LANGUAGE;
+        /// Up to 100 names and terms whose spelling the transcription should prefer.
+        word_boost: Vec<String>, or "[]" = WORD_BOOST;
+        /// ID of a video or audio element. The times of `captions_url` or `word_animation.words` are then in its source
+        /// time, and follow its position, trim, cuts, speed and loops. Words that are cut disappear.
+        follow: String, optional = NAME;
         /// Font family name. An unknown family falls back to Inter, with a `font_substituted` warning.
         font_family: String, or "\"Inter\"" = NAME;
         /// URL of a TrueType, OpenType, WOFF or WOFF2 font of up to 64 MiB. Overrides `font_family`.
@@ -94,7 +111,7 @@ object! {
         min_font_size: f64, or "8" = Number { min: 0.0, max: 8192.0, above: true };
         /// Case conversion.
         text_transform: TextTransform, or "\"none\"" = Choice::<TextTransform>::NEW;
-        /// Seconds to skip at the start of the `captions_url` file, to follow a trimmed clip.
+        /// Seconds to skip at the start of the `captions_url` file. Not allowed with `follow`.
         in_point: MediaTime, or "0" = Seconds::MOMENT;
         /// Shows each cue, or the words of `word_animation`, in pages of this many words, 1 to 1000.
         max_words: u16, optional = Integer { min: 1, max: 1000 };
@@ -113,7 +130,7 @@ object! {
     WordAnimation / WordAnimationGiven = "word_animation" {
         /// How each word is highlighted or revealed.
         style: WordStyle, required = Choice::<WordStyle>::NEW;
-        /// Word timings, in text order. Required with `text`; not allowed with `captions_url`.
+        /// Word timings, in text order. Required with `text`; not allowed with `captions_url` or `transcript_source`.
         words: Vec<Word>, or "[]" = List::<Word>::NEW;
     }
 
@@ -121,7 +138,7 @@ object! {
     Word / WordGiven = "word" {
         /// The word, as it appears in the element's `text`.
         text: String, required = Text;
-        /// Start time in seconds on the output timeline (not relative to the element).
+        /// Start time in seconds on the output timeline (not relative to the element), or with `follow` in source time.
         start: MediaTime, required = Seconds::MOMENT;
         /// End time in seconds on the output timeline; must not be before `start`.
         end: MediaTime, required = Seconds::MOMENT;
@@ -129,6 +146,24 @@ object! {
 }
 
 impl TextStyle {
+    /// The field from which its cues come, if it has no text of its own.
+    pub(crate) fn cue_field(&self) -> Option<&'static str> {
+        let file = self.captions_url.as_ref().map(|_| "captions_url");
+        file.or(self.transcript_source.as_ref().map(|_| "transcript_source"))
+    }
+
+    /// The same style without the fields that only say where its words and their times come from.
+    pub(crate) fn without_origin(&self) -> Self {
+        Self {
+            captions_url: None,
+            transcript_source: None,
+            language: None,
+            word_boost: Vec::new(),
+            follow: None,
+            ..self.clone()
+        }
+    }
+
     /// Weight of the letters, 100–900, with `bold` counted in.
     pub fn weight(&self) -> u16 {
         match self.font_style {

@@ -89,6 +89,9 @@ spelled! {
             { "type": "string", "minLength": 1, "maxLength": 35 },
         ] }),
         "7";
+    /// A language that Whisper knows, without its region.
+    LANGUAGE: String = language,
+        json!({ "type": "string", "pattern": "^[A-Za-z]{2,3}([-_][A-Za-z0-9]+)*$", "maxLength": MAX_NAME }), r#""de""#;
     /// An http or https URL.
     URL: String = notation::media_url,
         json!({ "type": "string", "format": "uri", "maxLength": MAX_URL }), r#""https://a.example/other""#;
@@ -104,6 +107,25 @@ spelled! {
     /// The key of an object in a bucket.
     OBJECT_KEY: String = notation::object_key,
         json!({ "type": "string", "minLength": 1, "maxLength": MAX_OBJECT_KEY }), r#""other""#;
+}
+
+fn language(value: &Value) -> Result<String, Misfit> {
+    const KNOWN: &str = "af am ar as az ba be bg bn bo br bs ca cs cy da de el en es et eu fa fi fo fr gl gu ha haw he hi hr ht hu \
+        hy id is it ja jw ka kk km kn ko la lb ln lo lt lv mg mi mk ml mn mr ms mt my ne nl nn no oc pa pl ps pt ro ru sa sd si sk sl \
+        sn so sq sr su sv sw ta te tg th tk tl tr tt uk ur uz vi yi yo zh";
+    let tag = notation::name(value)?.to_ascii_lowercase();
+    let code = match tag.split(['-', '_']).next().unwrap_or_default() {
+        "nb" => "no",
+        "jv" => "jw",
+        "fil" => "tl",
+        code => code,
+    };
+    let known = KNOWN.split(' ').find(|known| *known == code);
+    known.map(str::to_owned).ok_or_else(|| {
+        Misfit::range(format!(
+            "unsupported language {value}; use an ISO 639-1 code such as \"en\", or omit it"
+        ))
+    })
 }
 
 impl<T> Described for Spelled<T> {

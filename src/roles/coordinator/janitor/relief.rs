@@ -186,7 +186,7 @@ impl Relief {
         let ended: Vec<_> = state
             .jobs
             .values()
-            .filter(|job| job.is_render() && job.finished_at.is_some_and(|at| at >= since))
+            .filter(|job| !job.is_transfer() && job.finished_at.is_some_and(|at| at >= since))
             .filter(|job| !self.relieved.contains(&job.id))
             .collect();
         for job in &ended {

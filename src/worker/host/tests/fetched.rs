@@ -63,6 +63,7 @@ async fn request(world: &World, url: &str) -> ObjectRef {
         warnings: Vec::new(),
         public_url: String::new(),
         destination_prefix: String::new(),
+        is_transcription: false,
     };
     world.put(keys::composition(JOB), &request.to_bytes()).await
 }

@@ -324,6 +324,7 @@ async fn delivered(bucket: Arc<FakeBucket>, name: &str) -> Result<(), Failure> {
         warnings: Vec::new(),
         public_url: String::new(),
         destination_prefix: String::new(),
+        is_transcription: false,
     };
     let request = world
         .put(keys::composition(render), &request.to_bytes())

@@ -29,12 +29,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use super::program::{self, AskError};
-
-pub use check::Check;
-
-/// Longest that finding out may take.
-const PATIENCE: std::time::Duration = std::time::Duration::from_secs(20);
+pub use check::{Check, all as check_all};
 
 /// How much of a sandbox there must be: `render.sandbox`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -187,30 +182,28 @@ impl Confined {
     }
 }
 
-/// Asks a process of `program` what this kernel gives (`framelane worker --probe-sandbox`).
-///
-/// # Errors
-/// [`AskError`] when it does not answer: a process cannot even be confined here.
-pub async fn ask(
-    program: &std::path::Path,
-    environment: Vec<(String, String)>,
-) -> Result<Report, AskError> {
-    program::ask(program, "--probe-sandbox", environment, PATIENCE).await
+/// Ignores the signals that ask a server to stop. Terminals and service managers send them to all of
+/// its processes, and a server that stops has its workers finish what they do: a worker that ended
+/// would make that the render's failure.
+pub fn ignore_requests_to_stop() {
+    for signal in [libc::SIGTERM, libc::SIGINT] {
+        #[expect(unsafe_code, reason = "the standard library has no such call")]
+        // SAFETY: no handler is installed, so no code of this process runs in one. It fails only
+        // for signals that cannot be ignored.
+        unsafe {
+            libc::signal(signal, libc::SIG_IGN);
+        }
+    }
 }
 
-/// Prints what this kernel gives, as JSON, after putting all of it on this process and trying
-/// what must then fail: `framelane worker --probe-sandbox`.
-///
-/// # Errors
-/// When stdout cannot be written.
-pub fn print_report(policy: &Policy) -> anyhow::Result<()> {
-    use std::io::Write;
-    let mut report = confine(policy)?.seal()?;
-    report.checks = check::all(policy.memory);
-    let mut output = std::io::stdout();
-    serde_json::to_writer(&mut output, &report)?;
-    writeln!(output)?;
-    Ok(())
+/// Closes descriptors that the server, or its parent, left open by accident.
+pub fn close_inherited() {
+    #[expect(unsafe_code, reason = "the standard library has no such call")]
+    // SAFETY: no descriptor above 2 is owned by anything yet: this is the process's beginning,
+    // before any file was opened. An old kernel without the call leaves them open.
+    unsafe {
+        libc::syscall(libc::SYS_close_range, 3, u32::MAX, 0);
+    }
 }
 
 #[cfg(test)]

@@ -21,7 +21,7 @@ pub struct Check {
 }
 
 /// Tries everything that a process can try on itself without harm.
-pub(super) fn all(memory_limit: u64) -> Vec<Check> {
+pub fn all(memory_limit: u64) -> Vec<Check> {
     let gib = ((memory_limit >> 30) + 1).max(MIN_GIB);
     let check = |what: &str, refused| Check {
         what: what.to_owned(),

@@ -1,0 +1,374 @@
+//! `/v1/tasks`: transcriptions. They are jobs like renders, and share their routes' logic.
+
+use std::time::Duration;
+
+use axum::Json;
+use axum::extract::{FromRequestParts, Path, Request, State};
+use axum::http::header;
+use axum::http::request::Parts;
+use axum::response::{IntoResponse, Response};
+use cluster::model::{JobId, JobKind, Level, TaskId};
+use cluster::state::Job;
+use framelane_model::speech::Transcript;
+
+use crate::body::{DownloadBody, RenderBody, RenderListBody};
+use crate::composition::{
+    self, Composition, Dialect, Violation, ViolationCode, validate_transcription,
+};
+use crate::context::Edge;
+use crate::creation::Creation;
+use crate::error::{ApiError, ErrorBody};
+use crate::extract::{Accepts, Caller, Workspace};
+use crate::pages::Listing;
+use crate::params::Params;
+use crate::ports::NodeHealth;
+use crate::store::StoreError;
+use crate::template::Template;
+use crate::{renders, status};
+
+const TRANSCRIBE: &str = "transcribe";
+/// The task types of the hosted API.
+const TYPES: [&str; 4] = [
+    TRANSCRIBE,
+    "remove_background",
+    "gaze_redirect",
+    "super_resolution",
+];
+
+/// The workspace's task in the path.
+pub(crate) struct OwnTask(std::sync::Arc<Job>);
+
+impl FromRequestParts<Edge> for OwnTask {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, edge: &Edge) -> Result<Self, ApiError> {
+        let Workspace(workspace) = Workspace::from_request_parts(parts, edge).await?;
+        let text = Path::<String>::from_request_parts(parts, edge).await.ok();
+        let id = text.and_then(|Path(text)| text.parse::<TaskId>().ok());
+        let job = id.and_then(|id| edge.state().jobs.get(&JobId(id.0)).cloned());
+        let job =
+            job.filter(|job| job.kind == JobKind::Transcription && job.workspace == workspace);
+        job.map(Self).ok_or_else(|| ApiError::not_found("task"))
+    }
+}
+
+/// Transcribe speech.
+///
+/// Returns 202 with a task. Its result has the text, the language and each word's times in milliseconds.
+#[utoipa::path(post, path = "/v1/tasks/transcribe", tag = "tasks", operation_id = "create_transcription",
+    params(("Idempotency-Key" = Option<String>, Header, nullable = false, min_length = 1, max_length = 255,
+        description = "1 to 255 printable ASCII characters; valid for 24 hours")),
+    request_body(content = crate::openapi::TranscriptionRequest, content_type = "application/json"),
+    responses(
+        (status = 202, body = RenderBody, description = "A new task, queued"),
+        (status = 200, body = RenderBody, description = "Idempotent replay: the existing task",
+            headers(("Idempotent-Replayed" = String, description = "`true`"))),
+        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`, `invalid_idempotency_key`"),
+        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
+        (status = 408, body = ErrorBody, description = "`request_timeout`"),
+        (status = 409, body = ErrorBody, description = "`idempotency_conflict`"),
+        (status = 413, body = ErrorBody, description = "`body_too_large`"),
+        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
+        (status = 422, body = ErrorBody, description = "`validation_failed`, also if no node has a speech model"),
+        (status = 429, body = ErrorBody, description = "`queue_full`"),
+        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+    ))]
+pub(crate) async fn transcribe(
+    State(edge): State<Edge>,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let creation = Creation::read(&edge, request, Accepts::Json).await?;
+    let (shared, workspace, base) = (
+        edge.clone(),
+        creation.workspace.clone(),
+        creation.base.clone(),
+    );
+    let owner = workspace.clone();
+    let check = move |json: composition::Json| {
+        let template =
+            validate_transcription(&json).and_then(|body| Template::new(body, Dialect::Native));
+        shared.check_job(
+            &owner,
+            &template.map_err(ApiError::validation)?,
+            &[],
+            (base, true),
+        )
+    };
+    let begun = creation.begin(&edge, check).await;
+    let response = renders::respond(&edge, &workspace, begun, None).await;
+    response.map_err(|error| error.reworded(as_of_task))
+}
+
+/// The other task types of the hosted API.
+pub(crate) async fn unsupported(request: Request) -> ApiError {
+    let name = request.uri().path().rsplit('/').next().unwrap_or_default();
+    violation(
+        "task_type",
+        format!("the task type {name} is not supported; the only one is {TRANSCRIBE}"),
+    )
+}
+
+fn violation(path: &str, message: String) -> ApiError {
+    ApiError::validation(vec![Violation {
+        path: path.to_owned(),
+        code: ViolationCode::UnsupportedFeature,
+        message,
+        suggestion: None,
+    }])
+}
+
+/// A path or message about a task's composition, in terms of its request.
+fn as_of_task(text: &mut String) {
+    let own = text.split("; use an element").next().unwrap_or_default();
+    *text = own
+        .replace("elements[1].transcript_source", "source_url")
+        .replace("elements[0].", "")
+        .replace("elements[0]", "source_url")
+        .replace("elements[1].", "");
+}
+
+impl RenderBody {
+    /// The same job as the task that it is.
+    pub(crate) fn into_task(mut self, job: &Job) -> Self {
+        let details = self.error.iter_mut().flat_map(|error| {
+            as_of_task(&mut error.message);
+            &mut error.details
+        });
+        details
+            .flat_map(|detail| [&mut detail.path, &mut detail.message])
+            .for_each(as_of_task);
+        self.warnings
+            .iter_mut()
+            .for_each(|warning| as_of_task(&mut warning.path));
+        Self {
+            id: TaskId(job.id.0).to_string(),
+            object: "task",
+            kind: "task",
+            task_type: Some(TRANSCRIBE.to_owned()),
+            composition: None,
+            ..self
+        }
+    }
+}
+
+impl Edge {
+    /// Rejects a composition that needs a transcript, unless some node can make it.
+    pub(crate) async fn require_speech(&self, composition: &Composition) -> Result<(), ApiError> {
+        /// Nodes announce themselves to a new leader within some seconds.
+        const ATTEMPTS: u32 = 80;
+        let Some((text, _)) = composition.transcribed_texts().next() else {
+            return Ok(());
+        };
+        self.require_level("transcribe speech", Level(11))?;
+        for _ in 0..ATTEMPTS {
+            let details = self.parts.observer.node_details().await;
+            if details.values().any(|node| !node.speech_model.is_empty()) {
+                return Ok(());
+            }
+            let nodes = self.parts.observer.nodes();
+            if !details.is_empty()
+                && nodes.iter().all(|(id, node)| {
+                    node.health == NodeHealth::Dead || details.contains_key(&id.0)
+                })
+            {
+                break;
+            }
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+        // Without a leader, nothing is known.
+        self.catch_up().await?;
+        let message = "no render node can transcribe speech; on one, run `framelane models pull base` and restart it (`framelane doctor` checks the engine)";
+        Err(violation(
+            &format!("{}.transcript_source", text.path()),
+            message.to_owned(),
+        ))
+    }
+}
+
+/// List tasks, newest first.
+#[utoipa::path(get, path = "/v1/tasks", tag = "tasks", operation_id = "list_tasks",
+    params(
+        ("limit" = Option<usize>, Query, minimum = 1, maximum = 100, description = "Page size; default 20"),
+        ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
+        ("status" = Option<String>, Query, description = "Only tasks with this status"),
+        ("type" = Option<String>, Query, description = "Only tasks of this type; all are `transcribe`"),
+    ),
+    responses(
+        (status = 200, body = RenderListBody, description = "A page of tasks"),
+        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
+    ))]
+pub(crate) async fn list(
+    State(edge): State<Edge>,
+    Caller(client): Caller,
+    params: Params,
+) -> Result<Response, ApiError> {
+    let params = params.only(&["limit", "cursor", "status", "type"])?;
+    let listing = Listing::new(edge, client, "tasks", params, &["status", "type"])?;
+    let status = listing.params.choice("status", &status::NAMES)?;
+    let is_wanted = listing
+        .params
+        .choice("type", &TYPES.map(|name| (name, name == TRANSCRIBE)))?
+        != Some(false);
+    let is_listed = move |job: &Job| {
+        is_wanted
+            && job.kind == JobKind::Transcription
+            && status.is_none_or(|status| job.status == status)
+    };
+    listing
+        .respond(
+            move |state, workspace, page| {
+                page.jobs(state, |job| job.workspace == workspace && is_listed(job))
+            },
+            move |edge, id| async move {
+                match edge
+                    .state()
+                    .jobs
+                    .get(&id)
+                    .filter(|job| is_listed(job))
+                    .cloned()
+                {
+                    Some(job) => edge.describe_item(&job).await.map(Some),
+                    None => Ok(None),
+                }
+            },
+        )
+        .await
+}
+
+/// Get a task, optionally waiting for it to finish.
+#[utoipa::path(get, path = "/v1/tasks/{id}", tag = "tasks", operation_id = "get_task",
+    params(
+        ("id" = String, Path, description = "Task ID"),
+        ("wait" = Option<u64>, Query, minimum = 0, maximum = 60, description = "Seconds to wait for a final status"),
+    ),
+    responses(
+        (status = 200, body = RenderBody, description = "The task"),
+        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        (status = 404, body = ErrorBody, description = "`not_found`"),
+        (status = 503, body = ErrorBody, description = "`no_leader`, `not_ready`"),
+    ))]
+pub(crate) async fn read(
+    State(edge): State<Edge>,
+    Caller(client): Caller,
+    OwnTask(job): OwnTask,
+    params: Params,
+) -> Result<Json<RenderBody>, ApiError> {
+    renders::read_job(&edge, &client, job, params).await
+}
+
+/// Cancel a task.
+#[utoipa::path(delete, path = "/v1/tasks/{id}", tag = "tasks", operation_id = "cancel_task",
+    params(("id" = String, Path, description = "Task ID")),
+    responses(
+        (status = 200, body = RenderBody, description = "The task, now (or already) cancelled"),
+        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        (status = 404, body = ErrorBody, description = "`not_found`"),
+        (status = 409, body = ErrorBody, description = "`invalid_state`: completed or failed"),
+        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`"),
+    ))]
+pub(crate) async fn cancel(
+    State(edge): State<Edge>,
+    OwnTask(job): OwnTask,
+    params: Params,
+) -> Result<Json<RenderBody>, ApiError> {
+    params.only(&[])?;
+    renders::end(&edge, job.workspace.clone(), job.id)
+        .await
+        .map_err(about_task)?;
+    let job = edge
+        .caught_up(job.id, |job| job.status.is_terminal())
+        .await?;
+    Ok(Json(edge.describe(&job).await?))
+}
+
+/// Purge a finished task.
+///
+/// Deletes its request, its transcript and the cached speech that it wrote or used. The task record remains. Idempotent.
+#[utoipa::path(post, path = "/v1/tasks/{id}/purge", tag = "tasks", operation_id = "purge_task",
+    params(("id" = String, Path, description = "Task ID")),
+    responses(
+        (status = 200, body = RenderBody, description = "The task, now without an output URL"),
+        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        (status = 404, body = ErrorBody, description = "`not_found`"),
+        (status = 409, body = ErrorBody, description = "`invalid_state`: unfinished"),
+        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+    ))]
+pub(crate) async fn purge(
+    State(edge): State<Edge>,
+    OwnTask(job): OwnTask,
+    params: Params,
+) -> Result<Json<RenderBody>, ApiError> {
+    params.only(&[])?;
+    renders::purge_job(&edge, &job).await.map_err(about_task)
+}
+
+/// Download a transcript.
+///
+/// JSON is a redirect to a signed URL, like a render's output. SRT and `WebVTT` are returned directly.
+#[utoipa::path(get, path = "/v1/tasks/{id}/download", tag = "tasks", operation_id = "download_task",
+    params(
+        ("id" = String, Path, description = "Task ID"),
+        ("format" = Option<String>, Query, pattern = "^(json|srt|vtt)$", description = "`json` (default), `srt`, or `vtt` with word times"),
+        ("redirect" = Option<bool>, Query, description = "`false` returns the URL of the JSON instead of redirecting"),
+    ),
+    responses(
+        (status = 302, description = "Redirect to the JSON", headers(("Location" = String))),
+        (status = 200, description = "The subtitles, or with `redirect=false` the signed URL",
+            content((DownloadBody = "application/json"), (String = "application/x-subrip"), (String = "text/vtt"))),
+        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        (status = 404, body = ErrorBody, description = "`not_found`"),
+        (status = 409, body = ErrorBody, description = "`invalid_state`: not completed"),
+        (status = 410, body = ErrorBody, description = "`artifact_expired`"),
+        (status = 503, body = ErrorBody, description = "`storage_full`, `not_ready`"),
+    ))]
+pub(crate) async fn download(
+    State(edge): State<Edge>,
+    OwnTask(job): OwnTask,
+    params: Params,
+) -> Result<Response, ApiError> {
+    let params = params.only(&["format", "redirect"])?;
+    let subtitles = params.choice(
+        "format",
+        &[("json", None), ("srt", Some("srt")), ("vtt", Some("vtt"))],
+    )?;
+    let redirect = renders::download_job(&edge, &job, &params)
+        .await
+        .map_err(about_task)?;
+    let (Some(extension), Some(artifact)) = (subtitles.flatten(), &job.artifact) else {
+        return Ok(redirect);
+    };
+    let bytes = edge
+        .parts
+        .store
+        .get(&artifact.object.key)
+        .await
+        .map_err(|error| match error {
+            StoreError::NotFound(_) => about_task(renders::expired()),
+            error => error.into(),
+        })?;
+    let convert = move || {
+        let transcript = serde_json::from_slice::<Transcript>(&bytes)
+            .map_err(|error| ApiError::unexpected("read a transcript", error))?;
+        Ok::<_, ApiError>(match extension {
+            "srt" => ("application/x-subrip; charset=utf-8", transcript.to_srt()),
+            _ => ("text/vtt; charset=utf-8", transcript.to_vtt()),
+        })
+    };
+    let (content_type, text) = edge.pool.run(&job.workspace, convert).await??;
+    let disposition = format!("attachment; filename=\"{}.{extension}\"", TaskId(job.id.0));
+    let headers = [
+        (header::CONTENT_TYPE, content_type),
+        (header::CONTENT_DISPOSITION, &disposition),
+        (header::CACHE_CONTROL, "private, no-store"),
+    ];
+    Ok((headers, text).into_response())
+}
+
+/// An error of the shared logic, which speaks of renders.
+fn about_task(error: ApiError) -> ApiError {
+    error.reworded(|text| {
+        *text = text
+            .replace("render the composition", "submit the task")
+            .replace("he render", "he task");
+    })
+}

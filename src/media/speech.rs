@@ -1,0 +1,86 @@
+//! Audio for speech recognition, and voice activity detection by Silero.
+
+use std::path::Path;
+
+use framelane_model::speech::{MAX_REGION, SAMPLE_RATE, Span};
+use silero_vad_crs::{SileroVad, TimestampConfig, get_timestamps_from_probs_with_config};
+
+use crate::sound::SoundStream;
+use crate::{MediaEngine, MediaError};
+
+const SAMPLES_PER_MILLI: usize = SAMPLE_RATE as usize / 1000;
+/// Of the low-pass filter for 48 kHz to 16 kHz.
+const TAPS: usize = 48;
+
+/// Passes `span` of an audio track to `take` as 16 kHz mono, a second at a time.
+///
+/// # Errors
+/// When it cannot be decoded, or `take` fails.
+pub fn read(
+    engine: &dyn MediaEngine,
+    file: &Path,
+    track: usize,
+    span: Span,
+    mut take: impl FnMut(&[f32]) -> Result<(), MediaError>,
+) -> Result<(), MediaError> {
+    // A Hann-windowed sinc with its cutoff at 7.5 kHz.
+    let filter: [f32; TAPS] = std::array::from_fn(|tap| {
+        let angle = std::f32::consts::PI * (tap as f32 - (TAPS - 1) as f32 / 2.0);
+        libm::sinf(angle * 7.5 / 24.0) / angle * libm::cosf(angle / TAPS as f32).powi(2)
+    });
+    let mut source = engine.open_audio(file, track, span.0.unsigned_abs() * 48)?;
+    let (mut stereo, mut mono) = (Vec::new(), vec![0.0; TAPS - 3]);
+    for start in (span.0..span.1).step_by(1000) {
+        stereo.resize(
+            usize::try_from((span.1 - start).min(1000)).unwrap_or(0) * 48,
+            [0.0; 2],
+        );
+        source.read(&mut stereo)?;
+        source.take_lost();
+        mono.extend(stereo.iter().map(|[left, right]| (left + right) / 2.0));
+        let filtered = mono.windows(TAPS).step_by(3).map(|window| {
+            window
+                .iter()
+                .zip(filter)
+                .map(|(sample, weight)| sample * weight)
+                .sum()
+        });
+        take(&filtered.collect::<Vec<f32>>())?;
+        mono.drain(..stereo.len());
+    }
+    Ok(())
+}
+
+/// The speech regions in the first `length` milliseconds of an audio track. `progress` is called for each second.
+///
+/// # Errors
+/// When it cannot be decoded.
+pub fn regions(
+    engine: &dyn MediaEngine,
+    file: &Path,
+    track: usize,
+    length: i64,
+    progress: impl Fn(),
+) -> Result<Vec<Span>, MediaError> {
+    let failed = |error| MediaError::Engine(format!("voice activity detection failed: {error}"));
+    let (mut detector, mut probabilities, mut samples) =
+        (SileroVad::new().map_err(failed)?, Vec::new(), 0);
+    read(engine, file, track, (0, length), |block| {
+        progress();
+        samples += block.len();
+        probabilities.extend(detector.push(block).map_err(failed)?);
+        Ok(())
+    })?;
+    let config = TimestampConfig {
+        // Short words count: they must not be cut.
+        min_speech_duration_ms: 100,
+        max_speech_duration_s: MAX_REGION as f32 / 1000.0,
+        ..TimestampConfig::default()
+    };
+    let millis = |sample: usize| i64::try_from(sample / SAMPLES_PER_MILLI).unwrap_or(i64::MAX);
+    let regions = get_timestamps_from_probs_with_config(&probabilities, samples, config);
+    Ok(regions
+        .iter()
+        .map(|region| (millis(region.start), millis(region.end)))
+        .collect())
+}

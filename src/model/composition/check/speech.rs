@@ -1,0 +1,108 @@
+//! Rules for cuts, and for captions that follow a clip.
+
+use crate::composition::fields::report::{Report, item, member};
+use crate::composition::time::MediaTime;
+use crate::composition::{Clip, Element, ElementKind, TextStyle, ViolationCode};
+
+pub(super) fn check(element: &Element, report: &mut Report<'_>) {
+    let is_frozen = matches!(&element.kind, ElementKind::Video(video) if video.freeze_at.is_some());
+    match (&element.kind, element.clip()) {
+        (ElementKind::Text(text), _) => captions(&text.style, element.path(), report),
+        (_, Some(clip)) => cuts(clip, is_frozen, element.path(), report),
+        _ => {}
+    }
+}
+
+fn cuts(clip: &Clip, is_frozen: bool, path: &str, report: &mut Report<'_>) {
+    if let Some(field) = clip.cut_field().filter(|_| is_frozen) {
+        report.violation(
+            &member(path, field),
+            ViolationCode::Conflict,
+            format!("{field} cannot be combined with freeze_at"),
+        );
+    }
+    if clip.keep.is_some() && !clip.remove.is_empty() {
+        report.violation(
+            &member(path, "remove"),
+            ViolationCode::Conflict,
+            "remove cannot be combined with keep; use one of them",
+        );
+    }
+    for (field, ranges) in [
+        ("keep", clip.keep.as_deref().unwrap_or_default()),
+        ("remove", &clip.remove),
+    ] {
+        for (index, range) in ranges.iter().enumerate() {
+            let path = |name| member(&item(&member(path, field), index), name);
+            if range.end <= range.start {
+                report.violation(
+                    &path("end"),
+                    ViolationCode::Range,
+                    format!(
+                        "must be greater than start ({}), not {}",
+                        range.start, range.end
+                    ),
+                );
+            } else if field == "keep"
+                && ranges[..index]
+                    .last()
+                    .is_some_and(|previous| range.start < previous.start)
+            {
+                report.violation(
+                    &path("start"),
+                    ViolationCode::Range,
+                    "ranges play in source order; sort them, or use several elements to reorder",
+                );
+            }
+        }
+    }
+}
+
+fn captions(style: &TextStyle, path: &str, report: &mut Report<'_>) {
+    let (is_transcribed, follows) = (style.transcript_source.is_some(), style.follow.is_some());
+    for (field, is_wrong, message) in [
+        (
+            "transcript_source",
+            is_transcribed && style.text.is_some(),
+            "cannot be combined with text; remove one",
+        ),
+        (
+            "transcript_source",
+            is_transcribed && style.captions_url.is_some(),
+            "cannot be combined with captions_url; to use that file, set follow instead",
+        ),
+        (
+            "follow",
+            is_transcribed && follows && style.follow != style.transcript_source,
+            "must equal transcript_source, which implies it",
+        ),
+        (
+            "follow",
+            follows && style.cue_field().is_none() && style.word_animation.is_none(),
+            "requires captions_url or word_animation.words",
+        ),
+        (
+            "in_point",
+            (follows || is_transcribed) && style.in_point > MediaTime::ZERO,
+            "cannot be set on captions that follow a clip: the clip's in_point applies",
+        ),
+        (
+            "language",
+            !is_transcribed && style.language.is_some(),
+            "requires transcript_source",
+        ),
+        (
+            "word_boost",
+            !is_transcribed && !style.word_boost.is_empty(),
+            "requires transcript_source",
+        ),
+    ] {
+        if is_wrong {
+            report.violation(
+                &member(path, field),
+                ViolationCode::Conflict,
+                format!("{field} {message}"),
+            );
+        }
+    }
+}

@@ -1,0 +1,31 @@
+//! The parts of a source that a clip leaves out.
+
+use crate::composition::fields::adapters::Array;
+use crate::composition::fields::nested::Nested;
+use crate::composition::fields::numbers::{Number, Seconds};
+use crate::composition::fields::object::object;
+use crate::composition::time::MediaTime;
+
+pub(super) const RANGES: Array<Nested<SourceRange>> = Array {
+    of: Nested::NEW,
+    min: 0,
+    max: 2000,
+};
+
+object! {
+    /// A range of source time.
+    SourceRange / SourceRangeGiven = "source_range" {
+        /// Start in seconds of source time.
+        start: MediaTime, required = Seconds::MOMENT;
+        /// End in seconds of source time; must be greater than `start`.
+        end: MediaTime, required = Seconds::MOMENT;
+    }
+
+    /// Which pauses in speech are cut.
+    SilenceRemoval / SilenceRemovalGiven = "remove_silence" {
+        /// Shortest pause that is cut, in seconds, 0.1 to 60.
+        min_duration: f64, or "0.7" = Number { min: 0.1, max: 60.0, above: false };
+        /// Seconds of the pause that are kept before and after speech, 0 to 10.
+        padding: f64, or "0.15" = Number { min: 0.0, max: 10.0, above: false };
+    }
+}

@@ -1,0 +1,138 @@
+//! What is known of a source's speech: where it is, and its words. All times are milliseconds of source time.
+
+mod align;
+#[cfg(test)]
+mod tests;
+mod transcript;
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+pub use align::{Recognized, Token};
+pub use transcript::{TimedWord, Transcript};
+
+/// A start and an end.
+pub type Span = (i64, i64);
+
+/// The sample rate of the detector's and the engine's input, which is mono.
+pub const SAMPLE_RATE: u32 = 16_000;
+/// The longest speech region.
+pub const MAX_REGION: i64 = MAX_CHUNK - LEAD - TAIL;
+/// It fits Whisper's window of 30 s.
+const MAX_CHUNK: i64 = 28_000;
+/// Audio before and after a chunk's speech.
+const LEAD: i64 = 200;
+const TAIL: i64 = 300;
+
+/// What is known of one source.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Speech {
+    /// The speech regions of audio tracks, in order.
+    pub regions: BTreeMap<usize, Vec<Span>>,
+    /// Finished chunks, in any order.
+    pub chunks: Vec<Transcribed>,
+}
+
+/// One task for the engine.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Chunk {
+    /// The audio track.
+    pub track: usize,
+    /// The audio that the engine gets.
+    pub span: Span,
+    /// The speech in it.
+    pub regions: Vec<Span>,
+    /// `None`: the engine detects it.
+    pub language: Option<String>,
+    /// The words to prefer.
+    pub prompt: String,
+}
+
+/// A chunk with its words.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Transcribed {
+    /// What was asked for.
+    pub chunk: Chunk,
+    /// The given or detected language.
+    pub language: String,
+    /// In order.
+    pub words: Vec<TimedWord>,
+}
+
+impl Speech {
+    /// Adds what `other` knows.
+    pub fn extend(&mut self, other: Self) {
+        self.regions.extend(other.regions);
+        self.chunks.extend(other.chunks);
+    }
+
+    /// The known words of the chunks that have a region in use, and those chunks that are to be transcribed next.
+    pub(crate) fn transcript(
+        &self,
+        track: usize,
+        language: Option<&str>,
+        prompt: &str,
+        is_used: impl Fn(Span) -> bool,
+    ) -> (Transcript, Vec<Chunk>) {
+        let regions = self.regions.get(&track).map_or(&[][..], Vec::as_slice);
+        let mut used = chunks(regions);
+        used.retain(|(_, regions)| regions.iter().any(|region| is_used(*region)));
+        let known = || {
+            self.chunks
+                .iter()
+                .filter(|known| known.chunk.track == track)
+        };
+        let detected = known()
+            .filter(|known| known.chunk.language.is_none())
+            .min_by_key(|known| known.chunk.span);
+        let language = language.or(detected.map(|known| &*known.language));
+        if language.is_none() {
+            // It is detected once, where there is most speech.
+            let fullest = used.iter().max_by_key(|(_, regions)| {
+                regions.iter().map(|(start, end)| end - start).sum::<i64>()
+            });
+            used = Vec::from_iter(fullest.copied());
+        }
+        let (mut words, mut missing) = (Vec::new(), Vec::new());
+        for (span, regions) in used {
+            match known().find(|known| {
+                (
+                    known.chunk.span,
+                    &*known.chunk.prompt,
+                    Some(&*known.language),
+                ) == (span, prompt, language)
+            }) {
+                Some(known) => words.extend_from_slice(&known.words),
+                None => missing.push(Chunk {
+                    track,
+                    span,
+                    regions: regions.to_vec(),
+                    language: language.map(str::to_owned),
+                    prompt: prompt.to_owned(),
+                }),
+            }
+        }
+        (Transcript::new(words, language), missing)
+    }
+}
+
+/// Groups regions into chunks. They depend on the source alone, so that every trim can reuse them.
+fn chunks(regions: &[Span]) -> Vec<(Span, &[Span])> {
+    let (mut chunks, mut first) = (Vec::new(), 0);
+    while let Some(&(start, _)) = regions.get(first) {
+        let next = regions
+            .partition_point(|(_, end)| end - start <= MAX_REGION)
+            .max(first + 1);
+        let end = regions[next - 1].1;
+        // A neighbour's words must not be heard twice.
+        let earliest = regions[..first].last().map_or(0, |previous| previous.1);
+        let latest = regions.get(next).map_or(i64::MAX, |following| following.0);
+        chunks.push((
+            ((start - LEAD).max(earliest), (end + TAIL).min(latest)),
+            &regions[first..next],
+        ));
+        first = next;
+    }
+    chunks
+}

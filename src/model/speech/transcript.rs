@@ -1,0 +1,212 @@
+//! A transcript, as JSON, as cues, and as SRT or `WebVTT`.
+
+use serde::{Deserialize, Serialize};
+
+use crate::composition::time::MediaTime;
+use crate::timeline::subtitles::{Cue, Piece};
+use crate::timeline::words::is_unspaced;
+
+/// A cue ends with a sentence or a pause, and holds at most two usual lines.
+const PAUSE: i64 = 700;
+const MAX_COLUMNS: usize = 84;
+const MAX_DURATION: i64 = 7000;
+/// How long a cue outlasts its last word, unless the next one starts.
+const HOLD: i64 = 500;
+/// The shortest gap between words that `WebVTT` marks.
+const MIN_GAP: i64 = 100;
+
+/// A spoken word.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct TimedWord {
+    /// With its punctuation.
+    pub text: String,
+    /// Milliseconds of source time.
+    pub start: i64,
+    /// The same.
+    pub end: i64,
+    /// The lowest probability of its tokens.
+    #[serde(default)]
+    pub confidence: f32,
+}
+
+// JSON has no NaN.
+impl Eq for TimedWord {}
+
+/// The result of a transcription task.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Transcript {
+    /// All words.
+    #[serde(default)]
+    pub text: String,
+    /// `None`: there is no speech to detect it from.
+    pub language_code: Option<String>,
+    /// Seconds.
+    #[serde(default)]
+    pub audio_duration: f64,
+    /// In order.
+    pub words: Vec<TimedWord>,
+}
+
+impl Transcript {
+    pub(crate) fn new(words: Vec<TimedWord>, language: Option<&str>) -> Self {
+        Self {
+            text: spaced(&words).collect(),
+            language_code: language.map(str::to_owned),
+            audio_duration: 0.0,
+            words,
+        }
+    }
+
+    /// The words of each cue, and its end.
+    fn lines(&self) -> Vec<(&[TimedWord], i64)> {
+        let (mut lines, mut rest) = (Vec::new(), &self.words[..]);
+        let columns = |word: &TimedWord| {
+            word.text
+                .chars()
+                .map(|character| 1 + usize::from(is_unspaced(character)))
+                .sum::<usize>()
+                + 1
+        };
+        let ends_in = |word: &TimedWord, marks: &str| {
+            word.text
+                .trim_end_matches(['"', '”', '»', '」'])
+                .ends_with(|last| marks.contains(last))
+        };
+        while let Some(first) = rest.first() {
+            let ends_sentence = |[word, next]: &[TimedWord; 2]| {
+                ends_in(word, ".?!…。？！؟।") || next.start - word.end >= PAUSE
+            };
+            let sentence = rest
+                .array_windows()
+                .take(MAX_COLUMNS)
+                .position(ends_sentence)
+                .map_or(rest.len(), |last| last + 1);
+            let mut width = 0;
+            let fitting = rest[..sentence].iter().take_while(|word| {
+                width += columns(word);
+                width <= MAX_COLUMNS && word.end - first.start <= MAX_DURATION
+            });
+            let mut count = fitting.count().max(1);
+            if count < sentence {
+                // At a comma, and without leaving a single word.
+                let comma = rest[..count]
+                    .iter()
+                    .rposition(|word| ends_in(word, ",;:，、；"));
+                count = comma.filter(|last| *last >= count / 3).map_or(
+                    count.min(sentence.saturating_sub(3).max(count.div_ceil(2))),
+                    |last| last + 1,
+                );
+            }
+            let (line, following) = rest.split_at(count);
+            let (end, source_end) = (
+                line[count - 1].end,
+                MediaTime::from_f64(self.audio_duration).round_to(1000),
+            );
+            let end = i64::try_from(source_end)
+                .ok()
+                .filter(|last| *last >= end)
+                .map_or(end + HOLD, |last| last.min(end + HOLD));
+            lines.push((
+                line,
+                following.first().map_or(end, |next| end.min(next.start)),
+            ));
+            rest = following;
+        }
+        lines
+    }
+
+    pub(crate) fn cues(&self) -> Vec<Cue> {
+        let cue = |(words, end): (&[TimedWord], i64)| {
+            // An empty piece ends the word.
+            let pieces = words.iter().zip(spaced(words)).flat_map(|(word, text)| {
+                [
+                    Piece {
+                        start: word.start,
+                        text,
+                    },
+                    Piece {
+                        start: word.end,
+                        text: String::new(),
+                    },
+                ]
+            });
+            Cue {
+                start: words[0].start,
+                end,
+                pieces: pieces.collect(),
+            }
+        };
+        self.lines().into_iter().map(cue).collect()
+    }
+
+    /// An SRT file.
+    pub fn to_srt(&self) -> String {
+        let cue = |(number, (words, end)): (u32, (&[TimedWord], i64))| {
+            format!(
+                "{number}\n{} --> {}\n{}\n\n",
+                timestamp(words[0].start, ','),
+                timestamp(end, ','),
+                spaced(words).collect::<String>()
+            )
+        };
+        (1..).zip(self.lines()).map(cue).collect()
+    }
+
+    /// A `WebVTT` file with the start of each word, and its end before a pause. So that the last word's end is exact
+    /// too, a cue ends with it.
+    pub fn to_vtt(&self) -> String {
+        let tag = |millis| format!("<{}>", timestamp(millis, '.'));
+        let cue = |(words, _): (&[TimedWord], i64)| {
+            let tagged = spaced(words)
+                .zip(words)
+                .enumerate()
+                .map(|(index, (text, word))| {
+                    let text = html_escape::encode_text(&text);
+                    match (words.get(index + 1), text.strip_suffix(' ')) {
+                        (Some(next), Some(text)) if next.start - word.end >= MIN_GAP => {
+                            format!("{text}{} {}", tag(word.end), tag(next.start))
+                        }
+                        (Some(next), _) => format!("{text}{}", tag(next.start)),
+                        (None, _) => text.into_owned(),
+                    }
+                });
+            let (start, end) = (words[0].start, words[words.len() - 1].end);
+            format!(
+                "\n{} --> {}\n{}\n",
+                timestamp(start, '.'),
+                timestamp(end, '.'),
+                tagged.collect::<String>()
+            )
+        };
+        std::iter::once("WEBVTT\n".to_owned())
+            .chain(self.lines().into_iter().map(cue))
+            .collect()
+    }
+}
+
+/// Each word with the space that follows it.
+fn spaced(words: &[TimedWord]) -> impl Iterator<Item = String> {
+    let is_tight = |character| {
+        is_unspaced(character)
+            || matches!(character, '\u{3000}'..='\u{303f}' | '\u{ff00}'..='\u{ff65}')
+    };
+    words
+        .iter()
+        .enumerate()
+        .map(move |(index, word)| match words.get(index + 1) {
+            Some(next) if !word.text.ends_with(is_tight) && !next.text.starts_with(is_tight) => {
+                format!("{} ", word.text)
+            }
+            _ => word.text.clone(),
+        })
+}
+
+fn timestamp(millis: i64, separator: char) -> String {
+    format!(
+        "{:02}:{:02}:{:02}{separator}{:03}",
+        millis / 3_600_000,
+        millis / 60_000 % 60,
+        millis / 1000 % 60,
+        millis % 1000
+    )
+}

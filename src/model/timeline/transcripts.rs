@@ -1,0 +1,115 @@
+//! Which speech a composition needs, and the transcripts of its captions.
+
+use std::collections::BTreeSet;
+
+use framelane_types::FrameIndex;
+
+use super::cues::millis;
+use super::{ResolveError, Source, Timeline};
+use crate::composition::time::MediaTime;
+use crate::composition::{Composition, Element, ElementKind, Text};
+use crate::speech::{Chunk, Speech, Transcript};
+
+/// Chunks with the index of their source.
+pub type Missing = Vec<(usize, Chunk)>;
+
+impl Composition {
+    /// The visible texts with `transcript_source`.
+    pub fn transcribed_texts(&self) -> impl Iterator<Item = (&Element, &Text)> {
+        self.elements
+            .iter()
+            .filter_map(|element| match &element.kind {
+                ElementKind::Text(text)
+                    if element.is_visible() && text.style.transcript_source.is_some() =>
+                {
+                    Some((element, text))
+                }
+                _ => None,
+            })
+    }
+
+    /// The visible clips whose speech regions are needed.
+    pub fn spoken_clips(&self) -> impl Iterator<Item = &Element> {
+        let transcribed = self
+            .transcribed_texts()
+            .filter_map(|(element, _)| self.element(element.followed()?));
+        let cut = self.elements.iter().filter(|element| {
+            element.is_visible()
+                && element
+                    .clip()
+                    .is_some_and(|clip| clip.remove_silence.is_some())
+        });
+        transcribed.chain(cut)
+    }
+}
+
+/// The sources and audio tracks whose speech regions the cuts need, and `with_captions` those that transcripts need.
+pub fn speech_tracks(
+    composition: &Composition,
+    sources: &[Source],
+    with_captions: bool,
+) -> BTreeSet<(usize, usize)> {
+    let uses = composition.source_urls();
+    let track = |element: &Element| {
+        let (url, kind) = element.kind.source()?;
+        let source = uses.iter().position(|used| used.is_of(url, kind))?;
+        let clip = element
+            .clip()
+            .filter(|clip| with_captions || clip.remove_silence.is_some())?;
+        Some((
+            source,
+            sources
+                .get(source)?
+                .info
+                .sound(clip.audio_track.as_ref())?
+                .track,
+        ))
+    };
+    composition.spoken_clips().filter_map(track).collect()
+}
+
+impl Timeline {
+    /// The known transcript of what is played while `text` is shown, and the chunks to transcribe next, with their
+    /// source; `None` while the speech regions are unknown. `speech[n]` is that of source `n`.
+    ///
+    /// # Errors
+    /// When the clip loops too often.
+    pub fn transcript(
+        &self,
+        element: &Element,
+        text: &Text,
+        speech: &[Speech],
+    ) -> Result<(Transcript, Option<Missing>), ResolveError> {
+        let rounds = self.rounds(element, 1)?;
+        let output_end =
+            MediaTime::of_frame(FrameIndex(self.last + 1), self.composition.frame_rate);
+        let shown = self
+            .span(element)
+            .map_or((MediaTime::ZERO, output_end), |(start, end)| {
+                (start, end.min(output_end))
+            });
+        let is_used = |(start, end)| {
+            rounds
+                .iter()
+                .any(|round| round.plays((millis(start), millis(end)), shown))
+        };
+        let track = rounds.first().and_then(|round| {
+            let (source, info) = self.source_of(round.element.index)?;
+            Some((source, info.sound(round.clip.audio_track.as_ref())?.track))
+        });
+        let (language, unknown) = (text.style.language.as_deref(), Speech::default());
+        let Some((source, track)) = track else {
+            return Ok((Transcript::new(Vec::new(), language), Some(Vec::new())));
+        };
+        let speech = speech.get(source).unwrap_or(&unknown);
+        let (transcript, missing) =
+            speech.transcript(track, language, &text.style.word_boost.join(", "), is_used);
+        Ok((
+            transcript,
+            speech
+                .regions
+                .contains_key(&track)
+                .then(|| missing.into_iter().map(|chunk| (source, chunk)).collect()),
+        ))
+    }
+}

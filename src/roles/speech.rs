@@ -1,0 +1,42 @@
+//! The speech engine that the operator's settings lead to.
+
+use crate::settings::Settings;
+use crate::worker::host::SpeechEngine;
+
+/// `None`: no model is configured or pulled.
+///
+/// # Errors
+/// Why the engine cannot use that model here.
+pub(crate) async fn engine(settings: &Settings) -> Result<Option<SpeechEngine>, String> {
+    let Some(model) = settings.speech.model_file() else {
+        return Ok(None);
+    };
+    let program = if settings.speech.engine.as_os_str().is_empty() {
+        std::env::current_exe()
+            .map_err(|error| error.to_string())?
+            .with_file_name("framelane-speech")
+    } else {
+        settings.speech.engine.clone()
+    };
+    let checked = if !program.is_file() {
+        Err(format!(
+            "`{}` is missing; build it with `make speech`, or set speech.engine",
+            program.display()
+        ))
+    } else if !model.is_file() {
+        Err(format!(
+            "`{}` is missing; run `framelane models pull`, or change speech.model",
+            model.display()
+        ))
+    } else {
+        SpeechEngine::check(
+            program,
+            model,
+            super::render::workers::sandbox_mode(settings),
+        )
+        .await
+    };
+    checked
+        .map(Some)
+        .map_err(|reason| format!("this node cannot transcribe: {reason}"))
+}

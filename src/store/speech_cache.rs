@@ -1,0 +1,103 @@
+//! Speech regions and transcribed chunks, by workspace and source. They are entries of the segment cache, which evicts and
+//! purges them. Their format's version is part of their keys.
+
+use bytes::Bytes;
+use framelane_types::{Digest, JobId};
+use futures::{StreamExt as _, TryStreamExt as _};
+
+use crate::segment_cache::record_use;
+use crate::{ObjectStore, Purpose, StoreError, keys};
+
+const CONCURRENT: usize = 16;
+
+/// The entries of one source.
+#[derive(Clone, Copy)]
+pub struct Entries<'a> {
+    /// Where they are.
+    pub store: &'a dyn ObjectStore,
+    /// Their owner.
+    pub workspace: &'a str,
+    /// The digest of the source's bytes.
+    pub source: Digest,
+    /// The job whose purge removes what is read or written.
+    pub job: Option<JobId>,
+}
+
+impl std::fmt::Debug for Entries<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("Entries").field(&self.source).finish()
+    }
+}
+
+impl Entries<'_> {
+    fn key(&self, name: &str) -> String {
+        format!("speech-1/{}/{name}", self.source)
+    }
+
+    async fn names(&self) -> Result<Vec<String>, StoreError> {
+        let prefix = format!("{}{}/{}", keys::SEGMENTS, self.workspace, self.key(""));
+        let listed = self.store.list(&prefix).await?;
+        let mut names: Vec<_> = listed
+            .iter()
+            .filter_map(|object| {
+                Some(
+                    object
+                        .key
+                        .0
+                        .strip_prefix(&prefix)?
+                        .strip_suffix(".json")?
+                        .to_owned(),
+                )
+            })
+            .collect();
+        names.sort_unstable();
+        Ok(names)
+    }
+
+    async fn used(&self, name: &str) -> Result<framelane_types::ObjectKey, StoreError> {
+        if let Some(job) = self.job {
+            record_use(self.store, job, self.key(name)).await?;
+        }
+        let [key, _] = keys::cached_segment(self.workspace, self.key(name));
+        Ok(key)
+    }
+
+    /// The entries whose name `is_wanted`. Any failure is a miss.
+    pub async fn read(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<Bytes> {
+        let mut names = self.names().await.unwrap_or_default();
+        names.retain(|name| is_wanted(name));
+        let read = |name: String| async move {
+            let key = self.used(&name).await.ok()?;
+            let (bytes, _) = futures::join!(self.store.get(&key), self.store.touch(&key));
+            bytes.ok()
+        };
+        futures::stream::iter(names)
+            .map(read)
+            .buffered(CONCURRENT)
+            .filter_map(std::future::ready)
+            .collect()
+            .await
+    }
+
+    /// Adds or replaces an entry.
+    ///
+    /// # Errors
+    /// When the store fails, or is short of space.
+    pub async fn save(&self, name: &str, json: Bytes) -> Result<(), StoreError> {
+        self.store.admit(Purpose::Source, json.len() as u64)?;
+        self.store.put(self.used(name).await?, json).await.map(drop)
+    }
+
+    /// Removes them all.
+    ///
+    /// # Errors
+    /// When the store fails.
+    pub async fn purge(&self) -> Result<(), StoreError> {
+        let delete =
+            |name: String| async move { self.store.delete(&self.used(&name).await?).await };
+        futures::stream::iter(self.names().await?)
+            .map(Ok)
+            .try_for_each_concurrent(CONCURRENT, delete)
+            .await
+    }
+}

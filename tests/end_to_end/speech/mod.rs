@@ -1,0 +1,104 @@
+//! Cuts and transcription with the real detector, engine and `tiny` model.
+
+mod cluster;
+mod cuts;
+mod models;
+mod tasks;
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Result, ensure};
+use chaos::api::Api;
+use chaos::claim::Bench;
+use chaos::node::NodeOptions;
+use serde_json::Value;
+use tokio::process::Command;
+use tokio::sync::OnceCell;
+
+use crate::support::server::node;
+
+const ROOT: &str = env!("CARGO_MANIFEST_DIR");
+
+fn framelane(models: &Path) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_framelane"));
+    command
+        .env("FRAMELANE__SPEECH__DIRECTORY", models)
+        .env_remove("FRAMELANE_URL")
+        .current_dir(ROOT);
+    command
+}
+
+/// The directory with the `tiny` model, which is downloaded once.
+async fn models() -> Result<&'static Path> {
+    static PULLED: OnceCell<PathBuf> = OnceCell::const_new();
+    let pull = async || {
+        let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("models");
+        let done = framelane(&directory)
+            .args(["models", "pull", "tiny"])
+            .output()
+            .await?;
+        ensure!(
+            done.status.success(),
+            "the speech tests need a network once, to download their model: {}",
+            String::from_utf8_lossy(&done.stderr)
+        );
+        Ok(directory)
+    };
+    Ok(PULLED.get_or_try_init(pull).await?)
+}
+
+async fn with_model(options: NodeOptions) -> Result<NodeOptions> {
+    Ok(options.with("SPEECH__DIRECTORY", &models().await?.display()))
+}
+
+async fn server() -> Result<chaos::node::Node> {
+    with_model(node().segment_cache(1 << 30))
+        .await?
+        .start()
+        .await
+}
+
+/// The words of `speech.opus`, with their start and end in milliseconds.
+fn reference() -> Vec<(String, i64, i64)> {
+    serde_json::from_str(include_str!("../../media/speech.json")).unwrap_or_default()
+}
+
+/// Runs ffmpeg in the repository. Its output is `name` in the bench.
+async fn ffmpeg(bench: &Bench, arguments: &str, name: &str) -> Result<()> {
+    let done = Command::new("ffmpeg")
+        .args(["-v", "error"])
+        .args(arguments.split(' '))
+        .arg(bench.file(name))
+        .current_dir(ROOT)
+        .output()
+        .await?;
+    ensure!(done.status.success(), "{done:?}");
+    Ok(())
+}
+
+async fn post(api: &Api, path: &str, body: &Value) -> Result<chaos::api::Answer> {
+    api.request("POST", path, &[], Some(body.to_string())).await
+}
+
+/// A new task, once it has finished.
+async fn transcribed(api: &Api, body: &Value) -> Result<Value> {
+    finished(api, &post(api, "/v1/tasks/transcribe", body).await?.id()?).await
+}
+
+async fn finished(api: &Api, id: &str) -> Result<Value> {
+    for _ in 0..8 {
+        let task = api.get(&format!("/v1/tasks/{id}?wait=25")).await?.body;
+        if !task["finished_at"].is_null() {
+            return Ok(task);
+        }
+    }
+    anyhow::bail!("{id} has not finished")
+}
+
+async fn result(api: &Api, task: &Value) -> Result<Value> {
+    ensure!(task["status"] == "completed", "{task}");
+    Ok(serde_json::from_slice(
+        &api.bytes(task["output"]["url"].as_str().unwrap_or_default())
+            .await?,
+    )?)
+}
