@@ -1,6 +1,6 @@
 /** Chromium shows the right frames of outputs whose bitstream is copied or rewritten. */
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { expect, test } from "@playwright/test";
 import { BINARY } from "./fixtures";
@@ -19,7 +19,8 @@ for (const profile of ["high", "baseline"]) {
     ];
     const input = JSON.stringify({ width: 320, height: 180, encoding: { smart_copy: true }, elements });
     execFileSync(BINARY, ["render", "-", "-o", `${cwd}/b.mp4`], { input, stdio: "pipe" });
-    await page.goto(`file://${cwd}/b.mp4`);
+    // A file URL would taint the canvas.
+    await page.setContent(`<video src="data:video/mp4;base64,${readFileSync(`${cwd}/b.mp4`, "base64")}"></video>`);
     const { played, sought } = await page.locator("video").evaluate(async (video) => {
       const context = new OffscreenCanvas(8, 1).getContext("2d");
       const number = (image) => {
