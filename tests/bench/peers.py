@@ -42,8 +42,13 @@ def tail_zones(file: Path, frames: int) -> str:
     return "/".join(f"{start + int(first)},{start + int(last)},{factor}" for first, last, factor in zones)
 
 
+def any_of(terms: list[str]) -> str:
+    """An ffmpeg expression. A flat sum would exceed its depth limit of 100."""
+    return "+".join(f"({'+'.join(terms[at : at + 20])})" for at in range(0, len(terms), 20))
+
+
 def ffmpeg(row: Row, boundaries: list[int], zones: str, output: Path) -> Run:
-    keyframes = "+".join(f"eq(n,{index})" for index in boundaries)
+    keyframes = any_of([f"eq(n,{index})" for index in boundaries])
     options = (
         f"-map {'[a]' if '[a]' in row.graph else '0:a?'} -t {row.composition['duration']} -r 30 -pix_fmt yuv420p "
         f"-c:v libx264 -preset veryfast -crf 20 -x264-params cpu-independent=1:zones={zones} "

@@ -43,16 +43,17 @@ def cuts(binary: Path, media: Path) -> bool:
     keep = [(round(2 * n + rng.uniform(0.1, 0.5), 3), round(2 * n + rng.uniform(1.5, 1.9), 3)) for n in range(CUTS)]
     clip = video("360-600s.mp4", id="talk", keep=[{"start": start, "end": end} for start, end in keep])
     captions = {"type": "text", "captions_url": "words.vtt", "follow": "talk", "font_size": 40}
-    highlight = {"word_animation": {"style": "box"}, "background_color": "#000000"}
+    # The box fades in. On white, its first frame is the first darker one.
+    highlight = {"word_animation": {"style": "box"}, "background": True, "background_color": "#ffffff"}
     composition, file = canvas({**captions, **highlight}, clip, width=640, height=360), media / "cuts.mp4"
     del composition["duration"]
     with serve(binary, media) as server:
         ours = server.render(composition, file)
-    kept, boundaries = "+".join(f"between(t,{start},{end})" for start, end in keep), peers.gop_boundaries(file)
+    kept, boundaries = peers.any_of([f"between(t,{start},{end})" for start, end in keep]), peers.gop_boundaries(file)
     graph = f"[0:v]select='{kept}',setpts=N/30/TB;[0:a]aselect='{kept}',asetpts=N/SR/TB[a]"
     row = Row("", "", {"duration": boundaries[-1] / 30}, "-i 360-600s.mp4", graph)
     peer = peers.ffmpeg(row, boundaries, peers.tail_zones(file, boundaries[-1]), media / "cuts-ffmpeg.mp4")
-    shown = last_logged(file, "-an -vf crop=60:40:340:160,blackdetect=d=0:pic_th=0.5:pix_th=0.06", "black_start")
+    shown = last_logged(file, "-an -vf crop=60:40:340:160,blackdetect=d=0:pic_th=0.5:pix_th=0.95", "black_start")
     heard = last_logged(file, "-vn -af silencedetect=d=0.1:n=0.1", "silence_end")
     print(HEADER)
     results = [
