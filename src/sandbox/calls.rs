@@ -86,11 +86,6 @@ const REFUSED: &[c_long] = &[
     libc::SYS_keyctl,
     libc::SYS_add_key,
     libc::SYS_request_key,
-    libc::SYS_shmget,
-    libc::SYS_shmat,
-    libc::SYS_shmctl,
-    libc::SYS_semget,
-    libc::SYS_semctl,
     libc::SYS_msgget,
     libc::SYS_msgctl,
     libc::SYS_mq_open,
@@ -126,6 +121,15 @@ const REFUSED: &[c_long] = &[
     libc::SYS_capset,
 ];
 
+/// Denied unless [`super::Policy::system_v_ipc`] is set.
+const SYSTEM_V_IPC: &[c_long] = &[
+    libc::SYS_shmget,
+    libc::SYS_shmat,
+    libc::SYS_shmctl,
+    libc::SYS_semget,
+    libc::SYS_semctl,
+];
+
 /// What other architectures have dropped.
 #[cfg(target_arch = "x86_64")]
 const REFUSED_HERE: &[c_long] = &[
@@ -153,8 +157,8 @@ const REFUSED_HERE: &[c_long] = &[];
 const NEWEST: c_long = libc::SYS_mseal;
 
 /// Puts the filters on all threads, for good.
-pub(super) fn refuse() -> Result<String, String> {
-    let rules = rules().map_err(|error| format!("seccomp rules: {error}"))?;
+pub(super) fn refuse(system_v_ipc: bool) -> Result<String, String> {
+    let rules = rules(system_v_ipc).map_err(|error| format!("seccomp rules: {error}"))?;
     let refused = rules.len();
     let mut programs = vec![unknown_calls()];
     for (rules, error) in [
@@ -184,11 +188,12 @@ fn compile(rules: Rules, error: i32) -> Result<BpfProgram, seccompiler::BackendE
     SeccompFilter::new(rules, SeccompAction::Allow, refused, arch)?.try_into()
 }
 
-fn rules() -> Result<Rules, seccompiler::BackendError> {
+fn rules(system_v_ipc: bool) -> Result<Rules, seccompiler::BackendError> {
     let own = u64::from(std::process::id());
     let mut rules: Rules = REFUSED
         .iter()
         .chain(REFUSED_HERE)
+        .chain(SYSTEM_V_IPC.iter().filter(|_| !system_v_ipc))
         .map(|call| (*call, Vec::new()))
         .collect();
     let thread = u64::from(libc::CLONE_THREAD.unsigned_abs());
@@ -284,15 +289,35 @@ mod tests {
         for arch in [TargetArch::x86_64, TargetArch::aarch64] {
             let action = SeccompAction::Errno(1);
             let filter =
-                SeccompFilter::new(rules().unwrap(), SeccompAction::Allow, action, arch).unwrap();
+                SeccompFilter::new(rules(false).unwrap(), SeccompAction::Allow, action, arch)
+                    .unwrap();
             let program: BpfProgram = filter.try_into().unwrap();
             assert!(program.len() > REFUSED.len());
         }
     }
 
     #[test]
+    fn system_v_ipc_is_denied_unless_granted() {
+        for is_granted in [false, true] {
+            let filter = compile(rules(is_granted).unwrap(), libc::EPERM).unwrap();
+            let thread = std::thread::spawn(move || {
+                seccompiler::apply_filter(&filter).unwrap();
+                [libc::SYS_semget, libc::SYS_shmget].map(|call| {
+                    #[expect(unsafe_code, reason = "the standard library has no such call")]
+                    // SAFETY: it takes no pointer, and without IPC_CREAT it creates nothing.
+                    unsafe {
+                        libc::syscall(call, 0x666c_616e, 1, 0)
+                    };
+                    std::io::Error::last_os_error().raw_os_error() != Some(libc::EPERM)
+                })
+            });
+            assert_eq!(thread.join().unwrap(), [is_granted; 2]);
+        }
+    }
+
+    #[test]
     fn every_call_of_the_list_is_one_that_the_filter_for_unknown_ones_lets_through_to_it() {
-        for call in rules().unwrap().keys() {
+        for call in rules(false).unwrap().keys() {
             assert!(*call <= NEWEST, "{call}");
         }
     }

@@ -63,6 +63,8 @@ pub struct Policy {
     pub address_space: u64,
     /// Allows what CUDA needs to initialise: it names its threads by writing to `/proc/self/task`.
     pub cuda: bool,
+    /// Allows System V semaphores and shared memory, which Intel's VA-API driver needs on some GPUs.
+    pub system_v_ipc: bool,
 }
 
 /// The parts of the sandbox.
@@ -146,6 +148,7 @@ impl Report {
 #[must_use = "a process that is not sealed can still start others"]
 pub struct Confined {
     mode: Mode,
+    system_v_ipc: bool,
     report: Report,
 }
 
@@ -164,6 +167,7 @@ pub fn confine(policy: &Policy) -> Result<Confined, SandboxError> {
     }
     Ok(Confined {
         mode: policy.mode,
+        system_v_ipc: policy.system_v_ipc,
         report,
     })
 }
@@ -175,7 +179,8 @@ impl Confined {
     /// When the operator requires a layer that is not to be had.
     pub fn seal(mut self) -> Result<Report, SandboxError> {
         if self.mode != Mode::Off {
-            self.report.note(SandboxLayer::SystemCalls, calls::refuse());
+            self.report
+                .note(SandboxLayer::SystemCalls, calls::refuse(self.system_v_ipc));
             self.report.suffices(self.mode)?;
         }
         Ok(self.report)

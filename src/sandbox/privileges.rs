@@ -10,14 +10,18 @@ use rustix::thread::{CapabilitySet, CapabilitySets, UnshareFlags};
 use rustix::thread::{capabilities, set_capabilities, set_no_new_privs};
 
 /// Leaves for a network namespace with nothing in it: with the right to, or by becoming root
-/// of a user namespace of one.
+/// of a user namespace of one. A private IPC namespace hides other processes' System V objects.
 pub(super) fn leave_network() -> Result<String, String> {
+    // Best effort: some kernels are built without IPC namespaces.
+    let leave_ipc = || drop(unshare(UnshareFlags::NEWIPC));
     if unshare(UnshareFlags::NEWNET).is_ok() {
+        leave_ipc();
         return Ok("private network namespace".to_owned());
     }
     let (user, group) = (geteuid().as_raw(), getegid().as_raw());
     unshare(UnshareFlags::NEWUSER | UnshareFlags::NEWNET)
         .map_err(|error| format!("failed to create a namespace: {error}"))?;
+    leave_ipc();
     // Without them the process would have the user `nobody`; they change names, not access.
     let named = fs::write("/proc/self/setgroups", "deny")
         .and_then(|()| fs::write("/proc/self/uid_map", format!("{user} {user} 1")))

@@ -15,6 +15,9 @@ const MIN_SERVER_MEMORY: u64 = 512 << 20;
 /// Private memory per pixel of the largest canvas: an encoder looks ahead over dozens of frames.
 const MEMORY_PER_PIXEL: u64 = 256;
 
+/// The NVENC sessions that all consumer cards of a system share, since driver 550.
+const GEFORCE_SESSIONS: u32 = 8;
+
 /// Read once, so that the slot count cannot change while a node starts.
 static MACHINE: LazyLock<Machine> = LazyLock::new(|| {
     let system = rustix::system::sysinfo();
@@ -26,6 +29,7 @@ static MACHINE: LazyLock<Machine> = LazyLock::new(|| {
         cores: std::thread::available_parallelism().map_or(1, |cores| count(cores.get())),
         memory: cgroup.limit.map_or(ram, |limit| limit.min(ram)),
         oom_kills_all: cgroup.kills_all,
+        has_geforce: has_geforce(Path::new("/")),
     }
 });
 
@@ -33,6 +37,20 @@ struct Machine {
     cores: u32,
     memory: u64,
     oom_kills_all: bool,
+    has_geforce: bool,
+}
+
+/// Asks the kernel driver, because a node with the CPU backend loads no Vulkan driver.
+fn has_geforce(root: &Path) -> bool {
+    let cards = root
+        .join("proc/driver/nvidia/gpus")
+        .read_dir()
+        .into_iter()
+        .flatten()
+        .flatten();
+    cards
+        .flat_map(|card| std::fs::read_to_string(card.path().join("information")))
+        .any(|text| text.contains("GeForce") || text.contains("TITAN"))
 }
 
 impl Machine {
@@ -55,10 +73,20 @@ impl Machine {
         count((budget / fixed_memory(render).unwrap_or(MIN_WORKER_MEMORY)).saturating_sub(others))
     }
 
+    /// The slots that can each open an encoder.
+    fn encoder_slots(&self, render: &Render) -> u32 {
+        if self.has_geforce && render.encoder == "nvenc" {
+            GEFORCE_SESSIONS - u32::from(render.overflow_slot)
+        } else {
+            u32::MAX
+        }
+    }
+
     fn slots(&self, render: &Render) -> u32 {
+        let most = self.cores.min(self.encoder_slots(render));
         match render.slots {
-            0 if self.oom_kills_all => self.slots_that_fit(render).clamp(1, self.cores),
-            0 => self.cores,
+            0 if self.oom_kills_all => self.slots_that_fit(render).clamp(1, most),
+            0 => most,
             slots => slots,
         }
     }
@@ -117,9 +145,11 @@ impl Settings {
 
     /// The most slots that host memory and `gpus` have room for.
     pub(crate) fn max_slots(&self, gpus: &[Adapter]) -> u32 {
-        MACHINE
-            .slots_that_fit(&self.render)
-            .clamp(1, self.max_gpu_slots(gpus))
+        MACHINE.slots_that_fit(&self.render).clamp(
+            1,
+            self.max_gpu_slots(gpus)
+                .min(MACHINE.encoder_slots(&self.render)),
+        )
     }
 
     /// These settings, with `render.slots` resolved for a node that uses `gpus`.
@@ -175,6 +205,7 @@ mod tests {
                 cores: 6,
                 memory: gib << 30,
                 oom_kills_all,
+                has_geforce: false,
             };
             let render = Render {
                 slots,
@@ -190,6 +221,39 @@ mod tests {
                 ),
                 expected
             );
+        }
+    }
+
+    #[test]
+    fn geforce_cards_share_one_nvenc_session_limit() {
+        for (model, encoder, slots, expected) in [
+            ("GeForce RTX 4090", "nvenc", 0, 7),
+            ("GeForce RTX 4090", "nvenc", 11, 11),
+            ("GeForce RTX 4090", "auto", 0, 32),
+            ("L4", "nvenc", 0, 32),
+        ] {
+            let root = tempfile::tempdir().unwrap();
+            for address in ["0000:01:00.0", "0000:02:00.0"] {
+                let card = root.path().join("proc/driver/nvidia/gpus").join(address);
+                std::fs::create_dir_all(&card).unwrap();
+                std::fs::write(
+                    card.join("information"),
+                    format!("Model: \t NVIDIA {model}\n"),
+                )
+                .unwrap();
+            }
+            let machine = Machine {
+                cores: 32,
+                memory: 64 << 30,
+                oom_kills_all: false,
+                has_geforce: has_geforce(root.path()),
+            };
+            let render = Render {
+                slots,
+                encoder: encoder.to_owned(),
+                ..Render::default()
+            };
+            assert_eq!(machine.slots(&render), expected, "{model} {encoder}");
         }
     }
 

@@ -228,6 +228,7 @@ impl WorkerSettings {
             memory: self.memory,
             address_space: self.address_space,
             cuda: self.uses_cuda(),
+            system_v_ipc: self.uses_va(),
         }
     }
 }
@@ -264,6 +265,7 @@ mod tests {
                 ..WorkerSettings::default()
             };
             assert_eq!(settings.policy(None).cuda, cuda);
+            assert_eq!(settings.policy(None).system_v_ipc, va);
             assert_eq!(settings.is_needed_by_codecs("LIBVA_DRIVER_NAME"), va);
         }
     }

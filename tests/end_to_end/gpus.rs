@@ -130,6 +130,18 @@ async fn a_card_that_fails_in_the_sandbox_is_reported_everywhere() -> Result<()>
 }
 
 #[tokio::test]
+async fn a_card_is_tested_under_the_address_space_limit_of_workers() -> Result<()> {
+    let turn = shared_turn().await?;
+    let (options, [card]) = with_cards(&turn)?;
+    fs::write(card.join("needs-address-space"), "")?;
+    let server = options.start().await?;
+    assert_eq!(listed(&server).await?["gpu"], "CPU");
+    let log = server.log();
+    ensure!(log.contains("address space limit"), "{log}");
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_replaced_full_or_lost_card_costs_only_an_attempt() -> Result<()> {
     for (fault, message, is_of_device) in [
         ("replaced", "the worker cannot find [0] Fake GPU", true),

@@ -7,6 +7,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #define HAS_FAULT(name) (access(DIRECTORY "/" name, F_OK) == 0)
@@ -51,6 +52,9 @@ static int vkEnumerateDeviceExtensionProperties(void *gpu, const char *layer, ui
 static int vkCreateDevice(void *gpu, void *info, void *allocator, void *device) {
     // Like a driver that needs a file outside the sandbox.
     if (HAS_FAULT("needs-file") && !fopen(DIRECTORY "/needs-file", "r")) return INITIALIZATION_FAILED;
+    struct rlimit limit;
+    getrlimit(RLIMIT_AS, &limit);
+    if (HAS_FAULT("needs-address-space") && limit.rlim_cur != RLIM_INFINITY) return INITIALIZATION_FAILED;
     fprintf(stderr, "fake GPU %d opened\n", BUS);
     return real_vkCreateDevice(gpu, info, allocator, device);
 }

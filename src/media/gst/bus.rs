@@ -2,8 +2,8 @@
 //! library's errors into [`MediaError`].
 
 use std::io;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use gstreamer::prelude::*;
@@ -13,6 +13,14 @@ use super::super::MediaError;
 
 /// How often a wait looks whether anything moved.
 const LOOK: gst::ClockTime = gst::ClockTime::from_mseconds(200);
+
+const CUDA_CONTEXT: &str = "gst.cuda.context";
+
+/// The CUDA context that this process's pipelines share. Otherwise each segment, clip and seek would create its own.
+fn cuda_context() -> MutexGuard<'static, Option<gst::Context>> {
+    static SHARED: Mutex<Option<gst::Context>> = Mutex::new(None);
+    SHARED.lock().unwrap_or_else(PoisonError::into_inner)
+}
 
 /// Counts whatever passes, so that a wait can distinguish slow from stuck.
 #[derive(Debug, Clone, Default)]
@@ -73,7 +81,15 @@ impl Running {
 
     /// Lets it run.
     pub(super) fn start(&self) -> Result<(), MediaError> {
-        self.set(gst::State::Playing)
+        if let Some(context) = &*cuda_context() {
+            self.pipeline.set_context(context);
+        }
+        self.set(gst::State::Playing)?;
+        // An element that found none has created one while it opened, and the pipeline has kept it.
+        if let Some(context) = self.pipeline.context(CUDA_CONTEXT) {
+            cuda_context().get_or_insert(context);
+        }
+        Ok(())
     }
 
     fn set(&self, state: gst::State) -> Result<(), MediaError> {
@@ -179,4 +195,32 @@ fn classified(error: &glib::Error, debug: &str, element: &str) -> MediaError {
         return MediaError::Unsupported(text);
     }
     MediaError::Engine(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::gst::init;
+
+    #[test]
+    fn the_next_pipeline_gets_the_cuda_context_that_an_element_has_created() {
+        init::ready().unwrap();
+        let [first, second] = [(); 2].map(|()| {
+            let (pipeline, element) = (gst::Pipeline::new(), init::element("capsfilter").unwrap());
+            pipeline.add(&element).unwrap();
+            (Running::new(pipeline, Duration::ZERO).unwrap(), element)
+        });
+        let context = gst::Context::new(CUDA_CONTEXT, true);
+        first
+            .1
+            .post_message(gst::message::HaveContext::new(context.clone()))
+            .unwrap();
+        first.0.start().unwrap();
+        drop(first);
+        second.0.start().unwrap();
+        assert_eq!(
+            second.1.context(CUDA_CONTEXT).unwrap().as_ptr(),
+            context.as_ptr()
+        );
+    }
 }

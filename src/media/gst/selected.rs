@@ -20,6 +20,8 @@ pub(super) struct SelectedEncoder {
     factory: gst::ElementFactory,
     /// The input that the device accepts.
     input: gst::Caps,
+    /// It lacks the presets `p1` to `p7`.
+    has_legacy_presets: bool,
 }
 
 impl SelectedEncoder {
@@ -37,8 +39,10 @@ impl SelectedEncoder {
             let raw = gst::Caps::builder("video/x-raw")
                 .field("format", (row.format)(false))
                 .build();
-            let input = sink_template(&create(&factory)?).intersect(&raw);
+            let element = create(&factory)?;
+            let input = sink_template(&element).intersect(&raw);
             let selected = Self {
+                has_legacy_presets: super::property::set(&element, "preset", "p4").is_err(),
                 row,
                 plugin,
                 factory,
@@ -78,8 +82,12 @@ impl SelectedEncoder {
             return error;
         };
         let advice = match self.plugin {
+            Plugin::Nvcodec if self.has_legacy_presets => {
+                "GStreamer 1.22 has only NVENC's legacy presets, which current NVIDIA drivers reject, so use GStreamer 1.24 \
+                 or later, as in Debian 13 and the container image"
+            }
             Plugin::Nvcodec | Plugin::Va => {
-                "the GPU may be out of encoder sessions or memory, so lower render.slots_per_gpu"
+                "the GPU may be out of encoder sessions or memory, so lower render.slots or render.slots_per_gpu"
             }
             Plugin::Openh264 => "a frame may be too noisy for it, so raise encoding.crf",
         };
@@ -215,6 +223,7 @@ mod tests {
         crate::gst::init::ready().unwrap();
         SelectedEncoder {
             plugin: Plugin::Nvcodec,
+            has_legacy_presets: false,
             input: "video/x-raw,width=[160,4096],height=[64,4096]"
                 .parse()
                 .unwrap(),
@@ -234,6 +243,23 @@ mod tests {
             };
             assert_eq!(encoder.elements(&settings).is_ok(), is_supported, "{width}");
         }
+    }
+
+    #[test]
+    fn nvenc_without_the_current_presets_names_them_as_the_cause() {
+        let legacy = SelectedEncoder {
+            plugin: Plugin::Nvcodec,
+            ..SelectedEncoder::load(VideoEncoder::Openh264, None)
+                .unwrap()
+                .remove(0)
+        };
+        let error = legacy
+            .retryable(MediaError::Unsupported("not negotiated".into()))
+            .to_string();
+        assert!(
+            error.contains("legacy presets") && !error.contains("slots"),
+            "{error}"
+        );
     }
 
     #[test]

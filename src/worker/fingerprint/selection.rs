@@ -95,5 +95,23 @@ fn test(settings: &WorkerSettings, gpu: Option<&Adapter>) -> anyhow::Result<Rend
         gpus: gpu.into_iter().cloned().collect(),
         ..settings.clone()
     };
-    trial::run("--fingerprint", &settings, TRIAL_TIMEOUT)
+    let run = |settings: &WorkerSettings| {
+        trial::run::<RenderFacts>("--fingerprint", settings, TRIAL_TIMEOUT)
+    };
+    let facts = run(&settings)?;
+    // The limit follows from what the drivers have reserved, so only a second trial can show that they accept it.
+    if settings.memory > 0
+        && facts.golden.is_some()
+        && (gpu.is_some() || settings.has_hardware_codecs())
+    {
+        let address_space = facts.reserved.saturating_add(settings.memory);
+        let limited = run(&WorkerSettings {
+            address_space,
+            ..settings
+        });
+        limited.and_then(|facts| facts.golden_failure.map_or(Ok(()), |failure| Err(anyhow!(failure)))).with_context(|| {
+            format!("the driver fails under the workers' address space limit of {} MiB; raise render.worker_memory", address_space >> 20)
+        })?;
+    }
+    Ok(facts)
 }
