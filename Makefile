@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: speech deb clients pictures golden-diff help setup setup-test demo cluster test test-browser test-schema lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
+.PHONY: speech deb clients pictures golden-diff help setup setup-test demo cluster test test-rust test-browser test-schema lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
 
 # Every release build selects the whole workspace, so that all resolve the same features and share their artifacts.
 RELEASE := cargo build --release --locked --workspace --bin framelane
@@ -52,13 +52,19 @@ cluster: ## run a local cluster with S3 and show failover (KEEP=1: leave it runn
 clean-demo: ## remove demo.mp4
 	@rm -f demo.mp4
 
+TEST := FRAMELANE_REQUIRE_GPU=1 FRAMELANE_REQUIRE_YTDLP=1 cargo test --workspace --locked --no-fail-fast
+
+# Some end-to-end tests measure time and memory, so nothing runs beside them.
 test: $(CONSOLE_TOOLS) ## everything: units, properties, goldens, media, end to end and in a browser (SKIP="name …")
 	@begun=$$(date +%s) && .ci/setup test && installed=$$(date +%s) && \
 	cargo test --workspace --locked --no-run && built=$$(date +%s) && \
-	FRAMELANE_REQUIRE_GPU=1 FRAMELANE_REQUIRE_YTDLP=1 cargo test --workspace --locked --no-fail-fast -- $(SKIP:%=--skip %) && \
-	tested=$$(date +%s) && $(MAKE) --no-print-directory -j2 -O test-browser test-schema && \
+	$(TEST) --test main -- end_to_end:: $(SKIP:%=--skip %) && \
+	tested=$$(date +%s) && $(MAKE) --no-print-directory -j2 -O -k test-rust test-browser test-schema && \
 	ended=$$(date +%s) && \
-	echo "make test: ok; packages $$((installed - begun)) s, build $$((built - installed)) s, Rust tests $$((tested - built)) s, browser and schema $$((ended - tested)) s"
+	echo "make test: ok; packages $$((installed - begun)) s, build $$((built - installed)) s, end to end $$((tested - built)) s, other tests $$((ended - tested)) s"
+
+test-rust:
+	$(TEST) -- --skip end_to_end:: $(SKIP:%=--skip %)
 
 test-browser:
 	FRAMELANE_BINARY=$(abspath $(TARGET)/debug/framelane) npm --prefix src/console test

@@ -1,36 +1,30 @@
-//! What is done to clusters at work, once and under little load. At full size: `make chaos`.
+//! One chaos experiment, once and under little load. `make chaos` runs them all at full size.
 
 use std::path::Path;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use chaos::experiment::{Experiment, Intensity, run};
 
 use crate::support::server::turn;
 
 const SEED: u64 = 1;
 
-async fn once(experiment: Experiment) -> Result<()> {
+#[tokio::test]
+async fn a_key_has_one_render_though_the_leader_dies() -> Result<()> {
     let turn = turn().await?;
     // Logs of a failure are kept beside it.
-    let runs = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("{experiment}.jsonl"));
+    let runs = Path::new(env!("CARGO_TARGET_TMPDIR")).join("one-key.jsonl");
     if runs.try_exists()? {
         std::fs::remove_file(&runs)?;
     }
-    let held = run(experiment, &turn.bench, Intensity::Low, 1, SEED, &runs).await;
-    held.map(drop).with_context(|| experiment.to_string())
-}
-
-#[tokio::test]
-async fn a_leader_that_wakes_up_beside_its_successor_does_no_harm() -> Result<()> {
-    once(Experiment::LeaderSuspended).await
-}
-
-#[tokio::test]
-async fn a_key_has_one_render_though_the_leader_dies() -> Result<()> {
-    once(Experiment::OneKey).await
-}
-
-#[tokio::test]
-async fn all_goes_on_after_a_power_cut() -> Result<()> {
-    once(Experiment::PowerOff).await
+    run(
+        Experiment::OneKey,
+        &turn.bench,
+        Intensity::Low,
+        1,
+        SEED,
+        &runs,
+    )
+    .await?;
+    Ok(())
 }

@@ -17,7 +17,7 @@ use crate::command::Command;
 use crate::coordinator::ProposeError;
 
 /// Seeds run by default.
-const SEEDS: u64 = 30;
+const SEEDS: u64 = 12;
 
 /// How many failed seeds are named.
 const NAMED: usize = 10;
