@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: speech deb clients pictures golden-diff help setup setup-test demo cluster test test-rust test-browser test-schema lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
+.PHONY: image-test speech deb clients pictures golden-diff help setup setup-test demo cluster test test-rust test-browser test-schema lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
 
 # Every release build selects the whole workspace, so that all resolve the same features and share their artifacts.
 RELEASE := cargo build --release --locked --workspace --bin framelane
@@ -39,6 +39,10 @@ deb: ## build a Debian package in target/debian
 	@.ci/setup deb
 	$(RELEASE) --bin framelane-speech
 	@.ci/deb
+
+image-test: ## build and test the container image and the Compose file (ENGINE=docker; BOOTSTRAP=1: without a registry)
+	@.ci/setup image
+	@.ci/image-test
 
 clients: setup-test ## generate TypeScript and Python clients from the OpenAPI document, and render with each
 	$(RELEASE)

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds and installs framelane on Debian 12 or later, as root. The Containerfile runs both steps:
+# Builds and installs framelane on Debian 13, as root. The Containerfile runs both steps:
 #   build.sh compile          from the repository root, with Rust 1.95 or newer: installs both executables in /usr/local/bin
 #                             and the standard fonts in /usr/local/share/framelane/fonts
 #   build.sh install [YT_DLP] installs the runtime dependencies and creates the service user; YT_DLP, such as
@@ -27,7 +27,7 @@ install)
     # curl is for the image's health check. NVIDIA's Vulkan driver loads libegl1 and libxext6.
     packages ca-certificates curl fonts-noto-cjk mesa-vulkan-drivers libvulkan1 libegl1 libxext6 va-driver-all \
         gstreamer1.0-plugins-base gstreamer1.0-plugins-good gstreamer1.0-plugins-bad \
-        gstreamer1.0-plugins-ugly gstreamer1.0-libav libheif1
+        gstreamer1.0-plugins-ugly gstreamer1.0-libav libheif1 libheif-plugin-libde265
     if [ -n "${2:-}" ]; then
         packages ffmpeg python3-venv
         python3 -m venv /opt/yt-dlp

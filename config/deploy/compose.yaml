@@ -6,6 +6,8 @@ x-node: &node
   image: framelane
   pull_policy: never
   restart: unless-stopped
+  read_only: true
+  tmpfs: [/tmp]
   # Graceful shutdown: 10 s to finish tasks, plus time to requeue the rest.
   stop_grace_period: 30s
   depends_on:

@@ -77,8 +77,11 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/framelane }
+            - { name: tmp, mountPath: /tmp }
             - { name: certificates, mountPath: /etc/framelane/certificates, readOnly: true }
       volumes:
+        - name: tmp
+          emptyDir: {}
         - name: certificates
           secret: { secretName: framelane-coordinator-certificate, defaultMode: 0440 }
   volumeClaimTemplates:

@@ -68,9 +68,12 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/framelane }
+            - { name: tmp, mountPath: /tmp }
             - { name: certificates, mountPath: /etc/framelane/certificates, readOnly: true }
       volumes:
         - name: data
+          emptyDir: {}
+        - name: tmp
           emptyDir: {}
         - name: certificates
           secret: { secretName: framelane-edge-certificate, defaultMode: 0440 }

@@ -49,9 +49,12 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/framelane }
+            - { name: tmp, mountPath: /tmp }
             - { name: certificates, mountPath: /etc/framelane/certificates, readOnly: true }
       volumes:
         - name: data
+          emptyDir: {}
+        - name: tmp
           emptyDir: {}
         - name: certificates
           secret: { secretName: framelane-render-certificate, defaultMode: 0440 }
