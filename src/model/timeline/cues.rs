@@ -239,7 +239,7 @@ impl Timeline {
                     ));
                 } else if cues.is_empty() {
                     let what = if field == "captions_url" {
-                        "no cue lies in"
+                        "no cue was found in"
                     } else {
                         "no speech was found in"
                     };
