@@ -23,25 +23,29 @@ for (const profile of ["high", "baseline"]) {
     await page.setContent(`<video src="data:video/mp4;base64,${readFileSync(`${cwd}/b.mp4`, "base64")}"></video>`);
     const { played, sought } = await page.locator("video").evaluate(async (video) => {
       const context = new OffscreenCanvas(8, 1).getContext("2d");
-      const number = (image) => {
-        context.drawImage(image, 0, 0, 8, 1);
-        const bits = context.getImageData(0, 0, 8, 1).data.filter((_, index) => index % 4 === 0);
-        return bits.reduce((sum, value, bit) => sum + (value > 128 ? 2 ** bit : 0), 0);
+      /** The index of the current frame, and the number that it shows. */
+      const current = () => {
+        const frame = new VideoFrame(video);
+        context.drawImage(frame, 0, 0, 8, 1);
+        const index = Math.round(frame.timestamp * 30e-6);
+        frame.close();
+        const bits = context.getImageData(0, 0, 8, 1).data.filter((_, byte) => byte % 4 === 0);
+        return [index, bits.reduce((sum, value, bit) => sum + (value > 128 ? 2 ** bit : 0), 0)];
       };
       const event = (name) => new Promise((resolve) => video.addEventListener(name, resolve, { once: true }));
       const [played, sought] = [[], []];
       const record = () => {
-        const frame = new VideoFrame(video);
-        played.push([Math.round(frame.timestamp * 30e-6), number(frame)]);
-        frame.close();
+        played.push(current());
         if (!video.ended) video.requestVideoFrameCallback(record);
       };
       video.requestVideoFrameCallback(record);
       await Promise.all([video.play(), event("ended")]);
       for (const frame of [44, 3, 89, 5, 45, 60, 4, 59, 25]) {
         video.currentTime = (frame + 0.5) / 30;
-        await Promise.all([event("seeked"), new Promise((resolve) => video.requestVideoFrameCallback(resolve))]);
-        sought.push([frame, number(video)]);
+        await event("seeked");
+        // Under load, Chromium may omit the frame callback after a seek.
+        while (current()[0] !== frame) await new Promise((resolve) => setTimeout(resolve, 10));
+        sought.push(current());
       }
       return { played, sought };
     });
