@@ -3,6 +3,7 @@
 
 use std::borrow::Cow;
 use std::fmt;
+use std::sync::Arc;
 
 use encoding_rs::{Encoding, UTF_8};
 use serde::de::{self, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
@@ -13,9 +14,10 @@ use super::{Dialect, Named};
 /// How many arrays and objects may lie within one another.
 pub const MAX_DEPTH: usize = 64;
 
-/// A JSON tree without duplicate keys, at most [`MAX_DEPTH`] deep.
+/// A JSON tree without duplicate keys, at most [`MAX_DEPTH`] deep. Clones share it: a tree can take ten times the
+/// memory of its text.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Json(Value);
+pub struct Json(Arc<Value>);
 
 /// Why bytes are not a JSON tree; a 400 `invalid_json`.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -28,12 +30,12 @@ pub struct ParseError {
 impl Json {
     /// A tree that is no deeper than a parsed one.
     pub(crate) fn new(value: Value) -> Self {
-        Self(value)
+        Self(Arc::new(value))
     }
 
     /// The tree, by value.
     pub fn into_value(self) -> Value {
-        self.0
+        Arc::unwrap_or_clone(self.0)
     }
 
     /// Reads one JSON value that fills `bytes`: UTF-8, or UTF-16 with a byte order mark.
@@ -55,12 +57,14 @@ impl Json {
             .map_err(|error| ParseError {
                 message: error.to_string(),
             })?;
-        Ok(Self(value))
+        Ok(Self::new(value))
     }
 
     /// Takes a field away from the object that the tree is, if it has it.
     pub fn take(&mut self, field: &str) -> Option<Value> {
-        self.0.as_object_mut()?.shift_remove(field)
+        Arc::make_mut(&mut self.0)
+            .as_object_mut()?
+            .shift_remove(field)
     }
 
     /// This composition with `dialect` filled in, unless it has its own. An absent field means native,
@@ -68,7 +72,7 @@ impl Json {
     pub fn with_default_dialect(&self, dialect: Dialect) -> Cow<'_, Self> {
         let mut json = Cow::Borrowed(self);
         if dialect != Dialect::Native && self.0.is_object() && self.0["dialect"].is_null() {
-            json.to_mut().0["dialect"] = dialect.name().into();
+            Arc::make_mut(&mut json.to_mut().0)["dialect"] = dialect.name().into();
         }
         json
     }

@@ -44,7 +44,7 @@ pub enum Missing {
 /// A request whose declarations and placeholders are valid. Without `variables`, it expands to itself.
 #[derive(Debug)]
 pub struct Template {
-    body: Value,
+    body: Json,
     variables: Option<Variables>,
     /// The request's own `values`.
     values: Values,
@@ -106,7 +106,7 @@ impl Template {
         }
         if errors.is_empty() {
             Ok(Self {
-                body,
+                body: Json::new(body),
                 variables,
                 values,
             })
@@ -144,13 +144,13 @@ impl Template {
         }
         let Some(variables) = &self.variables else {
             return Ok(Expanded {
-                json: Json::new(self.body.clone()),
+                json: self.body.clone(),
                 origins: Origins::new(),
                 filled: Vec::new(),
             });
         };
         let mut expansion = Expansion::new(variables, &values, Some((max_elements, max_bytes)));
-        let mut composition = expansion.composition(&self.body);
+        let mut composition = expansion.composition(self.body.value());
         if !expansion.errors.is_empty() {
             return Err(expansion.errors);
         }

@@ -20,6 +20,13 @@ fn expand(template: &Value, values: &Value) -> Result<Value, Vec<Violation>> {
     Ok(expanded.json.into_value())
 }
 
+#[test]
+fn a_request_without_variables_is_not_copied() {
+    let template = Template::new(json!({"elements": []}), Dialect::Native).unwrap();
+    let expanded = template.expand(&[], Missing::Reject, 500, 1 << 20).unwrap();
+    assert!(std::ptr::eq(expanded.json.value(), template.body.value()));
+}
+
 #[track_caller]
 fn assert_violation<T: std::fmt::Debug>(result: Result<T, Vec<Violation>>, path: &str, text: &str) {
     let found = result.unwrap_err();
