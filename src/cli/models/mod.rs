@@ -3,7 +3,7 @@
 mod ggml;
 
 use std::fs::{self, File};
-use std::io::{Read as _, Write as _};
+use std::io::Write as _;
 use std::path::Path;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -12,9 +12,9 @@ use anyhow::{Context as _, ensure};
 use clap::Subcommand;
 use reqwest::{Client, StatusCode, header};
 use serde_json::Value;
-use sha2::{Digest as _, Sha256};
 
 use super::{ConfigFlags, progress};
+use crate::store::hash_file;
 
 const NAMES: [&str; 11] = [
     "tiny",
@@ -144,11 +144,7 @@ async fn download(hub: &str, repository: &str, weights: &Path) -> anyhow::Result
         }
     }
     drop(bar);
-    let (mut file, mut hasher, mut block) = (File::open(weights)?, Sha256::new(), vec![0; 1 << 20]);
-    while let count @ 1.. = file.read(&mut block)? {
-        hasher.update(&block[..count]);
-    }
-    let is_intact = hex::encode(hasher.finalize()) == sha256;
+    let is_intact = hash_file(weights)?.0.to_string() == sha256;
     if !is_intact {
         fs::remove_file(weights)?;
     }

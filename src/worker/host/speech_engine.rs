@@ -1,17 +1,16 @@
 //! Runs `framelane-speech`. Workers cannot start programs, so the node does; the engine enters their sandbox by itself.
 
-use std::io;
 use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;
 
 use cluster::model::Digest;
 use framelane_model::speech::Recognized;
-use sha2::{Digest as _, Sha256};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::OnceCell;
 
 use crate::sandbox::Mode;
+use crate::store::hash_file;
 
 /// For 30 s of audio: the largest model on a slow core takes some minutes.
 const TIMEOUT: Duration = Duration::from_secs(1800);
@@ -54,17 +53,7 @@ impl SpeechEngine {
     /// That of the model, computed at first use.
     pub(super) async fn digest(&self) -> Option<Digest> {
         let model = self.model.clone();
-        let hash = move || {
-            let (mut file, mut hasher, mut block) = (
-                std::fs::File::open(model).ok()?,
-                Sha256::new(),
-                vec![0; 1 << 20],
-            );
-            while let count @ 1.. = io::Read::read(&mut file, &mut block).ok()? {
-                hasher.update(&block[..count]);
-            }
-            Some(Digest(hasher.finalize().into()))
-        };
+        let hash = move || hash_file(&model).ok().map(|(digest, _)| digest);
         *self
             .digest
             .get_or_init(async || tokio::task::spawn_blocking(hash).await.ok()?)
