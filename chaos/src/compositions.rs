@@ -115,7 +115,7 @@ pub fn long_clip(clip: &str, size: (u32, u32), seconds: u32) -> Value {
     });
     let title = json!({
         "type": "text", "text": "A long video", "duration": seconds, "y": "85%",
-        "font_size": size.1 / 12, "z_index": 1,
+        "font_size": size.1 / 12, "z_index": 1, "keyframes": drift(),
     });
     let elements: Vec<Value> = clips.chain([title]).collect();
     json!({
@@ -124,12 +124,17 @@ pub fn long_clip(clip: &str, size: (u32, u32), seconds: u32) -> Value {
     })
 }
 
+/// Keyframes that make every frame differ, so that none is skipped and no segment is reused.
+pub(crate) fn drift() -> Value {
+    json!({"x": [{"time": 0, "value": "49%"}, {"time": "100%", "value": "51%"}]})
+}
+
 /// One plain colour with a word on it for `seconds`, at a size that gives an encoder some work.
 pub fn plain_for(word: &str, seconds: u32) -> Value {
     json!({
         "width": 640, "height": 360, "duration": seconds, "frame_rate": 30,
         "background_color": "#204060",
-        "elements": [{"type": "text", "text": word, "duration": seconds, "font_size": 40}],
+        "elements": [{"type": "text", "text": word, "duration": seconds, "font_size": 40, "keyframes": drift()}],
     })
 }
 

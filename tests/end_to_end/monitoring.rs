@@ -161,9 +161,7 @@ async fn renders_attempts_and_worker_deaths_are_logged_and_counted() -> Result<(
     }
     logged_once(&server, &["attempt failed", &node, "source_not_found"]).await?;
 
-    // No segment repeats, so the worker is busy throughout.
-    let mut long = plain_for("Long", 3000);
-    long["elements"][0]["motion"] = json!([{"type": "rotate_cw", "duration": 3000}]);
+    let long = plain_for("Long", 3000);
     let id = api.submit(&long).await?;
     api.progressed(&id, 0.0001, TIMEOUT).await?;
     wait_until("a worker is killed during a task", async || {

@@ -7,52 +7,49 @@ use serde_json::{Value, json};
 
 use super::{Bench, Figure, Figures, Scale};
 use crate::api::is_terminal;
+use crate::compositions::drift;
 use crate::process::{Process, descendants};
 
-/// How much more memory the largest worker may take than for one caption, in per cent.
+/// How much more memory the largest worker may take than for the baseline, in per cent.
 const MORE: u64 = 10;
 
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// Renders one caption, then many texts of five words each, then one text of many words, and compares the peaks of the
-/// workers.
+/// Compares the workers' peak memory: many five-word captions with one, and a text whose many words are highlighted in
+/// turn with the same text without highlights.
 ///
 /// # Errors
-/// When many take more than one, by more than a tenth.
+/// When either takes more than its baseline, by more than a tenth.
 pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
-    let seconds = scale.pick(2, 40);
-    // Light passes over it, so that every frame is drawn anew here too.
-    let mut one = text(5, 0.0, f64::from(seconds), 48);
-    one["word_animation"] = Value::Null;
-    one["animation_preset"] = json!("loop_shimmer");
-    one["text_color"] = json!("#80a0ff");
-    let one = composition(scale, seconds, &[one]);
-    let texts = scale.pick(100, 400);
-    let each = f64::from(seconds) / f64::from(texts);
+    let (seconds, texts, words) = scale.pick((2, 100, 400), (40, 400, 1_600));
+    let duration = f64::from(seconds);
+    let each = duration / f64::from(texts);
     let many = (0..texts).map(|number| text(5, f64::from(number) * each, each, 48));
-    let many = composition(scale, seconds, &many.collect::<Vec<_>>());
-    let words = scale.pick(400, 1_600);
-    let long = text(words, 0.0, f64::from(seconds), 12);
-    let long = composition(scale, seconds, &[long]);
-    let mut peaks = Vec::new();
-    for composition in [&one, &many, &long] {
-        peaks.push(peak(bench, composition).await?);
-    }
-    let names = [
-        "one caption".to_owned(),
-        format!("{texts} captions"),
-        format!("{words} words"),
+    let cases = [
+        (format!("{texts} captions"), many.collect::<Vec<_>>()),
+        (
+            format!("{words} words"),
+            vec![text(words, 0.0, duration, 12)],
+        ),
     ];
-    let figures = names.iter().zip(&peaks);
-    let figures =
-        figures.map(|(name, peak)| Figure::new(name.as_str(), format!("{} MiB", peak >> 20)));
-    let figures: Figures = figures.collect();
-    let most = peaks[0] * (100 + MORE) / 100;
-    ensure!(
-        peaks.iter().all(|peak| *peak <= most),
-        "many captions take more memory than one: {}",
-        Figure::line(&figures)
-    );
+    let mut figures = Figures::new();
+    for (name, elements) in cases {
+        // The shimmer redraws the text in every frame.
+        let mut still = elements[0].clone();
+        still["duration"] = json!(duration);
+        still["word_animation"] = Value::Null;
+        still["animation_preset"] = json!("loop_shimmer");
+        still["text_color"] = json!("#80a0ff");
+        still["keyframes"] = drift();
+        let baseline = peak(bench, &composition(scale, seconds, &[still])).await?;
+        let measured = peak(bench, &composition(scale, seconds, &elements)).await?;
+        let figure = format!("{} MiB, baseline {} MiB", measured >> 20, baseline >> 20);
+        ensure!(
+            measured <= baseline * (100 + MORE) / 100,
+            "{name} take too much memory: {figure}"
+        );
+        figures.push(Figure::new(name.as_str(), figure));
+    }
     Ok(figures)
 }
 
