@@ -27,6 +27,7 @@ const PIXEL_PATTERNS: &[&str] = &[
     "night_vision",
     "crt",
     "scanlines",
+    "signal_glitch",
 ];
 
 /// Renders one frame of an item as a PNG.

@@ -50,7 +50,7 @@ fn ids(list: &[Value]) -> BTreeSet<String> {
 }
 
 /// Files of jobs that no record names. Of a completed job these are all but its request, the
-/// objects that answers are made from, and one film with its thumbnail.
+/// objects that answers are made from, the markers of its downloads, and one film with its thumbnail.
 fn of_jobs(objects: &Path, renders: &BTreeSet<String>) -> Result<Vec<String>> {
     let mut stray = Vec::new();
     for job in children(&objects.join("jobs"))? {
@@ -65,7 +65,13 @@ fn of_jobs(objects: &Path, renders: &BTreeSet<String>) -> Result<Vec<String>> {
             .partition(|name| name.ends_with(".thumbnail.jpg"));
         let films = films.iter().skip(1).chain(thumbnails.iter().skip(1));
         stray.extend(films.map(|film| format!("jobs/{job}/join/{film}")));
-        let known = ["composition.json", "prepared", "findings", "join"];
+        let known = [
+            "composition.json",
+            "prepared",
+            "findings",
+            "join",
+            "source-v1-",
+        ];
         let others = children(&at)?.into_iter();
         for name in others.filter(|name| !known.iter().any(|known| name.starts_with(known))) {
             if files_below(&at.join(&name))? > 0 {
@@ -87,12 +93,19 @@ async fn of_uploads(api: &Api, objects: &Path) -> Result<Vec<String>> {
     Ok(stray)
 }
 
-/// Every download of the traffic is the same clip, and an upload's file goes with the upload.
+/// Every download of the traffic is the same clip, and the file of an upload or import goes with its record.
 async fn of_sources(objects: &Path, api: &Api) -> Result<Vec<String>> {
     let (mut stray, mut downloads) = (Vec::new(), 0);
     for source in children(&objects.join("sources"))? {
         let is_stray = match source.split_once('.') {
-            Some((_, upload)) => api.get(&format!("/v1/uploads/{upload}")).await?.status == 404,
+            Some((_, id)) => {
+                let kind = if id.starts_with("import_") {
+                    "imports"
+                } else {
+                    "uploads"
+                };
+                api.get(&format!("/v1/{kind}/{id}")).await?.status == 404
+            }
             None => std::mem::replace(&mut downloads, 1) > 0,
         };
         if is_stray {
