@@ -24,7 +24,7 @@ const ELECTION: Duration = Duration::from_secs(5);
 /// How long a member that made room leaves elections to the others.
 const ABSTAINS: Duration = Duration::from_secs(30);
 
-/// After this it tries again: when all disks were full, nobody could be better off.
+/// Retry interval while the disk stays full: if all disks are full, another leader does not help.
 const AGAIN: Duration = Duration::from_secs(300);
 
 /// How far a member is with making room for another leader. Clones share it.
@@ -63,6 +63,9 @@ pub(super) async fn run(raft: Raft, reserve: Arc<Reserve>, handover: Handover, t
     loop {
         sleep(PERIOD).await;
         let is_full = reserve.is_full();
+        if !is_full {
+            made_room = None;
+        }
         let since = made_room.map(|at| at.elapsed());
         if !is_full || since >= Some(timing.scale(ABSTAINS)) {
             raft.runtime_config().elect(true);

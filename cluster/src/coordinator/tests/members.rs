@@ -88,22 +88,25 @@ async fn three_form_one_cluster_and_lose_nothing_with_their_leader() {
 async fn a_leader_whose_disk_is_full_makes_room_for_one_that_has_space() {
     let (link, places) = (TestLink::default(), places());
     let members = formed(&link, &places).await;
-    let full = leading(&members).await;
-    members[full].pretend_full_disk(true);
-    let accepted = |job| {
-        let members = &members;
-        async move {
+    // Four rounds, so that one member's disk fills a second time.
+    for job in 1..=4 {
+        let full = leading(&members).await;
+        members[full].pretend_full_disk(true);
+        let accepted = async {
             loop {
                 match members[full].propose(submit(job)).await {
-                    Err(ProposeError::DiskFull | ProposeError::NoLeader) => {}
+                    Err(ProposeError::DiskFull | ProposeError::NoLeader) => {
+                        tokio::time::sleep(Duration::from_millis(20)).await;
+                    }
                     outcome => return outcome,
                 }
             }
-        }
-    };
-    let outcome = timeout(LIMIT, accepted(1)).await.unwrap();
-    assert_eq!(outcome, Ok(Outcome::Submitted(JobId(1))));
-    assert_ne!(leading(&members).await, full);
+        };
+        let outcome = timeout(LIMIT, accepted).await.unwrap();
+        assert_eq!(outcome, Ok(Outcome::Submitted(JobId(job))));
+        assert_ne!(leading(&members).await, full);
+        members[full].pretend_full_disk(false);
+    }
 
     // With no space anywhere one of them leads all the same: work can be ended.
     members.iter().for_each(|it| it.pretend_full_disk(true));
@@ -114,7 +117,7 @@ async fn a_leader_whose_disk_is_full_makes_room_for_one_that_has_space() {
     };
     let cancelled = async { while members[0].propose(cancel.clone()).await.is_err() {} };
     timeout(LIMIT, cancelled).await.unwrap();
-    let refused = members[0].propose(submit(2)).await;
+    let refused = members[0].propose(submit(5)).await;
     assert_eq!(refused, Err(ProposeError::DiskFull));
     join_all(members.iter().map(Coordinator::shutdown)).await;
 }
