@@ -58,15 +58,21 @@ pub(crate) struct Journal(Vector<(LogIndex, LogTime, Arc<JobEvent>)>);
 
 impl Journal {
     pub(super) fn push(&mut self, index: LogIndex, now: LogTime, event: JobEvent) {
-        while self.0.len() >= MAX_EVENTS
-            || self
-                .0
-                .front()
-                .is_some_and(|(_, at, _)| now.millis_since(*at) > MAX_AGE_MILLIS)
-        {
+        if self.0.len() >= MAX_EVENTS {
             self.0.pop_front();
         }
         self.0.push_back((index, now, Arc::new(event)));
+    }
+
+    /// Drops old events, and with them the last references to jobs that retention has removed.
+    pub(super) fn expire(&mut self, now: LogTime) {
+        while self
+            .0
+            .front()
+            .is_some_and(|(_, at, _)| now.millis_since(*at) > MAX_AGE_MILLIS)
+        {
+            self.0.pop_front();
+        }
     }
 }
 

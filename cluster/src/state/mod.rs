@@ -163,6 +163,7 @@ impl State {
     pub fn apply(&mut self, index: LogIndex, stamped: Stamped) -> Outcome {
         self.advance(index);
         self.now = self.now.max(stamped.at);
+        self.journal.expire(self.now);
         self.ran = match (self.level, stamped.ran) {
             (Level(0), _) => RanTime(self.now.0),
             (_, Some(ran)) => self.ran.max(ran),

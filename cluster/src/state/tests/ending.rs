@@ -129,3 +129,16 @@ fn retention_drops_what_is_old_and_ended() {
         );
     }
 }
+
+#[test]
+fn an_idle_cluster_releases_a_swept_job() {
+    let mut world = ended(JobStatus::Completed);
+    assert_ne!(world.state.events_after(LogIndex(0)).count(), 0);
+    world.time += 60_000;
+    world.apply(Command::Sweep {
+        idempotency_before: LogTime(world.time),
+        jobs_before: LogTime(world.time),
+    });
+    assert!(world.state.jobs.is_empty());
+    assert_eq!(world.state.events_after(LogIndex(0)).count(), 0);
+}
