@@ -47,6 +47,8 @@ struct Finding {
 const GSTREAMER_ADVICE: &str =
     "install gstreamer1.0-plugins-base, -good, -bad, -ugly and gstreamer1.0-libav";
 
+const SPEECH_ENGINE_ADVICE: &str = "for captions from speech, install the package or run `make speech`, \
+    then run `framelane models pull base`";
 const MEMORY_ADVICE: &str = "renders at the maximum resolution may run out of memory: lower limits.pixels or render.slots, \
  or raise render.worker_memory";
 const YT_DLP_ADVICE: &str = "to import from video pages, install ffmpeg and a current yt-dlp: \
@@ -302,6 +304,11 @@ fn check_speech(settings: &Settings) -> anyhow::Result<Finding> {
     Ok(
         match runtime.block_on(crate::roles::speech::engine(settings)) {
             Ok(Some(engine)) => found("speech", format!("model {}", engine.name())),
+            Ok(None) if !crate::roles::speech::program(settings)?.is_file() => Finding {
+                absent: true,
+                advice: Some(SPEECH_ENGINE_ADVICE),
+                ..found("speech", "no engine".to_owned())
+            },
             Ok(None) => Finding {
                 absent: true,
                 advice: Some("for captions from speech, run `framelane models pull base`"),

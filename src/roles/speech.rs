@@ -1,7 +1,18 @@
 //! The speech engine that the operator's settings lead to.
 
+use std::path::PathBuf;
+
 use crate::settings::Settings;
 use crate::worker::host::SpeechEngine;
+
+/// The path of the engine's binary, which may not exist.
+pub(crate) fn program(settings: &Settings) -> std::io::Result<PathBuf> {
+    if settings.speech.engine.as_os_str().is_empty() {
+        Ok(std::env::current_exe()?.with_file_name("framelane-speech"))
+    } else {
+        Ok(settings.speech.engine.clone())
+    }
+}
 
 /// `None`: no model is configured or pulled.
 ///
@@ -11,13 +22,7 @@ pub(crate) async fn engine(settings: &Settings) -> Result<Option<SpeechEngine>, 
     let Some(model) = settings.speech.model_file() else {
         return Ok(None);
     };
-    let program = if settings.speech.engine.as_os_str().is_empty() {
-        std::env::current_exe()
-            .map_err(|error| error.to_string())?
-            .with_file_name("framelane-speech")
-    } else {
-        settings.speech.engine.clone()
-    };
+    let program = program(settings).map_err(|error| error.to_string())?;
     let checked = if !program.is_file() {
         Err(format!(
             "`{}` is missing; build it with `make speech`, or set speech.engine",

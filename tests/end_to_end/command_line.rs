@@ -144,9 +144,13 @@ async fn doctor_finds_this_machine_fit() -> Result<()> {
     doctor.current_dir(directory.path());
     // As on a server, without a desktop session.
     let done = doctor.arg("doctor").env_remove("XDG_RUNTIME_DIR");
+    // As after `cargo install`.
+    done.env("FRAMELANE__SPEECH__ENGINE", "no-such-engine");
+    done.env("FRAMELANE__SPEECH__DIRECTORY", "no-such-models");
     let done = done.output().await?;
     let output = String::from_utf8_lossy(&done.stdout);
     ensure!(done.status.success(), "{output}");
+    ensure!(output.contains("speech: no engine"), "{output}");
     let errors = String::from_utf8_lossy(&done.stderr);
     ensure!(errors.is_empty(), "{errors}");
     let left: Vec<_> = std::fs::read_dir(directory.path())?.collect();
