@@ -49,7 +49,7 @@ def summary(results: list[Result]) -> str:
     if not ratios:
         return ""
     mean = f"**{geometric_mean(ratios):.2f} × ffmpeg**"
-    return f"Geometric mean of the {len(ratios)} rows with video, none counted below {MIN_RATIO}: {mean}."
+    return f"Geometric mean of the {len(ratios)} rows with video sources, each clamped to ≥ {MIN_RATIO}: {mean}."
 
 
 def chart(results: list[Result]) -> str:
