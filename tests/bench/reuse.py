@@ -5,6 +5,7 @@ import os
 import re
 import subprocess
 import sys
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from itertools import accumulate
@@ -41,9 +42,9 @@ def threads(binary: Path, media: Path) -> bool:
                     name, _, fields = stat.read_text().rpartition(")")
                     ticks[stat] = sum(map(int, fields.split()[11:13]))
                     names.append((stat.parents[2], name.partition("(")[2], ticks[stat]))
-            # x264's threads have the name of the thread that feeds it, which is a worker's busiest.
-            feeders = {process: name for process, name, _ in sorted(names, key=lambda thread: thread[2])}
-            encoders = max(encoders, sum(feeders[process] == name and used > 20 for process, name, used in names))
+            # x264's threads inherit the name of the appsrc thread that feeds it. Other appsrc names are unique.
+            busy = Counter((process, name) for process, name, used in names if name.startswith("appsrc") and used > 20)
+            encoders = max(encoders, sum(count for count in busy.values() if count > 1))
             sleep(0.1)
     print(f"{encoders} busy encoder threads (at least 16)\n\n{HEADER}")
     busiest = max(ticks.values()) / os.sysconf("SC_CLK_TCK")

@@ -4,6 +4,7 @@ import json
 import random
 import re
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from difflib import SequenceMatcher
 from pathlib import Path
 from statistics import median, quantiles
@@ -47,12 +48,16 @@ def cuts(binary: Path, media: Path) -> bool:
     highlight = {"word_animation": {"style": "box"}, "background": True, "background_color": "#ffffff"}
     composition, file = canvas({**captions, **highlight}, clip, width=640, height=360), media / "cuts.mp4"
     del composition["duration"]
-    with serve(binary, media) as server:
-        ours = server.render(composition, file)
-    kept, boundaries = peers.any_of([f"between(t,{start},{end})" for start, end in keep]), peers.gop_boundaries(file)
+    kept = peers.any_of([f"between(t,{start},{end})" for start, end in keep])
     graph = f"[0:v]select='{kept}',setpts=N/30/TB;[0:a]aselect='{kept}',asetpts=N/SR/TB[a]"
-    row = Row("", "", {"duration": boundaries[-1] / 30}, "-i 360-600s.mp4", graph)
-    peer = peers.ffmpeg(row, boundaries, peers.tail_zones(file, boundaries[-1]), media / "cuts-ffmpeg.mp4")
+    with serve(binary, media) as server, ThreadPoolExecutor() as pool:
+        # The first render gives ffmpeg its keyframes. Then both run at once, so that the host's load affects both.
+        server.render(composition, file)
+        boundaries = peers.gop_boundaries(file)
+        row = Row("", "", {"duration": boundaries[-1] / 30}, "-i 360-600s.mp4", graph)
+        zones = peers.tail_zones(file, boundaries[-1])
+        running = pool.submit(peers.ffmpeg, row, boundaries, zones, media / "cuts-ffmpeg.mp4")
+        ours, peer = server.render(composition, file), running.result()
     shown = last_logged(file, "-an -vf crop=60:40:340:160,blackdetect=d=0:pic_th=0.5:pix_th=0.95", "black_start")
     heard = last_logged(file, "-vn -af silencedetect=d=0.1:n=0.1", "silence_end")
     print(HEADER)
