@@ -170,8 +170,8 @@ impl Coordinator {
                 identity.cluster_id
             )));
         }
-        if let Some(link) = &link
-            && let Some(problem) = older_copy::problem(&member, &**link).await
+        if let Some(Others { link, peers, .. }) = &options.others
+            && let Some(problem) = older_copy::problem(&member, &**link, peers).await
         {
             member.shutdown().await;
             return Err(Error::Group(problem));

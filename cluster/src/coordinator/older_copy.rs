@@ -1,6 +1,7 @@
 //! Whether the log of this member is an older copy of what it once had. A member that has forgotten
 //! what it acknowledged could take part in electing a leader without it.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::stream::{FuturesUnordered, StreamExt};
@@ -13,13 +14,20 @@ use crate::replica::GroupReport;
 const ANSWERS: Duration = Duration::from_secs(1);
 
 /// Asks the leader how much of the log this member had, and returns the reason to refuse the start
-/// if it has less now.
-pub(super) async fn problem(member: &Member, link: &dyn MemberLink) -> Option<String> {
+/// if it has less now. `peers` are asked, too: an old log may name former voters, or none.
+pub(super) async fn problem(
+    member: &Member,
+    link: &dyn MemberLink,
+    peers: &[String],
+) -> Option<String> {
     let status = member.status();
     let own = status.node_id;
-    let others = status.voters.iter().filter(|other| other.id != own);
+    let voters = status.voters.iter().filter(|other| other.id != own);
+    let others: BTreeSet<&String> = voters.map(|other| &other.address).chain(peers).collect();
     let timeout = link.timing().scale(ANSWERS);
-    let asked = others.map(|other| ask(link, &other.address, MemberCall::Status, &(), timeout));
+    let asked = others
+        .into_iter()
+        .map(|address| ask(link, address, MemberCall::Status, &(), timeout));
     let mut answers: FuturesUnordered<_> = asked.collect();
     while let Some(answer) = answers.next().await {
         let Ok(GroupReport { acknowledged, .. }) = answer else {

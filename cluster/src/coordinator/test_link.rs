@@ -69,6 +69,11 @@ impl TestLink {
         *self.without_log.lock().unwrap() = Some(address.to_owned());
     }
 
+    /// Ends [`Self::withhold_log`].
+    pub(crate) fn resume_log(&self) {
+        *self.without_log.lock().unwrap() = None;
+    }
+
     fn service(&self, address: &str) -> Result<MemberService, LinkError> {
         let service = self.services.lock().unwrap().get(address).cloned();
         service.ok_or_else(|| LinkError::NotSent("nobody is there".to_owned()))

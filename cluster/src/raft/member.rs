@@ -168,6 +168,8 @@ impl Member {
         )
         .await
         .map_err(raft_error)?;
+        // The metrics show an empty log until the core runs; any response from it proves that it does.
+        raft.is_initialized().await.map_err(raft_error)?;
         let member = Self::assemble(Parts {
             id: options.id,
             cluster_id: options.cluster_id,

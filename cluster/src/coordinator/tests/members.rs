@@ -245,32 +245,37 @@ async fn a_cluster_of_one_peer_has_the_time_of_its_clock() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_older_copy_of_a_members_data_is_refused() {
     let (link, places) = (TestLink::default(), places());
+    let (address, place) = (ADDRESSES[2], places[2].path());
+    // The first copy has an empty log, which names no voters. The second one has entries.
+    link.withhold_log(address);
     let mut members = formed(&link, &places).await;
-    let leader = leading(&members).await;
-    let restored = (leader + 1) % members.len();
-    members[restored].shutdown().await;
-    let copy = tempfile::tempdir().unwrap();
-    let mut copying = Process::new("cp");
-    copying.arg("-a").arg(places[restored].path().join("raft"));
-    assert!(copying.arg(copy.path()).status().unwrap().success());
-
-    let address = ADDRESSES[restored];
+    let mut member = members.pop().unwrap();
+    leading(&members).await;
     let open = |path| link.open(path, address, &ADDRESSES);
-    members[restored] = open(places[restored].path()).await.unwrap();
-    for job in 1..=5 {
-        members[leader].propose(submit(job)).await.unwrap();
-    }
-    members[restored].read().await.unwrap();
-    let status = members[restored].raft_status();
-    let acknowledged = || members[leader].inner.group.member.acknowledged();
-    until(|| acknowledged().get(&status.node_id) >= Some(&status.last_log_index)).await;
-    members[restored].shutdown().await;
-    let refused = open(copy.path()).await.unwrap_err().to_string();
-    assert!(refused.contains("older copy"), "{refused}");
-    members[restored] = open(places[restored].path()).await.unwrap();
-    for member in members {
+    let copies = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    for (job, copy) in (1..).zip(&copies) {
         member.shutdown().await;
+        link.resume_log();
+        let mut copying = Process::new("cp");
+        copying.arg("-a").arg(place.join("raft")).arg(copy.path());
+        assert!(copying.status().unwrap().success());
+
+        member = open(place).await.unwrap();
+        let leader = &members[leading(&members).await];
+        leader.propose(submit(job)).await.unwrap();
+        let (id, last) = (
+            member.identity().node_id,
+            leader.raft_status().last_log_index,
+        );
+        until(|| leader.inner.group.member.acknowledged().get(&id) >= Some(&last)).await;
     }
+    member.shutdown().await;
+    for copy in &copies {
+        let refused = open(copy.path()).await.map(drop).unwrap_err().to_string();
+        assert!(refused.contains("older copy"), "{refused}");
+    }
+    members.push(open(place).await.unwrap());
+    join_all(members.iter().map(Coordinator::shutdown)).await;
 }
 
 /// A machine that was given the address of another member would count twice in a majority.
