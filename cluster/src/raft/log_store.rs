@@ -92,13 +92,15 @@ impl LogStore {
 
     /// Lets go of the log and waits until every other clone has.
     pub(super) async fn close(self) {
-        let database = Arc::downgrade(&self.database);
+        // Keep the last reference: the count reaches 0 before the drop has unlocked the file.
+        let database = Arc::clone(&self.database);
         // The last writer joins its thread, which may be in the middle of a transaction.
         drop(tokio::task::spawn_blocking(move || drop(self)).await);
         let mut tick = tokio::time::interval(CLOSE_POLL);
-        while database.strong_count() > 0 {
+        while Arc::strong_count(&database) > 1 {
             tick.tick().await;
         }
+        drop(tokio::task::spawn_blocking(move || drop(database)).await);
     }
 
     pub(super) fn writer(&self) -> &Arc<Writer> {
