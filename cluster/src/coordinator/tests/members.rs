@@ -153,7 +153,8 @@ async fn a_cluster_of_one_grows_to_three_and_shrinks() {
     }
     for member in &members {
         assert!(member.read().await.unwrap().jobs.contains_key(&JobId(1)));
-        assert_eq!(member.raft_status().voters.len(), 3);
+        // The status trails the applied state.
+        until(|| member.raft_status().voters.len() == 3).await;
     }
     let again = members[1].add_member(ADDRESSES[2]).await.unwrap_err();
     assert!(again.to_string().contains("already"), "{again}");
@@ -165,14 +166,20 @@ async fn a_cluster_of_one_grows_to_three_and_shrinks() {
         let link = link.clone();
         async move { link.open(&path, lost, &ADDRESSES).await.map(drop) }
     });
-    until(|| place.path().join("raft/founding").is_file()).await;
+    let listening = async {
+        let contact = || ask::<forming::Contacted>(&link, lost, MemberCall::Contact, &(), LIMIT);
+        while contact().await.is_err() {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    timeout(LIMIT, listening).await.unwrap();
     link.withhold_log(lost);
     let problem = members[0].add_member(lost).await.unwrap_err();
-    joining.await.unwrap().unwrap();
     assert!(
         problem.to_string().contains("remains a learner"),
         "{problem}"
     );
+    joining.await.unwrap().unwrap();
     let status = members[0].raft_status();
     assert_eq!((status.voters.len(), status.learners.len()), (3, 1));
     members[0]
@@ -265,7 +272,7 @@ async fn an_older_copy_of_a_members_data_is_refused() {
         leader.propose(submit(job)).await.unwrap();
         let (id, last) = (
             member.identity().node_id,
-            leader.raft_status().last_log_index,
+            leader.read().await.unwrap().applied,
         );
         until(|| leader.inner.group.member.acknowledged().get(&id) >= Some(&last)).await;
     }
