@@ -18,6 +18,8 @@ fn main() -> io::Result<()> {
     {
         println!("cargo::rerun-if-changed={SOURCE}/{input}");
     }
+    // The edge embeds this directory, and `include_dir!` does not notice a new file.
+    println!("cargo::rerun-if-changed=../../docs/pictures/catalogue");
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("Cargo sets OUT_DIR"));
     match install(&out) {
         Ok(()) => bundle(&out),
