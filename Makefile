@@ -2,10 +2,12 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: image-test speech deb clients pictures golden-diff help setup setup-test demo cluster test test-rust test-browser test-schema lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
+.PHONY: image-test speech deb clients pictures golden-diff help setup setup-test demo cluster test test-long test-rust test-browser test-schema lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
 
 # Every release build selects the whole workspace, so that all resolve the same features and share their artifacts.
-RELEASE := cargo build --release --locked --workspace --bin framelane
+# The build cache's clippy-driver is for test builds: it turns MIR optimisations off.
+CARGO_RELEASE := RUSTC_WORKSPACE_WRAPPER= cargo
+RELEASE := $(CARGO_RELEASE) build --release --locked --workspace --bin framelane
 TARGET := $(or $(CARGO_TARGET_DIR),target)
 BIN := $(TARGET)/release
 
@@ -22,7 +24,7 @@ CONSOLE_TOOLS := src/console/node_modules/.package-lock.json
 $(CONSOLE_TOOLS): src/console/package-lock.json | setup-test
 	cd src/console && npm ci --ignore-scripts --no-audit --no-fund
 
-deb lint test: export FRAMELANE_REQUIRE_CONSOLE := 1
+deb: export FRAMELANE_REQUIRE_CONSOLE := 1
 
 demo: ## build, and render docs/examples/demo.json to demo.mp4
 	@begun=$$(date +%s) && .ci/setup && installed=$$(date +%s) && \
@@ -58,15 +60,6 @@ clean-demo: ## remove demo.mp4
 
 TEST := FRAMELANE_REQUIRE_GPU=1 FRAMELANE_REQUIRE_YTDLP=1 cargo test --workspace --locked --no-fail-fast
 
-# Some end-to-end tests measure time and memory, so nothing runs beside them.
-test: $(CONSOLE_TOOLS) ## everything: units, properties, goldens, media, end to end and in a browser (SKIP="name …")
-	@begun=$$(date +%s) && .ci/setup test && installed=$$(date +%s) && \
-	cargo test --workspace --locked --no-run && built=$$(date +%s) && \
-	$(TEST) --test main -- end_to_end:: $(SKIP:%=--skip %) && \
-	tested=$$(date +%s) && $(MAKE) --no-print-directory -j2 -O -k test-rust test-browser test-schema && \
-	ended=$$(date +%s) && \
-	echo "make test: ok; packages $$((installed - begun)) s, build $$((built - installed)) s, end to end $$((tested - built)) s, other tests $$((ended - tested)) s"
-
 test-rust:
 	$(TEST) -- --skip end_to_end:: $(SKIP:%=--skip %)
 
@@ -76,14 +69,37 @@ test-browser:
 test-schema:
 	.ci/schema-check $(TARGET)/debug/framelane 10
 
-lint: setup-test $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, tsc, ESLint, layers, file sizes, links and unreachable tests
+# These targets run in the build cache, so that CI and every checkout on this machine reuse each other's builds.
+ifneq ($(CURDIR),$(BUILD_CACHE_COPY))
+lint test test-long: setup-test
+	@.ci/cached $(MAKE) --no-print-directory $@
+else
+# Some end-to-end tests measure time and memory, so nothing runs beside them.
+test: $(CONSOLE_TOOLS) ## everything: units, properties, goldens, media, end to end and in a browser (SKIP="name …")
+	@begun=$$(date +%s) && \
+	cargo test --workspace --locked --no-run && built=$$(date +%s) && \
+	$(TEST) --test main -- end_to_end:: $(SKIP:%=--skip %) && \
+	tested=$$(date +%s) && $(MAKE) --no-print-directory -j2 -O -k test-rust test-browser test-schema && \
+	ended=$$(date +%s) && \
+	echo "make test: ok; build $$((built - begun)) s, end to end $$((tested - built)) s, other tests $$((ended - tested)) s"
+
+test-long: ## the large forms of the simulation, the corpus and the property tests
+	$(MAKE) --no-print-directory simulation SEEDS=1000
+	$(MAKE) --no-print-directory acceptance CLAIMS=corpus
+	FRAMELANE_CASES=500 $(TEST) --test main -- random:: media::splicing::
+	FRAMELANE_CASES=all FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::edits:: --nocapture
+	@echo "make test-long: ok"
+
+lint: $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, tsc, ESLint, layers, file sizes, links, stale mutants and unreachable tests
 	cargo fmt --all --check
 	.ci/layers
 	.ci/sizes
 	.ci/links
+	.ci/mutants --check
 	.ci/lint-python
 	npm --prefix src/console run lint
 	.ci/clippy
+endif
 
 check: lint ## everything that can be checked without running the product
 	.ci/optional taplo taplo fmt --check
@@ -110,7 +126,6 @@ acceptance: setup-test ## check the acceptance claims at full size (CLAIMS="cras
 	@"$(BIN)/acceptance" --binary "$(BIN)/framelane" \
 	$(if $(FORMER),--former $(FORMER)) $(or $(CLAIMS),all)
 	$(if $(CLAIMS),,cargo test --workspace --locked --lib --test catalogue -- --ignored)
-	$(if $(CLAIMS),,FRAMELANE_CASES=500 cargo test --workspace --locked --test main random::)
 	$(if $(CLAIMS),,FULL=1 .ci/schema-check "$(BIN)/framelane")
 
 pictures: setup-test ## regenerate the contact sheets in docs/pictures
@@ -140,7 +155,7 @@ chaos: setup-test ## inject faults into a loaded cluster (LINE=leader-killed RUN
 	$(if $(FORMER),--former $(FORMER))
 
 simulation: ## three members over a simulated network, disk and clock, with 5000 seeds (SEEDS=n)
-	FRAMELANE_SEEDS=$(or $(SEEDS),5000) cargo test --release -p cluster --lib --locked raft::simulation -- --nocapture
+	FRAMELANE_SEEDS=$(or $(SEEDS),5000) $(CARGO_RELEASE) test --release -p cluster --lib --locked raft::simulation -- --nocapture
 
 mutants: setup-test ## mutation-test the Raft simulation (SEEDS=n)
 	@.ci/mutants $(or $(SEEDS),300)

@@ -25,19 +25,48 @@ jobs:
 
   native:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
+    env:
+      # Incremental state would not fit GitHub's cache.
+      CARGO_INCREMENTAL: "0"
+      BUILD_CACHE_GIB: "12"
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install 1.95 --profile minimal --component clippy,rustfmt && rustup default 1.95
+      - uses: actions/cache@v4
+        with:
+          path: |
+            ~/.cache/framelane-build
+            ~/.cargo/registry
+            ~/.local/share/framelane/fonts
+          key: build-1.95-${{ hashFiles('Cargo.lock') }}-${{ github.sha }}
+          restore-keys: |
+            build-1.95-${{ hashFiles('Cargo.lock') }}-
+            build-1.95-
       - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
           name: golden-differences
-          path: target/golden/
+          path: ~/.cache/framelane-build/source/target/golden/
           if-no-files-found: ignore
 
-  # Both nightly jobs run as root: they mount disks, and give processes networks of their own.
+  long:
+    if: github.event_name == 'schedule'
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [test-long, mutants]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    env:
+      CARGO_INCREMENTAL: "0"
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - run: make ${{ matrix.target }}
+
+  # These two jobs run as root: they mount disks, and give processes networks of their own.
   chaos:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-24.04
