@@ -22,6 +22,9 @@ use crate::s3::S3Server;
 /// A node that prints no line that it listens or is ready within this time has failed to start.
 const START_LIMIT: Duration = Duration::from_secs(90);
 
+/// The worker memory of test servers: the smallest default, so that a large machine hides no fault.
+pub const WORKER_MEMORY: &str = "1 GiB";
+
 /// A port that is not in use. It lies below those that connections are made from, so that none takes
 /// it meanwhile.
 ///
@@ -59,6 +62,7 @@ impl NodeOptions {
     pub fn new(binary: impl Into<PathBuf>) -> Self {
         Self::former(binary)
             .with("CACHE__NODE_MAX_BYTES", &"10 GiB")
+            .with("RENDER__WORKER_MEMORY", &WORKER_MEMORY)
             .segment_cache(0)
     }
 

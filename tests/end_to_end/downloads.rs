@@ -123,7 +123,7 @@ async fn fetched(
 }
 
 async fn rotate(data_dir: &Path, arguments: &[&str]) -> Result<()> {
-    let done = Command::new(env!("CARGO_BIN_EXE_framelane"))
+    let done = Command::from(crate::support::server::cli())
         .args(["rotate-signing-key", "--json", "--data-dir"])
         .arg(data_dir)
         .args(arguments)

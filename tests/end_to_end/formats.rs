@@ -1,14 +1,14 @@
 //! Every kind of output by the real binary, and previews.
 
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Output;
 
 use serde_json::{Value, json};
 
 use crate::support::clips::output_of;
 
 fn framelane(arguments: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_framelane"));
+    let mut command = crate::support::server::cli();
     command.args(arguments).env("FRAMELANE__RENDER__SLOTS", "1");
     command.output().expect("the binary runs")
 }

@@ -2,7 +2,7 @@
 
 use std::io::Write as _;
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Output;
 
 use anyhow::Result;
 use base64::Engine as _;
@@ -13,7 +13,7 @@ use crate::support::server::{node, shared_turn};
 
 fn run(command: &str, directory: &Path, composition: &[u8], output: &str) -> Result<Output> {
     std::fs::write(directory.join("c.json"), composition)?;
-    let mut framelane = Command::new(env!("CARGO_BIN_EXE_framelane"));
+    let mut framelane = crate::support::server::cli();
     framelane
         .args([command, "c.json", "-o", output])
         .current_dir(directory);

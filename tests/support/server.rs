@@ -2,9 +2,12 @@
 //! have the machine to themselves; of the others, two share it, because a server that starts or
 //! joins leaves a core idle.
 
+use std::ffi::OsString;
+use std::process::Command;
+
 use anyhow::Result;
 use chaos::claim::Bench;
-use chaos::node::NodeOptions;
+use chaos::node::{NodeOptions, WORKER_MEMORY};
 use tempfile::TempDir;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
@@ -34,15 +37,27 @@ async fn take(shares: u32) -> Result<Turn> {
     let shares = MACHINE.acquire_many(shares).await?;
     let scratch = tempfile::tempdir()?;
     Ok(Turn {
-        bench: Bench::new(env!("CARGO_BIN_EXE_framelane"), scratch.path()),
+        bench: Bench::new(binary(), scratch.path()),
         _scratch: scratch,
         _shares: shares,
     })
 }
 
+/// The binary of this test run, unless `FRAMELANE_BINARY` names another, such as a release build.
+fn binary() -> OsString {
+    std::env::var_os("FRAMELANE_BINARY").unwrap_or_else(|| env!("CARGO_BIN_EXE_framelane").into())
+}
+
+/// The command line, whose local renders get the worker memory of test servers.
+pub(crate) fn cli() -> Command {
+    let mut command = Command::new(binary());
+    command.env("FRAMELANE__RENDER__WORKER_MEMORY", WORKER_MEMORY);
+    command
+}
+
 /// Options for a node of the built binary.
 pub(crate) fn node() -> NodeOptions {
-    NodeOptions::new(env!("CARGO_BIN_EXE_framelane"))
+    NodeOptions::new(binary())
 }
 
 /// Hides the font families that are installed on this machine.

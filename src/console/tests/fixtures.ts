@@ -17,7 +17,13 @@ export const test = base.extend({
   server: async ({ settings }, use) => {
     const data = await mkdtemp(`${tmpdir()}/framelane-`);
     const child = spawn(BINARY, ["serve", "--listen", "127.0.0.1:0", "--data-dir", data], {
-      env: { ...process.env, FRAMELANE__LOG__FILTER: "error", FRAMELANE__RENDER__SLOTS: "1", ...settings },
+      env: {
+        ...process.env,
+        FRAMELANE__LOG__FILTER: "error",
+        FRAMELANE__RENDER__SLOTS: "1",
+        FRAMELANE__RENDER__WORKER_MEMORY: "1 GiB",
+        ...settings,
+      },
       stdio: ["ignore", "pipe", "inherit"],
     });
     const exit = once(child, "exit");

@@ -20,7 +20,7 @@ use crate::support::server::node;
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
 fn framelane(models: &Path) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_framelane"));
+    let mut command = Command::from(crate::support::server::cli());
     command
         .env("FRAMELANE__SPEECH__DIRECTORY", models)
         .env_remove("FRAMELANE_URL")
