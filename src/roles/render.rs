@@ -81,6 +81,7 @@ impl Workers {
             ask_facts(&program, &worker),
             workers::check_sandbox(&program, &worker),
         )?;
+        workers::save_registry(&worker);
         let settings = settings.on_gpus(&facts.gpus);
         // Workers must use the backend and cards of the fingerprint.
         worker.backend = facts.backend;

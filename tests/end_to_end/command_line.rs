@@ -14,7 +14,7 @@ use tokio::process::Command;
 use crate::support::server::{node, shared_turn};
 
 fn framelane() -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_framelane"));
+    let mut command = Command::from(crate::support::server::cli());
     command.stdin(Stdio::null()).kill_on_drop(true);
     command
 }
@@ -231,5 +231,40 @@ async fn no_command_overwrites_its_input() -> Result<()> {
             "{arguments}: {message}"
         );
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_plugin_registry_is_scanned_once_per_user() -> Result<()> {
+    use std::os::unix::fs::MetadataExt as _;
+
+    let turn = shared_turn().await?;
+    let cache = turn.bench.file("cache");
+    let options = turn
+        .bench
+        .node()
+        .slots(1)
+        .variable("XDG_CACHE_HOME", &cache.to_string_lossy());
+    let registry = cache.join(format!(
+        "gstreamer-1.0/registry.{}.bin",
+        std::env::consts::ARCH
+    ));
+    drop(options.start().await?);
+    let saved = registry.metadata()?;
+    assert!(saved.len() > 10_000, "{saved:?}");
+
+    // GStreamer starts this program if any plugin has to be scanned.
+    let scanner = turn.bench.file("scanner");
+    std::fs::write(&scanner, "#!/bin/sh\ntouch \"$0.started\"\n")?;
+    chaos::measure::run("chmod", ["+x".as_ref(), scanner.as_os_str()]).await?;
+    let options = options.variable("GST_PLUGIN_SCANNER", &scanner.to_string_lossy());
+    drop(options.start().await?);
+    assert!(!turn.bench.file("scanner.started").try_exists()?);
+    assert_eq!(registry.metadata()?.ino(), saved.ino());
+
+    std::fs::write(&registry, "damaged")?;
+    drop(options.start().await?);
+    assert!(turn.bench.file("scanner.started").try_exists()?);
+    assert!(registry.metadata()?.len() > 10_000);
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! What the operator's settings mean for worker processes.
 
-use std::path::Path;
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 
@@ -51,14 +52,45 @@ pub(crate) fn seed_registry(worker: &WorkerSettings) {
         let _ = std::fs::remove_file(registry);
         return;
     }
-    let (Some(registry), Some(usual)) = (&worker.registry, usual_registry()) else {
+    let (Some(registry), Some(usual)) = (&worker.registry, user_registry()) else {
         return;
     };
-    let usual = usual.join(format!("registry.{}.bin", std::env::consts::ARCH));
     // Without it, the first worker makes its own.
     if !registry.try_exists().unwrap_or(true) {
         let _ = std::fs::copy(usual, registry);
     }
+}
+
+/// Stores the node's plugin registry in the user's cache, from which the next fresh data directory is seeded.
+pub(crate) fn save_registry(worker: &WorkerSettings) {
+    let (Some(registry), Some(cached)) = (&worker.registry, user_registry()) else {
+        return;
+    };
+    if let Err(error) = replace_if_different(&cached, registry) {
+        // A service often has no writable home directory.
+        tracing::debug!(%error, path = %cached.display(), "failed to cache the GStreamer registry");
+    }
+}
+
+fn user_registry() -> Option<PathBuf> {
+    let file = usual_registry()?.join(format!("registry.{}.bin", std::env::consts::ARCH));
+    // An empty `HOME` or `XDG_CACHE_HOME` does not mean the working directory.
+    file.is_absolute().then_some(file)
+}
+
+/// Replaces `file` atomically, because other processes read it concurrently.
+fn replace_if_different(file: &Path, source: &Path) -> io::Result<()> {
+    let bytes = std::fs::read(source)?;
+    if std::fs::read(file).is_ok_and(|old| old == bytes) {
+        return Ok(());
+    }
+    let directory = file.parent().ok_or(io::ErrorKind::InvalidInput)?;
+    std::fs::create_dir_all(directory)?;
+    let mut temporary = tempfile::NamedTempFile::new_in(directory)?;
+    temporary.write_all(&bytes)?;
+    temporary.as_file().sync_data()?;
+    temporary.persist(file)?;
+    Ok(())
 }
 
 /// Has a worker confine itself as the others will, and logs once what this kernel lacks.
