@@ -1,4 +1,4 @@
-//! A seventh of the corpus of media files.
+//! A third of the corpus of media files.
 
 use anyhow::Result;
 use chaos::claim::{Scale, corpus};

@@ -26,7 +26,7 @@ const CLICK_TOLERANCE: f64 = 0.001;
 const SILENCE: f32 = 0.12;
 /// Codes by which a colour may differ after the lossy coding of source and output.
 const COLOR_TOLERANCE: i32 = 6;
-/// Variable: the small scale takes each seventh file, from this one on.
+/// Variable: the small scale takes each third file, from this one on.
 const FIRST: &str = "FRAMELANE_CORPUS_FIRST";
 /// Variable: only files whose names hold this, at any scale.
 const ONLY: &str = "FRAMELANE_CORPUS_ONLY";
@@ -49,7 +49,7 @@ struct Outcome {
     wrong: Vec<String>,
 }
 
-/// Renders the corpus, or a seventh of it.
+/// Renders the corpus, or a third of it.
 ///
 /// # Errors
 /// When a file is not shown and heard as it was made.
@@ -134,7 +134,7 @@ fn chosen(scale: Scale) -> Result<Vec<Item>> {
         Err(_) => 0,
     };
     Ok(match scale {
-        Scale::Small => all.into_iter().skip(first).step_by(7).collect(),
+        Scale::Small => all.into_iter().skip(first).step_by(3).collect(),
         Scale::Full => all,
     })
 }

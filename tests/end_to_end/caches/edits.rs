@@ -17,7 +17,8 @@ use super::fields::Editor;
 use super::{CACHE_BYTES, Output, SEGMENT, media, metric, outcome, render};
 use crate::support::server::{node, shared_turn};
 
-const CASES: usize = 9;
+/// Random edits by default. `FRAMELANE_CASES=all` edits every field once.
+const CASES: usize = 24;
 /// Fields that cannot change alone. The test edits them explicitly.
 const COUPLED: [&str; 7] = [
     "alpha",
@@ -136,8 +137,11 @@ impl Pair {
 
     /// Edits the fields in random order, each once before any is repeated.
     async fn random_edits(&self, base: &Value, original: &Output, origin: &Origin) -> Result<()> {
-        let cases = variable("FRAMELANE_CASES", CASES)?;
-        let mut rng = StdRng::seed_from_u64(variable("FRAMELANE_SEED", 1)? as u64);
+        let (rounds, wanted) = match std::env::var("FRAMELANE_CASES").as_deref() {
+            Ok("all") => (1, usize::MAX),
+            _ => (usize::MAX, variable("FRAMELANE_CASES", CASES)?),
+        };
+        let mut rng = StdRng::seed_from_u64(1);
         let editor = Editor::new(
             SOURCES
                 .map(|name| origin.url(&format!("new-{name}")))
@@ -158,13 +162,21 @@ impl Pair {
                 && !named.any(|field| editor.edit(base, field, &mut rng).is_some())
         });
         ensure!(missed.is_empty(), "no valid edit of {missed:?}");
+        let seed = variable("FRAMELANE_SEED", usize::from(rand::random::<u16>()))?;
+        println!("FRAMELANE_SEED={seed} repeats these edits");
+        let mut rng = StdRng::seed_from_u64(seed as u64);
         fields.shuffle(&mut rng);
-        let edits = fields
-            .iter()
-            .cycle()
+        let edits = std::iter::repeat_n(&fields, rounds)
+            .flatten()
             .filter_map(|field| Some((field, editor.edit(base, field, &mut rng)?)));
         let (mut changed, mut failed, mut hits) = (0, 0, 0);
-        for (field, (edited, value)) in edits.take(cases) {
+        let mut cases = 0;
+        for (field, (edited, value)) in edits {
+            // Edits without effect prove little, so a sample that has too many of them is extended.
+            if cases >= wanted && (changed >= cases / 3 || cases / 4 >= wanted) {
+                break;
+            }
+            cases += 1;
             let (output, reused) = self
                 .compare(
                     &edited,

@@ -16,8 +16,11 @@ use super::{in_simulated_time, run, watch};
 use crate::command::Command;
 use crate::coordinator::ProposeError;
 
-/// Seeds run by default.
-const SEEDS: u64 = 12;
+/// Seeds run by default: about two CPU minutes in a test build.
+const SEEDS: u64 = 80;
+
+/// Seeds from which every kind of event must have occurred.
+const REPRESENTATIVE: u64 = 12;
 
 /// How many failed seeds are named.
 const NAMED: usize = 10;
@@ -66,7 +69,7 @@ fn nothing_that_was_answered_is_lost_whatever_goes_wrong() {
         number == 0,
         "{number} seeds fail; SEED=n runs one again: {failed:#?}\n{counts:#?}"
     );
-    if seeds.end - seeds.start >= SEEDS {
+    if seeds.end - seeds.start >= REPRESENTATIVE {
         // A run in which nothing happens proves nothing.
         assert!(
             counts.installs_beside_builds > seeds.end / 10,
