@@ -80,6 +80,7 @@ def main() -> None:
     print(f"\n{report.summary(results)}")
     if not only:
         report.publish(results)
+        report.check_mean(results)
 
 
 if __name__ == "__main__":

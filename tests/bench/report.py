@@ -11,6 +11,7 @@ from sources import ROOT
 
 # No row counts as faster than this in the mean, so that a few slow ffmpeg filters cannot carry it.
 MIN_RATIO = 0.7
+MAX_MEAN = 1.0
 HEADER = (
     "| Composition | × ffmpeg | Wall, s | CPU, s | Peak RSS, MiB | Size | SSIM "
     "| Decode, composite, encode, rest: CPU s | melt, s |\n| --- |" + " --: |" * 8
@@ -44,8 +45,18 @@ class Result:
         return f"| {' | '.join(cells)} |"
 
 
+def clamped_ratios(results: list[Result]) -> list[float]:
+    return [max(result.ratio, MIN_RATIO) for result in results if result.row.has_video]
+
+
+def check_mean(results: list[Result]) -> None:
+    """Exits with an error if the rows are slower than ffmpeg on average."""
+    if (mean := geometric_mean(clamped_ratios(results))) > MAX_MEAN:
+        raise SystemExit(f"bench: the geometric mean is {mean:.3f} × ffmpeg, above the bound of {MAX_MEAN}")
+
+
 def summary(results: list[Result]) -> str:
-    ratios = [max(result.ratio, MIN_RATIO) for result in results if result.row.has_video]
+    ratios = clamped_ratios(results)
     if not ratios:
         return ""
     mean = f"**{geometric_mean(ratios):.2f} × ffmpeg**"
