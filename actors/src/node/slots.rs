@@ -105,8 +105,8 @@ impl Slots {
         self.states[..self.render].contains(&SlotState::Busy(run))
     }
 
-    /// `run` has left its slot. The child reports when it is ready again, unless the
-    /// run never reached it.
+    /// `run` has left its slot. Unless `child_is_ready`, the slot takes nothing until the child
+    /// reports that it is.
     pub(crate) fn release(&mut self, run: RunId, child_is_ready: bool) {
         for state in &mut self.states {
             if *state == SlotState::Busy(run) {

@@ -381,3 +381,24 @@ fn a_run_that_finds_its_slot_down_is_handed_back_at_once() {
     assert!(book.reply(assigned(2), now).is_empty(), "sent once more");
     assert_eq!(book.handed_back().len(), 2);
 }
+
+#[test]
+fn a_slot_stays_on_offer_between_its_last_output_and_the_workers_ready() {
+    let (mut book, now) = rendering(1, 1);
+    assert_eq!(book.free_slots(), 1, "after the last output");
+    book.slot(0, SlotEvent::Finished { run: RUN }, now);
+    assert_eq!(book.free_slots(), 1, "before the worker is ready");
+    let mut next = assigned(2);
+    next.assign[0].remove(0);
+    assert_eq!(described(&book.reply(next, now)), ["stage 1"]);
+    book.slot(0, SlotEvent::Ready, now);
+    assert_eq!(book.free_slots(), 0, "the next run keeps the slot");
+}
+
+#[test]
+fn a_slot_whose_worker_is_being_killed_is_not_offered() {
+    let (mut book, now) = rendering(1, 0);
+    assert_eq!(described(&book.reply(revoked(&[0]), now)), ["kill"]);
+    book.slot(0, SlotEvent::Finished { run: RUN }, now);
+    assert_eq!(book.free_slots(), 0);
+}

@@ -495,7 +495,11 @@ impl Book {
     }
 
     fn finished(&mut self, id: RunId) -> Vec<Effect> {
-        self.slots.release(id, false);
+        // The slot has been on offer since the run's last output. Withdrawing it until the worker's `Ready` would let a poll
+        // in between report too few slots, and a grant in between be handed back.
+        let phase = self.runs.get(&id).map(|run| &run.phase);
+        let is_alive = phase != Some(&Phase::WithChild { is_killed: true });
+        self.slots.release(id, is_alive);
         let Some(run) = self.runs.get_mut(&id) else {
             return Vec::new();
         };
