@@ -68,7 +68,10 @@ pub(super) fn pair(
 type Piece = Element<Part>;
 
 fn write(mut streams: Streams, out: &Path) -> Result<(), MediaError> {
-    let clusters = clusters(std::mem::take(&mut streams.blocks));
+    let mut blocks = std::mem::take(&mut streams.blocks);
+    // No two blocks of a track share a millisecond, and this sort needs no second buffer.
+    blocks.sort_unstable_by_key(|block| (block.at, block.track));
+    let clusters = clusters(&blocks);
     let info = Piece::of(
         0x1549_a966,
         [
@@ -136,18 +139,15 @@ fn kind() -> Piece {
 }
 
 /// Blocks in order of time, in stretches that begin with a keyframe where there are pictures.
-fn clusters(mut blocks: Vec<Block>) -> Vec<Vec<Block>> {
-    blocks.sort_by_key(|block| (block.at, block.track));
-    let mut clusters: Vec<Vec<Block>> = Vec::new();
-    for block in blocks {
-        let is_next = clusters
-            .last()
-            .and_then(|last| last.first())
-            .is_none_or(|first| block.is_keyframe || block.at - first.at > LONGEST_CLUSTER);
-        match clusters.last_mut().filter(|_| !is_next) {
-            Some(last) => last.push(block),
-            None => clusters.push(vec![block]),
-        }
+fn clusters(mut blocks: &[Block]) -> Vec<&[Block]> {
+    let mut clusters = Vec::new();
+    while let Some((first, following)) = blocks.split_first() {
+        let members = following
+            .iter()
+            .take_while(|block| !block.is_keyframe && block.at - first.at <= LONGEST_CLUSTER);
+        let (cluster, rest) = blocks.split_at(1 + members.count());
+        clusters.push(cluster);
+        blocks = rest;
     }
     clusters
 }
@@ -181,7 +181,7 @@ impl Places {
     }
 
     /// Where players can begin.
-    fn cues(&self, clusters: &[Vec<Block>]) -> Piece {
+    fn cues(&self, clusters: &[&[Block]]) -> Piece {
         let first = clusters.iter().zip(&self.clusters);
         let first = first.filter_map(|(blocks, place)| Some((blocks.first()?, *place)));
         let points = first

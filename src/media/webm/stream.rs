@@ -1,6 +1,7 @@
 //! What a file is made of: packets of other files, and when each is shown or heard.
 
-use std::path::Path;
+use std::collections::VecDeque;
+use std::path::{Path, PathBuf};
 
 use super::Piece;
 use crate::MediaError;
@@ -18,6 +19,8 @@ const OPUS_RATE: u64 = 48_000;
 const SETTLING: u64 = 80_000_000;
 /// What AV1 packets of other containers may begin with and those of `WebM` must not: a delimiter.
 const DELIMITER: [u8; 2] = [0x12, 0x00];
+/// Files that stay open: a segment and the audio, or a segment's colour and alpha.
+const OPEN_FILES: usize = 2;
 
 /// Bytes of another file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -85,7 +88,7 @@ impl Block {
 /// A file that parts are taken from.
 struct Source {
     track: Track,
-    packets: Packets,
+    file: PathBuf,
 }
 
 /// Everything that goes into a file.
@@ -93,6 +96,8 @@ pub(super) struct Streams {
     coding: Coding,
     rate: FrameRate,
     sources: Vec<Source>,
+    /// The readers of the most recently opened sources, with their indices.
+    readers: VecDeque<(usize, Packets)>,
     pub(super) blocks: Vec<Block>,
     /// Frames so far.
     pub(super) frames: u64,
@@ -116,6 +121,7 @@ impl Streams {
             coding,
             rate,
             sources: Vec::new(),
+            readers: VecDeque::new(),
             blocks: Vec::new(),
             frames: 0,
             size: (0, 0),
@@ -267,8 +273,10 @@ impl Streams {
         if let Some(Detail::Video(format)) = track.descriptions.first().map(|one| &one.detail) {
             self.size = (format.width, format.height);
         }
-        let packets = Packets::new(Input::open(file)?);
-        self.sources.push(Source { track, packets });
+        self.sources.push(Source {
+            track,
+            file: file.to_owned(),
+        });
         Ok(self.sources.len() - 1)
     }
 
@@ -283,19 +291,27 @@ impl Streams {
     pub(super) fn read(&mut self, part: &Part) -> Result<&[u8], MediaError> {
         let source = self
             .sources
-            .get_mut(part.source)
+            .get(part.source)
             .ok_or_else(|| invalid("the file is not open"))?;
+        let open = self
+            .readers
+            .iter()
+            .position(|(index, _)| *index == part.source);
+        if open.is_none() {
+            self.readers.truncate(OPEN_FILES - 1);
+            let reader = Packets::new(Input::open(&source.file)?);
+            self.readers.push_front((part.source, reader));
+        }
+        let (_, reader) = &mut self.readers[open.unwrap_or(0)];
         let missing = || invalid("a packet is missing");
         match part.place {
             Place::Packet(index) => {
                 let packet = source.track.packets.get(index).ok_or_else(missing)?;
-                source
-                    .packets
-                    .read(&source.track, packet, &mut self.bytes)?;
+                reader.read(&source.track, packet, &mut self.bytes)?;
             }
             Place::Alpha(index) => {
                 let addition = source.track.alpha.get(index).ok_or_else(missing)?;
-                source.packets.read_addition(addition, &mut self.bytes)?;
+                reader.read_addition(addition, &mut self.bytes)?;
             }
         }
         Ok(self.bytes.get(part.skipped..).unwrap_or_default())
