@@ -25,6 +25,7 @@ mod outputs;
 mod reading;
 mod selection;
 mod sound;
+mod splicing;
 mod writing;
 
 use framelane::media::gst::GstEngine;

@@ -122,8 +122,8 @@ impl WorkerSettings {
         }
         // One software rasteriser thread a worker: there is a worker a core.
         variables.push(("LP_NUM_THREADS".to_owned(), "1".to_owned()));
-        // A join has a thread an input, and without this each thread reserves 64 MiB of address
-        // space for allocations of its own, which count against the limit of address space.
+        // Without this each thread reserves 64 MiB for allocations of its own, which count against
+        // the limit of address space.
         variables.push(("MALLOC_ARENA_MAX".to_owned(), "2".to_owned()));
         if self.uses_cuda() {
             // The media engine derives the CUDA index of a card from its PCI address.

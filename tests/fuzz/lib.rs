@@ -7,7 +7,7 @@
 use std::sync::LazyLock;
 
 use framelane_media::bitstream;
-use framelane_media::bitstream::avc::{ParameterSets, Rewriter};
+use framelane_media::bitstream::avc::{IdrFrames, ParameterSets, Rewriter};
 use framelane_media::container::{self, Codec, Input, Packets, TrackKind};
 use framelane_media::presentation::{origin, present};
 use framelane_media::sound::{entry, pieces};
@@ -80,7 +80,15 @@ pub fn slices(bytes: &[u8]) {
     let output = to
         .output_config(rate)
         .and_then(|config| ParameterSets::parse(&Codec::H264, &config, &[]));
+    let mut idr_frames = to
+        .output_config(rate)
+        .ok()
+        .and_then(|config| IdrFrames::new(&config));
     for packet in parts.take(PACKETS) {
+        if let Some(frames) = &mut idr_frames {
+            // The second copy of an IDR frame repeats its ID.
+            drop([frames.repair(packet), frames.repair(packet)]);
+        }
         let read = from.slices(packet);
         if let (Ok((rewritten, _)), Ok(_), Ok(output)) = (rewriter.rewrite(packet), read, &output) {
             assert!(output.slices(&rewritten).is_ok());

@@ -121,10 +121,15 @@ impl Running {
 
     /// Waits for the end of the stream, as long as `moved` goes on counting.
     pub(super) fn wait_end(&self, moved: &Moved) -> Result<(), MediaError> {
+        self.wait_for(gst::MessageType::Eos, moved)
+    }
+
+    /// Waits likewise for the next message of a kind.
+    pub(super) fn wait_for(&self, kind: gst::MessageType, moved: &Moved) -> Result<(), MediaError> {
         let mut seen = moved.count();
         let mut since = Instant::now();
         loop {
-            let wanted = [gst::MessageType::Eos, gst::MessageType::Error];
+            let wanted = [kind, gst::MessageType::Error];
             if let Some(message) = self.bus.timed_pop_filtered(LOOK, &wanted) {
                 return match message.view() {
                     gst::MessageView::Error(error) => Err(mapped(error)),

@@ -3,6 +3,7 @@
 //! Several parameter sets in one track break some players. So x264 is configured to produce slice data that suits the
 //! target's sets, and [`Rewriter`] replaces its slice headers.
 
+mod idr;
 mod rewrite;
 mod skip;
 
@@ -16,6 +17,8 @@ use h264_reader::nal::sps::{
 use h264_reader::nal::{NalHeader, WritableNal as _};
 use h264_reader::rbsp::{BitRead, BitReader, ByteReader};
 
+#[doc(hidden)]
+pub use idr::IdrFrames;
 pub use rewrite::Rewriter;
 
 use super::nal;
@@ -27,6 +30,7 @@ const SLICE: u8 = 1;
 const IDR: u8 = 5;
 const SPS: u8 = 7;
 const PPS: u8 = 8;
+const AUD: u8 = 9;
 /// Baseline, Main and High.
 const PROFILES: [u8; 3] = [66, 77, 100];
 
@@ -50,6 +54,14 @@ fn bits(unit: &[u8]) -> impl BitRead {
 fn append(packet: &mut Vec<u8>, unit: &[u8]) {
     packet.extend(u32::try_from(unit.len()).unwrap_or(u32::MAX).to_be_bytes());
     packet.extend_from_slice(unit);
+}
+
+/// Starts an access unit with its delimiter (§7.3.2.4), which allows every slice type. x264 writes one too, and Annex B
+/// parsers that have seen one rely on it to find the next frame.
+fn access_unit(capacity: usize) -> Vec<u8> {
+    let mut packet = Vec::with_capacity(capacity + 6);
+    append(&mut packet, &[AUD, 0xf0]);
+    packet
 }
 
 /// The only SPS and PPS of a stream.
@@ -218,12 +230,12 @@ impl ParameterSets {
         Ok(record)
     }
 
-    /// The slices of a source's packet with four-byte lengths, and whether it is an IDR frame.
+    /// A delimiter and the slices of a source's packet, with four-byte lengths, and whether it is an IDR frame.
     ///
     /// # Errors
     /// [`MediaError::Unsupported`] if it needs other parameter sets, or has no valid slices.
     pub fn slices(&self, packet: &[u8]) -> Result<(Vec<u8>, bool), MediaError> {
-        let (mut slices, mut is_idr, mut frames) = (Vec::with_capacity(packet.len()), false, 0);
+        let (mut slices, mut is_idr, mut frames) = (access_unit(packet.len()), false, 0);
         for unit in nal::units(self.form, packet) {
             match unit_type(unit) {
                 kind @ (SLICE | IDR) => {

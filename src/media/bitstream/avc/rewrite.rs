@@ -12,11 +12,13 @@ use h264_reader::rbsp::{
 };
 
 use super::{
-    IDR, ParameterSets, SLICE, append, invalid, nal, skip, trimmed, unit_type, unsupported,
+    IDR, ParameterSets, SLICE, access_unit, append, invalid, nal, skip, trimmed, unit_type,
+    unsupported,
 };
 use crate::MediaError;
 
-/// Consecutive IDR frames need different IDs. A source's are mostly 0 and 1, or count up.
+/// Consecutive IDR frames need different IDs. A source's are mostly 0 and 1, or count up, so the join
+/// seldom has to renumber this one.
 const IDR_PIC_ID: u32 = 40_000;
 
 /// Converts the frames of one segment.
@@ -68,7 +70,7 @@ impl<'a> Rewriter<'a> {
     /// # Errors
     /// [`MediaError::Unsupported`] if it is invalid, or uses what x264 was configured not to.
     pub fn rewrite(&mut self, packet: &[u8]) -> Result<(Vec<u8>, bool), MediaError> {
-        let (mut rewritten, mut is_idr) = (Vec::with_capacity(packet.len()), false);
+        let (mut rewritten, mut is_idr) = (access_unit(packet.len()), false);
         for unit in nal::units(self.from.form, packet)
             .filter(|unit| [SLICE, IDR].contains(&unit_type(unit)))
         {
@@ -90,6 +92,7 @@ impl<'a> Rewriter<'a> {
             append(&mut rewritten, &self.write(&slice, &unaligned, data)?);
         }
         self.frame = self.frame.wrapping_add(1);
+        self.idr_pic_id ^= u32::from(is_idr);
         Ok((rewritten, is_idr))
     }
 
@@ -110,7 +113,7 @@ impl<'a> Rewriter<'a> {
             self.to.sps.pic_size_in_map_units(),
             self.to.pps.entropy_coding_mode_flag,
         )?;
-        let mut packet = Vec::new();
+        let mut packet = access_unit(data.len());
         append(&mut packet, &self.write(&slice, &[], &data)?);
         self.frame = self.frame.wrapping_add(1);
         Ok(packet)

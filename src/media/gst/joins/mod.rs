@@ -1,6 +1,8 @@
 //! Segments and sound into the published file, each kind of file in its own way.
 
+mod concat;
 mod mp4;
+mod splice;
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -4,18 +4,13 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use gstreamer as gst;
-use gstreamer::prelude::*;
-
-use super::super::bus::{Moved, Running};
-use super::super::encoders::{self, Encoder};
-use super::super::init::element;
-use super::super::link::{add, link, location};
-use super::super::moov::{self, Intended, Priming, VideoTrack};
-use super::super::property::set;
+use super::super::encoders;
+use super::super::moov::{self, Intended, Priming};
 use super::super::scratch::Scratch;
+use super::concat::Concatenation;
+use super::splice::Splicer;
 use crate::{JoinSettings, MediaError};
-use framelane_model::output::{Container, SoundCodec};
+use framelane_model::output::SoundCodec;
 
 /// Joins `segments` and `audio` into `out`.
 pub(super) fn join(
@@ -25,7 +20,7 @@ pub(super) fn join(
     out: &Path,
     stall: Duration,
 ) -> Result<(), MediaError> {
-    let starts = checked_starts(segments, settings)?;
+    let Frames { starts, order } = checked_frames(segments, settings)?;
     let sound = match (audio, settings.samples) {
         (Some(file), Some(samples)) => Some((file, samples)),
         (None, None) => None,
@@ -36,15 +31,14 @@ pub(super) fn join(
         }
     };
     let muxed = Scratch::beside(out);
-    let codec = encoders::of(settings.coding)?;
-    let sound_file = sound.map(|(file, _)| file);
-    concatenate(
-        (codec, settings.container),
+    let concatenation = Concatenation {
+        codec: encoders::of(settings.coding)?,
+        container: settings.container,
         segments,
-        sound_file,
-        muxed.path(),
-        stall,
-    )?;
+        audio,
+        splicer: Splicer::new(order, settings.rate),
+    };
+    concatenation.write(muxed.path(), stall)?;
     let intended = Intended {
         container: settings.container,
         video: Some((settings.frames, settings.rate)),
@@ -63,102 +57,37 @@ pub(super) fn join(
     Ok(())
 }
 
-/// First frame of every segment, once it is clear that they fit together.
-fn checked_starts(segments: &[PathBuf], settings: &JoinSettings) -> Result<Vec<u64>, MediaError> {
+/// The frames of all segments.
+struct Frames {
+    /// The first frame of each segment.
+    starts: Vec<u64>,
+    /// Each packet's position in presentation order.
+    order: Vec<u64>,
+}
+
+/// Reads the segments' indexes, and checks that they fit together.
+fn checked_frames(segments: &[PathBuf], settings: &JoinSettings) -> Result<Frames, MediaError> {
     let mut record: Option<Vec<u8>> = None;
     let mut starts = Vec::with_capacity(segments.len());
+    let mut order = Vec::new();
     let mut frames = 0;
     for (number, segment) in segments.iter().enumerate() {
-        let VideoTrack {
-            codec_data,
-            frames: here,
-            ..
-        } = moov::video_track(segment)?;
+        let (track, positions) = moov::video_track(segment, settings.rate)?;
         // Other settings would mux without complaint and decode to garbage.
-        if *record.get_or_insert_with(|| codec_data.clone()) != codec_data {
+        if *record.get_or_insert_with(|| track.codec_data.clone()) != track.codec_data {
             return Err(MediaError::Invalid(format!(
                 "segment {number} has different encoder settings from the first"
             )));
         }
         starts.push(frames);
-        frames += here;
+        order.extend(positions.iter().map(|position| frames + position));
+        frames += track.frames;
     }
-    if frames != settings.frames {
+    if frames != settings.frames || frames == 0 {
         return Err(MediaError::Invalid(format!(
             "the segments have {frames} frames, expected {}",
             settings.frames
         )));
     }
-    Ok(starts)
-}
-
-fn concatenate(
-    (codec, container): (&Encoder, Container),
-    segments: &[PathBuf],
-    audio: Option<&Path>,
-    out: &Path,
-    stall: Duration,
-) -> Result<(), MediaError> {
-    let pipeline = gst::Pipeline::new();
-    let concat = element("concat")?;
-    let parser = codec.parser()?;
-    let muxer = element(if container == Container::Mov {
-        "qtmux"
-    } else {
-        "mp4mux"
-    })?;
-    let sink = element("filesink")?;
-    set(&sink, "location", location(out)?)?;
-    let tail = [&concat, &parser, &muxer, &sink];
-    add(&pipeline, &tail)?;
-    link(&tail)?;
-    for segment in segments {
-        let branch = branch(&pipeline, segment, &codec.parser()?, "video")?;
-        let slot = concat
-            .request_pad_simple("sink_%u")
-            .ok_or_else(|| MediaError::Engine("failed to request a concat sink pad".into()))?;
-        branch
-            .link(&slot)
-            .map_err(|error| MediaError::Engine(error.to_string()))?;
-    }
-    if let Some(file) = audio {
-        let branch = branch(&pipeline, file, &element("aacparse")?, "audio")?;
-        let slot = muxer.request_pad_simple("audio_%u").ok_or_else(|| {
-            MediaError::Engine("failed to request an audio pad from the muxer".into())
-        })?;
-        branch
-            .link(&slot)
-            .map_err(|error| MediaError::Engine(error.to_string()))?;
-    }
-    let moved = Moved::default();
-    let entry = sink
-        .static_pad("sink")
-        .ok_or_else(|| MediaError::Engine("filesink has no sink pad".into()))?;
-    moved.watch(&entry);
-    let running = Running::new(pipeline, stall)?;
-    running.start()?;
-    running.wait_end(&moved)
-}
-
-/// Source, demuxer and parser of one file; returns the pad its packets leave by.
-fn branch(
-    pipeline: &gst::Pipeline,
-    file: &Path,
-    parser: &gst::Element,
-    kind: &'static str,
-) -> Result<gst::Pad, MediaError> {
-    let source = element("filesrc")?;
-    set(&source, "location", location(file)?)?;
-    let demuxer = element("qtdemux")?;
-    add(pipeline, &[&source, &demuxer, parser])?;
-    link(&[&source, &demuxer])?;
-    let missing = || MediaError::Engine("the parser has no pads".into());
-    let entry = parser.static_pad("sink").ok_or_else(missing)?;
-    demuxer.connect_pad_added(move |_, pad| {
-        if pad.name().starts_with(kind) && !entry.is_linked() {
-            // A refusal surfaces as the demuxer's own "not linked" error.
-            let _ = pad.link(&entry);
-        }
-    });
-    parser.static_pad("src").ok_or_else(missing)
+    Ok(Frames { starts, order })
 }

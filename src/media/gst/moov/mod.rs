@@ -17,6 +17,7 @@ use mp4_atom::{Atom, Co64, Decode, Encode, Ftyp, Moov, Stbl, Stco, StszSamples, 
 use super::super::MediaError;
 use framelane_model::composition::time::FrameRate;
 use framelane_model::output::{Container, SoundCodec};
+pub(super) use times::reorder_delay;
 use times::retime;
 
 /// Samples of sound a second in everything we write.
@@ -66,11 +67,17 @@ struct Layout {
     mdat: Vec<Range<u64>>,
 }
 
-/// Reads the picture track's facts.
-pub(super) fn video_track(path: &Path) -> Result<VideoTrack, MediaError> {
+/// Reads a segment's video track, and the position in presentation order of each of its packets.
+pub(super) fn video_track(
+    path: &Path,
+    rate: FrameRate,
+) -> Result<(VideoTrack, Vec<u64>), MediaError> {
     let mut file = BufReader::new(File::open(path)?);
     let layout = layout(&mut file)?;
-    facts(&read_index(&mut file, &layout)?)
+    let index = read_index(&mut file, &layout)?;
+    let media = &index.video()?.0.mdia;
+    let order = times::presentation_order(&media.minf.stbl, media.mdhd.timescale, rate)?;
+    Ok((facts(&index)?, order))
 }
 
 /// How to hide the priming of an AAC file of `samples` audible samples, in which it was kept.
@@ -172,6 +179,14 @@ struct Index {
 }
 
 impl Index {
+    /// The video track and its sample descriptions.
+    fn video(&self) -> Result<(&Trak, &Vec<u8>), MediaError> {
+        let mut tracks = self.moov.trak.iter().zip(&self.entries);
+        tracks
+            .find(|(track, _)| track.mdia.hdlr.handler == (*b"vide").into())
+            .ok_or_else(|| damaged("no video track"))
+    }
+
     fn encoded(&self) -> Result<Vec<u8>, MediaError> {
         entries::put_back(&encoded(&self.moov)?, &self.entries)
     }
@@ -223,11 +238,7 @@ fn read_index<R: Read + Seek>(file: &mut R, layout: &Layout) -> Result<Index, Me
 }
 
 fn facts(index: &Index) -> Result<VideoTrack, MediaError> {
-    let is_video = |track: &Trak| track.mdia.hdlr.handler == (*b"vide").into();
-    let mut tracks = index.moov.trak.iter().zip(&index.entries);
-    let (track, entries) = tracks
-        .find(|(track, _)| is_video(track))
-        .ok_or_else(|| damaged("no video track"))?;
+    let (track, entries) = index.video()?;
     let stbl = &track.mdia.minf.stbl;
     let frames = sample_count(stbl);
     let keyframes = match &stbl.stss {

@@ -88,11 +88,7 @@ fn retime_video(track: &mut Trak, frames: u64, rate: FrameRate) -> Result<(), Me
         )));
     }
     let shown = presentation_order(stbl, track.mdia.mdhd.timescale, rate)?;
-    let delay = (0_u64..)
-        .zip(&shown)
-        .map(|(coded, &shown)| coded.saturating_sub(shown))
-        .max()
-        .unwrap_or(0);
+    let delay = reorder_delay(&shown);
     stbl.stts.entries = vec![SttsEntry {
         sample_count: narrow(frames)?,
         sample_delta: step,
@@ -119,9 +115,18 @@ fn retime_video(track: &mut Trak, frames: u64, rate: FrameRate) -> Result<(), Me
     Ok(())
 }
 
+/// The frames by which all PTS must be delayed so that none precedes its DTS. `order` is from [`presentation_order`].
+pub(in crate::gst) fn reorder_delay(order: &[u64]) -> u64 {
+    (0_u64..)
+        .zip(order)
+        .map(|(coded, &shown)| coded.saturating_sub(shown))
+        .max()
+        .unwrap_or(0)
+}
+
 /// For each frame in coded order, its place in presentation order. Fails unless the
 /// presentation times are evenly spaced to within half a frame.
-fn presentation_order(
+pub(super) fn presentation_order(
     stbl: &Stbl,
     timescale: u32,
     rate: FrameRate,
