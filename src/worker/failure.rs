@@ -109,7 +109,7 @@ pub(super) fn too_much_memory(
         paths.push(format!("and {} more", elements.len() - NAMED));
     }
     let message = format!(
-        "{what} {} MiB of memory, more than the limit of {} MiB: {}",
+        "{what} {} MiB of memory, more than the {} MiB that render.worker_memory leaves for them: {}",
         bytes >> 20,
         most >> 20,
         paths.join(", ")

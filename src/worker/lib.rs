@@ -28,6 +28,7 @@ mod ingest;
 mod loudness;
 mod memory;
 pub mod order;
+mod peak_memory;
 mod prepare;
 mod preview;
 pub mod program;

@@ -7,12 +7,13 @@
 use std::io::{self, BufReader};
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::process::{Child, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
-use std::sync::mpsc::Sender;
+use std::sync::mpsc::{Receiver, Sender, sync_channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, Builder};
 use std::time::{Duration, Instant};
 
 use super::backlog::{Backlog, Credit};
+use super::exhaustion::Exhaustion;
 use super::log;
 use crate::config::WorkerCommand;
 use crate::node::slots::{RunId, SlotIndex};
@@ -102,6 +103,8 @@ impl KillSwitch {
 pub(super) struct Worker {
     pub(super) generation: u64,
     stdin: ChildStdin,
+    /// What its stderr has reported. Closes with that pipe.
+    exhaustion: Receiver<Exhaustion>,
     kill: KillSwitch,
 }
 
@@ -141,13 +144,25 @@ impl Worker {
         Builder::new()
             .name(format!("slot-{slot}-out"))
             .spawn(move || reader.read(stdout, on_gone))?;
+        let (report, exhaustion) = sync_channel(1);
+        let switch = kill.clone();
+        let inspect = move |line: &str| {
+            if let Some(exhaustion) = Exhaustion::of(line) {
+                // The first report is enough.
+                let _ = report.try_send(exhaustion);
+                if exhaustion == Exhaustion::Thread {
+                    switch.kill_only(pid);
+                }
+            }
+        };
         Builder::new()
             .name(format!("slot-{slot}-err"))
-            .spawn(move || log::forward(stderr, slot, pid))?;
+            .spawn(move || log::forward(stderr, slot, pid, inspect))?;
         tracing::debug!(slot, pid, "worker started");
         Ok(Self {
             generation,
             stdin,
+            exhaustion,
             kill: kill.clone(),
         })
     }
@@ -162,7 +177,11 @@ impl Worker {
 
     /// Waits for the end of a child whose stdout has closed and returns how it ended.
     pub(super) fn ended(self) -> String {
-        describe(self.kill.reap(EXIT_GRACE))
+        let status = self.kill.reap(EXIT_GRACE);
+        match self.exhaustion.recv_timeout(EXIT_GRACE) {
+            Ok(exhaustion) => exhaustion.message().to_owned(),
+            Err(_) => describe(status),
+        }
     }
 
     /// Kills and reaps the child.

@@ -12,18 +12,23 @@ const LINE: u64 = 2048;
 const LINES: u32 = 100;
 const WINDOW: Duration = Duration::from_secs(1);
 
-/// Reads to the end.
-pub(super) fn forward(stderr: impl Read, slot: SlotIndex, pid: u32) {
+/// Reads to the end. `inspect` also gets the lines that the log drops.
+pub(super) fn forward(stderr: impl Read, slot: SlotIndex, pid: u32, inspect: impl FnMut(&str)) {
     let write = |line: &str| {
         tracing::info!(target: "framelane::worker", slot, pid, line, "worker output");
     };
     let dropped = |count: u32| {
         tracing::warn!(target: "framelane::worker", slot, pid, count, "worker log lines dropped");
     };
-    each_line(stderr, write, dropped);
+    each_line(stderr, inspect, write, dropped);
 }
 
-fn each_line(input: impl Read, mut write: impl FnMut(&str), mut dropped: impl FnMut(u32)) {
+fn each_line(
+    input: impl Read,
+    mut inspect: impl FnMut(&str),
+    mut write: impl FnMut(&str),
+    mut dropped: impl FnMut(u32),
+) {
     let mut input = BufReader::new(input);
     let (mut since, mut count) = (Instant::now(), 0_u32);
     let mut line = Vec::new();
@@ -44,6 +49,7 @@ fn each_line(input: impl Read, mut write: impl FnMut(&str), mut dropped: impl Fn
         if text.is_empty() {
             continue;
         }
+        inspect(text);
         count = count.saturating_add(1);
         if count <= LINES {
             write(text);
@@ -64,6 +70,7 @@ mod tests {
         let (mut lines, mut left) = (Vec::new(), 0);
         each_line(
             endless.as_slice(),
+            |_| {},
             |line| lines.push(line.len()),
             |count| left += count,
         );
@@ -77,7 +84,12 @@ mod tests {
     fn ordinary_lines_all_come_through() {
         let mut lines = Vec::new();
         let input = b"one\n\ntwo\r\nthree".as_slice();
-        each_line(input, |line| lines.push(line.to_owned()), |_| panic!());
+        each_line(
+            input,
+            |_| {},
+            |line| lines.push(line.to_owned()),
+            |_| panic!(),
+        );
         assert_eq!(lines, ["one", "two", "three"]);
     }
 }

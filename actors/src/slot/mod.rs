@@ -13,6 +13,7 @@
 
 mod backlog;
 mod child;
+mod exhaustion;
 mod log;
 mod run;
 mod system;

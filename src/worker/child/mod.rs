@@ -74,7 +74,7 @@ fn try_run(mut before: impl FnMut(&[u8])) -> anyhow::Result<()> {
         output,
         move |order, run| {
             before(order);
-            tools.carry_out(order, run)
+            crate::peak_memory::explain(settings.memory, || tools.carry_out(order, run))
         },
         end_at_once,
     )?;

@@ -1,0 +1,41 @@
+//! Names the memory limit in the failures that it probably caused. Codecs report a failed allocation like any other error.
+
+use cluster::model::Failure;
+
+/// The most private memory that this process has had, in bytes. The kernel records only the peak of the whole address
+/// space, whose other parts hardly change.
+fn peak() -> Option<u64> {
+    let status = std::fs::read_to_string("/proc/self/status").ok()?;
+    let kib = |field: &str| -> Option<u64> {
+        let value = status.lines().find_map(|line| line.strip_prefix(field))?;
+        value.split_whitespace().next()?.parse().ok()
+    };
+    Some((kib("VmPeak:")? + kib("VmData:")?).checked_sub(kib("VmSize:")?)? << 10)
+}
+
+/// Runs a task in a worker that may have `limit` bytes; 0: any number.
+pub(super) fn explain(
+    limit: u64,
+    task: impl FnOnce() -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    // The allocation that failed is not part of the peak, and an 8K frame in an encoder takes a quarter of a GiB.
+    let near_limit = || peak().filter(|peak| limit > 0 && *peak > limit / 4 * 3);
+    let was_near = near_limit().is_some();
+    let Err(mut failure) = task() else {
+        return Ok(());
+    };
+    let may_be_caused = match failure.code.as_str() {
+        "engine_error" => true,
+        // It is not retried, so an earlier peak is another task's.
+        "invalid_source" => !was_near,
+        _ => false,
+    };
+    if let Some(peak) = near_limit().filter(|_| may_be_caused) {
+        failure.message += &format!(
+            "; the worker probably reached its memory limit, with a peak of {} of {} MiB: raise render.worker_memory",
+            peak.min(limit) >> 20,
+            limit >> 20
+        );
+    }
+    Err(failure)
+}
