@@ -84,6 +84,20 @@ impl Process {
         kibibytes.unwrap_or(0) * 1024
     }
 
+    /// The number of its threads; 0 when it is gone.
+    pub fn threads(self) -> usize {
+        self.entries("task")
+    }
+
+    /// The number of its open files; 0 when it is gone, or sandboxed and the caller is not root.
+    pub fn open_files(self) -> usize {
+        self.entries("fd")
+    }
+
+    fn entries(self, directory: &str) -> usize {
+        std::fs::read_dir(format!("/proc/{}/{directory}", self.pid)).map_or(0, Iterator::count)
+    }
+
     /// Its arguments, the program's name first.
     pub fn arguments(self) -> Vec<String> {
         std::fs::read(format!("/proc/{}/cmdline", self.pid))

@@ -31,6 +31,7 @@ mod gpus;
 mod idempotency;
 mod imports;
 mod keys;
+mod limits;
 mod minimal;
 mod monitoring;
 mod mutants;

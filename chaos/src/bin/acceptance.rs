@@ -11,8 +11,8 @@ use anyhow::{Result, bail};
 use chaos::claim::{
     Bench, Figures, Scale, Tried, av_sync, cancel, captions, catalogue, clock, copied, corpus,
     crash, destination, determinism, disk, edge, events, forgetting, forming, frame_exactness,
-    growth, hostile, idempotency, imports, kills, latency, minimal, mutants, names, previews,
-    queue, scaling, speed, turns, uploads, webhooks,
+    growth, hostile, idempotency, imports, kills, latency, limits, minimal, mutants, names,
+    previews, queue, scaling, speed, turns, uploads, webhooks,
 };
 use chaos::timestamp;
 use clap::Parser;
@@ -84,6 +84,7 @@ async fn try_claim(name: &str, bench: &Bench, scale: Scale) -> Result<Figures> {
         "captions" => captions::check(bench, scale).await,
         "previews" => previews::check(bench, scale).await,
         "corpus" => corpus::check(bench, scale).await,
+        "limits" => limits::check(bench, scale).await,
         "mutants" => mutants::check(bench, scale).await,
         "imports" => imports::check(bench, scale).await,
         "webhooks" => webhooks::check(bench, scale).await,

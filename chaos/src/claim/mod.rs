@@ -22,6 +22,7 @@ pub mod idempotency;
 pub mod imports;
 pub mod kills;
 pub mod latency;
+pub mod limits;
 pub mod minimal;
 pub mod mutants;
 pub mod names;

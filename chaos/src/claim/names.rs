@@ -16,6 +16,7 @@ const ALL: &[&str] = &[
     "captions",
     "previews",
     "corpus",
+    "limits",
     "mutants",
     "events",
     "uploads",
