@@ -50,7 +50,8 @@ pub(crate) fn guide(has_files: bool) -> String {
         "Media fields take a public URL, or the `source_url` from `create_upload` once the file is uploaded."
     };
     format!(
-        "{}\n## Reference\n\n{media}\n\nSections for `get_capabilities`: {} (fonts, limits and the names of all effects, motions and transitions).",
+        "{}\n## Reference\n\n{media}\n\nSections for `get_capabilities`: {} (fonts, limits and the names of all effects, motions and transitions). \
+         An element's section has only its own fields; those for timing, position, size, colour and trimming are in `common`.",
         body.split("\n## With the CLI")
             .next()
             .unwrap_or_default()
@@ -79,4 +80,59 @@ pub(crate) fn section(name: &str) -> anyhow::Result<String> {
         None => format!("{line}\n"),
     };
     Ok(lines.map(without_image).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{guide, section};
+
+    const ELEMENT_TYPES: [&str; 7] = [
+        "video", "image", "text", "audio", "shape", "waveform", "scene",
+    ];
+
+    #[test]
+    fn released_section_names_resolve() {
+        let others = [
+            "composition",
+            "animation",
+            "catalogue",
+            "templates",
+            "outputs",
+            "speech",
+            "errors",
+            "examples/quiz",
+        ];
+        for name in ELEMENT_TYPES.into_iter().chain(others) {
+            assert!(section(name).is_ok(), "section {name}");
+        }
+    }
+
+    #[test]
+    fn the_guide_names_the_common_fields() {
+        for has_files in [false, true] {
+            assert!(guide(has_files).contains("`common`"));
+        }
+        let page = section("common").unwrap();
+        for field in ["duration", "x", "effects", "in_point"] {
+            assert!(page.contains(&format!("| `{field}` |")), "field {field}");
+        }
+    }
+
+    #[test]
+    fn links_from_elements_lead_to_their_common_fields() {
+        for name in ELEMENT_TYPES {
+            let page = section(name).unwrap();
+            let links: Vec<_> = page
+                .split(['(', ')'])
+                .filter(|target| target.starts_with("common.md#"))
+                .collect();
+            assert!(!links.is_empty(), "section {name} has no link");
+            for link in links {
+                let anchor = link.trim_start_matches("common.md#");
+                let heading = format!("\n## {}\n", anchor.replace('-', " "));
+                let common = section(link).unwrap().to_lowercase();
+                assert!(common.contains(&heading), "{link} in section {name}");
+            }
+        }
+    }
 }

@@ -1,6 +1,6 @@
 //! Generates the reference tables of `docs/elements` from the contract and the catalogue. Each is written between
 //! `<!-- generated: NAME -->` and `<!-- end -->`; the prose around them is edited in place.
-//! `UPDATE_DOCS=1 cargo test -p framelane-model pages` updates them.
+//! `UPDATE_DOCS=1 cargo test --workspace --lib pages` updates them.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -9,10 +9,10 @@ use serde_json::{Map, Value};
 use shaders::catalogue::{self, BLENDS, EFFECTS, Exit, MOTIONS, PRESETS, TRANSITIONS};
 
 use super::contract::{
-    ChromaSettings, Composition, Effect, Elements, Encoding, Motion, S3Destination, Transition,
-    Word, WordAnimation,
+    ChromaSettings, Clip, Common, Composition, Effect, Elements, Encoding, Motion, PictureLook,
+    S3Destination, Transition, Visual, Word, WordAnimation,
 };
-use super::fields::object::{Object as _, Presence, Table};
+use super::fields::object::{Change, Field, Object as _, Presence, Table};
 use super::{
     Counter, CustomAnimation, CustomAnimations, CustomKeyframe, Duck, Emphasis, Focus, Gradient,
     GradientStop, Group, KeyTime, RelativeEnd, RelativeTime, Share, SilenceRemoval, SourceRange,
@@ -21,6 +21,14 @@ use super::{
 
 /// Enums with more values are listed in the catalogue instead of the field table.
 const MAX_LISTED: usize = 12;
+
+/// The field groups that several elements include, each with its heading in `common.md`.
+const COMMON: [(&Table, &str); 4] = [
+    (Common::TABLE, "Identity and timing"),
+    (Visual::TABLE, "Layout and compositing"),
+    (PictureLook::TABLE, "Cropping and colour"),
+    (Clip::TABLE, "Trimming and audio"),
+];
 
 /// Every object except the elements, with a link to the section that documents it.
 const OBJECTS: [(&Table, &str); 29] = [
@@ -97,9 +105,9 @@ fn markdown<const N: usize>(head: [&str; N], rows: impl Iterator<Item = [String;
     table
 }
 
-/// The table of an object's supported fields.
-fn fields(table: &Table) -> String {
-    let supported = table.fields().into_iter().filter(|field| field.is_rendered);
+/// A table of the fields that are supported.
+fn field_table(fields: &[Field]) -> String {
+    let supported = fields.iter().filter(|field| field.is_rendered);
     let rows = supported.map(|field| {
         let default = match field.presence {
             Presence::Required => "required".to_owned(),
@@ -115,6 +123,59 @@ fn fields(table: &Table) -> String {
         ]
     });
     markdown(["Field", "Type", "Default", "Description"], rows)
+}
+
+/// An element's changes to a field group. `None`: it does not include the group.
+fn changes(element: &Table, common: &Table) -> Option<&'static [Change]> {
+    element
+        .groups
+        .iter()
+        .find(|group| group.table.name == common.name)
+        .map(|group| group.changes)
+}
+
+fn change_label(change: &Change) -> String {
+    let name = change.name;
+    match change.presence {
+        _ if !change.is_rendered => format!("`{name}` is not supported"),
+        Presence::Required => format!("`{name}` is required"),
+        Presence::Optional => format!("`{name}` is optional"),
+        Presence::Default(json) => format!("`{name}` defaults to `{json}`"),
+    }
+}
+
+/// An element's own fields, then links to its common fields with what differs in it.
+fn element_section(element: &Table) -> String {
+    let mut own = element.fields();
+    let mut links = Vec::new();
+    for (common, heading) in COMMON {
+        let Some(changes) = changes(element, common) else {
+            continue;
+        };
+        let shared = common.fields();
+        own.retain(|field| shared.iter().all(|other| other.name != field.name));
+        let anchor = heading.to_lowercase().replace(' ', "-");
+        let labels: Vec<_> = changes.iter().map(change_label).collect();
+        let differences = if labels.is_empty() {
+            "—".to_owned()
+        } else {
+            labels.join("; ")
+        };
+        links.push([format!("[{heading}](common.md#{anchor})"), differences]);
+    }
+    let links = markdown(["Common fields", "Differences"], links.into_iter());
+    format!("{}\n{links}", field_table(&own))
+}
+
+/// The elements that include a field group, then its fields.
+fn common_section(common: &Table) -> String {
+    let elements: Vec<_> = Elements::TABLES
+        .into_iter()
+        .filter(|element| changes(element, common).is_some())
+        .map(|element| format!("[{0}]({0}.md)", element.name))
+        .collect();
+    let table = field_table(&common.fields());
+    format!("Elements: {}.\n\n{table}", elements.join(", "))
 }
 
 /// A table of catalogue names and their descriptions.
@@ -159,6 +220,19 @@ fn effect_parameters(row: &catalogue::Effect) -> String {
     code_list(["intensity"].into_iter().chain(settings))
 }
 
+/// The transitions. Those that draw nothing come last, without a strip or a cost.
+fn transition_table() -> String {
+    let drawn = TRANSITIONS
+        .iter()
+        .filter(|row| row.is_rendered())
+        .map(|row| (row.name, row.about, code_list(["duration"])));
+    let mut table = items("transition", drawn);
+    for row in TRANSITIONS.iter().filter(|row| !row.is_rendered()) {
+        let _ = writeln!(table, "| `{}`: {} | `duration` | — |", row.name, row.about);
+    }
+    table
+}
+
 /// Every generated table, by the name in its marker.
 fn tables() -> Vec<(&'static str, String)> {
     let motions = MOTIONS
@@ -167,14 +241,10 @@ fn tables() -> Vec<(&'static str, String)> {
     let effects = EFFECTS
         .iter()
         .map(|row| (row.name, row.about, effect_parameters(row)));
-    let transitions = TRANSITIONS
-        .iter()
-        .filter(|row| row.is_rendered())
-        .map(|row| (row.name, row.about, code_list(["duration"])));
     let mut tables = vec![
         ("motions", items("motion", motions)),
         ("effects", items("effect", effects)),
-        ("transitions", items("transition", transitions)),
+        ("transitions", transition_table()),
         (
             "presets",
             names(PRESETS.iter().map(|row| (row.name, row.about))),
@@ -184,11 +254,22 @@ fn tables() -> Vec<(&'static str, String)> {
             names(BLENDS.iter().map(|row| (row.name, row.about))),
         ),
     ];
-    let objects = Elements::TABLES
-        .into_iter()
-        .chain(OBJECTS.map(|(table, _)| table));
-    tables.extend(objects.map(|table| (table.name, fields(table))));
+    tables.extend(Elements::TABLES.map(|table| (table.name, element_section(table))));
+    tables.extend(COMMON.map(|(table, _)| (table.name, common_section(table))));
+    tables.extend(OBJECTS.map(|(table, _)| (table.name, field_table(&table.fields()))));
     tables
+}
+
+#[test]
+fn field_groups_of_several_elements_are_on_the_common_page() {
+    for group in Elements::TABLES.iter().flat_map(|element| element.groups) {
+        let name = group.table.name;
+        let users = Elements::TABLES
+            .into_iter()
+            .filter_map(|element| changes(element, group.table));
+        let is_common = COMMON.iter().any(|(table, _)| table.name == name);
+        assert_eq!(is_common, users.count() > 1, "field group {name}");
+    }
 }
 
 #[test]
@@ -198,7 +279,7 @@ fn pages_say_what_requests_are_checked_by() {
     let elements = Elements::TABLES.map(|table| table.name);
     for name in elements
         .into_iter()
-        .chain(["README", "animation", "catalogue"])
+        .chain(["README", "animation", "catalogue", "common"])
     {
         let file = folder.join(format!("{name}.md"));
         let stored = std::fs::read_to_string(&file).expect("a page");

@@ -161,7 +161,8 @@ object! {
 
     /// The trim at one time.
     TrimKeyframe / TrimKeyframeGiven = "trim_keyframe" {
-        /// Time in seconds on the output timeline, ascending.
+        /// Time in seconds on the output timeline; from the element's start if that is relative or in a scene. Times
+        /// must ascend.
         time: MediaTime, required = Seconds::MOMENT;
         /// Start as a fraction of the path's length, 0 to 1.
         start: f64, optional = Number::UNIT;

@@ -82,13 +82,13 @@ object! {
         x_padding: Length, or "0" = DISTANCE;
         /// Vertical padding of the text background, in pixels or percent of the box's shorter side.
         y_padding: Length, or "0" = DISTANCE;
-        /// Draws a background behind the text, rounded by `border_radius`. Only one of `background`, `stroke` and
-        /// `shadow` may be `true`.
+        /// Draws a background behind the text, rounded by `border_radius`. Not allowed with `stroke`.
         background: bool, or "false" = Bool;
         /// Draws hollow text: the outline without the fill. For filled text with an outline, set only `stroke_color`
         /// and `stroke_width`.
         stroke: bool, or "false" = Bool;
         /// Draws a soft drop shadow in 50% black. Setting `shadow_color` replaces it with a custom shadow.
+        /// Not allowed with `stroke`.
         shadow: bool, or "false" = Bool;
         /// Word-by-word (karaoke) caption animation.
         word_animation: WordAnimation, optional = Nested::<WordAnimation>::NEW;
@@ -138,9 +138,10 @@ object! {
     Word / WordGiven = "word" {
         /// The word, as it appears in the element's `text`.
         text: String, required = Text;
-        /// Start time in seconds on the output timeline (not relative to the element), or with `follow` in source time.
+        /// Start time in seconds on the output timeline; from the element's start if that is relative or in a scene. With
+        /// `follow`, it is in source time.
         start: MediaTime, required = Seconds::MOMENT;
-        /// End time in seconds on the output timeline; must not be before `start`.
+        /// End time in seconds, measured like `start` and not before it.
         end: MediaTime, required = Seconds::MOMENT;
     }
 }
