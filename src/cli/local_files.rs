@@ -14,10 +14,9 @@ use tokio_util::io::ReaderStream;
 use url::Url;
 
 use super::api::{Api, ApiError};
-use crate::composition::{Json, Violation, ViolationCode};
+use crate::composition::{Json, Violation, ViolationCode, is_media_field};
 use crate::store::fetch::{LOOK, Sniffed, sniff};
 
-const ELEMENT_FIELDS: [&str; 4] = ["source_url", "font_url", "lut_url", "captions_url"];
 const CHUNK_BYTES: usize = 256 << 10;
 /// Replaces paths that are not uploaded. It is never fetched.
 pub(super) const PLACEHOLDER: &str = "https://local.invalid/file";
@@ -137,18 +136,13 @@ pub(super) fn local_fields<'a>(tree: &'a mut Value, composition: &Path) -> Vec<L
     let mut pending = VecDeque::from([(String::new(), tree, true)]);
     while let Some((path, object, is_used)) = pending.pop_front() {
         let is_used = is_used && object.get("visible") != Some(&Value::Bool(false));
-        let names: &[&str] = if path.is_empty() {
-            &["background_image_url"]
-        } else {
-            &ELEMENT_FIELDS
-        };
         for (key, value) in object.as_object_mut().into_iter().flatten() {
             if key == "elements" {
                 let elements = value.as_array_mut().into_iter().flatten().enumerate();
                 pending.extend(elements.map(|(index, element)| {
                     (format!("{path}elements[{index}]."), element, is_used)
                 }));
-            } else if names.contains(&key.as_str()) {
+            } else if is_media_field(key) {
                 add(format!("{path}{key}"), value, is_used);
             }
         }

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use framelane_model::composition::ViolationCode;
+use framelane_model::composition::{ViolationCode, is_media_field};
 use framelane_model::template::{Fields, Values};
 use rmcp::model::Tool;
 use serde_json::{Value, json};
@@ -81,10 +81,10 @@ pub(crate) fn media<'a>(value: &'a mut Value, variables: &Value, urls: &mut Vec<
         Value::Object(fields) => {
             for (name, value) in fields {
                 match name.as_str() {
-                    "metadata" | "webhook_url" => {}
+                    "metadata" => {}
                     "variables" => declared(value, urls),
                     "values" | "rows" => typed(value, &json!({"fields": variables}), urls),
-                    _ if name.ends_with("_url") => urls.extend(
+                    _ if is_media_field(name) => urls.extend(
                         value
                             .as_str()
                             .is_some_and(|url| !url.contains("{{"))

@@ -45,6 +45,9 @@ pub use contract::{
 pub use fields::names::{Chosen, Named};
 #[cfg(test)]
 pub(crate) use fields::object::example;
+pub(crate) use fields::references::clip_id_fields;
+#[doc(hidden)]
+pub use fields::references::is_media_field;
 pub(crate) use fields::report::{item, member};
 pub(crate) use fields::suggest::nearest;
 pub(crate) use fields::type_name;
@@ -55,5 +58,6 @@ pub use outline::Outline;
 pub use path_data::PathData;
 pub use problem::{Violation, ViolationCode, Warning};
 pub use schema::{json_schema, probe_schema, request_schemas, transcribe_schema, webhook_schema};
+pub(crate) use source_use::SourceNeed;
 pub use source_use::{SourceKind, SourceUse};
 pub use values::{Length, Rgba, Size, TrackChoice};

@@ -113,6 +113,57 @@ impl ElementKind {
     }
 }
 
+/// What an element needs of the sources. Previews and range reads leave out the rest.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum SourceNeed<'a> {
+    /// Only what it shows or plays, at times that the request determines.
+    Content,
+    /// Its times depend on a source's content or length.
+    Timing,
+    /// The speech of this clip, which is detected in its whole audio track.
+    Speech(&'a Element),
+    /// Another element's audio, which it decodes in blocks of its own.
+    Audio,
+}
+
+impl Composition {
+    /// What `element` needs of the sources. A new element type must state it here.
+    pub(crate) fn need_of<'a>(&'a self, element: &'a Element) -> SourceNeed<'a> {
+        match &element.kind {
+            ElementKind::Video(_) | ElementKind::Audio(_) => {
+                if element
+                    .clip()
+                    .is_some_and(|clip| clip.remove_silence.is_some())
+                {
+                    SourceNeed::Speech(element)
+                } else if element.has_speed_ramp() || element.has_cuts() {
+                    SourceNeed::Timing
+                } else {
+                    SourceNeed::Content
+                }
+            }
+            ElementKind::Text(text) => {
+                let style = &text.style;
+                let ends_with_cues =
+                    style.captions_url.is_some() && element.common().duration.is_none();
+                match style
+                    .transcript_source
+                    .as_deref()
+                    .and_then(|id| self.element(id))
+                {
+                    Some(clip) => SourceNeed::Speech(clip),
+                    None if style.follow.is_some() || ends_with_cues => SourceNeed::Timing,
+                    None => SourceNeed::Content,
+                }
+            }
+            ElementKind::Waveform(_) => SourceNeed::Audio,
+            ElementKind::Image(_) | ElementKind::Shape(_) | ElementKind::Scene(_) => {
+                SourceNeed::Content
+            }
+        }
+    }
+}
+
 impl Element {
     /// The table of colours that its picture is looked up in.
     pub fn table_url(&self) -> Option<&str> {

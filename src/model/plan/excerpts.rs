@@ -1,7 +1,7 @@
 //! Which parts of a source a composition can read, known before the source is probed.
 
 use crate::composition::time::MediaTime;
-use crate::composition::{Composition, Element, ElementKind};
+use crate::composition::{Composition, Element, ElementKind, SourceNeed};
 
 /// Seconds around each part: for rounding, held frames, time-stretch windows and audio pre-roll.
 const MARGIN: f64 = 0.5;
@@ -19,15 +19,17 @@ pub fn excerpt(composition: &Composition, is_source: impl Fn(&str) -> bool) -> O
             .iter()
             .filter(|element| element.is_visible())
     };
-    // Speech is detected in the whole track, and waveforms decode audio in blocks of their own.
+    let is_user = |element: &Element| element.kind.source().is_some_and(|(url, _)| is_source(url));
+    let needs_all = |element| match composition.need_of(element) {
+        SourceNeed::Content | SourceNeed::Timing => false,
+        SourceNeed::Speech(clip) => is_user(clip),
+        SourceNeed::Audio => true,
+    };
     if composition
         .background_image_url
         .as_deref()
         .is_some_and(&is_source)
-        || composition
-            .spoken_clips()
-            .any(|element| element.kind.source().is_some_and(|(url, _)| is_source(url)))
-        || elements().any(|element| matches!(element.kind, ElementKind::Waveform(_)))
+        || elements().any(needs_all)
     {
         return None;
     }
@@ -38,8 +40,7 @@ pub fn excerpt(composition: &Composition, is_source: impl Fn(&str) -> bool) -> O
     let handle = transitions
         .map(|transition| transition.duration.as_f64())
         .fold(0.0, f64::max);
-    let users =
-        elements().filter(|element| element.kind.source().is_some_and(|(url, _)| is_source(url)));
+    let users = elements().filter(|element| is_user(element));
     let mut spans = users
         .map(|element| span(composition, element, handle))
         .collect::<Option<Spans>>()?;

@@ -4,7 +4,7 @@
 use framelane_types::FrameIndex;
 
 use crate::composition::time::MediaTime;
-use crate::composition::{Clip, Composition, Element, ElementKind};
+use crate::composition::{Clip, Composition, Element, ElementKind, SourceNeed};
 pub use crate::timeline::placeholder::Placeholder;
 use crate::timeline::placeholder::{is_used_by, requested_seconds};
 
@@ -15,16 +15,9 @@ pub fn placeholders(
     times: &[MediaTime],
     length: impl Fn(&str) -> Option<f64>,
 ) -> Vec<Placeholder> {
-    let ends_with_cues =
-        |element: &Element| element.captions_url().is_some() && element.common().duration.is_none();
+    let is_independent = |element| matches!(composition.need_of(element), SourceNeed::Content);
     if composition.has_relative_times()
-        || composition.elements.iter().any(ends_with_cues)
-        || composition.elements.iter().any(|element| {
-            element.has_speed_ramp()
-                || element.has_cuts()
-                || element.followed().is_some()
-                || matches!(element.kind, ElementKind::Waveform(_))
-        })
+        || !composition.elements.iter().all(is_independent)
         || !composition.groups.is_empty()
     {
         // Any source may decide the time or position of another element.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
 
-use crate::composition::{item, member};
+use crate::composition::{clip_id_fields, item, member};
 
 /// Keys that mark objects during expansion: the template's path with the copy's index, and a dropped element's stand-in.
 pub(super) const ORIGIN: &str = "\0origin";
@@ -204,7 +204,7 @@ impl Links {
                 *duration = json!(offset);
             }
         }
-        for field in ["audio_source", "follow", "transcript_source"] {
+        for field in clip_id_fields() {
             self.point(object.get_mut(field), false);
         }
         self.relink_lists(object);

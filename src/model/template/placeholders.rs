@@ -4,14 +4,8 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
 
 use super::variables::Kind;
+use crate::composition::is_media_field;
 
-const MEDIA_FIELDS: [&str; 5] = [
-    "source_url",
-    "font_url",
-    "lut_url",
-    "captions_url",
-    "background_image_url",
-];
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'-')
     .remove(b'.')
@@ -65,7 +59,7 @@ impl Place {
             "output_filename" | "key" => Self::Name,
             "webhook_url" => Self::Webhook,
             "type" | "id" => Self::Fixed,
-            _ if MEDIA_FIELDS.contains(&key) => Self::Media,
+            _ if is_media_field(key) => Self::Media,
             _ => Self::Other,
         }
     }

@@ -7,7 +7,7 @@ use framelane_types::FrameIndex;
 use super::cues::millis;
 use super::{ResolveError, Source, Timeline};
 use crate::composition::time::MediaTime;
-use crate::composition::{Composition, Element, ElementKind, Text};
+use crate::composition::{Composition, Element, ElementKind, SourceNeed, Text};
 use crate::speech::{Chunk, Speech, Transcript};
 
 /// Chunks with the index of their source.
@@ -30,16 +30,11 @@ impl Composition {
 
     /// The visible clips whose speech regions are needed.
     pub fn spoken_clips(&self) -> impl Iterator<Item = &Element> {
-        let transcribed = self
-            .transcribed_texts()
-            .filter_map(|(element, _)| self.element(element.followed()?));
-        let cut = self.elements.iter().filter(|element| {
-            element.is_visible()
-                && element
-                    .clip()
-                    .is_some_and(|clip| clip.remove_silence.is_some())
-        });
-        transcribed.chain(cut)
+        let visible = self.elements.iter().filter(|element| element.is_visible());
+        visible.filter_map(|element| match self.need_of(element) {
+            SourceNeed::Speech(clip) => Some(clip),
+            SourceNeed::Content | SourceNeed::Timing | SourceNeed::Audio => None,
+        })
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::composition::fields::report::Report;
 use crate::composition::timing_order::{Unknown, timing_order};
 use crate::composition::{
-    Composition, Element, ElementKind, Motion, RelativeDuration, ViolationCode,
+    Composition, Element, ElementKind, Motion, RelativeDuration, ViolationCode, clip_id_fields,
 };
 
 const MAX_GROUP_DEPTH: usize = 16;
@@ -148,9 +148,8 @@ impl<'a> References<'a, '_> {
             }
             // The default of a waveform or of captions, whose source is checked already.
             Some(RelativeDuration::Until(_))
-                if ["audio_source", "follow", "transcript_source"]
-                    .iter()
-                    .any(|field| self.report.has_at(&format!("{path}.{field}"))) => {}
+                if clip_id_fields().any(|field| self.report.has_at(&format!("{path}.{field}"))) => {
+            }
             Some(RelativeDuration::Until(end)) => {
                 self.find_timed(&end.until, &format!("{path}.duration.until"));
             }

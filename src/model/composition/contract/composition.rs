@@ -15,8 +15,9 @@ use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{Labels, Limited, List, Nested};
 use crate::composition::fields::numbers::{Bool, Integer, Number, Seconds};
 use crate::composition::fields::object::object;
+use crate::composition::fields::references::MEDIA_URL;
 use crate::composition::fields::spelled::{
-    COLOR, FILE_NAME, FRAME_RATE, NAME, OBJECT_KEY, PlainUrl, URL,
+    COLOR, FILE_NAME, FRAME_RATE, NAME, OBJECT_KEY, PlainUrl,
 };
 use crate::composition::time::{FrameRate, MediaTime};
 use crate::output::{Coding, Container, Holds, SAMPLE_RATE, VideoCodec};
@@ -46,7 +47,7 @@ object! {
         /// A gradient object or CSS gradient that covers the canvas, above `background_color`.
         background_gradient: Gradient, optional = Gradients;
         /// URL of an image drawn behind all elements, scaled and cropped to cover the canvas.
-        background_image_url: String, optional = URL;
+        background_image_url: String, optional = MEDIA_URL;
         /// Writes an alpha channel. Requires `webm` (codec `vp9`) or `mov` (codec `prores`).
         alpha: bool, or "false" = Bool;
         /// Video, image, text, shape, waveform, audio and scene elements. At equal `z_index`, the earlier element is drawn on top.

@@ -18,14 +18,15 @@ use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::nested::Nested;
 use crate::composition::fields::numbers::{Bool, Fade, Integer, Number, Percent, Seconds};
 use crate::composition::fields::object::{Change, Part, object};
-use crate::composition::fields::spelled::{NAME, TRACK, URL};
+use crate::composition::fields::references::MEDIA_URL;
+use crate::composition::fields::spelled::{NAME, TRACK};
 use crate::composition::time::{FrameRate, MediaTime};
 
 object! {
     /// A video clip, with its audio.
     Video / VideoGiven = "video", tagged {
         /// URL of the video: HTTP(S), or the `source_url` of an upload or import.
-        source_url: String, required = URL;
+        source_url: String, required = MEDIA_URL;
         /// How the video is scaled to its box: `cover` crops, `contain` shows the whole frame, `fill` stretches.
         fit: Fit, or "\"cover\"" = Choice::<Fit>::NEW;
         /// Audio volume in percent of the source amplitude, 0 (muted) to 100.
@@ -48,7 +49,7 @@ object! {
     /// A still or animated image.
     Image / ImageGiven = "image", tagged {
         /// URL of the image: PNG, JPEG, WebP, GIF, TIFF, AVIF, HEIC or SVG, detected from the content. Animated images loop.
-        source_url: String, required = URL;
+        source_url: String, required = MEDIA_URL;
         /// How the image is scaled to its box: `cover` crops, `contain` shows the whole image, `fill` stretches.
         fit: Fit, or "\"contain\"" = Choice::<Fit>::NEW;
         /// With `fit: "contain"`, `blur` fills the rest of the box with a blurred copy.
@@ -81,7 +82,7 @@ object! {
     /// An audio clip, such as music or a voice-over.
     Audio / AudioGiven = "audio", tagged {
         /// URL of an audio file, or of a video whose audio track is used.
-        source_url: String, required = URL;
+        source_url: String, required = MEDIA_URL;
         /// Volume in percent of the source amplitude, greater than 0 and at most 100.
         volume: f64, or "100" = Percent { above: true };
     } including {

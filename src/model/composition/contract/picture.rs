@@ -8,7 +8,8 @@ use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{Limited, List, Nested};
 use crate::composition::fields::numbers::{Clamped, Number, Percent};
 use crate::composition::fields::object::object;
-use crate::composition::fields::spelled::{ANGLE, URL};
+use crate::composition::fields::references::MEDIA_URL;
+use crate::composition::fields::spelled::ANGLE;
 
 /// Degrees of a hue.
 const HUE: Number = Number {
@@ -29,7 +30,7 @@ object! {
         /// Fraction of the source width cropped from the right, 0 to 1. The sum with `crop_left` must be below 1.
         crop_right: f64, or "0" = Number::UNIT;
         /// URL of a LUT: a `.cube` file or a LUT image.
-        lut_url: String, optional = URL;
+        lut_url: String, optional = MEDIA_URL;
         /// LUT strength in percent, 0 to 100.
         lut_intensity: f64, or "100" = Percent::FROM_ZERO;
         /// Effects, applied in order after the colour adjustments and the LUT.

@@ -11,7 +11,8 @@ use crate::composition::fields::names::{Choices, Chosen};
 use crate::composition::fields::nested::Labels;
 use crate::composition::fields::numbers::{Bool, Integer, Number};
 use crate::composition::fields::object::object;
-use crate::composition::fields::spelled::{LANGUAGE, PlainUrl, TRACK, URL, WHOLE_FILE_NAME};
+use crate::composition::fields::references::MEDIA_URL;
+use crate::composition::fields::spelled::{LANGUAGE, PlainUrl, TRACK, WHOLE_FILE_NAME};
 
 object! {
     /// A request to upload a media file.
@@ -50,7 +51,7 @@ object! {
     /// A request to transcribe speech.
     TranscribeRequest / TranscribeGiven = "transcription" {
         /// URL of an audio or video file: HTTP(S), or the `source_url` of an upload or import.
-        source_url: String, required = URL;
+        source_url: String, required = MEDIA_URL;
         /// Audio track: a zero-based index or a language tag. Defaults to the track flagged as default, otherwise the first.
         audio_track: TrackChoice, optional = TRACK;
         /// Spoken language, such as `en` or `pt-BR`. By default it is detected.

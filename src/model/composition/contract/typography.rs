@@ -9,7 +9,8 @@ use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{List, Nested, Text};
 use crate::composition::fields::numbers::{Bool, Integer, Number, Percent, Seconds};
 use crate::composition::fields::object::object;
-use crate::composition::fields::spelled::{COLOR, DISTANCE, LANGUAGE, NAME, Spelled, URL};
+use crate::composition::fields::references::{CLIP_ID, MEDIA_URL};
+use crate::composition::fields::spelled::{COLOR, DISTANCE, LANGUAGE, NAME, Spelled};
 use crate::composition::time::MediaTime;
 use crate::composition::{Length, Rgba};
 
@@ -34,21 +35,21 @@ object! {
         text: String, optional = Text;
         /// URL of an SRT, VTT or ASS subtitle file to burn in instead of `text`. Cue times are relative to the element's
         /// `time`. Add `word_animation` to highlight each word as it is spoken.
-        captions_url: String, optional = URL;
+        captions_url: String, optional = MEDIA_URL;
         /// ID of a video or audio element whose speech is transcribed and shown as captions instead of `text`. Implies
         /// `follow`, and changes the default style to large, bold, outlined text in the lower third.
-        transcript_source: String, optional = NAME;
+        transcript_source: String, optional = CLIP_ID;
         /// Spoken language for `transcript_source`, such as `en` or `pt-BR`. By default it is detected.
         language: String, optional = LANGUAGE;
         /// Up to 100 names and terms whose spelling the transcription should prefer.
         word_boost: Vec<String>, or "[]" = WORD_BOOST;
         /// ID of a video or audio element. The times of `captions_url` or `word_animation.words` are then in its source
         /// time, and follow its position, trim, cuts, speed and loops. Words that are cut disappear.
-        follow: String, optional = NAME;
+        follow: String, optional = CLIP_ID;
         /// Font family name. An unknown family falls back to Inter, with a `font_substituted` warning.
         font_family: String, or "\"Inter\"" = NAME;
         /// URL of a TrueType, OpenType, WOFF or WOFF2 font of up to 64 MiB. Overrides `font_family`.
-        font_url: String, optional = URL;
+        font_url: String, optional = MEDIA_URL;
         /// Font size in pixels per em, greater than 0 and at most 8192.
         font_size: f64, or "16" = Number { min: 0.0, max: 8192.0, above: true };
         /// Font weight, 100 to 900: 400 is regular, 700 is bold.

@@ -6,7 +6,8 @@ use crate::composition::fields::graphics::Fills;
 use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::numbers::{Integer, Number};
 use crate::composition::fields::object::{Change, object};
-use crate::composition::fields::spelled::{DISTANCE, NAME};
+use crate::composition::fields::references::CLIP_ID;
+use crate::composition::fields::spelled::DISTANCE;
 
 names! {
     /// How audio is drawn.
@@ -24,7 +25,7 @@ object! {
     /// An animated spectrum or waveform of another element's audio.
     Waveform / WaveformGiven = "waveform", tagged {
         /// ID of the video or audio element that is visualised. Without `duration`, the waveform ends with it.
-        audio_source: String, required = NAME;
+        audio_source: String, required = CLIP_ID;
         /// `bars` and `mirror` show the spectrum from 60 Hz to 12 kHz; `line` shows the samples.
         style: WaveformStyle, or "\"bars\"" = Choice::<WaveformStyle>::NEW;
         /// Number of bars, or of the line's points, 2 to 512.

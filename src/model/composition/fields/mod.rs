@@ -12,6 +12,7 @@ mod notation;
 pub(crate) mod numbers;
 pub(crate) mod object;
 pub(crate) mod percentages;
+pub(crate) mod references;
 pub(super) mod report;
 pub(crate) mod schema;
 pub(crate) mod spelled;

@@ -4,6 +4,7 @@
 use serde_json::{Map, Value, json};
 
 use super::misfit::type_name;
+use super::references::Referent;
 use super::report::{Report, member};
 use super::suggest::field_for;
 use crate::composition::contract::Elements;
@@ -14,6 +15,11 @@ pub(crate) trait Described: Sync {
     /// Whether the member has no JSON field of its own.
     fn is_hidden(&self) -> bool {
         false
+    }
+
+    /// What its value refers to.
+    fn referent(&self) -> Option<Referent> {
+        None
     }
 
     /// Its JSON Schema. Objects that it refers to are added to `definitions`.

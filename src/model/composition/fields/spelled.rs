@@ -92,9 +92,6 @@ spelled! {
     /// A language that Whisper knows, without its region.
     LANGUAGE: String = language,
         json!({ "type": "string", "pattern": "^[A-Za-z]{2,3}([-_][A-Za-z0-9]+)*$", "maxLength": MAX_NAME }), r#""de""#;
-    /// An http or https URL.
-    URL: String = notation::media_url,
-        json!({ "type": "string", "format": "uri", "maxLength": MAX_URL }), r#""https://a.example/other""#;
     /// A non-empty string of at most 255 characters.
     NAME: String = notation::name,
         json!({ "type": "string", "minLength": 1, "maxLength": MAX_NAME }), r#""other""#;
@@ -108,6 +105,14 @@ spelled! {
     OBJECT_KEY: String = notation::object_key,
         json!({ "type": "string", "minLength": 1, "maxLength": MAX_OBJECT_KEY }), r#""other""#;
 }
+
+/// An http or https URL. The contract uses it as [`super::references::MEDIA_URL`].
+pub(super) const HTTP_URL: Spelled<String> = Spelled {
+    read: notation::media_url,
+    schema: || json!({ "type": "string", "format": "uri", "maxLength": MAX_URL }),
+    #[cfg(test)]
+    example: r#""https://a.example/other""#,
+};
 
 fn language(value: &Value) -> Result<String, Misfit> {
     const KNOWN: &str = "af am ar as az ba be bg bn bo br bs ca cs cy da de el en es et eu fa fi fo fr gl gu ha haw he hi hr ht hu \
@@ -160,7 +165,7 @@ impl Described for PlainUrl {
 
     #[cfg(test)]
     fn another(&self) -> Value {
-        URL.another()
+        HTTP_URL.another()
     }
 }
 
