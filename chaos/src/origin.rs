@@ -9,8 +9,11 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpSocket, TcpStream};
 use tokio::task::JoinHandle;
+
+/// On loopback, the kernel would otherwise accept megabytes that nobody reads.
+const SEND_BUFFER: u32 = 128 << 10;
 
 /// What goes wrong with one path.
 #[derive(Debug, Clone)]
@@ -83,7 +86,10 @@ impl Origin {
     /// When no port can be had.
     pub async fn start_at(host: Ipv4Addr, root: impl Into<PathBuf>) -> Result<Self> {
         let root = root.into();
-        let listener = TcpListener::bind((host, 0)).await?;
+        let socket = TcpSocket::new_v4()?;
+        socket.set_send_buffer_size(SEND_BUFFER)?;
+        socket.bind((host, 0).into())?;
+        let listener = socket.listen(1024)?;
         let base = format!("http://{}", listener.local_addr()?);
         let shared = Arc::new(Mutex::new(Shared::default()));
         let accepting = {
@@ -272,6 +278,11 @@ async fn send_file(
         "Content-Type: application/octet-stream\r\nAccept-Ranges: bytes\r\nContent-Length: {}\r\n",
         to - from
     );
+    // The client's receive buffer grows during a large response, and would take megabytes of a later, abandoned one.
+    let is_kept_alive = to - from < SEND_BUFFER as usize;
+    if !is_kept_alive {
+        headers += "Connection: close\r\n";
+    }
     if request.is_tagged {
         headers += &format!("ETag: {etag}\r\n");
     }
@@ -283,13 +294,16 @@ async fn send_file(
     }
     send_head(stream, status, &headers).await?;
     if request.method != "HEAD" {
-        shared
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .bytes_sent += (to - from) as u64;
-        stream.write_all(&bytes[from..to]).await?;
+        // In chunks, so that a response that the client abandons counts only as far as it was sent.
+        for chunk in bytes[from..to].chunks(SEND_BUFFER as usize) {
+            shared
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .bytes_sent += chunk.len() as u64;
+            stream.write_all(chunk).await?;
+        }
     }
-    Ok(true)
+    Ok(is_kept_alive)
 }
 
 async fn misbehave(

@@ -34,23 +34,28 @@ class Run:
 
 
 class Origin(SimpleHTTPRequestHandler):
-    # Of responses to range requests, by all origins.
+    # Bytes written for URLs with an ETag, by all origins, with what abandoned responses left in socket buffers.
     range_bytes = 0
 
     def do_GET(self) -> None:
         """A URL that ends in ?etag has a strong ETag, and supports ranges."""
         wanted = re.fullmatch(r"bytes=(\d+)-(\d+)", self.headers.get("range", ""))
-        if not (wanted and self.path.endswith("?etag")):
+        if not self.path.endswith("?etag"):
             return super().do_GET()
-        path, first, last = Path(self.translate_path(self.path)), int(wanted[1]), int(wanted[2])
-        with path.open("rb") as file:
-            body = os.pread(file.fileno(), last + 1 - first, first)
-        self.send_response(206)
+        path = Path(self.translate_path(self.path))
+        size = path.stat().st_size
+        first, end = (int(wanted[1]), min(int(wanted[2]) + 1, size)) if wanted else (0, size)
+        self.send_response(206 if wanted else 200)
         self.send_header("etag", f'"{path.stat().st_mtime_ns}"')
-        self.send_header("content-range", f"bytes {first}-{first + len(body) - 1}/{path.stat().st_size}")
-        self.send_header("content-length", str(len(body)))
+        if wanted:
+            self.send_header("content-range", f"bytes {first}-{end - 1}/{size}")
+        self.send_header("content-length", str(end - first))
         self.end_headers()
-        Origin.range_bytes += self.wfile.write(body)
+        with path.open("rb") as file:
+            for offset in range(first, end, 1 << 16):
+                chunk = os.pread(file.fileno(), min(1 << 16, end - offset), offset)
+                Origin.range_bytes += len(chunk)
+                self.wfile.write(chunk)
         return None
 
     def log_message(self, format: str, *args: Any) -> None:

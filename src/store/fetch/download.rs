@@ -3,21 +3,24 @@
 
 use std::ops::Range;
 use std::path::Path;
+use std::sync::Mutex;
 
 use bytes::Bytes;
 use framelane_types::{Digest, SizeLimit};
 use reqwest::header;
 use reqwest::{Client, RequestBuilder, Response, StatusCode};
+use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout, timeout_at};
 use url::Url;
 
 use super::FetchLimits;
 use super::answer::{Answer, text};
 use super::error::FetchError;
+use super::excerpt::Paused;
 use super::guard::{Guard, NoWay};
 use super::gzip::{Decoder, is_gzip};
 use super::pace::Pace;
-use super::partial::Partial;
+use super::partial::{Partial, is_whole};
 use super::progress::Meter;
 use super::validators::Known;
 use crate::{Marks, Purpose};
@@ -36,8 +39,10 @@ pub(super) struct Download<'a> {
     pub(super) size_limit: Option<SizeLimit>,
     /// Sent to the URL's own host and to no other.
     pub(super) cookies: Option<String>,
-    /// The only bytes that are requested, and the `ETag` for `If-Range`. The server may still send the whole file.
+    /// The only bytes that are requested, and the `ETag` for `If-Range`. Any other response than a 206 is an error.
     pub(super) range: Option<(Range<u64>, Option<String>)>,
+    /// Receives the download, paused after its first bytes, if range requests could replace it.
+    pub(super) pause: Mutex<Option<oneshot::Sender<Paused>>>,
     pub(super) meter: &'a dyn Meter,
     /// The disk's, where it has some.
     pub(super) marks: Option<&'a Marks>,
@@ -82,16 +87,24 @@ impl Download<'_> {
     ) -> Result<Downloaded, FetchError> {
         let mut partial = Partial::create(scratch).await?;
         let mut was_slow = false;
+        let mut was_unavailable = false;
         let mut pause = self.limits.backoff;
         let mut tries_left = self.limits.tries;
         let mut reached = 0;
         while tries_left > 0 {
+            // The server may have failed on the validator or the range, so the last retry has neither.
+            let is_last_retry = tries_left == 1 && self.limits.tries > 1;
+            let known = known.filter(|_| !is_last_retry);
+            if is_last_retry && was_unavailable {
+                partial.restart().await?;
+            }
             let before = partial.length();
             let error = match self.attempt(&mut partial, known).await {
                 Ok(done) => return Ok(done),
                 Err(error) => error,
             };
             tries_left -= 1;
+            was_unavailable = matches!(error, FetchError::Unavailable(_));
             let is_slow = error.is_slowness();
             // Slow tries bring something too: only what came faster than that speaks for them.
             let brought = partial.length().saturating_sub(before);
@@ -149,6 +162,19 @@ impl Download<'_> {
                 {
                     return Ok(Downloaded::Unchanged);
                 }
+            }
+            let is_mishandled = match known {
+                Some(_) => is_rejection(response.status()) || is_empty_success(&response),
+                None => {
+                    partial.is_resumed_at(&url)
+                        && (is_rejection(response.status())
+                            || partial.may_be_unmarked_rest(&response))
+                }
+            };
+            if is_mishandled {
+                drop(response);
+                partial.restart().await?;
+                response = self.send(&url, partial, None).await?;
             }
             if !is_redirect(response.status()) {
                 return self.receive(url, response, partial).await;
@@ -217,9 +243,16 @@ impl Download<'_> {
         let status = response.status();
         match status.as_u16() {
             206 if self.range.is_some() && partial.length() == 0 => partial.is_range = true,
+            200..=299 if self.range.is_some() => {
+                return Err(FetchError::Malformed(
+                    "the response to a range request is not a 206",
+                ));
+            }
             206 if partial.is_continued_by(response.headers()) => {}
+            // Some servers label every response as a range.
+            206 if partial.length() == 0 && is_whole(response.headers()) => {}
             // The rest was asked for and something else came: begin again.
-            206 | 416 if partial.length() > 0 => {
+            206 if partial.length() > 0 => {
                 partial.restart().await?;
                 return Err(FetchError::Connection(
                     "failed to resume the download".into(),
@@ -244,6 +277,9 @@ impl Download<'_> {
                 .unwrap_or_default()
                 .to_owned()
         });
+        let mut excerptable =
+            decoded_length.filter(|length| got == 0 && Paused::suits(&answer, *length));
+        let mut head = Vec::new();
         let mut pace = Pace::begin(self.limits, partial.length());
         loop {
             let chunk = self
@@ -260,6 +296,13 @@ impl Download<'_> {
             };
             let come = Instant::now();
             got += chunk.len() as u64;
+            if let Some(length) = excerptable {
+                head.extend_from_slice(&chunk);
+                if head.len() >= Paused::HEAD {
+                    excerptable = None;
+                    self.pause(&answer, length, std::mem::take(&mut head)).await;
+                }
+            }
             while !chunk.is_empty() {
                 self.append(partial, &decoder.decode(&mut chunk)?, decoded_length)
                     .await?;
@@ -280,6 +323,20 @@ impl Download<'_> {
 }
 
 impl Download<'_> {
+    /// Waits with the response open until the receiver of [`Self::pause`], if there is one, drops it.
+    async fn pause(&self, answer: &Answer, length: u64, head: Vec<u8>) {
+        let receiver = self
+            .pause
+            .lock()
+            .ok()
+            .and_then(|mut receiver| receiver.take());
+        if let Some(receiver) = receiver {
+            let (paused, resumed) = Paused::new(answer.clone(), length, head);
+            drop(receiver.send(paused));
+            let _ = resumed.await;
+        }
+    }
+
     async fn append(
         &self,
         partial: &mut Partial,
@@ -300,6 +357,15 @@ impl Download<'_> {
 
     fn check_size(&self, partial: &Partial, size: u64) -> Result<(), FetchError> {
         match self.size_limit.or(partial.size_limit) {
+            _ if self
+                .range
+                .as_ref()
+                .is_some_and(|(range, _)| size > range.end - range.start) =>
+            {
+                Err(FetchError::Malformed(
+                    "the response is longer than the requested range",
+                ))
+            }
             _ if size > self.limits.bytes => Err(FetchError::TooLarge(self.limits.bytes)),
             Some(limit) if size > limit.bytes => Err(FetchError::TooLargeForKind(limit)),
             _ => Ok(()),
@@ -328,6 +394,17 @@ impl Download<'_> {
             }
         }
     }
+}
+
+/// Whether the server rejects the request as it is, rather than for the moment.
+fn is_rejection(status: StatusCode) -> bool {
+    status == StatusCode::NOT_IMPLEMENTED
+        || status.is_client_error() && !matches!(status.as_u16(), 408 | 425 | 429)
+}
+
+/// Some servers respond to a matching validator with 200 or 204 instead of 304.
+fn is_empty_success(response: &Response) -> bool {
+    response.status().is_success() && response.content_length() == Some(0)
 }
 
 fn is_redirect(status: StatusCode) -> bool {

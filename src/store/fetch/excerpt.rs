@@ -1,14 +1,16 @@
 //! Range reads: only the index of a long MP4 file and the packets that a composition uses. The server reads just the
-//! headers of the top-level boxes; a sandboxed worker parses the index. Whenever anything is amiss, the file is fetched
-//! whole.
+//! headers of the top-level boxes; a sandboxed worker parses the index. The first request is a plain download, which
+//! pauses while the ranges are read. Whenever anything is amiss, it resumes.
 
 use std::ops::Range;
 use std::path::Path;
 use std::sync::atomic::AtomicU64;
+use std::time::Duration;
 
 use framelane_types::{Digest, EXCERPT_MAGIC, ObjectRef};
 use futures::TryStreamExt as _;
 use futures::future::BoxFuture;
+use tokio::sync::oneshot;
 use url::Url;
 
 use super::answer::Answer;
@@ -21,8 +23,11 @@ use crate::{BulkFile, Purpose, digest, keys};
 
 /// Smaller files are fetched whole.
 pub const MIN_EXCERPTED: u64 = 8 << 20;
-/// The first request.
-const HEAD: u64 = 64 << 10;
+const HEAD: u64 = Paused::HEAD as u64;
+/// The first range request. These bytes are known, so it also exposes a server that sends other ones.
+const TRIAL: Range<u64> = 1000..5000;
+/// A server that handles one request at a time never responds while the download is open.
+const TRIAL_TIMEOUT: Duration = Duration::from_secs(3);
 /// The most bytes in one request.
 const CHUNK: u64 = 8 << 20;
 /// A file with more top-level boxes is fragmented.
@@ -37,6 +42,48 @@ pub trait Wanted: Sync {
     fn digest(&self) -> Digest;
     /// The byte ranges that an excerpt lacks. `None`: the whole file is needed.
     fn missing<'a>(&'a self, excerpt: &'a Path) -> BoxFuture<'a, Option<Vec<Range<u64>>>>;
+}
+
+/// A download that waits after its first bytes, until this is dropped.
+pub(super) struct Paused {
+    answer: Answer,
+    /// Of the whole file.
+    length: u64,
+    head: Vec<u8>,
+    _resume: oneshot::Sender<()>,
+}
+
+impl Paused {
+    /// The bytes that every excerpt starts with.
+    pub(super) const HEAD: usize = 64 << 10;
+
+    /// Whether the file is large enough, and its version can be named in `If-Range`.
+    pub(super) fn suits(answer: &Answer, length: u64) -> bool {
+        let is_strong = answer
+            .etag
+            .as_ref()
+            .is_some_and(|etag| !etag.starts_with("W/"));
+        length >= MIN_EXCERPTED && is_strong && answer.is_reusable
+    }
+
+    /// Also returns what the download waits for.
+    pub(super) fn new(
+        answer: Answer,
+        length: u64,
+        mut head: Vec<u8>,
+    ) -> (Self, oneshot::Receiver<()>) {
+        let (resume, resumed) = oneshot::channel();
+        head.truncate(Self::HEAD);
+        (
+            Self {
+                answer,
+                length,
+                head,
+                _resume: resume,
+            },
+            resumed,
+        )
+    }
 }
 
 enum Origin<'a> {
@@ -103,7 +150,7 @@ impl Fetcher {
         Ok((object, identity))
     }
 
-    /// An excerpt with its identity, or the whole file if that is cached or the server sends it. `None`: neither.
+    /// An excerpt with its identity, or the whole file. `None`: the cached file was evicted meanwhile.
     async fn fetch_ranges(
         &self,
         (url, admitted): (&str, Url),
@@ -127,65 +174,60 @@ impl Fetcher {
             Scratch::within(scratch),
             self.download(admitted, None, meter),
         );
-        download.range = Some((0..HEAD, None));
-        let body = match (download.run(&file.0, known.as_ref()).await, known) {
-            (Ok(Downloaded::Body(body)), _) => body,
-            (Ok(Downloaded::Unchanged), Some(known)) if self.holds(&known.object).await? => {
-                return Ok(Some((
-                    known.object,
-                    known.excerpt.map(|(identity, _)| identity),
-                )));
+        let (pause, paused) = oneshot::channel();
+        download.pause = Some(pause).into();
+        let excerpt = async {
+            self.store_excerpt(url, &paused.await.ok()?, wanted, scratch, meter)
+                .await
+        };
+        let downloaded = tokio::select! {
+            downloaded = Box::pin(download.run(&file.0, known.as_ref())) => downloaded?,
+            Some((object, identity)) = Box::pin(excerpt) => return Ok(Some((object, Some(identity)))),
+        };
+        Ok(match (downloaded, known) {
+            (Downloaded::Body(body), _) => Some((self.keep(url, &body, &file, meter).await?, None)),
+            (Downloaded::Unchanged, Some(known)) if self.holds(&known.object).await? => {
+                Some((known.object, known.excerpt.map(|(identity, _)| identity)))
             }
-            // The server may object to the range alone.
-            (
-                Ok(Downloaded::Unchanged)
-                | Err(FetchError::Refused(400 | 405 | 416) | FetchError::Unavailable(501)),
-                _,
-            ) => return Ok(None),
-            (Err(error), _) => return Err(error),
-        };
-        if body
-            .part
-            .as_ref()
-            .is_none_or(|part| *part == content_range(&(0..body.size), body.size))
-        {
-            return Ok(Some((self.keep(url, &body, &file, meter).await?, None)));
-        }
-        let (answer, part) = (&body.answer, body.part.as_deref().unwrap_or_default());
-        let length = part
-            .strip_prefix(&format!("bytes 0-{}/", HEAD - 1))
-            .and_then(|length| length.parse().ok());
-        let length = length.filter(|length| {
-            (MIN_EXCERPTED..=self.limits.bytes).contains(length) && body.size == HEAD
-        });
-        let etag = answer
-            .etag
-            .as_ref()
-            .filter(|etag| !etag.starts_with("W/") && answer.is_reusable);
-        let (Some(length), Some(etag)) = (length, etag) else {
-            return Ok(None);
-        };
-        let head = super::read_head(&file.0, HEAD).await?;
+            (Downloaded::Unchanged, _) => None,
+        })
+    }
+
+    /// Reads and stores an excerpt instead of a download, and returns it with its identity.
+    async fn store_excerpt(
+        &self,
+        url: &str,
+        download: &Paused,
+        wanted: &dyn Wanted,
+        scratch: &Path,
+        meter: &dyn Meter,
+    ) -> Option<(ObjectRef, Digest)> {
+        let Paused {
+            answer,
+            length,
+            head,
+            ..
+        } = download;
         let builder = Builder {
             fetcher: self,
             origin: Origin::Url(answer),
-            length,
-            head,
+            length: *length,
+            head: head.clone(),
             scratch,
             meter,
         };
-        let Some((excerpt, index)) = builder.build(wanted, &file.0).await else {
-            return Ok(None);
-        };
+        let file = Scratch::within(scratch);
+        let (excerpt, index) = builder.build(wanted, &file.0).await?;
+        let etag = answer.etag.as_ref()?;
         let identity = digest(format!("{}\n{etag}\n{length}\n{index}", answer.url).as_bytes());
-        let object = self.put(None, excerpt, &file.0, meter).await?;
+        let object = self.put(None, excerpt, &file.0, meter).await.ok()?;
         self.validators.store_excerpt(
             &record(url),
             answer,
             &object,
             Some((identity, wanted.digest())),
         );
-        Ok(Some((object, Some(identity))))
+        Some((object, identity))
     }
 
     /// Reads an excerpt of a stored source into the node's source cache, and not into the store. `None`: the whole is needed.
@@ -233,6 +275,12 @@ impl Builder<'_> {
     /// The excerpt's digest and length, and the digest of the `moov` box.
     async fn build(&self, wanted: &dyn Wanted, path: &Path) -> Option<((Digest, u64), Digest)> {
         self.head.get(4..8).filter(|kind| *kind == b"ftyp")?;
+        if let Origin::Url(_) = self.origin {
+            let received = tokio::time::timeout(TRIAL_TIMEOUT, self.request(&TRIAL))
+                .await
+                .ok()??;
+            self.read(&TRIAL).await.filter(|known| *known == received)?;
+        }
         let mut file = BulkFile::create(path).ok()?;
         file.append(&[EXCERPT_MAGIC, self.length.to_be_bytes()].concat())
             .await
@@ -327,6 +375,10 @@ impl Builder<'_> {
         {
             return Some(bytes.to_vec());
         }
+        self.request(range).await
+    }
+
+    async fn request(&self, range: &Range<u64>) -> Option<Vec<u8>> {
         let bytes = match self.origin {
             Origin::Url(first) => {
                 let (file, mut download) = (

@@ -108,7 +108,12 @@ impl Fetcher {
         limits: FetchLimits,
         memory: &Path,
     ) -> Result<Self, reqwest::Error> {
-        let client = guard.client().connect_timeout(limits.connect).build()?;
+        let client = guard
+            .client()
+            .connect_timeout(limits.connect)
+            // Paused downloads fill their stream windows, which must not stall the connection's range requests.
+            .http2_initial_connection_window_size(1 << 30)
+            .build()?;
         Ok(Self {
             store,
             client,
@@ -296,6 +301,7 @@ impl Fetcher {
             size_limit,
             cookies: None,
             range: None,
+            pause: std::sync::Mutex::default(),
             meter,
             marks: self.marks.as_deref(),
         }

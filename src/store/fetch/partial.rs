@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use framelane_types::{Digest, SizeLimit};
-use reqwest::RequestBuilder;
 use reqwest::header::{self, HeaderMap};
+use reqwest::{RequestBuilder, Response, StatusCode};
 use url::Url;
 
 use super::answer::{has_strong_date, text};
@@ -64,12 +64,33 @@ impl Partial {
         }
     }
 
-    /// Asks for the rest only, where something has arrived of a version that can be named.
-    pub(super) fn ask_for_rest(&self, url: &Url, request: RequestBuilder) -> RequestBuilder {
+    /// Whether the next request to `url` asks only for the rest.
+    pub(super) fn is_resumed_at(&self, url: &Url) -> bool {
         // A date says nothing about another URL. A strong tag is trusted, because signed redirects differ every time.
         let applies = self.url.as_ref() == Some(url) || self.version.validator == self.version.etag;
+        applies && self.resumable() > 0
+    }
+
+    /// Whether a 200 in response to such a request may hold only the rest, as some servers send it. It is the whole file
+    /// if it has that length, or if it is another version that does not have the length of the rest.
+    pub(super) fn may_be_unmarked_rest(&self, response: &Response) -> bool {
+        let headers = response.headers();
+        let is_other_version =
+            validator(headers).is_some_and(|other| Some(other) != self.version.validator);
+        let has_whole_length = response
+            .content_length()
+            .zip(self.version.length)
+            .is_some_and(|(sent, whole)| {
+                sent == whole || is_other_version && sent.saturating_add(self.length()) != whole
+            });
+        let names_part = content_range(headers).is_some() && !is_whole(headers);
+        response.status() == StatusCode::OK && (names_part || !has_whole_length)
+    }
+
+    /// Asks for the rest only, where something has arrived of a version that can be named.
+    pub(super) fn ask_for_rest(&self, url: &Url, request: RequestBuilder) -> RequestBuilder {
         match &self.version.validator {
-            Some(validator) if applies && self.length() > 0 => request
+            Some(validator) if self.is_resumed_at(url) => request
                 .header(header::RANGE, format!("bytes={}-", self.length()))
                 .header(header::IF_RANGE, validator),
             _ => request,
@@ -160,6 +181,16 @@ fn validator(headers: &HeaderMap) -> Option<String> {
     let strong = text(headers, &header::ETAG).filter(|tag| !tag.starts_with("W/"));
     let dated = || has_strong_date(headers)?.then(|| text(headers, &header::LAST_MODIFIED))?;
     strong.or_else(dated).map(str::to_owned)
+}
+
+/// Whether `Content-Range` names the whole file.
+pub(super) fn is_whole(headers: &HeaderMap) -> bool {
+    let bounds = || -> Option<(u64, u64)> {
+        let range = text(headers, &header::CONTENT_RANGE)?.strip_prefix("bytes 0-")?;
+        let (last, total) = range.split_once('/')?;
+        Some((last.parse().ok()?, total.parse().ok()?))
+    };
+    bounds().is_some_and(|(last, total)| total.checked_sub(1) == Some(last))
 }
 
 /// Where a part begins, and the length of the whole, as written.

@@ -14,8 +14,9 @@ use super::answer::Answer;
 /// URLs kept; of more, those that are seldom fetched are dropped.
 const CAPACITY: usize = 2000;
 
-/// Format of the file. Version 1 was a bare map with plain URLs as keys.
-const VERSION: u32 = 2;
+/// Format of the file. Version 1 was a bare map with plain URLs as keys. Version 2 had this form, but may name a
+/// file's first 64 KiB as the whole, so its URLs are downloaded again.
+const VERSION: u32 = 3;
 
 /// One URL's last download.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -171,7 +172,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn version_1_is_rewritten_without_its_urls() {
+    fn version_1_is_rewritten_without_its_urls_and_version_2_is_not_trusted() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("sources.json");
         let object = json!({"key": "sources/a", "sha256": vec![7; 32], "size": 3});
@@ -190,12 +191,12 @@ mod tests {
             assert_eq!(validators.get("http://b/?token"), None);
         }
         let url = url_digest("http://a/?token");
-        let version_2 = json!({"version": 2, "urls": {
+        let mut stored = json!({"version": 3, "urls": {
             &url: {"target": url, "etag": "1", "last_modified": null, "object": object},
         }});
-        assert_eq!(
-            std::fs::read_to_string(&file).unwrap(),
-            version_2.to_string()
-        );
+        assert_eq!(std::fs::read_to_string(&file).unwrap(), stored.to_string());
+        stored["version"] = 2.into();
+        std::fs::write(&file, stored.to_string()).unwrap();
+        assert_eq!(Validators::open(&file).get("http://a/?token"), None);
     }
 }

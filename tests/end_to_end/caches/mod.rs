@@ -4,6 +4,7 @@
 mod edits;
 mod faults;
 mod fields;
+mod origins;
 mod placement;
 mod ranges;
 mod sources;

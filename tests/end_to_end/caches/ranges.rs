@@ -98,14 +98,14 @@ async fn an_excerpt_reads_little_and_gives_the_same_file() -> Result<()> {
         );
     }
 
-    // The origin ignores `If-Range`, and both files have the same layout.
+    // The origin ignores `If-Range`, and both files have the same layout. The first response delivers the old one.
     let mut bytes = std::fs::read(bench.file("a.mp4"))?;
     let (first, excerpt) = (bytes.clone(), |url: &str| clips(url, &[(2.0, 1.0)]));
     bytes[100_000..200_000].fill(0);
     for after in 1..4 {
         let name = format!("changing-{after}.mp4");
-        std::fs::write(bench.file(&name), &bytes)?;
-        std::fs::write(bench.file("new.mp4"), &first)?;
+        std::fs::write(bench.file(&name), &first)?;
+        std::fs::write(bench.file("new.mp4"), &bytes)?;
         origin.trouble(
             &name,
             Trouble::Replaced {
@@ -119,11 +119,11 @@ async fn an_excerpt_reads_little_and_gives_the_same_file() -> Result<()> {
             .0;
         assert!(
             origin.bytes_sent() - before > size,
-            "the new file is fetched whole after request {after}"
+            "the file is fetched whole after request {after}"
         );
         assert_eq!(
             output,
-            render(&client, &excerpt(&origin.url("new.mp4"))).await?.0
+            render(&client, &excerpt(&origin.url("a.mp4"))).await?.0
         );
     }
     Ok(())
