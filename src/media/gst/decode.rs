@@ -18,7 +18,7 @@ use super::stream::Stream;
 
 /// Decoding on to a picture further ahead than this many packets is dearer than beginning anew
 /// at its keyframe.
-const WORTH_SEEKING: usize = 12;
+pub(super) const WORTH_SEEKING: usize = 12;
 /// How often decoding begins one keyframe earlier when a picture did not come.
 const EARLIER: usize = 3;
 /// Frames before the requested one that are never skipped: its first field, or its stand-in if it is damaged.

@@ -3,6 +3,7 @@
 use std::ops::Range;
 use std::path::Path;
 
+use super::decode::WORTH_SEEKING;
 use super::opened::{Opened, entry};
 use crate::bitstream::Entry;
 use crate::container::{Input, Packet, Packets, TrackKind};
@@ -10,6 +11,8 @@ use crate::{MediaError, sound};
 
 /// Packets after the last wanted frame. Smart copy reads the next keyframe, and decoders hold frames back.
 const VIDEO_MARGIN: usize = 8;
+/// Nanoseconds of a source between the last output frame and the end: two frames at 1 fps and the highest speed.
+const MAX_TAIL: i64 = 32_000_000_000;
 /// Ranges that are closer than this are cheaper in one request.
 const MIN_GAP: u64 = 256 << 10;
 
@@ -37,9 +40,19 @@ pub(super) fn missing_ranges(
                 .partition_point(|start| *start <= time)
                 .saturating_sub(1)
         };
+        // A time past the end of the source shows the output's last frame, which is up to a span's length before that end.
+        let end = times.last().copied().unwrap_or(0);
+        let within = |from: i64, to: i64| {
+            if to > end {
+                from.min(end.saturating_sub(to.saturating_sub(from).min(MAX_TAIL)))
+            } else {
+                from
+            }
+        };
+        let mut previous_end = 0;
         for (frames, margin) in spans
             .iter()
-            .map(|&(from, to)| (frame(from)..=frame(to), VIDEO_MARGIN))
+            .map(|&(from, to)| (frame(within(from, to))..=frame(to), VIDEO_MARGIN))
             .chain([(0..=0, 0)])
         {
             let shown = pictured
@@ -61,11 +74,15 @@ pub(super) fn missing_ranges(
                 .rposition(|packet| packet.flags.is_sync && Some(packet.pts) <= earliest)
                 .unwrap_or(0);
             entries.push((track, keyframe));
-            wanted.extend(
-                track
-                    .packets
-                    .get(keyframe..(last + 1 + margin).min(track.packets.len())),
-            );
+            // The decoder reads through a short gap between two spans instead of seeking.
+            let start = if keyframe <= previous_end + WORTH_SEEKING {
+                keyframe.min(previous_end)
+            } else {
+                keyframe
+            };
+            let until = (last + 1 + margin).min(track.packets.len());
+            wanted.extend(track.packets.get(start..until));
+            previous_end = previous_end.max(until);
         }
     }
     for track in opened

@@ -1,10 +1,15 @@
 //! Which parts of a source a composition can read, known before the source is probed.
 
+use framelane_types::FrameIndex;
+
 use crate::composition::time::MediaTime;
 use crate::composition::{Composition, Element, ElementKind, SourceNeed};
+use crate::output::Holds;
 
 /// Seconds around each part: for rounding, held frames, time-stretch windows and audio pre-roll.
 const MARGIN: f64 = 0.5;
+/// Seconds between two kept ranges that are read too: the mixer decodes through a gap of up to 2 s.
+const MIN_GAP: f64 = 2.5;
 /// The highest speed of a ramp.
 const MAX_SPEED: f64 = 16.0;
 
@@ -13,6 +18,28 @@ pub type Spans = Vec<(i64, i64)>;
 
 /// What the elements whose URL `is_source` accepts can read of it. `None`: possibly all of it.
 pub fn excerpt(composition: &Composition, is_source: impl Fn(&str) -> bool) -> Option<Spans> {
+    spans(composition, None, is_source)
+}
+
+/// The same for a render. Unlike a preview, that of an image needs only the frame at `encoding.at`.
+pub fn render_excerpt(
+    composition: &Composition,
+    is_source: impl Fn(&str) -> bool,
+) -> Option<Spans> {
+    let is_still = composition.output_format.facts().holds == Holds::Still
+        && !composition.has_relative_times();
+    let at = composition.encoding.at.unwrap_or(MediaTime::ZERO);
+    let at = composition.duration.map_or(at, |end| end.min(at));
+    spans(composition, is_still.then_some(at), is_source)
+}
+
+/// `only`: the output time of the only frame.
+#[expect(clippy::cast_possible_truncation, reason = "it saturates")]
+fn spans(
+    composition: &Composition,
+    only: Option<MediaTime>,
+    is_source: impl Fn(&str) -> bool,
+) -> Option<Spans> {
     let elements = || {
         composition
             .elements
@@ -40,24 +67,88 @@ pub fn excerpt(composition: &Composition, is_source: impl Fn(&str) -> bool) -> O
     let handle = transitions
         .map(|transition| transition.duration.as_f64())
         .fold(0.0, f64::max);
-    let users = elements().filter(|element| is_user(element));
-    let mut spans = users
-        .map(|element| span(composition, element, handle))
-        .collect::<Option<Spans>>()?;
+    let mut spans = Spans::new();
+    for element in elements().filter(|element| is_user(element)) {
+        // A transition may play the element beyond its ends.
+        let margin = (MARGIN + handle) * top_speed(element)?.max(1.0);
+        let whole = span(composition, element);
+        let parts = match only.and_then(|at| span_at(composition, element, at, whole)) {
+            Some(frame) => vec![frame],
+            None => kept_parts(element, whole?),
+        };
+        for (start, end) in parts {
+            spans.push((
+                ((start - margin) * 1e9) as i64,
+                ((end + margin) * 1e9) as i64,
+            ));
+        }
+    }
     spans.sort_unstable();
     spans.dedup();
     (!spans.is_empty()).then_some(spans)
 }
 
-/// `handle`: the seconds for which a transition may play the element beyond its ends.
-#[expect(clippy::cast_possible_truncation, reason = "it saturates")]
-fn span(composition: &Composition, element: &Element, handle: f64) -> Option<(i64, i64)> {
-    let (clip, common) = (element.clip()?, element.common());
-    let speed = if element.has_speed_ramp() {
+/// `None`: the element is no clip.
+fn top_speed(element: &Element) -> Option<f64> {
+    let clip = element.clip()?;
+    Some(if element.has_speed_ramp() {
         MAX_SPEED
     } else {
         clip.speed
-    };
+    })
+}
+
+fn frozen_at(element: &Element) -> Option<f64> {
+    match &element.kind {
+        ElementKind::Video(video) => video.freeze_at.map(MediaTime::as_f64),
+        _ => None,
+    }
+}
+
+/// The seconds of the source that the frame at output time `at` can show, if the clip plays linearly. Past the end of
+/// the output, that is the end of `whole` or of the source.
+fn span_at(
+    composition: &Composition,
+    element: &Element,
+    at: MediaTime,
+    whole: Option<(f64, f64)>,
+) -> Option<(f64, f64)> {
+    let clip = element.clip()?;
+    let is_linear = matches!(composition.need_of(element), SourceNeed::Content)
+        && !clip.repeats
+        && frozen_at(element).is_none()
+        && composition.parent(element).is_none();
+    let elapsed = (at.as_f64() - element.common().time.as_f64()).max(0.0);
+    let position = clip.in_point.as_f64() + elapsed * clip.speed;
+    let position = whole.map_or(position, |(_, end)| end.min(position));
+    let rounding = MediaTime::of_frame(FrameIndex(2), composition.frame_rate).as_f64() * clip.speed;
+    is_linear.then_some((position - rounding, position))
+}
+
+/// `whole` without the long gaps between the element's `keep` ranges.
+fn kept_parts(element: &Element, whole: (f64, f64)) -> Vec<(f64, f64)> {
+    let kept = element.clip().and_then(|clip| clip.keep.as_deref());
+    let (mut start, end) = whole;
+    let mut covered = start;
+    let mut parts = Vec::new();
+    for range in kept
+        .filter(|_| frozen_at(element).is_none())
+        .unwrap_or_default()
+    {
+        if (covered + MIN_GAP..end).contains(&range.start.as_f64()) {
+            parts.push((start, covered));
+            start = range.start.as_f64();
+        }
+        covered = covered.max(range.end.as_f64());
+    }
+    parts.push((start, end));
+    parts
+}
+
+/// The first and last second of its source that an element plays. `None`: its end is unknown.
+fn span(composition: &Composition, element: &Element) -> Option<(f64, f64)> {
+    let (clip, common) = (element.clip()?, element.common());
+    let speed = top_speed(element)?;
     let own = common
         .duration
         .filter(|_| common.relative_duration.is_none());
@@ -69,10 +160,7 @@ fn span(composition: &Composition, element: &Element, handle: f64) -> Option<(i6
         .into_iter()
         .chain(output)
         .map(|duration| start + duration.as_f64() * speed);
-    let frozen = match &element.kind {
-        ElementKind::Video(video) => video.freeze_at.map(MediaTime::as_f64),
-        _ => None,
-    };
+    let frozen = frozen_at(element);
     let (start, end) = match frozen {
         Some(at) if element.gain() <= 0.0 => (at, at),
         // A transition into a loop shows the end of the loop.
@@ -97,10 +185,5 @@ fn span(composition: &Composition, element: &Element, handle: f64) -> Option<(i6
                 .reduce(f64::min)?,
         ),
     };
-    let margin = (MARGIN + handle) * speed.max(1.0);
-    let (start, end) = frozen.map_or((start, end), |at| (start.min(at), end.max(at)));
-    Some((
-        ((start - margin) * 1e9) as i64,
-        ((end + margin) * 1e9) as i64,
-    ))
+    Some(frozen.map_or((start, end), |at| (start.min(at), end.max(at))))
 }

@@ -20,7 +20,7 @@ pub use anchors::Boundaries;
 pub use assets::{asset_of, asset_url, assets_used, has_remote_sources};
 pub use content::{ContentDigest, ContentHasher};
 #[doc(hidden)]
-pub use excerpts::{Spans, excerpt};
+pub use excerpts::{Spans, excerpt, render_excerpt};
 pub use findings::Findings;
 pub use passes::split_by_passes;
 pub use preview::{Placeholder, placeholders};

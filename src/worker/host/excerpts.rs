@@ -63,21 +63,38 @@ impl Wanted for WantedSpans<'_> {
 pub(super) struct UsedSpans(BTreeMap<Digest, Spans>);
 
 impl UsedSpans {
-    /// `object` gives the stored file of a URL.
+    /// Those of a render. `object` gives the stored file of a URL.
     pub(super) fn of<'a>(
         composition: &Composition,
         object: impl Fn(&str) -> Option<&'a ObjectRef>,
+    ) -> Self {
+        Self::by(composition, object, |is_source| {
+            plan::render_excerpt(composition, is_source)
+        })
+    }
+
+    /// Those of a preview at any time.
+    pub(super) fn of_preview<'a>(
+        composition: &Composition,
+        object: impl Fn(&str) -> Option<&'a ObjectRef>,
+    ) -> Self {
+        Self::by(composition, object, |is_source| {
+            plan::excerpt(composition, is_source)
+        })
+    }
+
+    fn by<'a>(
+        composition: &Composition,
+        object: impl Fn(&str) -> Option<&'a ObjectRef>,
+        excerpt: impl Fn(&dyn Fn(&str) -> bool) -> Option<Spans>,
     ) -> Self {
         let uses = composition.source_urls();
         let large = uses
             .iter()
             .filter_map(|used| object(&used.url))
             .filter(|object| object.size >= MIN_EXCERPTED);
-        let spans = |digest| {
-            plan::excerpt(composition, |url| {
-                object(url).is_some_and(|other| other.sha256 == digest)
-            })
-        };
+        let spans =
+            |digest| excerpt(&|url: &str| object(url).is_some_and(|other| other.sha256 == digest));
         Self(
             large
                 .filter_map(|object| Some((object.sha256, spans(object.sha256)?)))

@@ -124,7 +124,7 @@ impl Previews {
         };
         rename(&dirs.input, &parked.input)?;
         let mut files = Files::new(&self.shared, &parked, &progress);
-        files.spans = UsedSpans::of(&request.composition, |url| {
+        files.spans = UsedSpans::of_preview(&request.composition, |url| {
             stored(url, &request.assets, None)
         });
         let mut sources = Vec::new();

@@ -108,7 +108,7 @@ async fn fetch(
     let by_url = futures::stream::iter(uses)
         .map(|used| async move {
             let workspace = &assignment.workspace;
-            let spans = plan::excerpt(composition, |url| url == used.url);
+            let spans = plan::render_excerpt(composition, |url| url == used.url);
             let fetched = fetch_one(
                 shared,
                 workspace,

@@ -192,3 +192,45 @@ async fn a_node_reads_only_an_excerpt_of_an_upload_from_the_bucket() -> Result<(
     assert!(read < size / 8, "{read} of {size} bytes");
     Ok(())
 }
+
+#[tokio::test]
+async fn distant_keep_ranges_and_single_frames_read_only_their_parts() -> Result<()> {
+    let turn = shared_turn().await?;
+    let origin = turn.bench.origin().await?;
+    let server = node().start().await?;
+    let client = Client::open(server.api()?);
+    let size = long(&turn.bench, "a.mp4", 1, ["", ""]).await?;
+    let keep = |starts: &[f64]| {
+        Value::from_iter(
+            starts
+                .iter()
+                .map(|start| json!({"start": start, "end": start + 0.5})),
+        )
+    };
+    for (clip, at) in [
+        (json!({"keep": keep(&[5.0, 230.0])}), None),
+        (
+            json!({"keep": keep(&[5.0, 7.4, 10.6, 100.0, 200.0]), "speed": 1.5}),
+            None,
+        ),
+        (json!({"keep": keep(&[5.0, 230.0])}), Some(0.7)),
+        (json!({}), Some(200.0)),
+        (json!({"in_point": 50, "time": 3, "speed": 2}), Some(70.0)),
+        (json!({"out_point": 200}), Some(500.0)),
+        (json!({"speed": 4}), Some(500.0)),
+    ] {
+        let [ranged, whole] = [origin.tagged_url("a.mp4"), origin.url("a.mp4")].map(|url| {
+            let mut video = clip.clone();
+            video["type"] = "video".into();
+            video["source_url"] = url.into();
+            json!({"width": 160, "height": 90, "frame_rate": 10, "elements": [video],
+                "output_format": at.map(|_| "png"), "encoding": {"at": at}})
+        });
+        let before = origin.bytes_sent();
+        let output = render(&client, &ranged).await?.0;
+        let read = origin.bytes_sent() - before;
+        assert!(read < size / 4, "{clip} at {at:?}: {read} of {size} bytes");
+        assert_eq!(output, render(&client, &whole).await?.0, "{clip} at {at:?}");
+    }
+    Ok(())
+}
