@@ -1,8 +1,10 @@
 //! The state in one file, and a new cluster made from it.
 //!
-//! The file begins with a line of text that names its form and the cluster. The state follows as
-//! snapshots have it, and the SHA-256 of the state at the end.
+//! The file begins with a line of text that names its version and the cluster. Version 2 then has stored objects,
+//! each as a key and a content with 64-bit lengths, up to an empty key. The state follows as snapshots have it, and
+//! the SHA-256 of everything after the first line at the end.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Seek, Write};
 use std::path::Path;
@@ -13,10 +15,12 @@ use crate::coordinator::{
     Coordinator, DirectoryLock, Error, Identity, cluster_of, draw_node_id, establish_restored,
 };
 use crate::digest::Digesting;
+use crate::model::ObjectKey;
 use crate::raft;
 
 /// How the first line begins.
-const FORM: &str = "framelane backup 1 ";
+const FORM: &str = "framelane backup 2 ";
+const FORM_WITHOUT_OBJECTS: &str = "framelane backup 1 ";
 
 /// Bytes of the digest at the end.
 const DIGEST: usize = 32;
@@ -87,22 +91,7 @@ impl Backup {
     /// # Errors
     /// [`BackupError::Io`], [`BackupError::State`]; nothing is left then.
     pub fn write(&self, path: &Path) -> Result<(), BackupError> {
-        let directory = path
-            .parent()
-            .filter(|parent| !parent.as_os_str().is_empty());
-        let file = tempfile::NamedTempFile::new_in(directory.unwrap_or(Path::new(".")))?;
-        let mut writer = BufWriter::with_capacity(BUFFER, file);
-        writeln!(writer, "{FORM}{}", self.cluster_id)?;
-        let mut digesting = Digesting::new(&mut writer);
-        crate::state::encode_into(&self.state, &mut digesting)?;
-        let digest = digesting.finish();
-        writer.write_all(&digest.0)?;
-        let file = writer
-            .into_inner()
-            .map_err(io::IntoInnerError::into_error)?;
-        file.as_file().sync_all()?;
-        file.persist_noclobber(path).map_err(|error| error.error)?;
-        Ok(())
+        BackupWriter::create(self, path)?.finish()
     }
 
     /// Reads the file at `path`.
@@ -110,11 +99,21 @@ impl Backup {
     /// # Errors
     /// [`BackupError`], also for a state of a later build.
     pub fn read(path: &Path) -> Result<Self, BackupError> {
+        Ok(Self::read_with_objects(path)?.0)
+    }
+
+    /// The same, with the stored objects that the file carries.
+    ///
+    /// # Errors
+    /// As [`Self::read`].
+    #[doc(hidden)]
+    pub fn read_with_objects(path: &Path) -> Result<(Self, BackupObjects), BackupError> {
         let mut file = BufReader::with_capacity(BUFFER, File::open(path)?);
         let mut head = String::new();
         let first = (&mut file).take(256).read_line(&mut head);
         let cluster_id = head
             .strip_prefix(FORM)
+            .or_else(|| head.strip_prefix(FORM_WITHOUT_OBJECTS))
             .map(|rest| rest.trim_end().to_owned());
         let (Ok(_), Some(cluster_id)) = (first, cluster_id) else {
             return Err(BackupError::NotABackup);
@@ -132,11 +131,21 @@ impl Backup {
             return Err(BackupError::Damaged);
         }
         file.seek(io::SeekFrom::Start(begin))?;
-        let mut state = BufReader::with_capacity(BUFFER, file.take(length));
-        Ok(Self {
-            cluster_id,
-            state: crate::state::decode_from(&mut state, length)?,
-        })
+        let mut content = file.take(length);
+        let mut index = BTreeMap::new();
+        while head.starts_with(FORM) {
+            let mut key = Vec::new();
+            if copy_field(&mut content, &mut key)? == 0 {
+                break;
+            }
+            let key = String::from_utf8(key).map_err(|_| BackupError::Damaged)?;
+            index.insert(ObjectKey(key), begin + length - content.limit());
+            copy_field(&mut content, &mut io::sink())?;
+        }
+        let length = content.limit();
+        let state = crate::state::decode_from(&mut BufReader::new(&mut content), length)?;
+        let file = content.into_inner().into_inner();
+        Ok((Self { cluster_id, state }, BackupObjects { file, index }))
     }
 
     /// Makes `data_dir` that of the first coordinator of a new cluster, which goes on from this state.
@@ -159,6 +168,106 @@ impl Backup {
         // Last: a log without an identity, which an interruption leaves, is refused at the start.
         Ok(establish_restored(&directory.join("identity"), node)?)
     }
+}
+
+/// Writes a backup with stored objects, one at a time. Nothing is left unless it finishes.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct BackupWriter<'a> {
+    backup: &'a Backup,
+    path: &'a Path,
+    file: BufWriter<tempfile::NamedTempFile>,
+    /// The offset after the first line.
+    start: u64,
+}
+
+impl<'a> BackupWriter<'a> {
+    /// Starts a file that becomes `path`.
+    ///
+    /// # Errors
+    /// When it cannot be created.
+    pub fn create(backup: &'a Backup, path: &'a Path) -> io::Result<Self> {
+        let directory = path
+            .parent()
+            .filter(|parent| !parent.as_os_str().is_empty());
+        let file = tempfile::NamedTempFile::new_in(directory.unwrap_or(Path::new(".")))?;
+        let mut file = BufWriter::with_capacity(BUFFER, file);
+        writeln!(file, "{FORM}{}", backup.cluster_id)?;
+        let start = file.stream_position()?;
+        Ok(Self {
+            backup,
+            path,
+            file,
+            start,
+        })
+    }
+
+    /// Adds an object.
+    ///
+    /// # Errors
+    /// When it cannot be written.
+    pub fn add(&mut self, key: &ObjectKey, content: &[u8]) -> io::Result<()> {
+        self.field(key.0.as_bytes())?;
+        self.field(content)
+    }
+
+    fn field(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.file.write_all(&(bytes.len() as u64).to_be_bytes())?;
+        self.file.write_all(bytes)
+    }
+
+    /// Adds the state, and makes the file durable.
+    ///
+    /// # Errors
+    /// As [`Backup::write`].
+    pub fn finish(mut self) -> Result<(), BackupError> {
+        self.field(&[])?;
+        crate::state::encode_into(&self.backup.state, &mut self.file)?;
+        let mut file = self
+            .file
+            .into_inner()
+            .map_err(io::IntoInnerError::into_error)?;
+        file.seek(io::SeekFrom::Start(self.start))?;
+        let mut digesting = Digesting::new(io::sink());
+        io::copy(&mut file, &mut digesting)?;
+        file.write_all(&digesting.finish().0)?;
+        file.as_file().sync_all()?;
+        file.persist_noclobber(self.path)
+            .map_err(|error| error.error)?;
+        Ok(())
+    }
+}
+
+/// The stored objects in a backup file.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct BackupObjects {
+    file: File,
+    /// The offset of each object's content field.
+    index: BTreeMap<ObjectKey, u64>,
+}
+
+impl BackupObjects {
+    /// An object's content, if the backup has it.
+    ///
+    /// # Errors
+    /// When the file cannot be read.
+    pub fn get(&mut self, key: &ObjectKey) -> io::Result<Option<Vec<u8>>> {
+        let Some(offset) = self.index.get(key) else {
+            return Ok(None);
+        };
+        self.file.seek(io::SeekFrom::Start(*offset))?;
+        let mut content = Vec::new();
+        copy_field(&mut self.file, &mut content)?;
+        Ok(Some(content))
+    }
+}
+
+/// Copies a length-prefixed field, and returns its length.
+fn copy_field(from: &mut impl Read, to: &mut impl Write) -> io::Result<u64> {
+    let mut length = [0; 8];
+    from.read_exact(&mut length)?;
+    io::copy(&mut from.take(u64::from_be_bytes(length)), to)
 }
 
 #[cfg(test)]

@@ -1,11 +1,13 @@
 //! Backups of a cluster's state, and new clusters made from them.
 
+mod objects;
+
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail, ensure};
-use cluster::backup::Backup;
+use cluster::backup::{Backup, BackupWriter};
 use cluster::coordinator::{MemberLink as _, SystemClock};
 use cluster::replica::{ReplicaOptions, has_quorum};
 use cluster::{ReadReplica, State};
@@ -26,15 +28,26 @@ const QUORUM_TIMEOUT: Duration = Duration::from_secs(8);
 /// although there are others.
 ///
 /// # Errors
-/// When no coordinator answers, or the file cannot be written.
+/// When no coordinator answers, or the file cannot be written. If only the object store fails, the file is still
+/// written, with the state.
 pub async fn write(settings: &Settings, file: &Path, from_disk: bool) -> anyhow::Result<()> {
     let backup = if from_disk {
         Backup::of_stopped(&settings.data_dir).await?
     } else {
         committed(settings).await?
     };
-    let written = backup.write(file);
-    written.with_context(|| format!("failed to write `{}`", file.display()))
+    let failed = || format!("failed to write `{}`", file.display());
+    let mut writer = BackupWriter::create(&backup, file).with_context(failed)?;
+    let copied = objects::copy(settings, &backup.state, &mut writer)
+        .await
+        .with_context(failed)?;
+    writer.finish().with_context(failed)?;
+    copied.with_context(|| {
+        format!(
+            "`{}` has the cluster state, but not all projects and batches",
+            file.display()
+        )
+    })
 }
 
 async fn committed(settings: &Settings) -> anyhow::Result<Backup> {
@@ -112,8 +125,21 @@ async fn quorum_lost(link: &InternalLink, peers: &[String]) {
 /// # Errors
 /// When the directory has a log already, or the file is not a backup.
 pub async fn restore(settings: &Settings, file: &Path) -> anyhow::Result<String> {
-    let backup = Backup::read(file);
-    let backup = backup.with_context(|| format!("failed to restore `{}`", file.display()))?;
+    let (cluster_id, losses) = restore_with_losses(settings, file).await?;
+    for loss in losses {
+        tracing::warn!("{loss}");
+    }
+    Ok(cluster_id)
+}
+
+/// The same, with a line for everything that is missing or differs from the time of the backup.
+pub(crate) async fn restore_with_losses(
+    settings: &Settings,
+    file: &Path,
+) -> anyhow::Result<(String, Vec<String>)> {
+    let backup = Backup::read_with_objects(file);
+    let (mut backup, carried) =
+        backup.with_context(|| format!("failed to restore `{}`", file.display()))?;
     if KeyStore::exists(settings) {
         bail!(
             "`{}` already contains a Raft log: use an empty data directory",
@@ -124,9 +150,11 @@ pub async fn restore(settings: &Settings, file: &Path) -> anyhow::Result<String>
     let store = storage::open(settings, &marks).await?;
     let former = backup.cluster_id.clone();
     storage::ensure_no_other(&*store, &former, settings).await?;
+    let losses = objects::restore(&*store, carried, &mut backup.state).await;
+    let losses = losses.context("failed to restore the stored objects")?;
     let address = advertised(&settings.cluster, settings.cluster.listen);
     let identity = backup.restore(&settings.data_dir, &address).await?;
     // The store becomes the new cluster's.
     storage::unmark(&*store, &former).await?;
-    Ok(identity.cluster_id)
+    Ok((identity.cluster_id, losses))
 }

@@ -182,7 +182,11 @@ pub(super) fn run(call: &ClusterCall) -> anyhow::Result<ExitCode> {
         }
         What::Restore { file, server } => {
             let settings = logged(server)?;
-            let cluster = runtime()?.block_on(backup::restore(&settings, file))?;
+            let (cluster, losses) =
+                runtime()?.block_on(backup::restore_with_losses(&settings, file))?;
+            for loss in losses {
+                errln!("warning: {loss}");
+            }
             outln!("{cluster}");
             errln!("Start the server now, then the others with empty data directories.");
         }

@@ -80,6 +80,8 @@ pub use ports::{
     Observer, Previewer, RaftBody,
 };
 #[doc(hidden)]
+#[doc(hidden)]
+pub use projects::assets_of_version;
 pub use renders::purge_render;
 pub use router::{admin_router, router};
 pub use serve::{ServeLimits, serve};

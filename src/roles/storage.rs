@@ -71,7 +71,11 @@ fn access_error(settings: &Settings) -> String {
     format!("failed to access the object store `{}`", place(settings))
 }
 
-fn connect(settings: &Settings, marks: &Arc<Marks>) -> anyhow::Result<Arc<dyn ObjectStore>> {
+/// Opens the store without checking that it can be written.
+pub(crate) fn connect(
+    settings: &Settings,
+    marks: &Arc<Marks>,
+) -> anyhow::Result<Arc<dyn ObjectStore>> {
     let problem = || access_error(settings);
     let store: Arc<dyn ObjectStore> = match settings.bucket() {
         Some((bucket, prefix)) => store::open(Location::S3(Box::new(S3Options {

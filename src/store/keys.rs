@@ -32,6 +32,12 @@ pub fn project_version(project: ProjectId, version: u32, ulid: u128) -> ObjectKe
     ))
 }
 
+/// The version number in a key of [`project_version`].
+#[doc(hidden)]
+pub fn version_of(key: &ObjectKey) -> Option<u32> {
+    key.0.rsplit_once('/')?.1.split_once('-')?.0.parse().ok()
+}
+
 /// The template and rows of a batch.
 pub fn batch_input(batch: BatchId) -> ObjectKey {
     ObjectKey(format!("{BATCHES}{batch}/input.json"))

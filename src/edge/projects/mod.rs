@@ -42,6 +42,14 @@ pub(super) fn named_assets(value: &Value, assets: &mut BTreeSet<AssetId>) {
     }
 }
 
+/// The uploads and imports that a stored project version names; `None` if `content` is not one.
+pub fn assets_of_version(content: &[u8]) -> Option<BTreeSet<AssetId>> {
+    let (format, document): (u32, Document) = serde_json::from_slice(content).ok()?;
+    let mut assets = BTreeSet::new();
+    named_assets(&document.render_request, &mut assets);
+    (format == FORMAT).then_some(assets)
+}
+
 impl Edge {
     /// Reads what [`encode`] wrote.
     pub(super) async fn load<T: DeserializeOwned + Send + 'static>(

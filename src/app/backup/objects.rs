@@ -1,0 +1,238 @@
+//! The stored objects of a backup: project versions and the input of unfinished batches, which only users could recreate.
+//! The store changes after a backup, so a restore also reconciles the state with it.
+
+use std::io;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use cluster::State;
+use cluster::backup::{BackupObjects, BackupWriter};
+use cluster::model::{AssetKind, ObjectKey, ObjectRef, Project};
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+
+use crate::edge::assets_of_version;
+use crate::roles::storage;
+use crate::settings::Settings;
+use crate::store::{ObjectStore, StoreError, digest, keys};
+
+/// Concurrent requests to the store.
+const CONCURRENCY: usize = 8;
+
+fn carried_objects(state: &State) -> Vec<ObjectRef> {
+    let mut objects = Vec::new();
+    for project in state.library.projects.values() {
+        objects.extend(project.documents.values().cloned());
+    }
+    for batch in state.library.unfinished() {
+        objects.push(batch.new.input.clone());
+        objects.extend(batch.new.details.clone());
+    }
+    objects
+}
+
+/// An object's content; `None` if it is missing or damaged.
+async fn read(store: &dyn ObjectStore, key: &ObjectKey) -> Result<Option<Bytes>, StoreError> {
+    match store.get(key).await {
+        Ok(bytes) => Ok(Some(bytes)),
+        Err(StoreError::NotFound(_) | StoreError::Damaged(_)) => Ok(None),
+        Err(error) => Err(error),
+    }
+}
+
+async fn read_verified(
+    store: &dyn ObjectStore,
+    object: &ObjectRef,
+) -> Result<Option<Bytes>, StoreError> {
+    Ok(read(store, &object.key)
+        .await?
+        .filter(|bytes| digest(bytes) == object.sha256))
+}
+
+/// Adds the objects to a backup. The outer error is the file's, and the inner one the store's.
+pub(super) async fn copy(
+    settings: &Settings,
+    state: &State,
+    writer: &mut BackupWriter<'_>,
+) -> io::Result<anyhow::Result<()>> {
+    let objects = carried_objects(state);
+    if objects.is_empty() {
+        return Ok(Ok(()));
+    }
+    let store = match storage::connect(settings, &storage::marks(settings, &settings.objects_dir()))
+    {
+        Ok(store) => store,
+        Err(error) => return Ok(Err(error)),
+    };
+    let store = &*store;
+    let mut reads = stream::iter(objects)
+        .map(|object| async move { (read_verified(store, &object).await, object.key) })
+        .buffered(CONCURRENCY);
+    while let Some((content, key)) = reads.next().await {
+        match content {
+            Ok(Some(bytes)) => writer.add(&key, &bytes)?,
+            Ok(None) => {
+                tracing::warn!(%key, "not in the backup: the object is damaged, missing, or was deleted meanwhile");
+            }
+            Err(error) => return Ok(Err(error.into())),
+        }
+    }
+    Ok(Ok(()))
+}
+
+/// Stores the backup's objects again, and removes from `state` the project versions that no longer exist. Returns a line
+/// for each loss.
+pub(super) async fn restore(
+    store: &dyn ObjectStore,
+    mut carried: BackupObjects,
+    state: &mut State,
+) -> anyhow::Result<Vec<String>> {
+    let mut lost = Vec::new();
+    let mut checks = stream::iter(carried_objects(state))
+        .map(|object| async move { (read_verified(store, &object).await, object.key) })
+        .buffered(CONCURRENCY);
+    while let Some((stored, key)) = checks.next().await {
+        if stored?.is_none() {
+            match carried.get(&key)? {
+                Some(content) => drop(store.put(key, content.into()).await?),
+                None => lost.push(key),
+            }
+        }
+    }
+    lost.sort_unstable();
+    let mut losses = Vec::new();
+    for (id, project) in state.library.projects.clone() {
+        let mut project = Arc::unwrap_or_clone(project);
+        if let Some(loss) = reconcile(store, state, &mut project, &lost).await? {
+            losses.push(format!(
+                "project {id} of workspace {}: {loss}",
+                project.workspace
+            ));
+        }
+        if project.documents.is_empty() {
+            state.library.projects.remove(&id);
+            let keys = state.library.keys.clone().into_iter();
+            state.library.keys = keys.filter(|(_, (ulid, ..))| *ulid != id.0).collect();
+        } else {
+            state.library.projects.insert(id, Arc::new(project));
+        }
+    }
+    losses.extend(missing_objects(store, state).await?);
+    Ok(losses)
+}
+
+/// Drops a project's `lost` versions. If its newest is among them, the newest stored version takes its place.
+async fn reconcile(
+    store: &dyn ObjectStore,
+    state: &State,
+    project: &mut Project,
+    lost: &[ObjectKey],
+) -> Result<Option<String>, StoreError> {
+    let newest = project.version;
+    let before = project.documents.len();
+    project
+        .documents
+        .retain(|_, object| lost.binary_search(&object.key).is_err());
+    if project.documents.contains_key(&newest) {
+        let count = before - project.documents.len();
+        return Ok((count > 0).then(|| format!("{count} earlier versions are missing")));
+    }
+    let listed = store.list(&keys::project_prefix(project.id)).await?;
+    let mut stored: Vec<(u32, ObjectKey)> = listed
+        .into_iter()
+        .filter(|object| lost.binary_search(&object.key).is_err())
+        .filter_map(|object| Some((keys::version_of(&object.key)?, object.key)))
+        .collect();
+    stored.sort_unstable();
+    while let Some((version, key)) = stored.pop() {
+        let content = read(store, &key).await?.unwrap_or_default();
+        let Some(mut assets) = assets_of_version(&content) else {
+            continue;
+        };
+        assets.retain(|id| {
+            state
+                .assets
+                .get(id)
+                .is_some_and(|asset| asset.new.workspace == project.workspace)
+        });
+        let object = ObjectRef {
+            key,
+            sha256: digest(&content),
+            size: content.len() as u64,
+        };
+        project.version = version;
+        project.documents.retain(|other, _| *other < version);
+        project.documents.insert(version, object);
+        project.assets.retain(|_, last_use| *last_use < version);
+        project
+            .assets
+            .extend(assets.into_iter().map(|asset| (asset, version)));
+        return Ok(Some(format!(
+            "version {newest} is missing; restored at version {version}, the newest stored one"
+        )));
+    }
+    project.documents.clear();
+    Ok(Some(
+        "every version is missing; it is not restored".to_owned(),
+    ))
+}
+
+/// A line for each upload, import, batch and unfinished render whose input is not in the store.
+async fn missing_objects(
+    store: &dyn ObjectStore,
+    state: &State,
+) -> Result<Vec<String>, StoreError> {
+    let mut needed = Vec::new();
+    let mut need = |object: &ObjectRef, subject: String, workspace: &str, loss: &str| {
+        needed.push((
+            object.key.clone(),
+            format!("{subject} of workspace {workspace}: {loss}"),
+        ));
+    };
+    for asset in state
+        .assets
+        .values()
+        .filter(|asset| asset.id().kind != AssetKind::Probe)
+    {
+        if let Some(ingested) = &asset.ingested {
+            let subject = format!(
+                "{} ({:?})",
+                asset.id(),
+                asset.new.filename.as_deref().unwrap_or_default()
+            );
+            need(
+                &ingested.object,
+                subject,
+                &asset.new.workspace,
+                "its file is missing; upload or import it again",
+            );
+        }
+    }
+    for batch in state
+        .library
+        .batches
+        .values()
+        .filter(|batch| !batch.is_purged)
+    {
+        need(
+            &batch.new.input,
+            batch.new.id.to_string(),
+            &batch.new.workspace,
+            "its template and rows are missing",
+        );
+    }
+    let unfinished = state.active.keys().filter_map(|id| state.jobs.get(id));
+    for job in unfinished.filter(|job| !job.is_transfer()) {
+        need(
+            &job.request,
+            job.id.to_string(),
+            &job.workspace,
+            "its request is missing; it will fail",
+        );
+    }
+    stream::iter(needed)
+        .map(|(key, loss)| async move { Ok(store.head(&key).await?.is_none().then_some(loss)) })
+        .buffered(CONCURRENCY)
+        .try_filter_map(|loss| async move { Ok(loss) })
+        .try_collect()
+        .await
+}
