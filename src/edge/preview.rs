@@ -92,6 +92,16 @@ pub(crate) struct JudgedBody {
     suggestion: Option<String>,
 }
 
+impl JudgedBody {
+    /// An error whose code is not that of a violation.
+    pub(super) fn error(finding: Warning) -> Self {
+        Self {
+            severity: "error",
+            ..finding.into()
+        }
+    }
+}
+
 /// Preview or validate a composition.
 ///
 /// The body is a composition plus `at`: a time in seconds for one frame, or up to 36 times for a

@@ -251,7 +251,13 @@ pub(crate) async fn create(
             base,
             table,
         };
-        Ok((Arc::new(Loaded { input, template }), warnings))
+        Ok((
+            Arc::new(Loaded {
+                input,
+                template: Arc::new(template),
+            }),
+            warnings,
+        ))
     };
     let dry_run = |row_count, violations: Vec<Violation>, warnings: Vec<_>| {
         let valid = violations.is_empty();

@@ -31,7 +31,7 @@ pub async fn feed_batches(edge: Edge, stop: CancellationToken) {
         applied.mark_unchanged();
         let state = edge.state();
         let library = &state.library;
-        edge.inputs.lock().retain(|(id, ..)| {
+        edge.inputs.retain(|id| {
             library
                 .batches
                 .get(id)
@@ -118,22 +118,18 @@ pub(super) fn hold(edge: &Edge, state: &State, batch: &RenderBatch) -> Option<&'
 
 async fn admit_row(edge: &Edge, batch: &Arc<RenderBatch>) -> Result<(), ApiError> {
     let (new, index) = (Arc::clone(&batch.new), batch.next_row);
-    let (loaded, shared) = (edge.input(batch).await?, edge.clone());
+    let window = edge.window(batch, index).await?;
+    let shared = edge.clone();
     let check = move || {
-        let input = &loaded.input;
-        let row = input
-            .table
-            .rows
-            .get(index as usize)
-            .ok_or_else(ApiError::internal)?;
+        let row = window.row(index).ok_or_else(ApiError::internal)?;
         let mut checked = shared.check_render(
             &new.workspace,
-            &loaded.template,
-            &[&row.values, &input.values],
-            input.base.clone(),
+            &window.template,
+            &[row, &window.values],
+            window.base.clone(),
         )?;
         let composition = &mut checked.composition;
-        composition.priority = input.priority;
+        composition.priority = window.priority;
         composition.webhook_url = composition
             .webhook_url
             .take()

@@ -16,7 +16,7 @@ use super::feed::hold;
 use crate::access::{ComingRender, Standing, reserve};
 use crate::body::{ProjectRefBody, RenderErrorBody, WarningBody, status_schema};
 use crate::context::Edge;
-use crate::error::{ApiError, ErrorBody};
+use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{Caller, OPERATORS};
 use crate::pages::Listing;
 use crate::params::Params;
@@ -112,15 +112,25 @@ pub(super) fn row_of(
 }
 
 impl Edge {
+    /// If they are missing or damaged, a warning takes their place.
     pub(super) async fn batch_details(&self, batch: &RenderBatch) -> Result<Details, ApiError> {
         match &batch.new.details {
-            Some(object) => self.load(&batch.new.workspace, object).await,
+            Some(object) => match self.load(&batch.new.workspace, object).await {
+                Err(error) if error.code() == Code::Internal => Ok(Details::unreadable()),
+                details => details,
+            },
             None => Ok(Details::default()),
         }
     }
 
     pub(crate) async fn describe_batch(&self, batch: &RenderBatch) -> Result<BatchBody, ApiError> {
-        let (new, details) = (&batch.new, self.batch_details(batch).await?);
+        Ok(self
+            .batch_body(batch, self.batch_details(batch).await?)
+            .await)
+    }
+
+    async fn batch_body(&self, batch: &RenderBatch, details: Details) -> BatchBody {
+        let new = &batch.new;
         let count = |status| {
             u32::try_from(batch.rows.values().filter(|row| row.1 == status).count())
                 .unwrap_or(u32::MAX)
@@ -139,7 +149,7 @@ impl Edge {
             failed: batch.failed,
             cancelled,
         };
-        Ok(BatchBody {
+        BatchBody {
             id: new.id.to_string(),
             object: "batch",
             status: batch.status.name(),
@@ -157,7 +167,7 @@ impl Edge {
             warnings: details.warnings.iter().map(WarningBody::from).collect(),
             error: batch.error.as_ref().map(RenderErrorBody::from),
             purged: batch.is_purged,
-        })
+        }
     }
 
     async fn waiting_reason(&self, batch: &RenderBatch) -> Option<&'static str> {
@@ -287,7 +297,13 @@ async fn page(listing: Listing) -> Result<Response, ApiError> {
                     |batch| batch.new.id.0,
                 )
             },
-            |edge, batch| async move { edge.describe_batch(&batch).await.map(Some) },
+            |edge, batch| async move {
+                let details = edge
+                    .batch_details(&batch)
+                    .await
+                    .unwrap_or_else(|_| Details::unreadable());
+                Ok(Some(edge.batch_body(&batch, details).await))
+            },
         )
         .await
 }

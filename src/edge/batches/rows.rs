@@ -39,7 +39,7 @@ struct RowBody {
     /// Status of its render.
     #[schema(schema_with = status_schema)]
     status: &'static str,
-    /// The row's own values; null after a purge.
+    /// The row's own values; null after a purge, or if they cannot be read.
     #[schema(value_type = Option<Object>)]
     values: Option<Values>,
     /// Its render; null until it is submitted, and after it has expired.
@@ -82,11 +82,8 @@ pub(crate) async fn rows(
     let listing = Listing::new(edge.clone(), client, &id, params, &["status"])?;
     let wanted = listing.params.choice("status", &status::NAMES)?;
     let batch = edge.batch(&workspace, &id)?;
-    let loaded = if batch.is_purged {
-        None
-    } else {
-        Some(edge.input(&batch).await?)
-    };
+    // Rows take turns, so that the input is read once. After a failure it is not read again.
+    let readable = Arc::new(tokio::sync::Mutex::new(Some(Arc::clone(&batch))));
     listing
         .respond(
             move |_, _, page| {
@@ -99,10 +96,9 @@ pub(crate) async fn rows(
                 )
             },
             move |edge, (index, (job, status))| {
-                let values = loaded.as_ref().and_then(|loaded| {
-                    Some(loaded.input.table.rows.get(index as usize)?.values.clone())
-                });
+                let readable = Arc::clone(&readable);
                 async move {
+                    let values = values_of(&edge, &mut *readable.lock().await, index).await;
                     let (render, status) =
                         match job.and_then(|id| edge.state().jobs.get(&id).cloned()) {
                             Some(job) => (Some(edge.describe_item(&job).await?), job.status),
@@ -118,6 +114,18 @@ pub(crate) async fn rows(
             },
         )
         .await
+}
+
+/// A row's values. If the input cannot be read, `batch` becomes `None`.
+async fn values_of(
+    edge: &Edge,
+    batch: &mut Option<Arc<RenderBatch>>,
+    index: u32,
+) -> Option<Values> {
+    let readable = batch.take()?;
+    let window = edge.window(&readable, index).await.ok()?;
+    *batch = Some(readable);
+    window.row(index).cloned()
 }
 
 /// The cells of [`Table::MANIFEST_COLUMNS`].

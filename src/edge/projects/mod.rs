@@ -13,6 +13,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use crate::composition::Warning;
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
 use crate::plan::asset_of;
@@ -28,6 +29,14 @@ pub(super) fn encode(content: &impl Serialize) -> Result<Bytes, ApiError> {
     Ok(bytes
         .map_err(|error| ApiError::unexpected("serialise an object", error))?
         .into())
+}
+
+/// Stands in for the `path` of an item whose stored object cannot be read, so that the item does not fail its list.
+pub(super) fn unreadable(path: &str) -> Warning {
+    let message = format!(
+        "failed to read the stored {path}; it is missing or damaged, or the object store is unavailable"
+    );
+    Warning::new(path, "storage_unavailable", message)
 }
 
 /// Adds the uploads and imports that any string in `value` names.

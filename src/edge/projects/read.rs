@@ -47,10 +47,10 @@ pub(crate) struct ProjectBody {
     /// What `set_direction` recorded.
     #[schema(value_type = Option<Object>)]
     direction: Option<Values>,
-    /// Whether no violation is an error. Absent in lists.
+    /// Whether no violation is an error. Absent in lists, unless the project cannot be read.
     #[serde(skip_serializing_if = "Option::is_none")]
     ok: Option<bool>,
-    /// Errors and warnings, with the variables' examples. Absent in lists.
+    /// Errors and warnings, with the variables' examples. Absent in lists, unless the project cannot be read.
     #[serde(skip_serializing_if = "Option::is_none")]
     violations: Option<Vec<JudgedBody>>,
     /// The composition or template. Only on creation and with `view=full`.
@@ -152,6 +152,19 @@ fn describe(project: &Project, document: &Document, version: u32) -> ProjectBody
         ok: None,
         violations: None,
         render_request: None,
+    }
+}
+
+fn describe_unreadable(project: &Project) -> ProjectBody {
+    let empty = Document {
+        render_request: Values::new().into(),
+        is_hosted: false,
+        direction: None,
+    };
+    ProjectBody {
+        ok: Some(false),
+        violations: Some(vec![JudgedBody::error(super::unreadable("render_request"))]),
+        ..describe(project, &empty, project.version)
     }
 }
 
@@ -275,8 +288,10 @@ pub(crate) async fn list(
                 let Some(project) = edge.state().library.projects.get(&id).cloned() else {
                     return Ok(None);
                 };
-                let (document, version) = edge.document(&project, None).await?;
-                Ok(Some(describe(&project, &document, version)))
+                Ok(Some(match edge.document(&project, None).await {
+                    Ok((document, version)) => describe(&project, &document, version),
+                    Err(_) => describe_unreadable(&project),
+                }))
             },
         )
         .await
