@@ -154,16 +154,24 @@ impl RenderBody {
 impl Edge {
     /// Rejects a composition that needs a transcript, unless some node can make it.
     pub(crate) async fn require_speech(&self, composition: &Composition) -> Result<(), ApiError> {
-        /// Nodes announce themselves to a new leader within some seconds.
-        const ATTEMPTS: u32 = 80;
         let Some((text, _)) = composition.transcribed_texts().next() else {
             return Ok(());
         };
+        let missing = self.missing_speech(text.path()).await?;
+        missing.map_or(Ok(()), |violation| {
+            Err(ApiError::validation(vec![violation]))
+        })
+    }
+
+    /// A violation of the text at `path`, unless some node can make its transcript.
+    pub(crate) async fn missing_speech(&self, path: &str) -> Result<Option<Violation>, ApiError> {
+        /// Nodes announce themselves to a new leader within some seconds.
+        const ATTEMPTS: u32 = 80;
         self.require_level("transcribe speech", Level(11))?;
         for _ in 0..ATTEMPTS {
             let details = self.parts.observer.node_details().await;
             if details.values().any(|node| !node.speech_model.is_empty()) {
-                return Ok(());
+                return Ok(None);
             }
             let nodes = self.parts.observer.nodes();
             if !details.is_empty()
@@ -178,10 +186,11 @@ impl Edge {
         // Without a leader, nothing is known.
         self.catch_up().await?;
         let message = "no render node can transcribe speech; on one, run `framelane models pull base` and restart it (`framelane doctor` checks the engine)";
-        Err(violation(
-            &format!("{}.transcript_source", text.path()),
-            message.to_owned(),
-        ))
+        Ok(Some(crate::admin::violation(
+            &format!("{path}.transcript_source"),
+            ViolationCode::UnsupportedFeature,
+            message,
+        )))
     }
 }
 

@@ -27,6 +27,8 @@ pub(super) struct Totals {
     pub(super) assets: BTreeSet<AssetId>,
     /// Seconds of output, as far as the requests determine them.
     pub(super) seconds: f64,
+    /// The template's path of a text that needs a transcript.
+    transcribed: Option<String>,
     rows: usize,
     bytes: usize,
     /// The first row with each file name and destination.
@@ -69,6 +71,13 @@ impl Totals {
                 .violations
                 .push(violation("rows", ViolationCode::LimitExceeded, &message));
         }
+        if let Some(path) = totals
+            .transcribed
+            .take()
+            .filter(|_| totals.violations.is_empty())
+        {
+            totals.violations.extend(edge.missing_speech(&path).await?);
+        }
         Ok(totals)
     }
 
@@ -108,6 +117,9 @@ impl Totals {
                 warning.message = format!("first in {}: {}", name(index), warning.message);
                 self.warnings.push(warning);
             }
+        }
+        if let Some((text, _)) = composition.transcribed_texts().next() {
+            self.transcribed = Some(expanded.origin(text.path()).0);
         }
         self.assets.extend(
             assets_used(&composition)

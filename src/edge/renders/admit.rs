@@ -137,7 +137,10 @@ pub(crate) async fn admit(
         accepted,
         is_transcription,
     } = request;
-    edge.require_speech(&composition).await?;
+    // A row was accepted with its batch. Like any accepted render, it waits for a capable node.
+    if origin.is_none_or(|origin| origin.batch.is_none()) {
+        edge.require_speech(&composition).await?;
+    }
     let id = edge.fresh_job_id();
     let wanted = ComingRender {
         job: id,

@@ -183,3 +183,50 @@ async fn an_engine_that_cannot_run_is_reported_and_unsupported_options_are_named
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn a_batch_waits_while_the_node_with_the_model_is_away() -> Result<()> {
+    let turn = shared_turn().await?;
+    let origin = turn.bench.origin().await?;
+    ffmpeg(&turn.bench, "-i tests/media/speech.opus -t 2", "a.wav").await?;
+    let without = node().slots(1).with("SPEECH__MODEL", &"off");
+    let hanging = with_engine(&turn.bench, without.clone(), "hangs", "exec sleep 20")?;
+    let mut server = hanging.start().await?;
+    let body = json!({"rows": [{}, {}, {}], "render_request": {"width": 64, "height": 36, "frame_rate": 5, "elements": [
+        {"type": "audio", "id": "a", "source_url": origin.url("a.wav")},
+        {"type": "text", "transcript_source": "a", "language": "en"}]}});
+    let batch = format!(
+        "/v1/batches/{}",
+        post(&server.api()?, "/v1/batches", &body).await?.id()?
+    );
+    let render_of = async |api: &chaos::api::Api, row: usize| -> Result<String> {
+        let id = async || {
+            anyhow::Ok(
+                api.get(&format!("{batch}/rows")).await?.body["data"][row]["render"]["id"].take(),
+            )
+        };
+        wait_until("the row's render", async || Ok(id().await?.is_string())).await?;
+        Ok(serde_json::from_value(id().await?)?)
+    };
+    let first = render_of(&server.api()?, 0).await?;
+
+    server.kill().await?;
+    server.reconfigure(without.clone());
+    server.start_again().await?;
+    let api = server.api()?;
+    let new = post(&api, "/v1/batches", &body).await?;
+    assert!(
+        new.status == 422 && new.body.to_string().contains("models pull"),
+        "{new:?}"
+    );
+    // The next row is submitted while no node can transcribe.
+    api.cancel(&first).await?;
+    render_of(&api, 1).await?;
+
+    server.kill().await?;
+    server.reconfigure(with_engine(&turn.bench, without, "works", "true")?);
+    server.start_again().await?;
+    let finished = server.api()?.get(&format!("{batch}?wait=60")).await?.body;
+    assert_eq!(finished["rows"]["completed"], 2, "{finished}");
+    Ok(())
+}
