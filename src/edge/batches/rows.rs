@@ -128,6 +128,19 @@ async fn values_of(
     window.row(index).cloned()
 }
 
+/// A row of the JSON manifest. Of columns with the same name, the earlier one gets the prefix `input_`.
+fn manifest_object(cells: impl Iterator<Item = (String, Value)>) -> Value {
+    let mut object = Values::new();
+    for (name, cell) in cells {
+        if let Some(earlier) = object.insert(name.clone(), cell)
+            && !name.is_empty()
+        {
+            object.entry(format!("input_{name}")).or_insert(earlier);
+        }
+    }
+    object.into()
+}
+
 /// The cells of [`Table::MANIFEST_COLUMNS`].
 async fn results(
     edge: &Edge,
@@ -252,7 +265,7 @@ pub(crate) async fn manifest(
                 format!(
                     "{}{}",
                     if index == 0 { "" } else { ",\n" },
-                    Value::Object(cells.collect())
+                    manifest_object(cells)
                 )
                 .into_bytes()
             } else {

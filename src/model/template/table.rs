@@ -14,6 +14,8 @@ use crate::composition::{Violation, ViolationCode, Warning, item};
 
 /// Rows that may precede the header.
 const MAX_TITLE_ROWS: usize = 100;
+/// A spreadsheet runs a cell that starts with one of these.
+const FORMULA_STARTS: [char; 6] = ['=', '+', '-', '@', '\t', '\r'];
 
 /// The input of a batch.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -115,7 +117,7 @@ impl Table {
                 first.min_by_key(|(_, cells)| Reverse(matches(cells)))?,
             ))
         });
-        let Some((delimiter, (header, columns))) =
+        let Some((delimiter, (header, mut columns))) =
             headers.max_by_key(|(_, (_, cells))| (matches(cells), cells.len()))
         else {
             let names: Vec<_> = variables.names().collect();
@@ -125,11 +127,25 @@ impl Table {
             );
             return Err(vec![violation("rows", ViolationCode::Required, message)]);
         };
-        let targets = targets(variables, &columns)?;
+        let results = result_columns(&columns);
+        let mut names = columns.clone();
+        results.iter().for_each(|index| names[*index].clear());
+        let targets = targets(variables, &names)?;
         let (mut rows, mut errors) = (Vec::new(), Vec::new());
         let below = records(text, delimiter).skip_while(|(number, _)| *number <= header);
-        let below: Vec<_> = below.take(Self::MAX_ROWS + 1).collect();
+        let mut below: Vec<_> = below.take(Self::MAX_ROWS + 1).collect();
         check_count(below.len())?;
+        if !results.is_empty() {
+            for cell in below
+                .iter_mut()
+                .flat_map(|(_, cells)| cells)
+                .chain(&mut columns)
+            {
+                if cell.strip_prefix('\'').is_some_and(needs_apostrophe) {
+                    cell.remove(0);
+                }
+            }
+        }
         let notation = Notation::of(delimiter, &targets, &below);
         let named = columns
             .iter()
@@ -183,11 +199,12 @@ impl Table {
 
     /// The input's columns with their content in `row`. Those of an earlier manifest are left out.
     pub fn cells(&self, row: &Row) -> Vec<(String, Value)> {
+        let results = result_columns(&self.columns);
         let columns = self
             .columns
             .iter()
             .enumerate()
-            .filter(|(_, name)| !name.starts_with("render_") || row.values.contains_key(*name));
+            .filter(|(index, _)| !results.contains(index));
         let cell = |(index, name): (usize, &String)| match &row.csv {
             Some((_, cells)) => (
                 name.clone(),
@@ -219,6 +236,23 @@ impl Row {
         }
         violation
     }
+}
+
+/// The indices of the columns that a manifest has appended: `render_row` and others of its names. Where the input had such
+/// a name too, the manifest's is the last.
+fn result_columns(columns: &[String]) -> Vec<usize> {
+    let found = Table::MANIFEST_COLUMNS.map(|own| columns.iter().rposition(|name| name == own));
+    let indices: Vec<usize> = found.into_iter().flatten().collect();
+    if found[0].is_some() && indices.len() > 1 {
+        indices
+    } else {
+        Vec::new()
+    }
+}
+
+/// Text that looks escaped already is escaped too, so that reading a manifest restores every cell.
+fn needs_apostrophe(text: &str) -> bool {
+    text.trim_start_matches('\'').starts_with(FORMULA_STARTS)
 }
 
 fn check_count(rows: usize) -> Result<(), Vec<Violation>> {
@@ -309,7 +343,7 @@ fn records(text: &str, delimiter: u8) -> impl Iterator<Item = (usize, Vec<String
 pub fn manifest_line(cells: impl IntoIterator<Item = Value>) -> Vec<u8> {
     let escaped = cells.into_iter().map(|cell| match cell {
         Value::Null => String::new(),
-        Value::String(text) if text.starts_with(['=', '+', '-', '@', '\t', '\r']) => {
+        Value::String(text) if needs_apostrophe(&text) => {
             format!("'{text}")
         }
         Value::String(text) => text,
@@ -322,4 +356,48 @@ pub fn manifest_line(cells: impl IntoIterator<Item = Value>) -> Vec<u8> {
         .write_record(escaped)
         .expect("writing to memory cannot fail");
     writer.into_inner().expect("writing to memory cannot fail")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::composition::Dialect;
+
+    #[test]
+    fn a_manifest_keeps_every_column_and_reads_back_as_its_input() {
+        let text = json!({"type": "text", "default": ""});
+        let variables = json!({"name": text, "render_date": text, "render_id": text, "change": {"type": "number"}});
+        let template = Template::new(json!({"variables": variables}), Dialect::Native).unwrap();
+        let read = |bytes: &[u8]| Table::from_csv(bytes, None, &template).unwrap().0;
+        let manifest = |table: &Table| {
+            let names = table
+                .cells(&Row::default())
+                .into_iter()
+                .map(|(name, _)| name.into());
+            let mut bytes = manifest_line(names.chain(Table::MANIFEST_COLUMNS.map(Value::from)));
+            for row in &table.rows {
+                let cells = table.cells(row).into_iter().map(|(_, cell)| cell);
+                bytes.extend(manifest_line(cells.chain(vec![json!("result"); 8])));
+            }
+            String::from_utf8(bytes).unwrap()
+        };
+        let header = "name,render_date,render_id,change,render_notes";
+        let input =
+            read(format!("{header},@x\n@bob,,7,-5,urgent,\n'=1,May,8,2,,'tis\n").as_bytes());
+        assert_eq!(input.rows[1].values["name"], "'=1");
+        let written = manifest(&input);
+        assert!(
+            written.starts_with(&format!("{header},'@x,render_row,")),
+            "{written}"
+        );
+        assert!(
+            written.contains("\n'@bob,,7,'-5,urgent,,result"),
+            "{written}"
+        );
+        let again = read(written.as_bytes());
+        for (row, original) in again.rows.iter().zip(&input.rows) {
+            assert_eq!(row.values, original.values);
+        }
+        assert_eq!(manifest(&again), written);
+    }
 }
