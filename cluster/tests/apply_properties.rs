@@ -77,6 +77,12 @@ proptest! {
                         then.sequence = job.sequence;
                         then.changed_at = job.changed_at;
                     }
+                    if let (Some(old), Some(new)) = (&job.artifact, &mut then.artifact)
+                        && old.filename != new.filename
+                    {
+                        prop_assert!(after.is_purged(*id) && new.filename.starts_with(&id.to_string()));
+                        new.filename.clone_from(&old.filename);
+                    }
                     prop_assert_eq!(job.as_ref(), &then, "after {:?}", command);
                 }
             }

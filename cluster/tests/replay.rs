@@ -97,6 +97,14 @@ fn write(path: &PathBuf, level: Level) {
                 state.tasks_since("acme", Day(0)) > 0
             };
         }
+        if level == Level(12) {
+            let mut purged = state
+                .deletions
+                .purged
+                .keys()
+                .filter_map(|id| state.jobs.get(id));
+            is_typical = purged.any(|job| job.is_render() && job.artifact.is_some());
+        }
         if is_typical && state.level == level {
             let snapshot = cluster::state::encode(&state).expect("a state encodes");
             kept.push((entries, snapshot));
@@ -121,7 +129,7 @@ fn read(level: Level) -> Vec<Kept> {
 
 #[test]
 fn a_log_of_an_earlier_level_replays_to_the_snapshot_of_its_time() {
-    for level in (0..=5).chain([8, 9, 10, 11]).map(Level) {
+    for level in (0..=5).chain([8, 9, 10, 11, 12]).map(Level) {
         let kept = read(level);
         assert_eq!(kept.len(), count(level));
         for (number, (entries, snapshot)) in kept.into_iter().enumerate() {

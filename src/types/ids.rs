@@ -113,7 +113,7 @@ counter! {
 
 impl Level {
     /// The newest level that this build supports.
-    pub const NEWEST: Self = Self(11);
+    pub const NEWEST: Self = Self(12);
 
     /// The level, if this build supports it.
     ///

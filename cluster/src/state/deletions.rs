@@ -6,7 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use super::State;
 use crate::command::{Outcome, Rejection};
-use crate::model::{AssetId, BatchId, DestinationStatus, JobId, JobStatus, LogIndex, ObjectRef};
+use crate::model::{
+    AssetId, BatchId, DestinationStatus, JobId, JobStatus, Level, LogIndex, ObjectRef,
+};
 
 /// What clients have deleted.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -75,7 +77,20 @@ impl State {
         if is_new && let Some((job, mut editor)) = self.open_job(id) {
             editor.touch(job);
         }
+        self.remove_filename(id);
         is_new
+    }
+
+    /// Gives a purged output its default name, because `output_filename` often names a person.
+    pub(super) fn remove_filename(&mut self, id: JobId) {
+        if self.level >= Level(12)
+            && let Some((job, _)) = self.open_job(id)
+            && job.is_render()
+            && let Some(artifact) = &mut job.artifact
+        {
+            let (_, extension) = artifact.filename.rsplit_once('.').unwrap_or_default();
+            artifact.filename = format!("{id}.{extension}");
+        }
     }
 
     pub(super) fn delete_asset(&mut self, id: AssetId, workspace: &str) -> Outcome {

@@ -16,6 +16,7 @@
 //! | 9 | keys create keys that share their rate limit; workspace secrets are rotated; a purge reduces the stored request to its outline |
 //! | 10 | projects and batches |
 //! | 11 | prepare waits for transcribed chunks; transcription tasks |
+//! | 12 | a purge removes the output's file name, also from renders that were purged earlier |
 
 use super::State;
 use crate::command::{Outcome, Rejection};
@@ -29,6 +30,9 @@ impl State {
             return Outcome::Rejected(Rejection::WrongLevel);
         }
         self.level = self.level.max(level);
+        for (job, ()) in self.deletions.purged.clone() {
+            self.remove_filename(job);
+        }
         Outcome::Accepted
     }
 }
