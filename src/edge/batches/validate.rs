@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use cluster::model::AssetId;
 
@@ -13,8 +14,9 @@ use crate::error::ApiError;
 use crate::plan::assets_used;
 use crate::template::Missing;
 
-/// Expanded bytes that are validated in one turn on the pool, and those of a whole batch.
-const CHUNK_BYTES: usize = 256 << 10;
+/// A turn on the pool ends with the row that exceeds this. Rows that expand to little can still take much work.
+const TURN: Duration = Duration::from_millis(10);
+/// Expanded bytes of a whole batch.
 const MAX_BYTES: usize = 256 << 20;
 const MAX_FINDINGS: usize = 100;
 
@@ -46,8 +48,8 @@ impl Totals {
             let (shared, owner, loaded) = (edge.clone(), workspace.to_owned(), Arc::clone(loaded));
             let chunk =
                 move || {
-                    let end = totals.bytes + CHUNK_BYTES;
-                    while !totals.is_done(&loaded) && totals.bytes < end {
+                    let started = Instant::now();
+                    while !totals.is_done(&loaded) && started.elapsed() < TURN {
                         let index = totals.rows;
                         let found = totals
                             .add(&shared, &owner, &loaded)

@@ -9,6 +9,9 @@ use super::placeholders::{Part, Place, parts};
 use super::variables::{Kind, Variables, is_name};
 use crate::composition::{Violation, ViolationCode, item, member};
 
+/// Elements that conditions may drop: 500 for each item of the longest list. They take work, but count towards no size.
+const MAX_DROPPED: usize = 500_000;
+
 /// The repeat that is being expanded.
 #[derive(Clone, Copy)]
 struct Repeat<'a> {
@@ -35,6 +38,7 @@ pub(super) struct Expansion<'a> {
     /// Elements and bytes: so far, and at most.
     size: (usize, usize),
     limit: (usize, usize),
+    dropped: usize,
     pub(super) links: Links,
     pub(super) filled: Vec<Filled>,
     pub(super) errors: Vec<Violation>,
@@ -53,6 +57,7 @@ impl<'a> Expansion<'a> {
             keeps_all: limit.is_none(),
             repeat: None,
             size: (0, 0),
+            dropped: 0,
             limit: limit.unwrap_or((usize::MAX, usize::MAX)),
             links: Links::default(),
             filled: Vec::new(),
@@ -63,6 +68,7 @@ impl<'a> Expansion<'a> {
     fn must_stop(&self) -> bool {
         self.size.0 > self.limit.0
             || self.size.1 > self.limit.1
+            || self.dropped > MAX_DROPPED
             || self.errors.len() >= MAX_VIOLATIONS
     }
 
@@ -84,6 +90,14 @@ impl<'a> Expansion<'a> {
                 "",
                 ViolationCode::LimitExceeded,
                 format!("the expanded template exceeds the limit of {bytes} bytes"),
+            );
+        } else if self.dropped > MAX_DROPPED {
+            self.reject(
+                "elements",
+                ViolationCode::LimitExceeded,
+                format!(
+                    "conditions drop more than {MAX_DROPPED} copies of elements; shorten the lists"
+                ),
             );
         }
         expanded
@@ -145,6 +159,9 @@ impl<'a> Expansion<'a> {
         }
         let mut follows = false;
         for index in 0..count {
+            if self.must_stop() {
+                break;
+            }
             self.repeat = Some(Repeat { index, ..repeat });
             let (start, mut copy) = (self.filled.len(), Vec::new());
             self.conditional(element, path, &mut copy);
@@ -211,6 +228,7 @@ impl<'a> Expansion<'a> {
         let [wanted, unwanted] =
             ["if", "unless"].map(|field| self.condition(&element[field], path, field));
         if !self.keeps_all && (wanted == Some(false) || unwanted == Some(true)) {
+            self.dropped += element_count(element);
             return self.stubs(element, path, list);
         }
         self.size.0 += 1;
@@ -391,4 +409,10 @@ impl<'a> Expansion<'a> {
         }
         Some(text.into())
     }
+}
+
+/// An element and those in it.
+fn element_count(element: &Value) -> usize {
+    let children = element["elements"].as_array().into_iter().flatten();
+    1 + children.map(element_count).sum::<usize>()
 }
