@@ -110,6 +110,18 @@ impl Edge {
                 ),
             )
         })?;
-        Ok((self.load(&project.workspace, object).await?, version))
+        let document = self.load(&project.workspace, object).await;
+        let is_retained = |now: &Arc<Project>| now.documents.contains_key(&version);
+        if document.is_err()
+            && !self
+                .state()
+                .library
+                .projects
+                .get(&project.id)
+                .is_some_and(is_retained)
+        {
+            return Err(ApiError::not_found("project version"));
+        }
+        Ok((document?, version))
     }
 }

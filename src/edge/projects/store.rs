@@ -8,7 +8,7 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::{IdempotencyRow, ProjectId, ProjectVersion};
+use cluster::model::{IdempotencyRow, Project, ProjectId, ProjectVersion};
 use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;
@@ -138,6 +138,21 @@ async fn put(
         limit,
     };
     edge.propose_with(Command::PutProject(new), &[key]).await
+}
+
+/// Deletes the versions of `before` that its project no longer retains. They have left the quota, and the orphan sweep
+/// would leave them for `retention.orphans`.
+async fn delete_expired(edge: &Edge, before: &Project) {
+    let Some(project) = edge.state().library.projects.get(&before.id).cloned() else {
+        return;
+    };
+    for (version, object) in &before.documents {
+        if !project.documents.contains_key(version)
+            && let Err(error) = edge.parts.store.delete(&object.key).await
+        {
+            tracing::warn!(key = %object.key, %error, "failed to delete an expired project version");
+        }
+    }
 }
 
 /// Create a project.
@@ -302,7 +317,11 @@ pub(crate) async fn edit(
     edge.refuse_if_draining()?;
     for _ in 0..RETRIES {
         let project = edge.project(&workspace, &id)?;
-        let (document, version) = edge.document(&project, None).await?;
+        let (document, version) = match edge.document(&project, None).await {
+            // Concurrent edits have expired this version.
+            Err(error) if error.code() == Code::NotFound => continue,
+            newest => newest?,
+        };
         if let Some(expected) = edit.if_version.filter(|expected| *expected != version) {
             let message = format!(
                 "The project is at version {version}, not {expected}. Get it again, and repeat the edit."
@@ -351,6 +370,7 @@ pub(crate) async fn edit(
         })
         .await?;
         if outcome == Outcome::Accepted {
+            delete_expired(&edge, &project).await;
             return Ok(Json(ResultBody {
                 version: version + 1,
                 ..result
