@@ -17,7 +17,7 @@ use super::read::BatchBody;
 use super::validate::Totals;
 use super::{Details, Input, Loaded};
 use crate::access::{within_bytes, within_minutes};
-use crate::composition::{Json, Limits, Violation, ViolationCode, validate};
+use crate::composition::{Json, Limits, Violation, ViolationCode, Warning, validate};
 use crate::context::Edge;
 use crate::creation::{Creation, Prologue, conflict, created, replayed};
 use crate::error::{ApiError, Code, ErrorBody};
@@ -99,15 +99,26 @@ enum ResultBody {
 
 fn read_request(options: &Value, rows: Rows) -> Result<NewBody, ApiError> {
     let mut fields = Fields::of(options, "");
+    // These are a render's fields.
+    let shared: Value = ["priority", "metadata", "webhook_url"]
+        .into_iter()
+        .map(|name| (name, json!(fields.raw(name))))
+        .collect();
+    let (render, mut violations) =
+        match validate(&parse(shared.to_string().as_bytes())?, &Limits::default()) {
+            Ok((render, _)) => (Some(render), Vec::new()),
+            Err(violations) => (None, violations),
+        };
+    let given = |name: &str| render.as_ref().filter(|_| !shared[name].is_null());
     let new = NewBody {
         project_id: fields.optional("project_id"),
         version: fields.optional("version"),
         render_request: fields.optional("render_request"),
         rows,
         values: fields.optional("values"),
-        priority: fields.optional("priority"),
-        metadata: fields.optional("metadata"),
-        webhook_url: fields.optional("webhook_url"),
+        priority: given("priority").map(|render| render.priority),
+        metadata: given("metadata").map(|render| render.metadata.clone()),
+        webhook_url: given("webhook_url").and_then(|render| render.webhook_url.clone()),
         row_events: fields.optional("row_events"),
         dry_run: fields.optional("dry_run"),
     };
@@ -125,12 +136,10 @@ fn read_request(options: &Value, rows: Rows) -> Result<NewBody, ApiError> {
         ),
         _ => {}
     }
-    fields.finish().map_err(ApiError::validation)?;
-    // These follow the rules of a render's.
-    let shared =
-        json!({"priority": new.priority, "metadata": new.metadata, "webhook_url": new.webhook_url});
-    validate(&parse(shared.to_string().as_bytes())?, &Limits::default())
-        .map_err(ApiError::validation)?;
+    violations.extend(fields.finish().err().unwrap_or_default());
+    if !violations.is_empty() {
+        return Err(ApiError::validation(violations));
+    }
     Ok(new)
 }
 
@@ -259,13 +268,13 @@ pub(crate) async fn create(
             warnings,
         ))
     };
-    let dry_run = |row_count, violations: Vec<Violation>, warnings: Vec<_>| {
-        let valid = violations.is_empty();
-        let violations = violations
+    let dry_run = |row_count, violations: Vec<Violation>, others: Vec<JudgedBody>| {
+        let violations: Vec<_> = violations
             .into_iter()
             .map(JudgedBody::from)
-            .chain(warnings)
+            .chain(others)
             .collect();
+        let valid = violations.iter().all(|finding| finding.severity != "error");
         Ok(created(
             StatusCode::OK,
             ResultBody::DryRun(DryRunBody {
@@ -286,11 +295,11 @@ pub(crate) async fn create(
     warnings.extend(totals.warnings);
     let rows = loaded.input.table.rows.len();
     if is_dry {
-        return dry_run(
-            rows,
-            violations,
-            warnings.into_iter().map(JudgedBody::from).collect(),
-        );
+        let quota = exceeded_quota(&edge, &workspace, totals.seconds).await?;
+        let others = quota
+            .into_iter()
+            .chain(warnings.into_iter().map(JudgedBody::from));
+        return dry_run(rows, violations, others.collect());
     }
     if !violations.is_empty() {
         return Err(ApiError::validation(violations));
@@ -317,6 +326,22 @@ pub(crate) async fn create(
         idempotency,
     };
     propose(&edge, new).await
+}
+
+/// The 402 that a batch of `seconds` would get, as a finding of its dry run.
+async fn exceeded_quota(
+    edge: &Edge,
+    workspace: &str,
+    seconds: f64,
+) -> Result<Option<JudgedBody>, ApiError> {
+    let owner = workspace.to_owned();
+    let check = move |edge: &Edge| {
+        within_minutes(edge, &owner, seconds).and_then(|()| within_bytes(edge, &owner))
+    };
+    let error = edge.in_turn(workspace, check).await?.err();
+    Ok(error.map(|error| {
+        JudgedBody::error(Warning::new("rows", error.code().as_str(), error.reason()))
+    }))
 }
 
 async fn store(

@@ -51,6 +51,7 @@ pub use fields::references::is_media_field;
 pub(crate) use fields::report::{item, member};
 pub(crate) use fields::suggest::nearest;
 pub(crate) use fields::type_name;
+pub(crate) use fields::typed::Typed;
 pub use json::{Json, MAX_DEPTH, ParseError};
 pub use keyframes::{Curve, Keyframe};
 pub use limits::Limits;

@@ -3,7 +3,7 @@
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::composition::{Violation, ViolationCode, member, nearest, type_name};
+use crate::composition::{Typed, Violation, ViolationCode, member, nearest, type_name};
 
 /// A JSON object that is being read. Null counts as absent.
 #[derive(Debug)]
@@ -33,9 +33,9 @@ impl<'a> Fields<'a> {
 
     /// A field, if it is present and has the right type.
     pub fn optional<T: DeserializeOwned>(&mut self, name: &'static str) -> Option<T> {
-        let value = T::deserialize(self.raw(name)?);
+        let value = T::deserialize(Typed(self.raw(name)?));
         value
-            .map_err(|error| self.reject(name, ViolationCode::Type, error.to_string()))
+            .map_err(|error| self.reject(name, error.code, error.message))
             .ok()
     }
 

@@ -17,6 +17,7 @@ pub(super) mod report;
 pub(crate) mod schema;
 pub(crate) mod spelled;
 pub(crate) mod suggest;
+pub(crate) mod typed;
 
 use std::collections::BTreeMap;
 
