@@ -14,6 +14,7 @@ use tokio_util::io::ReaderStream;
 use url::Url;
 
 use super::api::{Api, ApiError};
+use super::values::ValueFlags;
 use crate::composition::{Json, Violation, ViolationCode, is_media_field};
 use crate::store::fetch::{LOOK, Sniffed, sniff};
 
@@ -24,7 +25,7 @@ pub(super) const PLACEHOLDER: &str = "https://local.invalid/file";
 /// A media field that names a local file.
 pub(super) struct LocalField<'a> {
     /// Such as `elements[0].source_url`.
-    name: String,
+    pub(super) name: String,
     pub(super) value: &'a mut Value,
     pub(super) file: PathBuf,
     /// The files of invisible elements need not exist.
@@ -67,13 +68,16 @@ pub(super) async fn upload(
     Ok(serde_json::to_vec(&tree)?)
 }
 
-/// The file `composition`, whose content is `body`, and the local files that it names.
-pub(super) fn inputs(composition: &Path, body: &[u8]) -> Vec<PathBuf> {
+/// The file `composition`, whose content is `body`, the local files that it names, and the file of its values.
+pub(super) fn inputs(composition: &Path, body: &[u8], values: &ValueFlags) -> Vec<PathBuf> {
     let mut tree = serde_json::from_slice(body).unwrap_or_default();
     let named = local_fields(&mut tree, composition)
         .into_iter()
         .map(|field| field.file);
-    named.chain([composition.to_owned()]).collect()
+    named
+        .chain([composition.to_owned()])
+        .chain(values.file().cloned())
+        .collect()
 }
 
 /// Has the server validate the composition before anything is uploaded for it.

@@ -21,7 +21,7 @@ pub(super) fn run(
     values: &ValueFlags,
 ) -> anyhow::Result<ExitCode> {
     let (body, expanded) = values.load(file, Missing::Example)?;
-    super::render::check_place(output, &super::local_files::inputs(file, &body))?;
+    super::render::check_place(output, &super::local_files::inputs(file, &body, values))?;
     let mut body: Value =
         serde_json::from_slice(&body).context("the composition is not valid JSON")?;
     if let Some(composition) = body.as_object_mut() {

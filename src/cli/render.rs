@@ -31,7 +31,7 @@ pub(super) fn run(
         .load(file, Missing::Reject)
         .and_then(|(body, expanded)| {
             let body = with_format(body, output)?;
-            check_place(output, &super::local_files::inputs(file, &body))?;
+            check_place(output, &super::local_files::inputs(file, &body, values))?;
             let outcome = flags.run(async |api| {
                 let body = super::local_files::upload(api, file, body, json).await?;
                 render(api, body, output, json).await

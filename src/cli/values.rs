@@ -61,6 +61,11 @@ impl ValueFlags {
         self.set.is_empty() && self.values.is_none()
     }
 
+    /// The file of `--values`.
+    pub(super) fn file(&self) -> Option<&PathBuf> {
+        self.values.as_ref()
+    }
+
     /// The values, with absolute paths.
     pub(super) fn read(&self, template: &Template) -> anyhow::Result<Values> {
         let anchored = |mut values: Values, file: &Path| {

@@ -4,6 +4,8 @@
 
 mod api_live;
 mod av_sync;
+mod backups;
+mod batch_cli;
 mod bucket;
 mod caches;
 mod cancel;

@@ -9,11 +9,14 @@ use framelane_model::template::{Missing, Row, Table, Template, Values};
 use serde_json::{Value, json};
 
 use super::BatchCall;
+use super::paths::ComputedPaths;
 use crate::cli::local_files::{PLACEHOLDER, check, local_fields, local_path};
 use crate::cli::values::{anchor, expand, invalid};
 use crate::composition::{Dialect, Json, Violation, ViolationCode};
 
 const MAX_VIOLATIONS: usize = 100;
+/// `NAME_MAX` of Linux file systems.
+const MAX_NAME_BYTES: usize = 255;
 
 /// A valid template with its rows. All local paths in it are absolute.
 pub(super) struct Input {
@@ -27,6 +30,8 @@ pub(super) struct Input {
 
 /// What a row renders.
 pub(super) struct Output {
+    /// The row's values, with its computed paths.
+    values: Values,
     pub(super) name: String,
     /// Changes with its composition, and with the size or modification time of a local file.
     pub(super) key: String,
@@ -68,12 +73,15 @@ impl Input {
                 .with_file_name("")
                 .canonicalize()?,
         );
+        let paths = ComputedPaths::extract(&mut request, &call.template).map_err(invalid)?;
+        let template = Template::new(request.clone(), Dialect::Native).map_err(invalid)?;
         let (mut outputs, mut violations) = (Vec::new(), Vec::new());
         for index in 0..table.rows.len() {
             let label = label(&table, index);
             let row = &mut table.rows[index];
             match confine(&template, row, &directory)
-                .and_then(|()| output(&template, &[&row.values, &values], label))
+                .and_then(|()| paths.complete(&row.values, &values))
+                .and_then(|own| output(&template, own, &values, label))
             {
                 Ok(output) => outputs.push(output),
                 Err(found) => violations.extend(
@@ -117,7 +125,7 @@ impl Input {
         };
         let rows: Vec<_> = rows
             .iter()
-            .map(|index| replaced(&self.table.rows[*index].values))
+            .map(|index| replaced(&self.outputs[*index].values))
             .collect();
         json!({"render_request": request, "values": replaced(&self.values), "rows": rows})
     }
@@ -218,17 +226,18 @@ fn label(table: &Table, index: usize) -> String {
 
 fn output(
     template: &Template,
-    values: &[&Values],
+    values: Values,
+    shared: &Values,
     label: String,
 ) -> Result<Output, Vec<Violation>> {
-    let expanded = expand(template, values, Missing::Reject)?;
+    let expanded = expand(template, &[&values, shared], Missing::Reject)?;
     let unreadable = check(Path::new(""), &expanded.json)
         .map(|(_, unreadable)| unreadable)
         .unwrap_or_default();
     if !unreadable.is_empty() {
         return Err(expanded.blame(unreadable));
     }
-    let mut composition = expanded.json.into_value();
+    let mut composition = expanded.json.value().clone();
     let fields = local_fields(&mut composition, Path::new("")).into_iter();
     let files: BTreeSet<_> = fields
         .filter(|field| field.is_used)
@@ -242,11 +251,24 @@ fn output(
     let stem = composition["output_filename"]
         .as_str()
         .map_or(label, str::to_owned);
+    let name = format!(
+        "{stem}.{}",
+        composition["output_format"].as_str().unwrap_or("mp4")
+    );
+    if name.len() > MAX_NAME_BYTES {
+        return Err(expanded.blame(vec![Violation {
+            path: "output_filename".to_owned(),
+            code: ViolationCode::LimitExceeded,
+            message: format!(
+                "the file name has {} bytes, and file systems allow {MAX_NAME_BYTES}",
+                name.len()
+            ),
+            suggestion: None,
+        }]));
+    }
     Ok(Output {
-        name: format!(
-            "{stem}.{}",
-            composition["output_format"].as_str().unwrap_or("mp4")
-        ),
+        values,
+        name,
         key: crate::store::digest(json!([composition, versions]).to_string().as_bytes())
             .to_string(),
         files,

@@ -1,27 +1,23 @@
 //! `framelane batch`: one file for each row, and a manifest.
 
 mod input;
+mod paths;
+mod run;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, File};
-use std::io::Write as _;
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
-use framelane_model::template::{Table, manifest_line};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use self::input::Input;
+use self::run::Run;
 use super::api::{Api, ApiError, ApiFlags, describe};
-use super::local_files::upload_file;
 use super::values::ValueFlags;
-use super::{progress, render};
 
-/// One line of JSON for each downloaded file, so that a rerun can skip it.
-const JOURNAL: &str = ".finished.jsonl";
 const MANIFEST: &str = "manifest.csv";
 
 #[derive(Debug, Args)]
@@ -69,7 +65,7 @@ pub(super) fn run(call: &BatchCall) -> anyhow::Result<ExitCode> {
         "--rows: the file has {count} rows"
     );
     call.flags.run(async |api| {
-        validate(api, &input).await?;
+        validate(api, &input, call).await?;
         let Some(directory) = call.output.as_ref().filter(|_| !call.dry_run) else {
             outln!("{count} rows are valid");
             return Ok(ExitCode::SUCCESS);
@@ -108,7 +104,7 @@ pub(super) fn run(call: &BatchCall) -> anyhow::Result<ExitCode> {
 }
 
 /// Has the server validate all rows before anything is uploaded.
-async fn validate(api: &Api, input: &Input) -> anyhow::Result<()> {
+async fn validate(api: &Api, input: &Input, call: &BatchCall) -> anyhow::Result<()> {
     let mut body = input.body(&Vec::from_iter(0..input.outputs.len()), &BTreeMap::new());
     body["dry_run"] = true.into();
     let mut result = api
@@ -135,6 +131,8 @@ async fn validate(api: &Api, input: &Input) -> anyhow::Result<()> {
         .as_array()
         .into_iter()
         .flatten()
+        // The quota is checked again for the rows that are really submitted.
+        .filter(|one| call.dry_run && call.only.is_empty() || one["code"] != "quota_exceeded")
         .partition(|one| one["severity"] == "error");
     if !errors.is_empty() {
         bail!(ApiError(
@@ -145,230 +143,4 @@ async fn validate(api: &Api, input: &Input) -> anyhow::Result<()> {
         .into_iter()
         .for_each(|warning| errln!("warning: {}", describe(warning)));
     Ok(())
-}
-
-/// The output directory, and what is known of each row.
-struct Run<'a> {
-    input: &'a Input,
-    directory: PathBuf,
-    journal: File,
-    results: BTreeMap<usize, Value>,
-    /// The codes and paths of the warnings that were printed.
-    warned: BTreeSet<String>,
-}
-
-impl<'a> Run<'a> {
-    fn open(input: &'a Input, directory: PathBuf, call: &BatchCall) -> anyhow::Result<Self> {
-        fs::create_dir_all(&directory)
-            .with_context(|| format!("failed to create `{}`", directory.display()))?;
-        let files: BTreeSet<_> = input
-            .outputs
-            .iter()
-            .flat_map(|output| &output.files)
-            .chain([&call.template, &call.rows])
-            .collect();
-        let inputs: BTreeSet<_> = files
-            .into_iter()
-            .filter_map(|file| file.canonicalize().ok())
-            .collect();
-        for name in input
-            .outputs
-            .iter()
-            .map(|output| output.name.as_str())
-            .chain([MANIFEST])
-        {
-            let is_input = directory
-                .join(name)
-                .canonicalize()
-                .is_ok_and(|file| inputs.contains(&file));
-            ensure!(
-                !is_input,
-                "the output `{name}` would overwrite an input; choose another directory"
-            );
-        }
-        let path = directory.join(JOURNAL);
-        let mut journal = File::options()
-            .create(true)
-            .append(true)
-            .open(&path)
-            .with_context(|| format!("failed to write `{}`", path.display()))?;
-        let text = fs::read(&path)?;
-        if text.last().is_some_and(|byte| *byte != b'\n') {
-            writeln!(journal)?;
-        }
-        let entries = text
-            .split(|byte| *byte == b'\n')
-            .filter_map(|line| serde_json::from_slice::<Value>(line).ok());
-        let mut entries: BTreeMap<_, _> = entries
-            .filter_map(|entry| Some((entry["file"].as_str()?.to_owned(), entry)))
-            .collect();
-        let finished = input
-            .outputs
-            .iter()
-            .enumerate()
-            .filter_map(|(index, output)| {
-                let (entry, size) = (
-                    entries.remove(&output.name)?,
-                    directory.join(&output.name).metadata().ok()?.len(),
-                );
-                (entry["key"] == output.key && entry["size"] == size).then_some((index, entry))
-            });
-        let results = finished.collect();
-        Ok(Self {
-            input,
-            directory,
-            journal,
-            results,
-            warned: BTreeSet::new(),
-        })
-    }
-
-    async fn render(&mut self, api: &Api, rows: &[usize]) -> anyhow::Result<()> {
-        if rows.is_empty() {
-            return Ok(());
-        }
-        let mut uploads = BTreeMap::new();
-        for file in rows
-            .iter()
-            .flat_map(|index| &self.input.outputs[*index].files)
-            .collect::<BTreeSet<_>>()
-        {
-            let upload = upload_file(api, file, false).await;
-            uploads.insert(file.clone(), upload.with_context(|| format!("failed to upload `{}`", file.display()))?["source_url"].take());
-        }
-        let (path, mut batch) = api
-            .create(
-                "/v1/batches",
-                serde_json::to_vec(&self.input.body(rows, &uploads))?,
-            )
-            .await?;
-        let bar = progress::bar(
-            "{bar:40} {pos}/{len} rows, {eta} left  {msg}",
-            rows.len() as u64,
-            false,
-        );
-        if bar.is_hidden() {
-            errln!(
-                "submitted {} with {} rows",
-                batch["id"].as_str().unwrap_or_default(),
-                rows.len()
-            );
-        }
-        // Rows finish roughly in order, so only the first unfinished page is polled.
-        let mut cursor = String::new();
-        loop {
-            let page = api.get(&format!("{path}/rows?limit=100{cursor}")).await?;
-            let mut is_open = false;
-            for row in page["data"].as_array().into_iter().flatten() {
-                let number = row["row"]
-                    .as_u64()
-                    .and_then(|number| usize::try_from(number).ok()?.checked_sub(1));
-                let index = *number
-                    .and_then(|number| rows.get(number))
-                    .context("the response has an unknown row")?;
-                if matches!(row["status"].as_str(), Some("queued" | "processing")) {
-                    is_open = true;
-                } else if !self.results.contains_key(&index) {
-                    let lines = self.finish(api, index, row).await?;
-                    bar.suspend(|| lines.iter().for_each(|line| errln!("{line}")));
-                    bar.inc(1);
-                }
-            }
-            match page["next_cursor"].as_str() {
-                _ if is_open => batch = api.get(&format!("{path}?wait=1")).await?,
-                Some(next) => cursor = format!("&cursor={next}"),
-                None => break,
-            }
-            let reason = batch["waiting_reason"]
-                .as_str()
-                .filter(|reason| !matches!(*reason, "first_row" | "capacity"));
-            bar.set_message(
-                reason
-                    .map(|reason| format!("waiting: {reason}"))
-                    .unwrap_or_default(),
-            );
-        }
-        api.finished(&path).await;
-        let batch = api.get(&path).await?;
-        ensure!(batch["error"].is_null(), ApiError(batch));
-        Ok(())
-    }
-
-    /// Records a finished row and downloads its output. Returns what to tell the user.
-    async fn finish(
-        &mut self,
-        api: &Api,
-        index: usize,
-        row: &Value,
-    ) -> anyhow::Result<Vec<String>> {
-        let (output, render) = (&self.input.outputs[index], &row["render"]);
-        let warnings = Vec::from_iter(render["warnings"].as_array().into_iter().flatten());
-        let is_new = |warning: &&&Value| {
-            self.warned
-                .insert(format!("{}{}", warning["code"], warning["path"]))
-        };
-        let mut lines: Vec<_> = warnings
-            .iter()
-            .filter(is_new)
-            .map(|warning| format!("warning: {}: {}", output.name, describe(warning)))
-            .collect();
-        let warnings: Vec<_> = warnings.into_iter().map(describe).collect();
-        let mut result =
-            json!({"id": render["id"], "status": row["status"], "warnings": warnings.join("; ")});
-        if row["status"] == "completed" {
-            let file = self.directory.join(&output.name);
-            render::save(api, &render["output"]["url"], &file, true)
-                .await
-                .with_context(|| format!("failed to download `{}`", file.display()))?;
-            (result["file"], result["key"]) = (json!(output.name), json!(output.key));
-            (result["size"], result["sha256"]) = (
-                json!(render["output"]["size_bytes"]),
-                json!(render["output"]["sha256"]),
-            );
-            self.journal.write_all(format!("{result}\n").as_bytes())?;
-        } else if render["error"].is_object() {
-            result["error"] = ApiError(render.clone()).to_string().into();
-            lines.push(format!(
-                "failed: {}: {}",
-                output.name,
-                ApiError(render.clone())
-            ));
-        }
-        self.results.insert(index, result);
-        Ok(lines)
-    }
-
-    fn write_manifest(&self) -> std::io::Result<()> {
-        let (table, skipped) = (&self.input.table, json!({"status": "skipped"}));
-        let mut bytes = Vec::from("\u{feff}");
-        let names = table
-            .cells(&table.rows[0])
-            .into_iter()
-            .map(|(name, _)| name.into());
-        bytes.extend(manifest_line(
-            names.chain(Table::MANIFEST_COLUMNS.map(Value::from)),
-        ));
-        for (index, row) in table.rows.iter().enumerate() {
-            let result = self.results.get(&index).unwrap_or(&skipped);
-            let results = [
-                "id",
-                "status",
-                "file",
-                "thumbnail",
-                "sha256",
-                "warnings",
-                "error",
-            ]
-            .map(|name| result[name].clone());
-            bytes.extend(manifest_line(
-                table
-                    .cells(row)
-                    .into_iter()
-                    .map(|(_, cell)| cell)
-                    .chain([json!(index + 1)])
-                    .chain(results),
-            ));
-        }
-        fs::write(self.directory.join(MANIFEST), bytes)
-    }
 }

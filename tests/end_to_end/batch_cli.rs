@@ -1,0 +1,168 @@
+//! `framelane batch` with rows that fail, and with paths that depend on the row.
+
+use std::fs;
+use std::path::PathBuf;
+
+use anyhow::{Result, ensure};
+use chaos::node::Node;
+use serde_json::{Value, json};
+use tokio::process::Command;
+
+use crate::support::server::{Turn, node, shared_turn};
+
+const BATCH: &str = "batch template.json rows.json -o out";
+
+struct Directory {
+    server: Node,
+    turn: Turn,
+}
+
+impl Directory {
+    /// With a template of `elements` that renders a PNG, and `photos/red.png` and `photos/blue.png`.
+    async fn new(mut variables: Value, elements: Value) -> Result<Self> {
+        let turn = shared_turn().await?;
+        let directory = Self {
+            server: node().start().await?,
+            turn,
+        };
+        fs::create_dir(directory.file("photos"))?;
+        for (name, color) in [("red", [255_u8, 0, 0]), ("blue", [0, 0, 255])] {
+            image::RgbImage::from_pixel(16, 16, color.into())
+                .save(directory.file(&format!("photos/{name}.png")))?;
+        }
+        variables["name"] = json!({"type": "text"});
+        let template = json!({"width": 16, "height": 16, "output_format": "png", "output_filename": "{{name}}",
+            "variables": variables, "elements": elements});
+        fs::write(directory.file("template.json"), template.to_string())?;
+        Ok(directory)
+    }
+
+    fn file(&self, name: &str) -> PathBuf {
+        self.turn.bench.file(name)
+    }
+
+    /// Writes `rows.json`, runs the command and checks its message.
+    async fn expect(&self, arguments: &str, rows: &Value, message: &str) -> Result<()> {
+        fs::write(self.file("rows.json"), rows.to_string())?;
+        let output = Command::new(self.turn.bench.binary())
+            .args(arguments.split(' '))
+            .current_dir(self.turn.bench.scratch())
+            .env("FRAMELANE_URL", self.server.api()?.edge())
+            .output()
+            .await?;
+        let printed = String::from_utf8(output.stderr)?;
+        ensure!(
+            printed.contains(message),
+            "expected `{message}` in: {printed}"
+        );
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn a_failure_costs_only_its_row() -> Result<()> {
+    let image = json!({"type": "image", "source_url": "{{photo}}", "duration": 1});
+    let directory = Directory::new(
+        json!({"photo": {"type": "url", "default": "photos/red.png"}}),
+        json!([image]),
+    )
+    .await?;
+    let dead = directory.turn.bench.origin().await?;
+    let dead_rows = |prefix: &str, last: &str| {
+        let rows = (0..10)
+            .map(|row| json!({"name": format!("{prefix}{row}"), "photo": dead.url("gone.png")}));
+        Value::from_iter(rows.chain(last.split(' ').map(|name| json!({"name": name}))))
+    };
+    directory
+        .expect(
+            BATCH,
+            &dead_rows("a", "good"),
+            "10 rows failed before any completed",
+        )
+        .await?;
+    directory
+        .expect(
+            BATCH,
+            &dead_rows("a", "good"),
+            "1 rendered, 0 already finished, 10 failed",
+        )
+        .await?;
+    directory
+        .expect(
+            BATCH,
+            &dead_rows("b", "good new"),
+            "1 rendered, 1 already finished, 10 failed",
+        )
+        .await?;
+
+    fs::write(
+        directory.file("corrupt.png"),
+        &fs::read(directory.file("photos/red.png"))?[..20],
+    )?;
+    fs::create_dir(directory.file("out/taken.png"))?;
+    let rows =
+        json!([{"name": "corrupt", "photo": "corrupt.png"}, {"name": "taken"}, {"name": "last"}]);
+    directory
+        .expect(BATCH, &rows, "1 rendered, 0 already finished, 2 failed")
+        .await?;
+    let manifest = fs::read_to_string(directory.file("out/manifest.csv"))?;
+    assert!(
+        manifest.contains("failed to upload") && manifest.contains("failed to download"),
+        "{manifest}"
+    );
+
+    let rows = json!([{"name": "short"}, {"name": "語".repeat(90)}]);
+    directory
+        .expect(BATCH, &rows, "output_filename: the file name has 274 bytes")
+        .await?;
+    for command in ["render", "preview --at 0"] {
+        let arguments = format!("{command} template.json --values rows.json -o rows.json");
+        directory
+            .expect(
+                &arguments,
+                &json!({"name": "a"}),
+                "would overwrite the input",
+            )
+            .await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn paths_with_placeholders_render_as_in_a_single_render() -> Result<()> {
+    let color = json!({"type": "enum", "options": ["red", "blue", "green"]});
+    let badges = json!({"type": "list", "fields": {"color": color, "x": {"type": "number"}}, "default": [{"color": "blue", "x": 4}]});
+    let badge = json!({"type": "image", "source_url": "photos/{{badge.color}}.png", "duration": 1, "width": 4, "x": "{{badge.x}}"});
+    let elements = json!([
+        {"type": "scene", "repeat": {"over": "badges", "as": "badge"}, "elements": [badge]},
+        {"type": "image", "source_url": "photos/{{plan}}.png", "duration": 1},
+    ]);
+    let directory = Directory::new(json!({"plan": color, "badges": badges}), elements).await?;
+    let rows = [
+        json!({"name": "0", "plan": "red"}),
+        json!({"name": "1", "plan": "blue", "badges": [{"color": "red", "x": 4}, {"color": "blue", "x": 12}]}),
+        json!({"name": "2", "plan": "blue", "badges": []}),
+    ];
+    directory.expect(BATCH, &json!(rows), "3 rendered").await?;
+    for (index, row) in rows.iter().enumerate() {
+        directory
+            .expect(
+                "render template.json --values rows.json -o single.png",
+                row,
+                "written",
+            )
+            .await?;
+        assert_eq!(
+            fs::read(directory.file("single.png"))?,
+            fs::read(directory.file(&format!("out/{index}.png")))?,
+            "{row}"
+        );
+    }
+    directory
+        .expect(
+            BATCH,
+            &json!([{"name": "3", "plan": "green"}]),
+            "photos/green.png",
+        )
+        .await
+}
