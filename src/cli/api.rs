@@ -31,7 +31,7 @@ pub(super) struct ApiFlags {
         value_name = "URL",
         hide_env_values = true
     )]
-    server: Option<String>,
+    pub(super) server: Option<String>,
     /// API key for the server.
     #[arg(
         long,

@@ -1,20 +1,23 @@
 //! `framelane mcp`: the MCP server on stdio, with the files under one directory.
 
+mod uploads;
+
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 use std::process::ExitCode;
-use std::time::SystemTime;
 
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use framelane_mcp::{ACCEPT, Backend, Call};
 use serde_json::Value;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, OnceCell};
 
+use self::uploads::{Record, Version, state_directory};
 use super::api::{Api, ApiError, ApiFlags};
 use super::local_files::{local_path, upload_file};
 use super::private::Private;
 use super::render;
+use crate::plan::asset_of;
 
 #[derive(Debug, Args)]
 pub(super) struct McpCall {
@@ -38,27 +41,99 @@ pub(super) fn run(call: &McpCall) -> anyhow::Result<ExitCode> {
         trusts_urls: false,
     };
     call.flags.run_on(private, async |api| {
+        let record = match (&call.data_dir, &call.flags.server) {
+            (Some(directory), _) => Record::open(directory),
+            (None, Some(_)) => state_directory().and_then(|directory| Record::open(&directory)),
+            (None, None) => Ok(Record::default()),
+        };
+        let record = record.unwrap_or_else(|error| {
+            errln!("warning: failed to open the record of uploads, so projects will not follow their files after a restart: {error}");
+            Record::default()
+        });
         Box::pin(framelane_mcp::serve_stdio(Local {
             api: api.without_retries(),
             root,
-            uploads: Mutex::default(),
+urls: Mutex::default(), record: Mutex::new(record), earlier: OnceCell::new(),
         }))
         .await?;
         Ok(ExitCode::SUCCESS)
     })
 }
 
-/// The size and modification time of a file.
-type Version = (u64, SystemTime);
-
 struct Local {
     api: Api,
     root: PathBuf,
-    /// The `source_url` of each uploaded file.
-    uploads: Mutex<BTreeMap<PathBuf, (Version, Value)>>,
+    /// The `source_url` of each file that this process has uploaded.
+    urls: Mutex<BTreeMap<Version, Value>>,
+    record: Mutex<Record>,
+    /// The server's uploads, when a file was first about to be replaced.
+    earlier: OnceCell<Vec<Value>>,
 }
 
 impl Local {
+    /// The file that the upload at `url` came from, if it is under the root and has changed since.
+    async fn changed_file(&self, url: &str) -> anyhow::Result<Option<PathBuf>> {
+        let mut record = self.record.lock().await;
+        let versions = record.versions()?;
+        let uploaded = asset_of(url).and_then(|id| versions.get(&id.to_string()));
+        Ok(uploaded.and_then(|uploaded| {
+            let current = Version::of(&self.resolve(&uploaded.file).ok()?)?;
+            (current != *uploaded).then_some(current.file)
+        }))
+    }
+
+    /// Whether the server has an upload of `file`. Uploads expire unless a project uses them.
+    async fn is_input(&self, file: &Path) -> anyhow::Result<bool> {
+        let Some(current) = Version::of(file) else {
+            return Ok(false);
+        };
+        let earlier = self.earlier.get_or_try_init(|| self.list_uploads()).await?;
+        let mut record = self.record.lock().await;
+        let versions = record.versions()?;
+        // Uploads from another machine or program are not recorded, so name and size have to do.
+        let name = file.file_name().unwrap_or_default().to_string_lossy();
+        let similar = earlier
+            .iter()
+            .filter(|upload| upload["filename"] == *name && upload["size_bytes"] == current.size)
+            .filter_map(|upload| upload["id"].as_str());
+        let mut ids: Vec<&str> = similar.filter(|id| !versions.contains_key(*id)).collect();
+        for (id, uploaded) in versions {
+            if render::is_same_file(&uploaded.file, file) {
+                ids.push(id);
+            }
+        }
+        for id in ids {
+            match self.api.get(&format!("/v1/uploads/{id}")).await {
+                Err(error)
+                    if error
+                        .downcast_ref()
+                        .is_some_and(|ApiError(body)| body["error"]["code"] == "not_found") => {}
+                upload => return upload.map(|_| true),
+            }
+        }
+        Ok(false)
+    }
+
+    async fn list_uploads(&self) -> anyhow::Result<Vec<Value>> {
+        let mut uploads = Vec::new();
+        let mut cursor = String::new();
+        loop {
+            let mut page = self
+                .api
+                .get(&format!("/v1/uploads?limit=100{cursor}"))
+                .await?;
+            uploads.append(
+                page["data"]
+                    .as_array_mut()
+                    .context("the list of uploads has no data")?,
+            );
+            match page["next_cursor"].as_str() {
+                Some(next) => cursor = format!("&cursor={next}"),
+                None => return Ok(uploads),
+            }
+        }
+    }
+
     /// The absolute path, with symlinks resolved, if it is under the root. Its last components need not exist.
     fn resolve(&self, path: &Path) -> anyhow::Result<PathBuf> {
         let joined = self.root.join(path);
@@ -107,13 +182,14 @@ impl Backend for Local {
     }
 
     async fn upload(&self, url: &mut Value) -> anyhow::Result<()> {
-        let Some(path) = url.as_str().and_then(local_path) else {
+        let text = url.as_str().unwrap_or_default();
+        let Some(path) = self.changed_file(text).await?.or_else(|| local_path(text)) else {
             return Ok(());
         };
         let (file, failed) = (self.resolve(&path)?, || {
             format!("failed to upload `{}`", path.display())
         });
-        let Some(metadata) = file.metadata().ok().filter(std::fs::Metadata::is_file) else {
+        let Some(version) = Version::of(&file) else {
             // A client may have no other way to find files.
             let directory = file
                 .ancestors()
@@ -133,18 +209,22 @@ impl Backend for Local {
                 names.join(", ")
             );
         };
-        let version = (metadata.len(), metadata.modified()?);
-        let mut uploads = self.uploads.lock().await;
-        if uploads
-            .get(&file)
-            .is_none_or(|(known, _)| *known != version)
-        {
-            let mut upload = upload_file(&self.api, &file, true)
-                .await
-                .with_context(failed)?;
-            uploads.insert(file.clone(), (version, upload["source_url"].take()));
+        let mut urls = self.urls.lock().await;
+        if let Some(known) = urls.get(&version) {
+            url.clone_from(known);
+            return Ok(());
         }
-        url.clone_from(&uploads[&file].1);
+        let mut upload = upload_file(&self.api, &file, true)
+            .await
+            .with_context(failed)?;
+        let id = upload["id"].as_str().unwrap_or_default();
+        self.record
+            .lock()
+            .await
+            .add(id, version.clone())
+            .context("failed to record the upload")?;
+        *url = upload["source_url"].take();
+        urls.insert(version, url.clone());
         Ok(())
     }
 
@@ -159,10 +239,14 @@ impl Backend for Local {
             "output_path must end in .{format}"
         );
         std::fs::create_dir_all(file.parent().unwrap_or(&self.root))?;
-        render::check_place(
-            &file,
-            &Vec::from_iter(self.uploads.lock().await.keys().cloned()),
-        )?;
+        let uploaded_now = self
+            .urls
+            .lock()
+            .await
+            .keys()
+            .any(|version| render::is_same_file(&version.file, &file));
+        let input = (uploaded_now || self.is_input(&file).await?).then(|| file.clone());
+        render::check_place(&file, input.as_slice())?;
         render::save(&self.api, &output["url"], &file, true)
             .await
             .with_context(|| format!("failed to save `{path}`"))?;

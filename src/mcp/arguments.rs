@@ -16,8 +16,10 @@ static TOOLS: LazyLock<[Vec<Tool>; 2]> = LazyLock::new(|| {
             serde_json::from_str(include_str!("tools.json")).expect("tools.json is JSON");
         tools.retain(|tool| !has_files || tool["name"] != "create_upload");
         for tool in tools.iter_mut().filter(|_| !has_files) {
-            if let Value::Object(properties) = &mut tool["inputSchema"]["properties"] {
-                properties.shift_remove("output_path");
+            if let Value::Object(properties) = &mut tool["inputSchema"]["properties"]
+                && properties.shift_remove("output_path").is_some()
+            {
+                tool["annotations"]["destructiveHint"] = false.into();
             }
         }
         serde_json::from_value(tools.into()).expect("tools.json has tools")

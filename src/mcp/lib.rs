@@ -53,7 +53,7 @@ pub trait Backend: Send + Sync + 'static {
     /// The body of a successful response; a text file as a string. An error response is an [`ApiError`].
     fn call(&self, call: Call) -> impl Future<Output = anyhow::Result<Value>> + Send;
 
-    /// If `url` is a path, uploads the file and replaces it with the upload's URL.
+    /// If `url` is a path, or an upload of a file that has changed since, uploads the file and replaces it with the upload's URL.
     fn upload(&self, _url: &mut Value) -> impl Future<Output = anyhow::Result<()>> + Send {
         async { Ok(()) }
     }

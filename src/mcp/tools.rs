@@ -34,6 +34,9 @@ pub(crate) async fn run<B: Backend>(
             "renders"
         }
     );
+    if B::HAS_FILES && matches!(tool, "preview_project" | "render_project") {
+        refresh(api, &project, &mut arguments).await?;
+    }
     let version = Some(&arguments["version"])
         .filter(|version| !version.is_null())
         .map_or_else(String::new, |version| format!("&version={version}"));
@@ -136,6 +139,52 @@ pub(crate) async fn run<B: Backend>(
     }))
 }
 
+/// Stores a new version of a project whose local files have changed, unless the `arguments` ask for an earlier one.
+async fn refresh(api: &impl Backend, project: &str, arguments: &mut Value) -> anyhow::Result<()> {
+    let path = format!("{project}?view=full");
+    let mut stored = get(api, &path).await?;
+    if arguments
+        .get("version")
+        .is_some_and(|version| *version != stored["version"])
+    {
+        return Ok(());
+    }
+    loop {
+        let mut request = stored["render_request"].clone();
+        let mut urls = Vec::new();
+        arguments::media(&mut request, &Value::Null, &mut urls);
+        // A path that another client has stored must not make this one upload its files.
+        urls.retain(|url| {
+            url.as_str()
+                .is_some_and(|url| url.starts_with("http://") || url.starts_with("https://"))
+        });
+        for url in urls {
+            api.upload(url).await?;
+        }
+        if request == stored["render_request"] {
+            break;
+        }
+        let edit = json!({"if_version": stored["version"], "ops": [{"op": "replace_request", "render_request": request}]});
+        match post(api, &format!("{project}/ops"), &edit).await {
+            Ok(edited) => {
+                stored = edited;
+                break;
+            }
+            Err(error) => {
+                // A concurrent call may have edited it first.
+                stored = get(api, &path).await?;
+                if stored["version"] == edit["if_version"] {
+                    return Err(error);
+                }
+            }
+        }
+    }
+    if let Some(version) = arguments.get_mut("version") {
+        *version = stored["version"].take();
+    }
+    Ok(())
+}
+
 /// Starts a task, or continues with `task_id`. Returns its subtitles, or its state if it is unfinished.
 async fn transcribe(api: &impl Backend, mut arguments: Value) -> anyhow::Result<Vec<ContentBlock>> {
     /// Bytes of subtitles in one result: about ten minutes.
@@ -182,6 +231,7 @@ async fn wait(api: &impl Backend, path: &str, file: Option<&str>) -> anyhow::Res
         return Ok(result);
     }
     let mut rows = Vec::new();
+    let mut unsaved = 0;
     for status in ["failed", "completed"] {
         let mut next = String::new();
         loop {
@@ -196,7 +246,11 @@ async fn wait(api: &impl Backend, path: &str, file: Option<&str>) -> anyhow::Res
                     &format!("{:03}", row["row"].as_u64().unwrap_or(0)),
                 );
                 let file = file.map(|directory| format!("{directory}/{name}"));
-                let mut result = summary(api, &row["render"], file.as_deref()).await?;
+                // A file that cannot be saved costs only its row.
+                let mut result = summary(api, &row["render"], file.as_deref()).await.unwrap_or_else(|error| {
+                    unsaved += 1;
+                    json!({"id": row["render"]["id"], "error": {"message": format!("{error:#}")}})
+                });
                 (result["row"], result["values"]) = (row["row"].clone(), row["values"].clone());
                 rows.push(result);
             }
@@ -206,8 +260,13 @@ async fn wait(api: &impl Backend, path: &str, file: Option<&str>) -> anyhow::Res
             }
         }
     }
+    rows.sort_by_key(|row| row["error"].is_null());
     rows.truncate(LISTED_ROWS);
     result["first_results"] = rows.into();
+    if unsaved > 0 {
+        result["error"] = json!({"message": format!("failed to save {unsaved} of the outputs")});
+        return Err(ApiError(result).into());
+    }
     Ok(result)
 }
 

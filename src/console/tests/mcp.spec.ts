@@ -1,5 +1,5 @@
 /** The MCP server with the official SDKs: `sdk` speaks revision 2025-11-25, and `client` 2026-07-28. */
-import { copyFileSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
+import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import * as current from "@modelcontextprotocol/client";
 import { Client } from "@modelcontextprotocol/sdk/client/index.js";
 import { StdioClientTransport } from "@modelcontextprotocol/sdk/client/stdio.js";
@@ -144,3 +144,56 @@ test("over stdio, files are read and written only under the root", async ({}, te
   expect(projects).toMatchObject([{ id: project.project_id }]);
   await again.close();
 });
+
+for (const store of ["--data-dir", "--server"])
+  test(`with ${store}, inputs stay protected and current after a restart`, async ({ server }, testInfo) => {
+    const root = testInfo.outputPath("root");
+    const state = testInfo.outputPath("state");
+    mkdirSync(root);
+    copyFileSync(PHOTO, `${root}/photo.jpg`);
+    const caption = (text) => writeFileSync(`${root}/talk.srt`, `1\n00:00:00,000 --> 00:00:01,000\n${text}\n`);
+    const session = async (work) => {
+      const client = new Client(INFO);
+      const args = ["mcp", "--root", root, store, store === "--server" ? server.edge : `${state}/framelane`];
+      const env = { ...process.env, XDG_STATE_HOME: state };
+      await work(await connect(client, new StdioClientTransport({ command: BINARY, args, env })), client);
+      await client.close();
+    };
+    let project_id, render_id;
+    const render = async (call, options) => {
+      render_id = (await call("render_project", { project_id, ...options })).id;
+      await finished(call, { render_id, output_path: "out.jpg" });
+      return readFileSync(`${root}/out.jpg`).toString("base64");
+    };
+    const expectProtected = async (call) => {
+      const { text } = await call("wait_for_render", { render_id, output_path: "photo.jpg" });
+      expect(text).toContain("would overwrite the input");
+      expect(readFileSync(`${root}/photo.jpg`).equals(readFileSync(PHOTO))).toBe(true);
+    };
+    const outputs = [];
+    await session(async (call, client) => {
+      const { tools } = await client.listTools();
+      expect(tools.find(({ name }) => name === "wait_for_render").annotations.destructiveHint).toBe(true);
+      const elements = [
+        { type: "text", captions_url: "talk.srt", font_size: 30 },
+        { type: "image", source_url: "photo.jpg", duration: 1 },
+      ];
+      caption("Wrong");
+      const render_request = { width: 160, height: 90, output_format: "jpg", elements };
+      project_id = (await call("create_project", { render_request })).id;
+      outputs.push(await render(call));
+      caption("Right");
+      outputs.push(await render(call, { version: 1 }));
+    });
+    caption("Final");
+    await session(async (call) => {
+      await expectProtected(call);
+      outputs.push(await render(call));
+      expect(new Set(outputs).size).toBe(3);
+      expect(await render(call, { version: 1 })).toBe(outputs[0]);
+      expect(await render(call)).toBe(outputs[2]);
+      expect(await call("get_project", { project_id })).toMatchObject({ version: 3 });
+    });
+    rmSync(`${state}/framelane/mcp-uploads-1.jsonl`);
+    await session(expectProtected);
+  });
