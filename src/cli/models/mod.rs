@@ -1,18 +1,19 @@
 //! `framelane models pull`: downloads a Whisper model from Hugging Face, and converts it for the engine.
 
 mod ggml;
+mod hub;
 
 use std::fs::{self, File};
 use std::io::Write as _;
 use std::path::Path;
 use std::process::ExitCode;
-use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use clap::Subcommand;
-use reqwest::{Client, StatusCode, header};
+use reqwest::StatusCode;
 use serde_json::Value;
 
+use self::hub::{Backoff, Hub};
 use super::{ConfigFlags, progress};
 use crate::store::hash_file;
 
@@ -30,8 +31,6 @@ const NAMES: [&str; 11] = [
     "large-v3-turbo",
 ];
 const WEIGHTS: &str = "model.safetensors";
-/// Of a download, in a row without progress.
-const ATTEMPTS: u32 = 3;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
@@ -40,7 +39,7 @@ pub(super) enum Command {
         /// `base` suits clear English. Larger models are more accurate, above all in other languages, and slower.
         #[arg(value_parser = NAMES)]
         name: String,
-        /// Base URL of the model hub.
+        /// Base URL of the model hub. It gets the access token in `HF_TOKEN`, if that is set.
         #[arg(long, env = "HF_ENDPOINT", default_value = "https://huggingface.co")]
         hub: String,
         #[command(flatten)]
@@ -87,23 +86,11 @@ pub(super) fn run(Command::Pull { name, hub, flags }: &Command) -> anyhow::Resul
 
 /// Downloads and verifies the weights. Returns `config.json` and `vocab.json`.
 async fn download(hub: &str, repository: &str, weights: &Path) -> anyhow::Result<(Value, Value)> {
-    let client = Client::builder()
-        .connect_timeout(Duration::from_secs(20))
-        .read_timeout(Duration::from_secs(120))
-        .build()?;
-    let json = async |url: String| {
-        anyhow::Ok(serde_json::from_slice::<Value>(
-            &client
-                .get(url)
-                .send()
-                .await?
-                .error_for_status()?
-                .bytes()
-                .await?,
-        )?)
-    };
-    let url = |file: &str| format!("{hub}/{repository}/resolve/main/{file}");
-    let files = json(format!("{hub}/api/models/{repository}/tree/main")).await?;
+    let hub = Hub::new(hub)?;
+    let path = |file: &str| format!("{repository}/resolve/main/{file}");
+    let files = hub
+        .json(&format!("api/models/{repository}/tree/main"))
+        .await?;
     let entry = files
         .as_array()
         .into_iter()
@@ -113,13 +100,12 @@ async fn download(hub: &str, repository: &str, weights: &Path) -> anyhow::Result
         .and_then(|file| file["lfs"]["oid"].as_str().zip(file["size"].as_u64()))
         .context("the hub lists no weights with a checksum")?;
     let mut file = File::options().create(true).append(true).open(weights)?;
-    let (bar, mut failures) = (progress::transfer(repository, size, false), 0);
+    let bar = progress::transfer(repository, size, false);
+    let mut backoff = Backoff::default();
+    let mut reached = file.metadata()?.len();
     while let Some(start) = Some(file.metadata()?.len()).filter(|start| *start < size) {
         let attempt = async {
-            let request = client
-                .get(url(WEIGHTS))
-                .header(header::RANGE, format!("bytes={start}-"));
-            let mut response = request.send().await?.error_for_status()?;
+            let mut response = hub.get(&path(WEIGHTS), start).await?;
             if response.status() != StatusCode::PARTIAL_CONTENT {
                 file.set_len(0)?;
             }
@@ -128,19 +114,18 @@ async fn download(hub: &str, repository: &str, weights: &Path) -> anyhow::Result
                 file.write_all(&chunk)?;
                 bar.inc(chunk.len() as u64);
             }
+            ensure!(file.metadata()?.len() >= size, "the response ended early");
             anyhow::Ok(())
         };
-        let result = attempt.await;
-        failures = if file.metadata()?.len() > start {
-            0
-        } else {
-            failures + 1
-        };
-        if failures == ATTEMPTS {
-            return Err(result
-                .err()
-                .unwrap_or_else(|| anyhow::anyhow!("the response ended early"))
-                .context("the download was interrupted; run the command again to resume it"));
+        if let Err(error) = attempt.await {
+            if file.metadata()?.len() > reached {
+                reached = file.metadata()?.len();
+                backoff = Backoff::default();
+            }
+            backoff
+                .wait(error)
+                .await
+                .context("the download was interrupted; run the command again to resume it")?;
         }
     }
     drop(bar);
@@ -153,7 +138,7 @@ async fn download(hub: &str, repository: &str, weights: &Path) -> anyhow::Result
         "the SHA-256 of the weights is wrong; run the command again"
     );
     Ok((
-        json(url("config.json")).await?,
-        json(url("vocab.json")).await?,
+        hub.json(&path("config.json")).await?,
+        hub.json(&path("vocab.json")).await?,
     ))
 }
