@@ -18,6 +18,9 @@ use whisper_rs::{
 /// Shorter audio is padded: dynamic time warping aborts on it.
 const MIN_SAMPLES: usize = 2 * 16_000;
 
+/// Of a longer prompt, whisper.cpp keeps only the end.
+const MAX_PROMPT_TOKENS: usize = 223;
+
 #[derive(Deserialize)]
 struct Request {
     model: PathBuf,
@@ -107,6 +110,25 @@ fn alignment_heads(model: &Path) -> anyhow::Result<DtwModelPreset> {
     })
 }
 
+/// A prompt of as many leading `terms` as fit, and the others. Terms are separated by commas.
+fn fit_prompt<'a>(context: &WhisperContext, terms: &'a str) -> anyhow::Result<(String, &'a str)> {
+    let mut fitted = (String::new(), terms);
+    let ends = terms
+        .match_indices(", ")
+        .map(|(end, _)| end)
+        .chain([terms.len()]);
+    for end in ends.filter(|end| *end > 0) {
+        // Whisper imitates the prompt's punctuation.
+        let prompt = format!("{}.", &terms[..end]);
+        // A token has at least one byte.
+        if context.tokenize(&prompt, prompt.len())?.len() > MAX_PROMPT_TOKENS {
+            break;
+        }
+        fitted = (prompt, terms[end..].trim_start_matches(", "));
+    }
+    Ok(fitted)
+}
+
 fn transcribe(
     request: &Request,
     model_preset: DtwModelPreset,
@@ -134,9 +156,10 @@ fn transcribe(
     parameters.set_language(language);
     parameters.set_suppress_nst(true);
     parameters.set_print_progress(false);
-    if !request.prompt.is_empty() {
-        // Whisper imitates the prompt's punctuation.
-        parameters.set_initial_prompt(&format!("{}.", request.prompt.replace('\0', " ")));
+    let terms = request.prompt.replace('\0', " ");
+    let (prompt, omitted) = fit_prompt(&context, &terms)?;
+    if !prompt.is_empty() {
+        parameters.set_initial_prompt(&prompt);
     }
     let mut state = context.create_state()?;
     state.full(parameters, samples)?;
@@ -152,6 +175,6 @@ fn transcribe(
         }
     }
     Ok(
-        json!({"language": language.or(whisper_rs::get_lang_str(state.full_lang_id_from_state())), "tokens": tokens}),
+        json!({"language": language.or(whisper_rs::get_lang_str(state.full_lang_id_from_state())), "tokens": tokens, "omitted_terms": omitted}),
     )
 }

@@ -135,7 +135,9 @@ pub(super) fn instead_of_plan(
     let (file, mut warnings) = (out.join("transcript.json"), known.warnings.clone());
     // Those about drawing the captions do not apply.
     warnings.retain(|warning| {
-        warning.code == "captions_empty" || !warning.path.starts_with("elements[1]")
+        warning.code == "captions_empty"
+            || warning.path.ends_with(".word_boost")
+            || !warning.path.starts_with("elements[1]")
     });
     write_json(&file, &transcript)?;
     Ok(Some(Made::Transcript { file, warnings }))

@@ -15,6 +15,9 @@ pub struct Recognized {
     pub language: String,
     /// The text tokens.
     pub tokens: Vec<Token>,
+    /// The end of the prompt that did not fit the model's context.
+    #[serde(default)]
+    pub omitted_terms: String,
 }
 
 /// A piece of text. It may end within a UTF-8 character.
@@ -90,6 +93,7 @@ impl Chunk {
             });
         }
         Transcribed {
+            omitted_terms: Some(recognized.omitted_terms),
             chunk: self,
             language: recognized.language,
             words,

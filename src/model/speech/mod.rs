@@ -58,6 +58,18 @@ pub struct Transcribed {
     pub language: String,
     /// In order.
     pub words: Vec<TimedWord>,
+    /// The end of the prompt that did not fit. `None` in entries of builds that dropped its start instead.
+    #[serde(default)]
+    pub omitted_terms: Option<String>,
+}
+
+impl Transcribed {
+    /// Whether the start of its prompt may have been dropped, so that the cache must not serve it.
+    pub fn is_outdated(&self) -> bool {
+        /// The bytes that always fit: a token has at least one.
+        const SHORT_PROMPT: usize = 222;
+        self.omitted_terms.is_none() && self.chunk.prompt.len() > SHORT_PROMPT
+    }
 }
 
 impl Speech {

@@ -18,6 +18,7 @@ fn aligned(regions: &[Span], tokens: &[(&[u8], u16)]) -> Vec<(String, i64, i64)>
         probability: 0.5,
     });
     let recognized = Recognized {
+        omitted_terms: String::new(),
         language: "en".to_owned(),
         tokens: tokens.collect(),
     };
@@ -93,6 +94,7 @@ fn the_language_is_detected_once_and_only_chunks_in_use_are_asked_for() {
     assert_eq!(missing(&speech, None, ""), [((27_000, 50_300), None)]);
     let chunk = speech.transcript(0, None, "", |_| true).1.remove(0);
     speech.chunks.push(Transcribed {
+        omitted_terms: None,
         chunk,
         language: "de".to_owned(),
         words: Vec::new(),

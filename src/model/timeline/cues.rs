@@ -220,6 +220,7 @@ impl Timeline {
                 }
             } else {
                 let (transcript, missing) = self.transcript(element, text, speech)?;
+                warnings.extend(super::transcripts::omitted_terms(element, text, speech));
                 (cues, is_pending) = (
                     transcript.cues(),
                     missing.is_none_or(|missing| !missing.is_empty()),

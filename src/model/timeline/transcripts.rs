@@ -7,7 +7,7 @@ use framelane_types::FrameIndex;
 use super::cues::millis;
 use super::{ResolveError, Source, Timeline};
 use crate::composition::time::MediaTime;
-use crate::composition::{Composition, Element, ElementKind, SourceNeed, Text};
+use crate::composition::{Composition, Element, ElementKind, SourceNeed, Text, Warning};
 use crate::speech::{Chunk, Speech, Transcript};
 
 /// Chunks with the index of their source.
@@ -63,6 +63,31 @@ pub fn speech_tracks(
     composition.spoken_clips().filter_map(track).collect()
 }
 
+fn prompt(text: &Text) -> String {
+    text.style.word_boost.join(", ")
+}
+
+/// The warning for a `word_boost` that the engine could not use whole.
+pub(super) fn omitted_terms(element: &Element, text: &Text, speech: &[Speech]) -> Option<Warning> {
+    let prompt = prompt(text);
+    let mut chunks = speech.iter().flat_map(|speech| &speech.chunks);
+    let omitted = chunks
+        .find(|known| known.chunk.prompt == prompt)?
+        .omitted_terms
+        .as_deref()
+        .filter(|terms| !terms.is_empty())?;
+    // A count, because warnings outlive a purge and the terms are often names.
+    let message = format!(
+        "word_boost exceeds the model's prompt, so its last {} terms are ignored; list the most important ones first",
+        omitted.split(", ").count()
+    );
+    Some(Warning::new(
+        format!("{}.word_boost", element.path()),
+        "clamped",
+        message,
+    ))
+}
+
 impl Timeline {
     /// The known transcript of what is played while `text` is shown, and the chunks to transcribe next, with their
     /// source; `None` while the speech regions are unknown. `speech[n]` is that of source `n`.
@@ -97,8 +122,7 @@ impl Timeline {
             return Ok((Transcript::new(Vec::new(), language), Some(Vec::new())));
         };
         let speech = speech.get(source).unwrap_or(&unknown);
-        let (transcript, missing) =
-            speech.transcript(track, language, &text.style.word_boost.join(", "), is_used);
+        let (transcript, missing) = speech.transcript(track, language, &prompt(text), is_used);
         Ok((
             transcript,
             speech

@@ -86,6 +86,7 @@ impl<'a> Cache<'a> {
                 .flat_map(|json| serde_json::from_slice(json))
                 .for_each(|entry| speech.extend(entry));
         }
+        speech.chunks.retain(|chunk| !chunk.is_outdated());
         speech
     }
 

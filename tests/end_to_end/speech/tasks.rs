@@ -242,3 +242,29 @@ async fn the_example_is_cut_and_captioned_from_the_command_line() -> Result<()> 
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn a_long_word_boost_keeps_its_first_terms_and_warns() -> Result<()> {
+    let turn = shared_turn().await?;
+    let origin = turn.bench.origin().await?;
+    ffmpeg(&turn.bench, "-i tests/media/speech.opus -t 3", "a.wav").await?;
+    let server = server().await?;
+    let api = server.api()?;
+    let transcribe = async |count: usize| {
+        let terms = Vec::from_iter((0..count).map(|term| format!("Szczebrzeszyn{term}")));
+        let body =
+            json!({"source_url": origin.url("a.wav"), "language": "en", "word_boost": terms});
+        let task = transcribed(&api, &body).await?;
+        anyhow::Ok((task["warnings"].clone(), result(&api, &task).await?))
+    };
+    let (warnings, truncated) = transcribe(100).await?;
+    assert_eq!(warnings[0]["path"], "word_boost", "{warnings}");
+    let message = warnings[0]["message"].as_str().unwrap();
+    let omitted: usize = message
+        .split(' ')
+        .find_map(|word| word.parse().ok())
+        .unwrap();
+    // Equal confidences show that the engine had the same prompt.
+    assert_eq!(transcribe(100 - omitted).await?, (json!([]), truncated));
+    Ok(())
+}
