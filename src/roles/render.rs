@@ -103,6 +103,11 @@ impl Workers {
             facts.warnings.push(warning);
             None
         });
+        if let Some(engine) = &speech {
+            facts
+                .warnings
+                .extend(settings.speech_memory_warning(engine.memory()));
+        }
         for warning in &facts.warnings {
             tracing::warn!("{warning}");
         }

@@ -42,6 +42,6 @@ pub(crate) async fn engine(settings: &Settings) -> Result<Option<SpeechEngine>, 
         .await
     };
     checked
-        .map(Some)
+        .map(|engine| Some(engine.within(settings.slot_memory(), settings.slot_count())))
         .map_err(|reason| format!("this node cannot transcribe: {reason}"))
 }

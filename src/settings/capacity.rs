@@ -95,8 +95,12 @@ impl Machine {
         if render.worker_memory != "auto" {
             return fixed_memory(render);
         }
+        Some(self.share(render).max(MIN_WORKER_MEMORY))
+    }
+
+    fn share(&self, render: &Render) -> u64 {
         let (budget, others) = self.budget(render);
-        Some((budget / (u64::from(self.slots(render)) + others)).max(MIN_WORKER_MEMORY))
+        budget / (u64::from(self.slots(render)) + others)
     }
 
     fn warning(&self, render: &Render) -> Option<String> {
@@ -131,6 +135,22 @@ impl Settings {
     /// Private memory limit of a worker in bytes; `None` if the setting is invalid.
     pub fn worker_memory(&self) -> Option<u64> {
         MACHINE.worker_memory(&self.render)
+    }
+
+    /// A slot's share of the machine's memory in bytes, whatever `render.worker_memory` allows.
+    pub(crate) fn slot_memory(&self) -> u64 {
+        MACHINE.share(&self.render)
+    }
+
+    /// A warning if one speech engine of `bytes` can get the whole container OOM-killed while the other slots render.
+    pub(crate) fn speech_memory_warning(&self, bytes: u64) -> Option<String> {
+        (MACHINE.oom_kills_all && bytes > self.slot_memory()).then(|| {
+            format!(
+                "the speech engine needs about {}, but the container has {} per slot, and an OOM kill stops all of it: \
+                 raise its memory limit, lower render.slots, or use a smaller speech.model",
+                ByteSize(bytes), ByteSize(self.slot_memory())
+            )
+        })
     }
 
     /// Private memory that a worker may need for frames of `limits.pixels`, in bytes.

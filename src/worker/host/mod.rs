@@ -6,6 +6,7 @@
 
 mod accept;
 mod deliver;
+mod engine_memory;
 mod excerpts;
 mod ingest;
 mod previews;

@@ -9,6 +9,7 @@ use framelane_model::speech::Recognized;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::OnceCell;
 
+use super::engine_memory::EngineMemory;
 use crate::sandbox::Mode;
 use crate::store::hash_file;
 
@@ -23,6 +24,7 @@ pub struct SpeechEngine {
     model: PathBuf,
     sandbox: Mode,
     digest: OnceCell<Option<Digest>>,
+    memory: EngineMemory,
 }
 
 impl SpeechEngine {
@@ -36,9 +38,25 @@ impl SpeechEngine {
             model,
             sandbox,
             digest: OnceCell::new(),
+            // Unlimited.
+            memory: EngineMemory::new(0, 0, 0),
         };
         engine.run(None, "", &[]).await?;
         Ok(engine)
+    }
+
+    /// The estimated peak memory of one engine, in bytes.
+    #[doc(hidden)]
+    pub fn memory(&self) -> u64 {
+        self.model.metadata().map_or(0, |model| model.len()) / 4 * 5 + (256 << 20)
+    }
+
+    /// Runs only as many engines concurrently as fit into the `share` of bytes that each of `slots` has.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn within(mut self, share: u64, slots: u32) -> Self {
+        self.memory = EngineMemory::new(self.memory(), share, slots);
+        self
     }
 
     /// The model's file name, without its extension.
@@ -67,6 +85,7 @@ impl SpeechEngine {
         prompt: &str,
         pcm: &[u8],
     ) -> Result<Recognized, String> {
+        let _permit = self.memory.acquire().await;
         let model = self.model.to_string_lossy();
         let request = serde_json::json!({"model": model, "sandbox": self.sandbox, "language": language, "prompt": prompt});
         let mut command = tokio::process::Command::new(&self.program);
