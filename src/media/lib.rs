@@ -410,6 +410,15 @@ pub trait MediaEngine: Send + Sync {
 
     /// What of the engine can change pixels or bytes: versions, decoders, encoder settings.
     fn fingerprint(&self) -> String;
+
+    /// The codecs of the selected `encoder` that the device lacks, which are encoded in software.
+    #[doc(hidden)]
+    fn software_fallbacks(
+        &self,
+        _encoder: VideoEncoder,
+    ) -> Vec<framelane_model::output::VideoCodec> {
+        Vec::new()
+    }
 }
 
 fn unavailable(feature: &str) -> MediaError {

@@ -12,12 +12,15 @@ const SEGMENT_FRAMES: u64 = 8;
 /// Mean absolute error of a plane. Consecutive frames differ by more than twice as much in luma.
 const MAX_ERROR: usize = 8;
 
+/// Returns a warning for each codec that the device lacks.
 pub(super) fn run(
     engine: &dyn MediaEngine,
     codecs: CodecSelection,
     directory: &Path,
-) -> anyhow::Result<()> {
-    let has_h265 = matches!(codecs.encoder, VideoEncoder::Nvenc | VideoEncoder::Va);
+) -> anyhow::Result<Vec<String>> {
+    let lacking = engine.software_fallbacks(codecs.encoder);
+    let has_h265 = matches!(codecs.encoder, VideoEncoder::Nvenc | VideoEncoder::Va)
+        && !lacking.contains(&VideoCodec::H265);
     for codec in std::iter::once(VideoCodec::H264).chain(has_h265.then_some(VideoCodec::H265)) {
         round_trip(engine, &TestClip::new(codec, 320, 180)?, directory).with_context(|| {
             format!(
@@ -27,7 +30,14 @@ pub(super) fn run(
             )
         })?;
     }
-    Ok(())
+    let warning = |codec: VideoCodec| {
+        format!(
+            "{} is encoded in software: this GPU or its driver lacks it for render.encoder = {:?}",
+            codec.name(),
+            codecs.encoder.name()
+        )
+    };
+    Ok(lacking.into_iter().map(warning).collect())
 }
 
 fn round_trip(engine: &dyn MediaEngine, clip: &TestClip, directory: &Path) -> anyhow::Result<()> {

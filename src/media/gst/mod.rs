@@ -335,6 +335,20 @@ impl MediaEngine for GstEngine {
         })
     }
 
+    fn software_fallbacks(
+        &self,
+        encoder: crate::VideoEncoder,
+    ) -> Vec<framelane_model::output::VideoCodec> {
+        let codecs = encoders::selected(encoder).iter().map(|row| row.codec);
+        codecs
+            .filter(|codec| {
+                self.encoders
+                    .iter()
+                    .all(|loaded| loaded.row.codec != *codec)
+            })
+            .collect()
+    }
+
     fn fingerprint(&self) -> String {
         let (versions, encoders) = (init::versions(), encoders::revisions());
         let (sound, stills) = (sound_writer::REVISION, super::stills::REVISION);

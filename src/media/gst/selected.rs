@@ -25,7 +25,7 @@ pub(super) struct SelectedEncoder {
 }
 
 impl SelectedEncoder {
-    /// One for each codec of `encoder`; none for the default.
+    /// One for each codec of `encoder` that the device has; none for the default.
     pub(super) fn load(encoder: VideoEncoder, gpu: Option<&str>) -> Result<Vec<Self>, MediaError> {
         let plugin = match encoder {
             VideoEncoder::Software => return Ok(Vec::new()),
@@ -33,9 +33,25 @@ impl SelectedEncoder {
             VideoEncoder::Va => Plugin::Va,
             VideoEncoder::Openh264 => Plugin::Openh264,
         };
+        Self::load_rows(plugin, encoders::selected(encoder), gpu)
+    }
+
+    /// Fails if the device has none of the codecs.
+    fn load_rows(
+        plugin: Plugin,
+        rows: impl IntoIterator<Item = &'static Encoder>,
+        gpu: Option<&str>,
+    ) -> Result<Vec<Self>, MediaError> {
         let mut loaded = Vec::new();
-        for row in encoders::selected(encoder) {
-            let factory = plugin.find(row.codec.name(), "enc", gpu)?;
+        let mut missing = None;
+        for row in rows {
+            let factory = match plugin.find(row.codec.name(), "enc", gpu) {
+                Ok(factory) => factory,
+                Err(error) => {
+                    missing.get_or_insert(error);
+                    continue;
+                }
+            };
             let raw = gst::Caps::builder("video/x-raw")
                 .field("format", (row.format)(false))
                 .build();
@@ -52,7 +68,10 @@ impl SelectedEncoder {
             selected.elements(&row.trial_settings()?)?;
             loaded.push(selected);
         }
-        Ok(loaded)
+        match missing {
+            Some(error) if loaded.is_empty() => Err(error),
+            _ => Ok(loaded),
+        }
     }
 
     /// The configured elements, or why the encoder does not support `settings`. The device is not opened, so the
@@ -271,5 +290,23 @@ mod tests {
             hardware().retryable(full.into()),
             MediaError::Io(_)
         ));
+    }
+
+    #[test]
+    fn a_codec_that_the_device_lacks_is_left_to_software() {
+        use crate::MediaEngine as _;
+        use framelane_model::output::VideoCodec;
+
+        let mut engine = crate::gst::GstEngine::new().unwrap();
+        // This plugin stands in for a device without H.265.
+        let h264 = &encoders::selected(VideoEncoder::Openh264)[0];
+        let h265 = &encoders::selected(VideoEncoder::Va)[1];
+        engine.encoders = SelectedEncoder::load_rows(Plugin::Openh264, [h264, h265], None).unwrap();
+        assert_eq!(
+            engine.software_fallbacks(VideoEncoder::Va),
+            [VideoCodec::H265]
+        );
+        assert!(engine.selected(&h265.trial_settings().unwrap()).is_none());
+        SelectedEncoder::load_rows(Plugin::Openh264, [h265], None).unwrap_err();
     }
 }

@@ -75,7 +75,7 @@ pub struct RenderFacts {
     /// Those that workers use.
     #[serde(default)]
     pub gpus: Vec<Adapter>,
-    /// Cards that are present but not used, and why.
+    /// Cards that are present but not used, and why; codecs that the selected encoder lacks.
     #[serde(default)]
     pub warnings: Vec<String>,
 }
@@ -116,9 +116,10 @@ fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Resul
     let fonts = fonts_digest(&tools.settings().library());
     let gpu = tools.compositor()?.fingerprint();
     let engine = tools.engine().map_err(|failure| failure.message);
+    let mut warnings = Vec::new();
     if codecs != CodecSelection::default() {
         let engine = engine.clone().map_err(anyhow::Error::msg)?;
-        codec_check::run(&*engine, codecs, &directory)?;
+        warnings = codec_check::run(&*engine, codecs, &directory)?;
     }
     let media = engine.map_or_else(|message| message, |engine| engine.fingerprint());
     if tools.settings().has_hardware_codecs() {
@@ -154,7 +155,7 @@ fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Resul
         reserved,
         adapters: Vec::new(),
         gpus: Vec::new(),
-        warnings: Vec::new(),
+        warnings,
     };
     facts.fingerprint = facts.digest();
     Ok(facts)

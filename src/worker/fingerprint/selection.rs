@@ -48,6 +48,7 @@ pub(super) fn select(settings: &WorkerSettings) -> anyhow::Result<RenderFacts> {
             // Missing access to the card also explains a missing hardware codec.
             anyhow!([&[format!("{error:#}")][..], &warnings].concat().join("; "))
         })?;
+    warnings.extend_from_slice(&facts.warnings);
     Ok(RenderFacts {
         adapters,
         warnings,
