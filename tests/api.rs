@@ -14,6 +14,7 @@ mod hosted;
 mod hosted_keys;
 mod hosted_webhooks;
 mod idempotency;
+mod library;
 mod limits;
 mod links;
 mod listing;

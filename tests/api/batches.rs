@@ -14,14 +14,14 @@ use tokio_util::sync::CancellationToken;
 use super::projects::{assert_has, keyed, project, template};
 use super::world::{Answer, World, id_of};
 
-fn feed(world: &World) {
+pub(super) fn feed(world: &World) {
     tokio::spawn(framelane::edge::feed_batches(
         world.edge.clone(),
         CancellationToken::new(),
     ));
 }
 
-fn request(rows: usize) -> Value {
+pub(super) fn request(rows: usize) -> Value {
     let rows: Vec<_> = (1..=rows)
         .map(|row| json!({"name": format!("N{row}")}))
         .collect();
@@ -29,18 +29,18 @@ fn request(rows: usize) -> Value {
 }
 
 #[track_caller]
-fn path_of(response: &Answer) -> String {
+pub(super) fn path_of(response: &Answer) -> String {
     assert_has(response, 202, "batch_");
     format!("/v1/batches/{}", response.json()["id"].as_str().unwrap())
 }
 
-async fn post_csv(world: &World, query: &str, text: String) -> Answer {
+pub(super) async fn post_csv(world: &World, query: &str, text: String) -> Answer {
     let request = Request::post(format!("/v1/batches?{query}")).header("content-type", "text/csv");
     world.send(request.body(text.into()).unwrap()).await
 }
 
 /// Waits until `count` renders are unfinished, and returns them in the order of their rows.
-async fn unfinished(world: &World, count: usize) -> Vec<JobId> {
+pub(super) async fn unfinished(world: &World, count: usize) -> Vec<JobId> {
     let mut applied = world.coordinator.applied();
     while world.coordinator.state().active.len() < count {
         tokio::time::timeout(Duration::from_secs(30), applied.changed())

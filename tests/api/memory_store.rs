@@ -31,7 +31,9 @@ pub(crate) struct MemoryStore {
     pub(crate) used: AtomicU64,
     /// Objects below this prefix cannot be read.
     pub(crate) unreadable: Mutex<Option<&'static str>>,
-    /// Reads that have failed for that.
+    /// Bytes of the objects that were read whole.
+    pub(crate) bytes_read: AtomicUsize,
+    /// Reads that have failed because of `unreadable`.
     pub(crate) failed_reads: AtomicUsize,
     /// What another process puts right before the next object that must be the first at its key.
     pub(crate) rival: Mutex<Option<Bytes>>,
@@ -46,6 +48,7 @@ impl MemoryStore {
             is_short: AtomicBool::new(false),
             used: AtomicU64::new(0),
             unreadable: Mutex::default(),
+            bytes_read: AtomicUsize::new(0),
             failed_reads: AtomicUsize::new(0),
             rival: Mutex::default(),
         }
@@ -182,7 +185,9 @@ impl ObjectStore for MemoryStore {
                 tokio::time::sleep(FAILS_AFTER).await;
                 return Err(StoreError::Io(std::io::ErrorKind::TimedOut.into()));
             }
-            self.stored(key)
+            let bytes = self.stored(key)?;
+            self.bytes_read.fetch_add(bytes.len(), Ordering::SeqCst);
+            Ok(bytes)
         }
         .boxed()
     }
