@@ -261,7 +261,7 @@ fn cuts(field: &str, count: u64, origin: &Origin) -> Value {
 /// At the lowest frame rate. Only the captions are visible.
 fn followed_loop(rounds: u64, origin: &Origin) -> Value {
     let clip = json!({"type": "audio", "id": "clip", "source_url": origin.url("tiny.mp4"), "out_point": 1, "loop": true,
-        "duration": rounds, "volume": 0});
+        "duration": rounds});
     let captions = json!({"type": "text", "captions_url": origin.url("cues.srt"), "follow": "clip", "font_size": 16});
     with(
         canvas(rounds, vec![clip, captions]),
