@@ -31,6 +31,11 @@ enum Quirk {
     IgnoresOffset,
     /// Sends everything from the offset on.
     IgnoresEnd,
+    /// Rounds the offset down to a block of this size, and says so in `Content-Range`.
+    AlignsRange(usize),
+    /// Sends at most 50 kB of a range.
+    ShortensRange,
+    NoContentRange,
     Always206,
     /// The status of its empty response to a matching `If-None-Match`.
     Unchanged(u16),
@@ -44,7 +49,7 @@ enum Quirk {
 
 use Quirk::*;
 
-const KINDS: [&[Quirk]; 22] = [
+const KINDS: [&[Quirk]; 27] = [
     &[Conforming],
     &[SingleUse],
     &[Gzip],
@@ -67,6 +72,11 @@ const KINDS: [&[Quirk]; 22] = [
     &[BreaksOnce],
     &[BreaksOnce, UnmarkedRange],
     &[BreaksOnce, RejectsRange(403)],
+    &[BreaksOnce, IgnoresRange],
+    &[BreaksOnce, AlignsRange(4096)],
+    &[BreaksOnce, AlignsRange(usize::MAX)],
+    &[BreaksOnce, ShortensRange],
+    &[BreaksOnce, NoContentRange],
 ];
 
 struct Origin {
@@ -110,8 +120,11 @@ impl Origin {
         let is_first = self.requested.lock().ok()?.insert(path.to_owned());
         let mut range = header("range: bytes=").and_then(|range| range.split_once('-'));
         let mut etag = "\"1\"".to_owned();
+        let (mut block, mut longest) = (1, self.file.len());
         for quirk in self.quirks {
             match *quirk {
+                AlignsRange(size) => block = size,
+                ShortensRange if range.is_some() => longest = 50_000,
                 SingleUse if !is_first => return empty(410, ""),
                 Redirects if !path.starts_with("/to") => {
                     return empty(302, &format!("Location: /to{path}\r\n"));
@@ -133,10 +146,12 @@ impl Origin {
         }
         let size = self.file.len();
         let start: usize = range.map_or(Some(0), |(start, _)| start.parse().ok())?;
+        let start = start - start % block;
         let last = range.and_then(|(_, last)| last.parse::<usize>().ok());
         let end = last
             .filter(|_| !self.has(IgnoresEnd))
-            .map_or(size, |last| size.min(last + 1));
+            .map_or(size, |last| size.min(last + 1))
+            .min(start + longest);
         let is_partial = range.is_some() && !self.has(UnmarkedRange);
         let headers = [
             (true, format!("ETag: {etag}\r\n")),
@@ -145,7 +160,7 @@ impl Origin {
                 format!("Content-Length: {}\r\n", end - start),
             ),
             (
-                is_partial,
+                is_partial && !self.has(NoContentRange),
                 format!("Content-Range: bytes {start}-{}/{size}\r\n", end - 1),
             ),
             (self.has(Gzip), "Content-Encoding: gzip\r\n".to_owned()),
