@@ -78,9 +78,9 @@ else
 test: $(CONSOLE_TOOLS) ## everything: units, properties, goldens, media, end to end and in a browser (SKIP="name …")
 	@begun=$$(date +%s) && \
 	cargo test --workspace --locked --no-run && built=$$(date +%s) && \
-	$(TEST) --test main -- end_to_end:: $(SKIP:%=--skip %) && \
+	{ $(TEST) --test main -- end_to_end:: $(SKIP:%=--skip %); status=$$?; } && \
 	tested=$$(date +%s) && $(MAKE) --no-print-directory -j2 -O -k test-rust test-browser test-schema && \
-	ended=$$(date +%s) && \
+	ended=$$(date +%s) && { ((status == 0)) || { echo "make test: end-to-end tests failed; see above"; false; }; } && \
 	echo "make test: ok; build $$((built - begun)) s, end to end $$((tested - built)) s, other tests $$((ended - tested)) s"
 
 test-long: ## the large forms of the simulation, the corpus and the property tests
