@@ -2,6 +2,7 @@
 //!
 //! `tests/fixtures/level11.tar.gz` has a data directory and its version 1 backup, written by 51c97d9b: the projects
 //! `edited` and `deleted` with two versions each, their upload, a purged render, and an unfinished batch of three rows.
+//! `backup2.bin` is the version 2 backup of that directory.
 
 use std::fs;
 
@@ -140,6 +141,19 @@ async fn a_backup_restores_projects_and_batches_that_left_the_store() -> Result<
     let messages = restore(&turn.bench, &mut server).await?;
     assert!(!messages.contains("missing"), "{messages}");
     assert_whole(&server).await
+}
+
+#[tokio::test]
+async fn a_version_2_backup_opens_whole() -> Result<()> {
+    let turn = shared_turn().await?;
+    let home = unpack(&turn.bench).await?;
+    for lost in ["raft", "objects/projects", "objects/batches"] {
+        fs::remove_dir_all(home.path().join("data").join(lost))?;
+    }
+    let backup = turn.bench.repository_file("tests/fixtures/backup2.bin")?;
+    fs::copy(backup, home.path().join("backup"))?;
+    cluster(&turn.bench, home.path(), "restore backup").await?;
+    assert_whole(&start(home).await?).await
 }
 
 #[tokio::test]

@@ -90,3 +90,26 @@ pub(super) fn state_directory() -> io::Result<PathBuf> {
         .ok_or_else(|| io::Error::other("neither XDG_STATE_HOME nor HOME is set"))?
         .join("framelane"))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn version_1_opens_and_grows_after_a_torn_line() {
+        let directory = tempfile::tempdir().unwrap();
+        let stored = r#"
+["upload_a",{"file":"/media/talk.mp4","size":7,"mtime":[8,9]}]
+["upload_torn",{"fi"#;
+        fs::write(directory.path().join("mcp-uploads-1.jsonl"), stored).unwrap();
+        let version = Version {
+            file: "/media/talk.mp4".into(),
+            size: 7,
+            mtime: (8, 9),
+        };
+        let open = || Record::open(directory.path()).unwrap();
+        open().add("upload_b", version.clone()).unwrap();
+        let expected = ["upload_a", "upload_b"].map(|id| (id.to_owned(), version.clone()));
+        assert_eq!(open().versions().unwrap(), &BTreeMap::from(expected));
+    }
+}
