@@ -235,6 +235,13 @@ async fn invalid_fields_are_reported_as_for_a_render() {
             "{path}: {field}"
         );
     }
+    for field in ["project_id", "render_request"] {
+        let response = world
+            .post("/v1/batches", &json!({field: 3, "rows": [{}]}))
+            .await
+            .json();
+        assert_eq!(response["error"]["message"], "The request has 1 violation.");
+    }
 }
 
 #[tokio::test]

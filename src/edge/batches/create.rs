@@ -123,7 +123,7 @@ fn read_request(options: &Value, rows: Rows) -> Result<NewBody, ApiError> {
         dry_run: fields.optional("dry_run"),
     };
     fields.raw("rows");
-    match (&new.project_id, &new.render_request) {
+    match (fields.raw("project_id"), fields.raw("render_request")) {
         (None, None) => fields.reject(
             "project_id",
             ViolationCode::Required,
