@@ -158,11 +158,9 @@ async fn paths_with_placeholders_render_as_in_a_single_render() -> Result<()> {
             "{row}"
         );
     }
-    directory
-        .expect(
-            BATCH,
-            &json!([{"name": "3", "plan": "green"}]),
-            "photos/green.png",
-        )
-        .await
+    let missing = json!([{"name": "3", "plan": "green"}]);
+    for message in ["photos/green.png", "rows[0]: elements[1].source_url: "] {
+        directory.expect(BATCH, &missing, message).await?;
+    }
+    Ok(())
 }

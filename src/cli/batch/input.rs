@@ -87,7 +87,7 @@ impl Input {
                 Err(found) => violations.extend(
                     found
                         .into_iter()
-                        .map(|violation| row.blame(index, violation)),
+                        .map(|violation| row.blame(index, paths.blame(violation))),
                 ),
             }
             if violations.len() >= MAX_VIOLATIONS {

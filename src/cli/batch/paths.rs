@@ -73,6 +73,19 @@ impl ComputedPaths {
         })
     }
 
+    /// Drops the path of a new variable, which the user never wrote. The message names the template's field.
+    pub(super) fn blame(&self, mut violation: Violation) -> Violation {
+        let name = violation.path.rsplit('.').next();
+        if self
+            .fields
+            .iter()
+            .any(|field| name == Some(&field.variable))
+        {
+            violation.path.clear();
+        }
+        violation
+    }
+
     /// A row's values, with those of the new variables. `shared` are the values for all rows.
     pub(super) fn complete(&self, row: &Values, shared: &Values) -> Result<Values, Vec<Violation>> {
         let mut completed = row.clone();
