@@ -79,7 +79,7 @@ enum What {
         #[command(flatten)]
         members: AdminCall,
     },
-    /// Back up the cluster state (renders, API keys, webhooks) to a file. Media files are not included.
+    /// Back up the cluster state (renders, projects, batches, API keys, webhooks) to a file. Media files are not included.
     Backup {
         /// Output file. Must not exist.
         file: PathBuf,
