@@ -2,6 +2,9 @@
 
 use cluster::model::Failure;
 
+/// The error of libvpx when it cannot allocate its buffers, one of which exceeds a GiB at 8K.
+const ENCODER_SETUP: &str = "Failed to initialize encoder";
+
 /// The most private memory that this process has had, in bytes. The kernel records only the peak of the whole address
 /// space, whose other parts hardly change.
 fn peak() -> Option<u64> {
@@ -30,7 +33,12 @@ pub(super) fn explain(
         "invalid_source" => !was_near,
         _ => false,
     };
-    if let Some(peak) = near_limit().filter(|_| may_be_caused) {
+    let suspect = if limit > 0 && failure.message.contains(ENCODER_SETUP) {
+        peak()
+    } else {
+        near_limit()
+    };
+    if let Some(peak) = suspect.filter(|_| may_be_caused) {
         failure.message += &format!(
             "; the worker probably reached its memory limit, with a peak of {} of {} MiB: raise render.worker_memory",
             peak.min(limit) >> 20,
@@ -38,4 +46,21 @@ pub(super) fn explain(
         );
     }
     Err(failure)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::failure;
+
+    #[test]
+    fn far_below_the_limit_only_an_encoder_that_fails_to_start_names_it() {
+        for (message, is_named) in [
+            ("Failed to initialize encoder (vp9enc)", true),
+            ("stalled", false),
+        ] {
+            let failure = explain(1 << 50, || Err(failure::engine(message))).unwrap_err();
+            assert_eq!(failure.message.contains("render.worker_memory"), is_named);
+        }
+    }
 }
