@@ -8,6 +8,8 @@ use crate::composition::time::MediaTime;
 
 /// A pts may lie at least this much after a wanted time and still count as not after it.
 const LEAST_TOLERANCE: i64 = 500_000;
+/// The tolerance of irregular timestamps: phones write each frame's, and so the first one's, up to 1 ms off.
+const JITTER: i64 = 2_000_000;
 /// A source may fall short of what is asked by this much, or by two frames, and its edge
 /// frame is held.
 pub(super) const HOLD_NANOS: i64 = 100_000_000;
@@ -106,7 +108,11 @@ impl FrameTable {
         // Equal steps of a few ticks are exact, not rounded; of many, they may be either.
         let frame = i64::try_from(length).unwrap_or(i64::MAX);
         let is_exact = runs.len() <= 1 && tick > frame / 8;
-        let rounding = if is_exact { 0 } else { tick.min(frame / 4) };
+        let steps = runs.iter().map(|&(_, step)| step);
+        let spread = steps.clone().max().unwrap_or(0) - steps.min().unwrap_or(0);
+        // Rounding alone makes steps differ by one tick.
+        let error = if spread > 1 { tick.max(JITTER) } else { tick };
+        let rounding = if is_exact { 0 } else { error.min(frame / 4) };
         let tolerance = rounding.max(LEAST_TOLERANCE);
         let common = runs
             .iter()
@@ -195,8 +201,8 @@ impl FrameTable {
     }
 
     /// How far a pts may lie after a wanted time and still count as not after it, in
-    /// nanoseconds: a container tick where times may be rounded, at most a quarter of a frame; at least
-    /// 0.5 ms. Half a tick is what rounding moves the frame by, and half a tick what it moves the
+    /// nanoseconds: a container tick where times may be rounded, and 2 ms where they are irregular; at most a quarter of a
+    /// frame, at least 0.5 ms. Half a tick is what rounding moves the frame by, and half a tick what it moves the
     /// file's start by, from which the frame's time is counted.
     pub fn tolerance(&self) -> i64 {
         self.packed.tolerance

@@ -26,7 +26,9 @@ fn a_constant_rate_is_one_run_however_long_it_is() {
 #[test]
 fn the_tolerance_is_a_tick_and_at_least_half_a_millisecond() {
     let classic = FrameTable::new(600, 1, &[0, 20, 41, 60], 80);
-    assert_eq!(classic.tolerance(), 1_666_666);
+    assert_eq!(classic.tolerance(), 2_000_000, "it jitters");
+    let rounded = FrameTable::new(600, 1, &[0, 20, 41, 61], 81);
+    assert_eq!(rounded.tolerance(), 1_666_666);
     let coarse = FrameTable::new(30, 1, &[0, 1, 3, 4], 5);
     assert_eq!(coarse.tolerance(), 10_416_666, "a quarter of a frame");
     let fine = FrameTable::new(90_000, 1, &[0, 3003, 6006], 9009);
@@ -104,5 +106,29 @@ proptest! {
         let (back, _): (FrameTable, _) =
             bincode::serde::decode_from_slice(&bytes, config).expect("decoded");
         prop_assert_eq!(back, table);
+    }
+}
+
+#[test]
+fn every_frame_with_a_jitter_of_a_millisecond_is_shown_once() {
+    for (rate, first_error) in [(30, -90), (30, 0), (30, 90), (60, -90), (24, -90)] {
+        let step = 90_000 / rate;
+        let error = |n: i64| {
+            if n == 0 {
+                first_error
+            } else {
+                n * 67 % 181 - 90
+            }
+        };
+        let times: Vec<i64> = (0..300)
+            .map(|n| n * step + error(n) - first_error)
+            .collect();
+        let table = FrameTable::new(90_000, 1, &times, 300 * step);
+        for frame in 0..300_u64 {
+            assert_eq!(
+                table.nearest(MediaTime::new(frame.into(), rate.into())),
+                Some(frame)
+            );
+        }
     }
 }
