@@ -1,14 +1,14 @@
 //! Plays the kept pieces of a source one after another.
 
 use super::{SoundStream, Stereo};
-use crate::MediaError;
+use crate::{MediaError, MixClip};
 
 /// Samples of the fade on each side of a cut: 5 ms.
 const FADE: u64 = 240;
 /// A shorter gap is decoded and dropped, which is cheaper than a seek.
 const MAX_SKIP: u64 = 2 * 48_000;
 
-/// A source with the cuts of [`crate::MixClip::splices`].
+/// A source with the cuts of [`MixClip::splices`].
 pub(crate) struct Spliced<'a, S, Open> {
     open: Open,
     splices: &'a [(u64, u64)],
@@ -81,10 +81,11 @@ impl<S: SoundStream, Open: FnMut(u64) -> Result<S, MediaError>> SoundStream
                     .unwrap_or(usize::MAX)
                     .min(out.len()),
             );
-            self.read_piece(
-                previous.map_or(self.at, |(at, start)| start + (self.at - at)),
-                now,
-            )?;
+            match previous {
+                Some((_, MixClip::SILENCE)) => now.fill([0.0; 2]),
+                Some((at, start)) => self.read_piece(start + (self.at - at), now)?,
+                None => self.read_piece(self.at, now)?,
+            }
             for sample in now {
                 let distance = previous
                     .map_or(FADE, |(at, _)| self.at - at)

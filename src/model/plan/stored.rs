@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 13;
+pub const VERSION: u32 = 14;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -119,8 +119,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                13,
-                "e576201b05cfec6022b0f75737c0932c241c508ef872a00115882f5f13eb1563"
+                14,
+                "b1168de44d109b21e129b64de902b3cd873eebdb6f1949b6d5273fb8e1355898"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );

@@ -51,7 +51,7 @@ pub struct Wave {
     pub track: usize,
     /// The position in the middle of the frame.
     pub position: i64,
-    /// The trimmed part of the source. The rest counts as silence.
+    /// The part of the source between the nearest trim points or cuts. The rest counts as silence.
     pub range: (i64, i64),
     /// Amplitude factor.
     pub gain: f64,

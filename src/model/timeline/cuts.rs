@@ -1,4 +1,4 @@
-//! `keep`, `remove` and `remove_silence`. The kept pieces of a source are joined into one stretch of *cut time*, which
+//! `keep`, `remove`, `remove_silence` and `follow`. The kept pieces of a source are joined into one stretch of *cut time*, which
 //! starts as source time does. Trims, speeds, loops and fades work on that, and only decoding maps it back.
 
 use num_rational::Ratio;
@@ -8,7 +8,7 @@ use framelane_types::FrameIndex;
 
 use super::cues::millis;
 use super::mix::sample;
-use super::{ResolveError, Timeline, span};
+use super::{FrameTable, MixClip, ResolveError, Timeline, span};
 use crate::composition::time::MediaTime;
 use crate::composition::{Clip, Element, SilenceRemoval, SourceRange, Warning};
 use crate::speech::{self, Speech};
@@ -26,6 +26,40 @@ pub(super) struct Cuts {
     trim: Span,
     /// What `keep` or `remove` leave of it, pauses included.
     chosen: Vec<Span>,
+    /// The source time that may be played: what the cuts leave, with its handles beyond the trim points.
+    allowed: Vec<Span>,
+}
+
+/// The source time that a clip's fields cut out, also beyond its trim points.
+struct Holes {
+    /// By `keep` or `remove`.
+    listed: Vec<Span>,
+    /// Those and the pauses.
+    all: Vec<Span>,
+}
+
+/// Longer than any source.
+fn all_time() -> Span {
+    (MediaTime::ZERO, MediaTime::new(1 << 32, 1))
+}
+
+impl Holes {
+    /// Those of a clip that follows their own, whose source time is `offset` later. A hole that reaches `end`, where the
+    /// followed clip ends, also cuts whatever the follower has after that.
+    fn moved(self, offset: MediaTime, end: MediaTime) -> Self {
+        let [listed, all] = [self.listed, self.all].map(|holes| {
+            let moved = holes.into_iter().map(|(from, to)| {
+                let to = if from < end && end <= to {
+                    all_time().1
+                } else {
+                    to
+                };
+                (from + offset, to + offset)
+            });
+            moved.collect()
+        });
+        Self { listed, all }
+    }
 }
 
 /// What was cut out of one element, between its trim points.
@@ -38,24 +72,46 @@ pub struct Removed {
 }
 
 impl Cuts {
-    fn removed(&self) -> Vec<Span> {
+    /// Each piece's start in cut time, and its source time.
+    fn played(&self) -> impl Iterator<Item = (MediaTime, Span)> {
         let ends = self
             .pieces
             .iter()
             .skip(1)
             .map(|(at, _)| *at)
             .chain([self.end]);
-        let kept = self
-            .pieces
+        self.pieces
             .iter()
             .zip(ends)
-            .map(|(&(at, start), end)| (start, start + (end - at)));
-        without(&[self.trim], kept.collect())
+            .map(|(&(at, start), end)| (at, (start, start + (end - at))))
+    }
+
+    fn removed(&self) -> Vec<Span> {
+        without(&[self.trim], self.played().map(|(_, span)| span).collect())
     }
 }
 
+/// The pieces that play `kept`, each a multiple of `step` long, and their end in cut time.
+fn whole_frames(kept: &[Span], step: Ratio<i128>) -> (Vec<Span>, MediaTime) {
+    let mut pieces: Vec<Span> = Vec::new();
+    let mut end = kept.first().map_or(MediaTime::ZERO, |(start, _)| *start);
+    for &(start, until) in kept {
+        // Otherwise rounding has closed the gap.
+        if pieces
+            .last()
+            .is_none_or(|&(at, from)| start > from + (end - at))
+        {
+            pieces.push((end, start));
+        }
+        let (at, from) = pieces[pieces.len() - 1];
+        let frames = ((until - from).ratio() / step).round().max(Ratio::ONE);
+        end = end.max(at + MediaTime::from(frames * step));
+    }
+    (pieces, end)
+}
+
 /// The parts of the sorted, disjoint `spans` that no hole covers.
-fn without(spans: &[Span], mut holes: Vec<Span>) -> Vec<Span> {
+pub(super) fn without(spans: &[Span], mut holes: Vec<Span>) -> Vec<Span> {
     holes.sort_unstable();
     let (mut left, mut holes, mut covered) =
         (Vec::new(), holes.into_iter().peekable(), MediaTime::ZERO);
@@ -110,34 +166,54 @@ impl Timeline {
     /// `speech[n]` is that of source `n`.
     pub(super) fn resolve_cuts(&mut self, speech: &[Speech]) -> Result<Vec<Warning>, ResolveError> {
         let mut warnings = Vec::new();
-        for element in self
-            .composition
+        let composition = &self.composition;
+        for element in composition
             .elements
             .iter()
             .filter(|element| element.is_visible())
         {
-            if let Some((clip, field)) = element
+            let Some((clip, field)) = element
                 .clip()
                 .and_then(|clip| Some((clip, clip.cut_field()?)))
-            {
-                let cuts = self.cuts_of(element, clip, speech, &mut warnings).ok_or_else(|| ResolveError {
-                    code: "invalid_source".to_owned(),
-                    message: format!("{field} leaves nothing between in_point and the end of the clip; its times are seconds of source time"),
-                    path: format!("{}.{field}", element.path()),
-                })?;
-                self.cuts.insert(element.index, cuts);
-            }
+            else {
+                continue;
+            };
+            let holes = match clip.follow.as_ref().and_then(|id| composition.element(id)) {
+                Some(leader) if !leader.has_cuts() => continue,
+                Some(leader) => self.trim(leader).and_then(|(start, end)| {
+                    let holes = self.holes(leader, speech, &mut Vec::new())?;
+                    Some(holes.moved(clip.in_point - start, end))
+                }),
+                None => self.holes(element, speech, &mut warnings),
+            };
+            let cuts = holes.and_then(|holes| self.cuts_of(element, holes)).ok_or_else(|| ResolveError {
+                code: "invalid_source".to_owned(),
+                message: format!("{field} leaves nothing between in_point and the end of the clip; its times are seconds of source time"),
+                path: format!("{}.{field}", element.path()),
+            })?;
+            self.cuts.insert(element.index, cuts);
         }
         Ok(warnings)
     }
 
-    fn cuts_of(
+    /// The source time between a clip's trim points, as far as the source has it.
+    pub(super) fn trim(&self, element: &Element) -> Option<Span> {
+        let clip = element.clip()?;
+        let end = span::source_end(element, self)?;
+        Some((clip.in_point, clip.out_point.unwrap_or(end).min(end)))
+    }
+
+    /// The source time of one output frame.
+    fn step(&self, clip: &Clip) -> Ratio<i128> {
+        MediaTime::of_frame(FrameIndex(1), self.composition.frame_rate).ratio() * span::speed(clip)
+    }
+
+    fn holes(
         &self,
         element: &Element,
-        clip: &Clip,
         speech: &[Speech],
         warnings: &mut Vec<Warning>,
-    ) -> Option<Cuts> {
+    ) -> Option<Holes> {
         let mut warn = |field: &str, code, message: String| {
             warnings.push(Warning::new(
                 format!("{}.{field}", element.path()),
@@ -145,13 +221,9 @@ impl Timeline {
                 message,
             ));
         };
-        let ((source, info), source_end) = (
-            self.source_of(element.index)?,
-            span::source_end(element, self)?,
-        );
-        let trim = (clip.in_point, clip.out_point.unwrap_or(source_end));
-        let step = MediaTime::of_frame(FrameIndex(1), self.composition.frame_rate).ratio()
-            * span::speed(clip);
+        let clip = element.clip()?;
+        let (source, info) = self.source_of(element.index)?;
+        let source_end = span::source_end(element, self)?;
         let (field, ranges) = clip
             .keep
             .as_ref()
@@ -169,72 +241,100 @@ impl Timeline {
                 ),
             );
         }
-        let ranges = ranges
+        let mut listed: Vec<Span> = ranges
             .iter()
             .map(|&SourceRange { start, end }| (start, end))
             .collect();
-        let rest = without(&[(trim.0, trim.1.min(source_end))], ranges);
-        let chosen = if clip.keep.is_some() {
-            without(&[(trim.0, trim.1.min(source_end))], rest)
-        } else {
-            rest
-        };
-        let mut kept = chosen.clone();
+        if clip.keep.is_some() {
+            listed = without(&[all_time()], listed);
+        }
+        let mut all = listed.clone();
         if let Some(options) = &clip.remove_silence {
             let regions = info
                 .sound(clip.audio_track.as_ref())
                 .and_then(|sound| speech.get(source)?.regions.get(&sound.track));
-            match without(
-                &chosen,
-                pauses(
-                    regions.map_or(&[], Vec::as_slice),
-                    options,
-                    source_end,
-                    step,
-                ),
-            ) {
-                spoken if spoken.is_empty() => warn(
+            all.extend(pauses(
+                regions.map_or(&[], Vec::as_slice),
+                options,
+                source_end,
+                self.step(clip),
+            ));
+            if without(&[self.trim(element)?], all.clone()).is_empty() {
+                warn(
                     "remove_silence",
                     "no_speech",
                     "no speech was found in the clip, so nothing is removed".to_owned(),
-                ),
-                spoken => kept = spoken,
+                );
+                all.truncate(listed.len());
             }
         }
-        let frames = info
-            .video
-            .as_ref()
-            .filter(|_| element.visual().is_some())
-            .map(|video| &video.frames);
-        let (mut pieces, mut end) = (Vec::<Span>::new(), MediaTime::ZERO);
-        for (start, until) in kept {
-            let start = frames.map_or(start, |frames| frames.on_frame(start));
-            match pieces.last() {
-                None => pieces.push((start, start)),
-                Some(&(at, from)) if start > from + (end - at) => pieces.push((end, start)),
-                // Rounding has closed the gap.
-                Some(_) => {}
+        Some(Holes { listed, all })
+    }
+
+    /// `None`: the holes leave nothing.
+    fn cuts_of(&self, element: &Element, holes: Holes) -> Option<Cuts> {
+        let clip = element.clip()?;
+        let trim = self.trim(element)?;
+        let (mut pieces, mut end) =
+            whole_frames(&without(&[trim], holes.all.clone()), self.step(clip));
+        let (first, _) = *pieces.first()?;
+        // Starts move to source frames only now, so that equal lists give equal lengths in every source.
+        let (_, info) = self.source_of(element.index)?;
+        if let Some(video) = info.video.as_ref().filter(|_| element.visual().is_some()) {
+            let shift = video.frames.on_frame(first) - first;
+            for (at, start) in &mut pieces {
+                *at = *at + shift;
+                *start = video.frames.on_frame(*start);
             }
-            // Whole output frames, none of which shows what is cut.
-            let &(at, from) = pieces.last()?;
-            end = end.max(
-                at + MediaTime::from(
-                    ((until - from).ratio() / step).round().max(Ratio::ONE) * step,
-                ),
-            );
+            end = end + shift;
         }
-        (!pieces.is_empty()).then_some(Cuts {
+        let mut allowed = without(&[all_time()], holes.all);
+        allowed.retain(|(from, to)| *from < trim.1 && trim.0 < *to);
+        Some(Cuts {
             pieces,
             end,
-            trim,
-            chosen,
+            trim: (trim.0, clip.out_point.unwrap_or(trim.1)),
+            chosen: without(&[trim], holes.listed),
+            allowed,
         })
     }
 
-    fn pieces(&self, element: &Element) -> &[Span] {
+    /// Where each piece of a clip starts in cut time and in source time; empty without cuts.
+    pub(super) fn pieces(&self, element: &Element) -> &[Span] {
         self.cuts
             .get(&element.index)
             .map_or(&[], |cuts| &cuts.pieces)
+    }
+
+    /// The uncut source time around `time`. If that is cut, the last before it, or else the first.
+    pub(super) fn allowed(&self, element: &Element, time: MediaTime) -> Option<Span> {
+        let allowed = &self.cuts.get(&element.index)?.allowed;
+        allowed
+            .get(
+                allowed
+                    .partition_point(|(start, _)| *start <= time)
+                    .saturating_sub(1),
+            )
+            .copied()
+    }
+
+    /// A source time, moved out of the cuts to the nearest frame that they leave.
+    pub(super) fn outside_cuts(
+        &self,
+        element: &Element,
+        frames: &FrameTable,
+        time: MediaTime,
+    ) -> MediaTime {
+        self.allowed(element, time).map_or(time, |(start, end)| {
+            time.min(frames.before(end)).max(frames.on_frame(start))
+        })
+    }
+
+    /// The cut time up to which the handles of a clip with cuts reach on both sides.
+    pub(super) fn handle_limits(&self, element: &Element) -> Option<Span> {
+        let cuts = self.cuts.get(&element.index)?;
+        let end = self.cut(element, cuts.allowed.last()?.1);
+        Some((cuts.allowed.first()?.0, end.max(cuts.end)))
     }
 
     /// Where a clip starts in its source.
@@ -273,13 +373,29 @@ impl Timeline {
             })
     }
 
-    /// The value of [`super::MixClip::splices`].
+    /// The value of [`MixClip::splices`]. Where rounding to frames has lengthened a piece into a cut, it is silent.
     pub(super) fn splices(&self, element: &Element) -> Vec<(u64, u64)> {
-        self.pieces(element)
-            .iter()
-            .skip(1)
-            .map(|&(at, start)| (sample(at), sample(start)))
-            .collect()
+        let Some(cuts) = self.cuts.get(&element.index) else {
+            return Vec::new();
+        };
+        let mut splices = Vec::new();
+        for (number, (at, (start, end))) in cuts.played().enumerate() {
+            if number > 0 {
+                splices.push((sample(at), sample(start)));
+            }
+            let later = cuts
+                .allowed
+                .iter()
+                .skip(cuts.allowed.partition_point(|(_, to)| *to <= start));
+            let allowed = later.take_while(|(from, _)| *from < end).copied().collect();
+            for (from, to) in without(&[(start, end)], allowed) {
+                if to - from > span::rounding_gap() {
+                    splices.push((sample(at + (from - start)), MixClip::SILENCE));
+                    splices.extend((to < end).then(|| (sample(at + (to - start)), sample(to))));
+                }
+            }
+        }
+        splices
     }
 
     /// What is cut out of each element that has cuts.

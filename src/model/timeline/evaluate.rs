@@ -51,7 +51,14 @@ impl Timeline {
         let canvas = self.canvas_at(element, Some(at));
         let written = self.written(element, at);
         let lines = written.map_or(0.0, |written| written.height());
-        let (content, natural) = (self.content(element, at)?, self.natural(element, lines)?);
+        let sampled = view
+            .footage_time
+            .filter(|_| element.look().is_some())
+            .unwrap_or(at);
+        let (content, natural) = (
+            self.content(element, sampled)?,
+            self.natural(element, lines)?,
+        );
         let placement = layout::place(visual, canvas, natural);
         let (size, is_picture) = (placement.size, element.look().is_some());
         let mut decoration = looks::decoration(element, visual, size);
@@ -151,7 +158,7 @@ impl Timeline {
         let table = self.tables.get(element.index).copied().flatten();
         let table = table.and_then(|table| self.sources.get(table));
         Some(Layer {
-            earlier: self.earlier(element, content, at),
+            earlier: self.earlier(element, content, sampled),
             table: table.map(|table| table.digest),
             units,
             light,

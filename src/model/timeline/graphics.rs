@@ -62,13 +62,21 @@ impl Timeline {
                 && (start..self.scene_end(element).map_or(end, |cut| cut.min(end)))
                     .contains(&middle))
             .then_some(())?;
-            let index = |time| i64::try_from(sample(self.uncut(element, time))).unwrap_or(i64::MAX);
+            let index = |time| i64::try_from(sample(time)).unwrap_or(i64::MAX);
             let in_point = self.in_point(element, clip);
+            let out_point = self.uncut(element, self.out_point(element, clip)?);
+            let position = self.uncut(
+                element,
+                in_point + self.position(element, clip, middle - start)?,
+            );
+            let (from, to) = self
+                .allowed(element, position)
+                .unwrap_or((in_point, out_point));
             Some(Wave {
                 source: self.sources.get(source)?.digest,
                 track: info.sound(clip.audio_track.as_ref())?.track,
-                position: index(in_point + self.position(element, clip, middle - start)?),
-                range: (index(in_point), index(self.out_point(element, clip)?)),
+                position: index(position),
+                range: (index(from.max(in_point)), index(to.min(out_point))),
                 gain: libm::exp10(clip.gain_db / 20.0),
                 ..silent
             })

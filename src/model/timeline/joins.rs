@@ -72,7 +72,7 @@ impl Timeline {
             let [from, to] = [(passage.from, true), (passage.to, false)]
                 .map(|(element, is_end)| self.clips_at_edge(element, is_end, elements, clips));
             if let ([from], [to]) = (&from[..], &to[..]) {
-                self.crossfade(passage, clips, [Some(*from), Some(*to)], samples);
+                self.crossfade(passage, elements, clips, [Some(*from), Some(*to)], samples);
                 continue;
             }
             let (from, to) = (
@@ -80,7 +80,7 @@ impl Timeline {
                 to.into_iter().map(|clip| [None, Some(clip)]),
             );
             for pair in from.chain(to) {
-                self.crossfade(passage, clips, pair, samples);
+                self.crossfade(passage, elements, clips, pair, samples);
             }
         }
         let mut is_joined = vec![[false; 2]; clips.len()];
@@ -179,7 +179,8 @@ impl Timeline {
             (
                 sample(MediaTime::from_nanos(track.start)),
                 clip.splices
-                    .last()
+                    .iter()
+                    .rfind(|(_, start)| *start != MixClip::SILENCE)
                     .map_or(end, |(at, start)| (end + at).saturating_sub(*start)),
             )
         })
@@ -209,6 +210,7 @@ impl Timeline {
     fn crossfade(
         &self,
         passage: &Passage,
+        elements: &[&Element],
         clips: &mut [MixClip],
         [from, to]: [Option<usize>; 2],
         samples: u64,
@@ -223,24 +225,36 @@ impl Timeline {
             at(passage.frames.start),
             at(passage.frames.end).min(samples),
         );
-        let latest = from
-            .map(|index| &clips[index])
-            .map_or(end, |clip| match clip.loop_length() {
-                _ if clip.fade_out > 0 => clip.end(),
+        let has_handles = self
+            .transition_of(passage)
+            .is_none_or(|transition| transition.handles != Some(false));
+        let available = |index: usize| {
+            let (first, last) = self.audible(&clips[index]);
+            self.handle_limits(elements[index])
+                .map_or((first, last), |(from, to)| {
+                    (first.max(sample(from)), last.min(sample(to)))
+                })
+        };
+        let latest = from.map_or(end, |index| {
+            let clip = &clips[index];
+            match clip.loop_length() {
+                _ if clip.fade_out > 0 || !has_handles => clip.end(),
                 Some(_) => end,
                 None => {
                     clip.start
-                        + clip.in_output(self.audible(clip).1.saturating_sub(clip.source_start))
+                        + clip.in_output(available(index).1.saturating_sub(clip.source_start))
                 }
-            });
-        let earliest =
-            to.map(|index| &clips[index])
-                .map_or(start, |clip| match clip.loop_length() {
-                    None if clip.fade_in == 0 => clip.start.saturating_sub(
-                        clip.in_output(clip.source_start.saturating_sub(self.audible(clip).0)),
-                    ),
-                    _ => clip.start,
-                });
+            }
+        });
+        let earliest = to.map_or(start, |index| {
+            let clip = &clips[index];
+            match clip.loop_length() {
+                None if clip.fade_in == 0 && has_handles => clip.start.saturating_sub(
+                    clip.in_output(clip.source_start.saturating_sub(available(index).0)),
+                ),
+                _ => clip.start,
+            }
+        });
         let (earliest, latest) = (
             earliest.clamp(start, end.max(start)),
             latest.clamp(start, end.max(start)),

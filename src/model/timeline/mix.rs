@@ -43,8 +43,14 @@ pub struct MixClip {
     /// Samples of equal-power fall at the clip's end.
     pub crossfade_out: u64,
     /// The cuts: from each first sample on, the source continues at the second. `source_start` counts as the first do.
+    /// The second may be [`Self::SILENCE`].
     #[serde(default)]
     pub splices: Vec<(u64, u64)>,
+}
+
+impl MixClip {
+    /// The source position of a splice after which nothing plays.
+    pub const SILENCE: u64 = u64::MAX;
 }
 
 /// The ducking of a clip, with its references resolved.

@@ -14,6 +14,8 @@ mod follow;
 mod frame_table;
 mod graphics;
 mod groups;
+#[cfg(test)]
+mod handle_tests;
 mod joins;
 mod keyframes;
 mod language;

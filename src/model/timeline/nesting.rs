@@ -32,6 +32,8 @@ pub(super) struct View {
     pub(super) size: (u32, u32),
     /// Whether it is evaluated for warnings, which need hidden layers too.
     pub(super) is_survey: bool,
+    /// The time at which videos and animated images are sampled, if that is not the layout's.
+    pub(super) footage_time: Option<MediaTime>,
 }
 
 impl View {
@@ -135,6 +137,7 @@ impl Timeline {
             origin: (0.0, 0.0),
             size: (self.composition.width, self.composition.height),
             is_survey: true,
+            footage_time: None,
         }
     }
 
@@ -147,6 +150,7 @@ impl Timeline {
             origin: (0.0, 0.0),
             size,
             is_survey: false,
+            footage_time: None,
         }
     }
 

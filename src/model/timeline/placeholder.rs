@@ -93,6 +93,7 @@ impl Placeholder {
                     clip.remove,
                     clip.remove_silence,
                 ) = (None, None, Vec::new(), None);
+                clip.follow = None;
             }
         }
         let info = match self.kind {

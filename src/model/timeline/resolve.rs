@@ -57,6 +57,8 @@ pub struct Timeline {
     pub(super) ramps: BTreeMap<usize, Ramp>,
     /// The cuts, by element index.
     pub(super) cuts: BTreeMap<usize, Cuts>,
+    /// Until when elements hold their last frame to fill their scene, by element index.
+    pub(super) holds: BTreeMap<usize, MediaTime>,
 }
 
 /// A text's lines, laid out.
@@ -150,6 +152,7 @@ impl Timeline {
             groups: Groups::default(),
             ramps: BTreeMap::new(),
             cuts: BTreeMap::new(),
+            holds: BTreeMap::new(),
         };
         for element in timeline
             .composition
@@ -166,33 +169,9 @@ impl Timeline {
         let uncut = timeline.resolve_cuts(speech)?;
         timeline.default_caption_durations()?;
         let leading_audio = timeline.leading_audio();
+        let open_ended = timeline.open_ended();
         let clamped = timeline.resolve_relative_times()?;
-        let duration = timeline.derived_duration();
-        if duration > limits.duration {
-            return Err(ResolveError {
-                code: "limit_exceeded".into(),
-                message: format!(
-                    "output duration {duration} exceeds the limit of {}",
-                    limits.duration
-                ),
-                path: "duration".into(),
-            });
-        }
-        timeline.frames = duration.frame_count(timeline.composition.frame_rate);
-        timeline.last = timeline.frames - 1;
-        let (width, height) = match timeline.composition.output_format.facts().holds {
-            Holds::Sound => (1, 1),
-            _ => timeline.composition.render_size(),
-        };
-        if let Some(message) =
-            limits.refuse_render(timeline.frames, u64::from(width), u64::from(height))
-        {
-            return Err(ResolveError {
-                code: "limit_exceeded".into(),
-                message,
-                path: "duration".into(),
-            });
-        }
+        let duration = timeline.resolve_duration(limits)?;
         timeline.texts = timeline
             .composition
             .elements
@@ -221,6 +200,7 @@ impl Timeline {
             timeline.crossfades.extend(crossfades.then_some(passage));
             timeline.passages.extend(is_rendered.then_some(passage));
         }
+        timeline.hold_to_scene_ends(&open_ended);
         let mut warnings = timeline.warnings(duration);
         let cut_off = |index| timeline.cut_off(index, duration);
         warnings.extend(leading_audio.into_iter().filter_map(cut_off));
@@ -233,6 +213,31 @@ impl Timeline {
             warnings.extend(timeline.keep_one());
         }
         Ok((timeline, warnings))
+    }
+
+    /// Sets the number of frames, and returns the output's duration.
+    fn resolve_duration(&mut self, limits: &Limits) -> Result<MediaTime, ResolveError> {
+        let exceeded = |message| ResolveError {
+            code: "limit_exceeded".into(),
+            message,
+            path: "duration".into(),
+        };
+        let duration = self.derived_duration();
+        if duration > limits.duration {
+            return Err(exceeded(format!(
+                "output duration {duration} exceeds the limit of {}",
+                limits.duration
+            )));
+        }
+        self.frames = duration.frame_count(self.composition.frame_rate);
+        self.last = self.frames - 1;
+        let (width, height) = match self.composition.output_format.facts().holds {
+            Holds::Sound => (1, 1),
+            _ => self.composition.render_size(),
+        };
+        limits
+            .refuse_render(self.frames, u64::from(width), u64::from(height))
+            .map_or(Ok(duration), |message| Err(exceeded(message)))
     }
 
     /// Leaves the one frame that is asked for.

@@ -8,7 +8,7 @@ use super::{MediaInfo, Timeline};
 use crate::composition::{Json, Limits, Outline, Rgba, validate};
 use crate::scene::{Content, Layer, Node};
 
-fn with(mut base: Value, fields: Value) -> Value {
+pub(super) fn with(mut base: Value, fields: Value) -> Value {
     let Value::Object(fields) = fields else {
         panic!("no object")
     };
@@ -16,36 +16,36 @@ fn with(mut base: Value, fields: Value) -> Value {
     base
 }
 
-fn block(fields: Value) -> Value {
+pub(super) fn block(fields: Value) -> Value {
     with(
         json!({"type": "shape", "shape": "rectangle", "duration": "end"}),
         fields,
     )
 }
 
-fn media(kind: &str, fields: Value) -> Value {
+pub(super) fn media(kind: &str, fields: Value) -> Value {
     with(
         json!({"type": kind, "source_url": format!("http://a/{kind}")}),
         fields,
     )
 }
 
-fn scene(fields: Value, elements: &[Value]) -> Value {
+pub(super) fn scene(fields: Value, elements: &[Value]) -> Value {
     with(json!({"type": "scene", "elements": elements}), fields)
 }
 
-fn clip() -> MediaInfo {
+pub(super) fn clip() -> MediaInfo {
     with_sound(video(1280, 720, frames(0, 30, 600)), 20)
 }
 
-fn span(timeline: &Timeline, id: &str) -> (f64, f64) {
+pub(super) fn span(timeline: &Timeline, id: &str) -> (f64, f64) {
     let (start, end) = timeline
         .span(timeline.composition.element(id).unwrap())
         .unwrap();
     (start.as_f64(), end.as_f64())
 }
 
-fn layers(timeline: &Timeline, frame: u64) -> Vec<Layer> {
+pub(super) fn layers(timeline: &Timeline, frame: u64) -> Vec<Layer> {
     let evaluated = timeline.evaluate(FrameIndex(frame));
     evaluated
         .all_layers()

@@ -3,9 +3,10 @@
 use std::cmp::Reverse;
 
 use super::layout::{self, Natural};
+use super::span::rounding_gap;
 use super::{Timeline, keyframes};
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, Warning};
+use crate::composition::{Clip, Element, ElementKind, Warning};
 
 impl Timeline {
     /// The box of the element's scene, or the canvas. An animated box counts with its final size.
@@ -45,9 +46,97 @@ impl Timeline {
             .min()
     }
 
+    /// The videos and scenes without a `duration` of their own. Resolving relative times gives the scenes one.
+    pub(super) fn open_ended(&self) -> Vec<usize> {
+        let is_open = |element: &&Element| {
+            let common = element.common();
+            matches!(element.kind, ElementKind::Video(_) | ElementKind::Scene(_))
+                && common.visible
+                && common.duration.is_none()
+                && common.relative_duration.is_none()
+        };
+        self.composition
+            .elements
+            .iter()
+            .filter(is_open)
+            .map(|element| element.index)
+            .collect()
+    }
+
+    /// Lets those of the `open_ended` elements that end just before their scene hold their last frame.
+    pub(super) fn hold_to_scene_ends(&mut self, open_ended: &[usize]) {
+        for &index in open_ended {
+            if let Some((elements, end)) = self.held_with(&self.composition.elements[index]) {
+                self.holds
+                    .extend(elements.into_iter().map(|element| (element, end)));
+            }
+        }
+    }
+
+    /// The elements that hold if `clip` does, and until when. Shapes and images may mask its last frame, so they stay.
+    fn held_with(&self, clip: &Element) -> Option<(Vec<usize>, MediaTime)> {
+        let scene = self.composition.parent(clip)?;
+        let (_, end) = self.span(clip)?;
+        let (_, scene_end) = self.held_span(scene)?;
+        let has_left = |element: &Element| {
+            self.passages
+                .iter()
+                .any(|passage| passage.from == element.index)
+        };
+        if end >= scene_end || scene_end - end > Clip::max_hold() + rounding_gap() || has_left(clip)
+        {
+            return None;
+        }
+        let gap = self.frame_from(end)..self.frame_from(scene_end);
+        let ends_in_gap = |element: &Element| {
+            self.span(element)
+                .is_some_and(|(_, end)| gap.contains(&self.frame_from(end)))
+        };
+        let mut held = vec![clip];
+        for other in self
+            .composition
+            .children(Some(scene.index))
+            .filter(|other| other.is_visible())
+        {
+            // The clip would hide its successor.
+            if other.look().is_some() && gap.contains(&self.frame_from(other.common().time)) {
+                return None;
+            }
+            if matches!(other.kind, ElementKind::Shape(_) | ElementKind::Image(_))
+                && ends_in_gap(other)
+                && !has_left(other)
+            {
+                held.push(other);
+            }
+        }
+        // A scene holds all that its last frame shows.
+        let mut next = 0;
+        while let Some(element) = held.get(next) {
+            let children = self.composition.children(Some(element.index));
+            held.extend(children.filter(|child| ends_in_gap(child) && !has_left(child)));
+            next += 1;
+        }
+        Some((
+            held.iter().map(|element| element.index).collect(),
+            scene_end,
+        ))
+    }
+
+    /// [`Self::span`] with the hold that fills a scene.
+    pub(super) fn held_span(&self, element: &Element) -> Option<(MediaTime, MediaTime)> {
+        let (start, end) = self.span(element)?;
+        Some((
+            start,
+            self.holds.get(&element.index).copied().unwrap_or(end),
+        ))
+    }
+
     /// The last frame of the composition that can show the element.
     pub(super) fn last_frame(&self, element: &Element) -> u64 {
-        let end = self.scene_end(element).map(|end| self.frame_from(end));
+        let scenes = self.composition.ancestors(element);
+        let end = scenes
+            .filter_map(|scene| Some(self.frame_from(self.held_span(scene)?.1)))
+            .min();
         end.map_or(self.last, |end| end.saturating_sub(1).min(self.last))
     }
 

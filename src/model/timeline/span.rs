@@ -16,7 +16,7 @@ pub(super) fn rounding_gap() -> MediaTime {
 impl Timeline {
     /// The span in which frames show the element. A frame that misses an edge by a rounding error counts as on it.
     pub(super) fn frame_span(&self, element: &Element) -> Option<(MediaTime, MediaTime)> {
-        let (start, end) = self.span(element)?;
+        let (start, end) = self.held_span(element)?;
         let rate = self.composition.frame_rate;
         let (first, last) = (self.gapless_start(start), end.next_frame(rate).min(end));
         Some((first, if last > first { last } else { end }))
@@ -63,7 +63,7 @@ impl Timeline {
         // Most elements are ruled out without the costlier frame arithmetic.
         if !element.is_visible()
             || at + rounding_gap() + rounding_gap() < start
-            || at >= self.span(element)?.1
+            || at >= self.held_span(element)?.1
         {
             return None;
         }
@@ -115,7 +115,7 @@ impl Timeline {
     }
 
     /// The frame of a video's source that is shown at `at`; `None` where the source has none near enough. Before and after
-    /// the time that the element is there, it is the nearest frame that the source has.
+    /// the time that the element is there, it is the nearest frame that the source has and the cuts leave.
     pub(super) fn source_frame(
         &self,
         element: &Element,
@@ -146,10 +146,12 @@ impl Timeline {
             at - first
         };
         let moment = self.uncut(element, in_point + self.position(element, clip, elapsed)?);
+        let moment = self.outside_cuts(element, frames, moment);
         if !(first..end.max(start + MediaTime::from_nanos(1))).contains(&at) {
             return frames.nearest(moment);
         }
         let moment = moment.min(frames.before(out_point).max(in_point));
+        let moment = self.outside_cuts(element, frames, moment);
         if (video_end..video_end + tail).contains(&moment) {
             return frames.nearest(moment);
         }

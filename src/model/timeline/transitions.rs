@@ -93,6 +93,26 @@ impl Timeline {
         self.composition.elements.get(passage.from)?.common().parent
     }
 
+    pub(super) fn transition_of(&self, passage: &Passage) -> Option<&Transition> {
+        self.composition
+            .transitions_in(self.list_of(passage))
+            .get(passage.transition)
+    }
+
+    /// The [`View::footage_time`] that `handles` gives one side of a transition outside its own frames.
+    fn footage_time(
+        &self,
+        element: &Element,
+        frame: FrameIndex,
+        handles: Option<bool>,
+    ) -> Option<MediaTime> {
+        let plays_on = handles?;
+        let (first, last) = self.frames_of_element(element)?;
+        let edge = FrameIndex(frame.0.clamp(first, last));
+        let shown = if plays_on { frame } else { edge };
+        (edge != frame).then(|| MediaTime::of_frame(shown, self.composition.frame_rate))
+    }
+
     /// Both elements of a change at `frame`. `None`: nothing of them is seen.
     pub(super) fn change(
         &self,
@@ -100,15 +120,16 @@ impl Timeline {
         frame: FrameIndex,
         view: View,
     ) -> Option<Placed> {
-        let asked = self
-            .composition
-            .transitions_in(self.list_of(passage))
-            .get(passage.transition)?;
+        let asked = self.transition_of(passage)?;
         let element = |index: usize| self.composition.elements.get(index);
         let (from, to) = (element(passage.from)?, element(passage.to)?);
         let (leaving, coming) = (from.visual()?, to.visual()?);
         let at = MediaTime::of_frame(frame, self.composition.frame_rate);
         let layer = |element| {
+            let mut view = view;
+            view.footage_time = self
+                .footage_time(element, frame, asked.handles)
+                .or(view.footage_time);
             let layer = self.layer(element, at, view)?;
             let blend = Blend::NONE;
             Some(Box::new(Layer { blend, ..layer }))

@@ -33,6 +33,7 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
         let path = element.path().to_owned();
         references.audio_source(element, &path);
         references.followed(element, &path);
+        references.leader(element, &path);
         references.timing(element, &path);
         super::speech::check(element, references.report);
         references.duck(element, &path);
@@ -197,6 +198,28 @@ impl<'a> References<'a, '_> {
             }
             _ => {}
         }
+    }
+
+    /// The clip whose cuts a clip takes.
+    fn leader(&mut self, element: &Element, path: &str) {
+        let path = format!("{path}.follow");
+        let Some(leader) = element
+            .clip()
+            .and_then(|clip| self.find(clip.follow.as_ref()?, &path))
+        else {
+            return;
+        };
+        let message = match leader.clip() {
+            None => "must be the id of a video or audio element",
+            Some(clip) if clip.follow.is_some() => {
+                "that clip has follow too; name the one that has the cuts"
+            }
+            Some(_) if element.is_visible() && !leader.is_visible() => {
+                "the clip has visible: false; to take its cuts without playing it, use a muted audio element"
+            }
+            Some(_) => return,
+        };
+        self.conflict(&path, message);
     }
 
     fn duck(&mut self, element: &Element, path: &str) {

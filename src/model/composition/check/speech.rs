@@ -21,6 +21,15 @@ fn cuts(clip: &Clip, is_frozen: bool, path: &str, report: &mut Report<'_>) {
             format!("{field} cannot be combined with freeze_at"),
         );
     }
+    if let Some(field) = clip
+        .cut_field()
+        .filter(|field| clip.follow.is_some() && *field != "follow")
+    {
+        let message = format!(
+            "follow cannot be combined with {field}; set that on the clip that is followed"
+        );
+        report.violation(&member(path, "follow"), ViolationCode::Conflict, message);
+    }
     if clip.keep.is_some() && !clip.remove.is_empty() {
         report.violation(
             &member(path, "remove"),

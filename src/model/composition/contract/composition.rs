@@ -145,6 +145,9 @@ object! {
         /// `crossfade` fades the two elements' audio at equal power. Defaults to `crossfade` for the type `cut`,
         /// otherwise to `none`.
         audio: TransitionAudio, optional = Choice::<TransitionAudio>::NEW;
+        /// `true` plays footage on beyond the elements' ends; `false` holds their edge frames. By default, clips play on and
+        /// scenes hold.
+        handles: bool, optional = Bool;
     }
 }
 

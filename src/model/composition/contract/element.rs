@@ -18,7 +18,7 @@ use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::nested::Nested;
 use crate::composition::fields::numbers::{Bool, Fade, Integer, Number, Percent, Seconds};
 use crate::composition::fields::object::{Change, Part, object};
-use crate::composition::fields::references::MEDIA_URL;
+use crate::composition::fields::references::{CLIP_ID, MEDIA_URL};
 use crate::composition::fields::spelled::{NAME, TRACK};
 use crate::composition::time::{FrameRate, MediaTime};
 
@@ -154,6 +154,8 @@ object! {
         remove_silence: SilenceRemoval, optional = Nested::<SilenceRemoval>::NEW;
         /// Not supported: use keyframes of `speed`.
         speed_ramp: bool, optional = Anything, unsupported;
+        /// `id` of a video or audio element whose cuts apply to this one too, aligned at their `in_point`s.
+        follow: String, optional = CLIP_ID;
     }
 }
 
@@ -164,6 +166,7 @@ impl Clip {
             ("keep", self.keep.is_some()),
             ("remove", !self.remove.is_empty()),
             ("remove_silence", self.remove_silence.is_some()),
+            ("follow", self.follow.is_some()),
         ];
         fields
             .into_iter()
@@ -476,6 +479,7 @@ impl ElementGiven {
                 clip.keep.is_none()
                     && clip.remove.as_ref().is_none_or(Vec::is_empty)
                     && clip.remove_silence.is_none()
+                    && clip.follow.is_none()
             })?;
         Some((clip.out_point? - clip.in_point?).as_f64() / clip.speed?)
     }
