@@ -235,3 +235,28 @@ proptest! {
         prop_assert_eq!(warnings, []);
     }
 }
+
+#[test]
+fn continuous_pieces_at_another_speed_play_as_the_whole_clip_does() {
+    for speed in [0.5, 1.25, 3.0] {
+        let piece = |from: f64, to: f64| {
+            media(
+                "audio",
+                json!({"in_point": from, "out_point": to, "time": from / speed, "speed": speed}),
+            )
+        };
+        let mixed = |elements: &[Value]| {
+            let mut clips = timeline(&json!({"elements": elements}), vec![sound(9)])
+                .mix()
+                .unwrap()
+                .clips;
+            clips.retain(|clip| clip.length > 0);
+            clips
+        };
+        assert_eq!(
+            mixed(&[piece(0.0, 1.0), piece(1.0, 2.37), piece(2.37, 3.0)]),
+            mixed(&[piece(0.0, 3.0)])
+        );
+        assert_eq!(mixed(&[piece(0.0, 1.0), piece(1.1, 3.0)]).len(), 2);
+    }
+}

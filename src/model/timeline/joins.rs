@@ -45,6 +45,15 @@ impl MixClip {
         self.source_start + self.loop_length().map_or(played, last_round)
     }
 
+    /// Plays `next` too, which continues it and is left empty. Time stretching shifts the phase, so it cannot restart.
+    fn absorb(&mut self, next: &mut Self) {
+        self.retrim(self.start, next.end());
+        self.fade_out = next.fade_out;
+        self.crossfade_out = next.crossfade_out;
+        self.splices = std::mem::take(&mut next.splices);
+        next.length = 0;
+    }
+
     /// Moves its edges over the source, which stays in place.
     fn retrim(&mut self, start: u64, end: u64) {
         let shift = self.in_source(start.abs_diff(self.start));
@@ -63,6 +72,15 @@ impl MixClip {
             course.length = played;
         }
     }
+}
+
+/// Whether two clips could be one as far as volume keyframes and ducking go.
+fn have_one_envelope(clips: &[MixClip], one: usize, other: usize) -> bool {
+    let mut ducks = clips.iter().filter_map(|clip| clip.duck.as_ref());
+    clips[one].volume.is_empty()
+        && clips[other].volume.is_empty()
+        && clips[one].duck == clips[other].duck
+        && ducks.all(|duck| duck.under.contains(&one) == duck.under.contains(&other))
 }
 
 impl Timeline {
@@ -94,9 +112,17 @@ impl Timeline {
             };
             let mut earlier = order[..position].iter().rev().copied();
             let continued = earlier.find(|before| {
-                !is_joined[*before][1] && self.continues(&clips[*before], &clips[after], slack)
+                !is_joined[*before][1]
+                    && self.continues(&clips[*before], &clips[after], slack)
+                    && (clips[after].course.is_none() || have_one_envelope(clips, *before, after))
             });
-            if let Some(before) = continued {
+            if let Some(before) = continued
+                && clips[after].course.is_some()
+                && let Ok([first, second]) = clips.get_disjoint_mut([before, after])
+            {
+                first.absorb(second);
+                is_joined[after] = [true; 2];
+            } else if let Some(before) = continued {
                 clips[before].length = clips[after].start - clips[before].start;
                 clips[after].source_start = clips[before].source_end();
                 (is_joined[before][1], is_joined[after][0]) = (true, true);
@@ -192,7 +218,8 @@ impl Timeline {
             |clip: &MixClip| Some((self.sources.get(clip.source)?.digest, clip.track, clip.gain));
         before.end().abs_diff(after.start) <= slack
             && before.start < after.start
-            && (before.course, after.course) == (None, None)
+            && before.speed() == after.speed()
+            && before.loop_length().or(after.loop_length()).is_none()
             && before.splices.is_empty()
             && [
                 before.fade_out,
@@ -200,8 +227,9 @@ impl Timeline {
                 after.fade_in,
                 after.crossfade_in,
             ] == [0; 4]
-            && (before.source_start + after.start - before.start).abs_diff(after.source_start)
-                <= slack
+            && (before.source_start + before.in_source(after.start - before.start))
+                .abs_diff(after.source_start)
+                <= before.in_source(slack).max(slack)
             && signal(before) == signal(after)
     }
 
