@@ -157,7 +157,7 @@ impl Timeline {
         };
         let table = self.tables.get(element.index).copied().flatten();
         let table = table.and_then(|table| self.sources.get(table));
-        Some(Layer {
+        Some(view.of_layer(Layer {
             earlier: self.earlier(element, content, sampled),
             table: table.map(|table| table.digest),
             units,
@@ -180,8 +180,8 @@ impl Timeline {
                 pan: pose.pan,
             },
             is_clipped: is_picture,
-            transform: transform.then(&view.transform()),
-            rest: rest.map(|rest| rest.then(&view.transform())),
+            transform,
+            rest,
             detail,
             corners: match &element.kind {
                 ElementKind::Text(text) if text.style.background => {
@@ -193,7 +193,7 @@ impl Timeline {
             blend: motions::blend(visual),
             nested: None,
             backdrop: None,
-        })
+        }))
     }
 
     /// The scale of groups and motions for which vector content is rasterised.

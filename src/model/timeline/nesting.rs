@@ -25,8 +25,8 @@ const LETTERBOX_SIGMA: f64 = 5.0;
 pub(super) struct View {
     /// Pixels per layout unit.
     pub(super) scale: f64,
-    /// The same along each axis. One is smaller if `render_scale` gave a size that had to be rounded.
-    scales: (f64, f64),
+    /// A further factor along each axis. One is below 1 if `render_scale` gave a size that had to be rounded.
+    squeeze: (f64, f64),
     /// The pixel position of the layout's origin.
     origin: (f64, f64),
     pub(super) size: (u32, u32),
@@ -41,33 +41,75 @@ impl View {
         (f64::from(self.size.0), f64::from(self.size.1))
     }
 
-    pub(super) fn transform(self) -> Homography {
+    fn transform(self) -> Homography {
         Homography {
-            a: self.scales.0,
-            d: self.scales.1,
+            a: self.scale * self.squeeze.0,
+            d: self.scale * self.squeeze.1,
             e: self.origin.0,
             f: self.origin.1,
             ..Homography::IDENTITY
         }
     }
 
+    /// The transform of coordinates that are squeezed already.
+    fn uniform(self) -> Homography {
+        Self {
+            squeeze: (1.0, 1.0),
+            ..self
+        }
+        .transform()
+    }
+
     pub(super) fn of_rect(self, rect: Rect) -> Rect {
-        let (x, y) = self.transform().apply((rect.x, rect.y));
+        let transform = self.transform();
+        let (x, y) = transform.apply((rect.x, rect.y));
         Rect {
             x,
             y,
-            width: rect.width * self.scales.0,
-            height: rect.height * self.scales.1,
+            width: rect.width * transform.a,
+            height: rect.height * transform.d,
         }
+    }
+
+    /// A layer of the layout, in pixels. The squeeze resizes its box: a raster that is squeezed afterwards would have a
+    /// translucent edge. Text and waveforms are laid out in their box, and do not fill it.
+    pub(super) fn of_layer(self, mut layer: Layer) -> Layer {
+        let is_laid_out = matches!(layer.content, Content::Text { .. })
+            || layer
+                .graphic
+                .as_ref()
+                .is_some_and(|graphic| graphic.wave.is_some());
+        let ((x, y), outer) = if is_laid_out {
+            ((1.0, 1.0), self.transform())
+        } else {
+            (self.squeeze, self.uniform())
+        };
+        for transform in layer.rest.iter_mut().chain([&mut layer.transform]) {
+            transform.b *= y / x;
+            transform.c *= x / y;
+            transform.e *= x;
+            transform.f *= y;
+            transform.g /= x;
+            transform.h /= y;
+            *transform = transform.then(&outer);
+        }
+        layer.size = (layer.size.0 * x, layer.size.1 * y);
+        let area = layer.area;
+        layer.area = Rect {
+            x: area.x * x,
+            y: area.y * y,
+            width: area.width * x,
+            height: area.height * y,
+        };
+        layer
     }
 
     /// A layer at the layout's origin, in pixels.
     pub(super) fn of_background(self, layer: Layer) -> Layer {
-        Layer {
-            transform: self.transform(),
+        self.of_layer(Layer {
             detail: self.scale,
             ..layer
-        }
+        })
     }
 
     /// The canvas on which the content of `layer` is composited. Sets the layer's `area` and `detail` to match.
@@ -112,7 +154,6 @@ impl View {
         let even = |length: f64| 2 * (length / 2.0 - 1e-9).ceil().max(1.0) as u32;
         let view = Self {
             scale,
-            scales: (scale, scale),
             origin,
             size: (even(extent.0), even(extent.1)),
             ..self
@@ -133,7 +174,7 @@ impl Timeline {
     pub(super) fn layout_view(&self) -> View {
         View {
             scale: 1.0,
-            scales: (1.0, 1.0),
+            squeeze: (1.0, 1.0),
             origin: (0.0, 0.0),
             size: (self.composition.width, self.composition.height),
             is_survey: true,
@@ -144,9 +185,10 @@ impl Timeline {
     pub(super) fn output_view(&self) -> View {
         let (size, (width, height)) = (self.composition.render_size(), self.canvas());
         let scales = (f64::from(size.0) / width, f64::from(size.1) / height);
+        let scale = scales.0.max(scales.1);
         View {
-            scale: scales.0.max(scales.1),
-            scales,
+            scale,
+            squeeze: (scales.0 / scale, scales.1 / scale),
             origin: (0.0, 0.0),
             size,
             is_survey: false,
@@ -221,7 +263,7 @@ impl Timeline {
         blurred.camera = Camera::STILL;
         let view = view.inside(outer);
         let stack = [blurred, sharp].map(|layer| {
-            let (transform, blend) = (view.transform(), Blend::NONE);
+            let (transform, blend) = (view.uniform(), Blend::NONE);
             let layer = Layer {
                 decoration: None,
                 distortion: None,

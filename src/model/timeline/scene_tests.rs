@@ -469,12 +469,8 @@ fn a_backdrop_filter_that_isolation_defeats_is_reported() {
 fn a_scaled_layout_fills_an_output_that_is_rounded_to_even() {
     let body = json!({"width": 480, "height": 270, "render_scale": 0.5, "duration": 1, "elements": [block(json!({}))]});
     let scene = timeline(&body, vec![]).evaluate(FrameIndex(0)).scene;
-    let (x, y) = scene
-        .layers()
-        .next()
-        .unwrap()
-        .transform
-        .apply((480.0, 270.0));
+    let layer = scene.layers().next().unwrap();
+    let (x, y) = layer.transform.apply(layer.size);
     assert_eq!(
         (scene.width, scene.height, x.round(), y.round()),
         (240, 136, 240.0, 136.0)
