@@ -1,12 +1,15 @@
 //! Overlays: a layer is converted once to the frames' format with alpha, then blended into each frame's planes.
 //! Samples under alpha 0 stay byte-identical.
 
+mod seams;
+
 use framelane_media::{Frame, PixelFormat, Plane, PlaneBuffer};
 use framelane_model::timeline::YuvColor;
 use shaders::cpu::simd::to_code;
 use shaders::cpu::{Channel, Rows};
 use shaders::programs::planes::cpu::{RGB_TO_BT709, blend, store, store_component, subsample};
 
+use self::seams::Seams;
 use super::pixels::{index, row};
 use super::{PixelRect, RenderError};
 use crate::cpu::frames::Bitmap;
@@ -256,6 +259,7 @@ pub(crate) struct Canvas {
     pub(crate) rect: PixelRect,
     format: PixelFormat,
     content: Content,
+    seams: Seams,
 }
 
 enum Content {
@@ -273,6 +277,7 @@ impl Canvas {
             rect,
             format: PixelFormat::I420(YuvColor::OUTPUT),
             content: Content::Solid(yuv),
+            seams: Seams::default(),
         }
     }
 
@@ -281,15 +286,20 @@ impl Canvas {
             rect: PixelRect::sized(frame.width, frame.height),
             format: frame.format,
             content: Content::Shared(frame),
+            seams: Seams::default(),
         }
     }
 
     pub(crate) fn blend(&mut self, overlay: &PreparedOverlay, opacity: f32) {
         if opacity >= 1.0 && overlay.alpha.is_empty() && overlay.at == self.rect {
             self.content = Content::Shared(overlay.color.clone());
+            self.seams = Seams::default();
         } else {
             let mut planes = self.take_planes();
             overlay.blend_into(&mut planes, opacity);
+            if let [_, u, v] = &mut planes[..] {
+                self.seams.mend(overlay, opacity, self.rect, [u, v]);
+            }
             self.content = Content::Owned(planes);
         }
     }
@@ -299,6 +309,7 @@ impl Canvas {
         match self.content {
             Content::Solid(yuv) => Self {
                 content: Content::Solid(yuv),
+                seams: Seams::default(),
                 ..*self
             },
             Content::Shared(_) | Content::Owned(_) => Self::of(self.finish()),

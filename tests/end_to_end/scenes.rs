@@ -129,3 +129,71 @@ async fn a_tone_raises_its_bar_in_the_same_frames_of_any_segmentation() -> Resul
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn tiles_and_rounded_sizes_leave_no_background() -> Result<()> {
+    let turn = shared_turn().await?;
+    let source = [
+        "-f",
+        "lavfi",
+        "-i",
+        "color=red:s=46x90:r=10:d=1",
+        "-colorspace",
+        "smpte170m",
+    ];
+    ffmpeg(&source, &[], &turn.bench.file("red.mp4"));
+    let origin = turn.bench.origin().await?;
+    let server = node().start().await?;
+    let video = json!({"type": "video", "source_url": origin.url("red.mp4")});
+    let kinds = [
+        json!({"type": "shape", "shape": "rectangle", "fill": "red"}),
+        json!({"type": "video", "source_url": origin.url("red.mp4"), "fit": "contain", "letterbox": "blur"}),
+        json!({"type": "scene", "saturation": 1, "elements": [video]}),
+        video,
+    ];
+    // A frame for each kind of element in each grid.
+    let mut elements = Vec::new();
+    let grids = [(1, 1), (3, 1), (1, 2), (3, 4)]
+        .into_iter()
+        .flat_map(|grid| kinds.iter().map(move |kind| (grid, kind)));
+    for (frame, ((columns, rows), kind)) in (0..).zip(grids) {
+        for cell in 0..columns * rows {
+            let percent =
+                |parts: f64, of: i32| json!(format!("{:.3}%", 100.0 * parts / f64::from(of)));
+            let mut tile = kind.clone();
+            tile["x"] = percent(f64::from(cell % columns) + 0.5, columns);
+            tile["y"] = percent(f64::from(cell / columns) + 0.5, rows);
+            tile["width"] = percent(1.0, columns);
+            tile["height"] = percent(1.0, rows);
+            tile["time"] = json!(f64::from(frame) / 10.0);
+            tile["duration"] = json!(0.1);
+            elements.push(tile);
+        }
+    }
+    for (width, height, scale) in [(160, 90, 1.0), (320, 178, 0.5)] {
+        let mut composition = canvas(&json!(elements));
+        composition["width"] = width.into();
+        composition["height"] = height.into();
+        composition["render_scale"] = scale.into();
+        let frames = frames(
+            &turn
+                .bench
+                .rendered(&server.api()?, &composition)
+                .await?
+                .file,
+        );
+        assert_eq!(frames.len(), 16);
+        let dark = |(number, frame): (usize, &RgbImage)| {
+            let (x, y, pixel) = frame
+                .enumerate_pixels()
+                .find(|(.., pixel)| pixel[0] < 246)?;
+            Some((number, x, y, pixel[0]))
+        };
+        assert_eq!(
+            Vec::from_iter(frames.iter().enumerate().filter_map(dark)),
+            [],
+            "at {scale}"
+        );
+    }
+    Ok(())
+}

@@ -1,0 +1,111 @@
+//! Chroma samples that abutting overlays share. Each covers a part of the sample, so they add up: blending one over the
+//! other would let up to a quarter of the background through.
+
+use std::collections::VecDeque;
+
+use framelane_media::{Plane, PlaneBuffer};
+
+use super::PreparedOverlay;
+use crate::PixelRect;
+use crate::pixels::index;
+
+/// Pixels by which the rectangles of abutting overlays overlap at most, with their transparent margins.
+const MAX_OVERLAP: u32 = 8;
+/// The overlays that are retained: their number, and their area in canvases.
+const MAX_OVERLAYS: usize = 64;
+const MAX_AREA: usize = 3;
+
+/// The latest I420 overlays of a canvas, topmost first, each with whether it has alpha and full opacity.
+#[derive(Default)]
+pub(super) struct Seams(VecDeque<(PreparedOverlay, bool)>);
+
+impl Seams {
+    /// Corrects the `chroma` planes of a canvas into which `overlay` was just blended.
+    pub(super) fn mend(
+        &mut self,
+        overlay: &PreparedOverlay,
+        opacity: f32,
+        canvas: PixelRect,
+        mut chroma: [&mut PlaneBuffer; 2],
+    ) {
+        let has_edges = opacity >= 1.0 && !overlay.alpha.is_empty();
+        self.0.push_front((overlay.clone(), has_edges));
+        // Chroma is left-sited, so the sample after an overlay's last column reaches into it.
+        let reach = |rect: PixelRect| PixelRect {
+            width: (rect.width + 2).min(canvas.width.saturating_sub(rect.x)),
+            ..rect
+        };
+        let neighbours = self
+            .0
+            .iter()
+            .skip(1)
+            .filter(|(_, other)| has_edges || *other);
+        let strips = neighbours.filter_map(|(other, _)| {
+            let both = [other.at, overlay.at].map(reach);
+            both[0].cut(both[1]).filter(|strip| {
+                strip.width.min(strip.height) <= MAX_OVERLAP && !both.contains(strip)
+            })
+        });
+        let mut strips: Vec<PixelRect> = strips.collect();
+        strips.dedup();
+        for strip in strips {
+            for y in strip.y / 2..(strip.y + strip.height) / 2 {
+                for x in strip.x / 2..(strip.x + strip.width) / 2 {
+                    for (plane, code) in chroma.iter_mut().zip(self.sum(x, y).into_iter().flatten())
+                    {
+                        plane.row(index(y))[index(x)] = code;
+                    }
+                }
+            }
+        }
+        let area = |rect: PixelRect| index(rect.width) * index(rect.height);
+        let mut total = 0;
+        let fitting = self.0.iter().take(MAX_OVERLAYS).take_while(|(overlay, _)| {
+            total += area(overlay.at);
+            total <= MAX_AREA * area(canvas)
+        });
+        self.0.truncate(fitting.count());
+    }
+
+    /// U and V of a chroma sample, if the topmost overlays cover each of its pixels once and opaquely.
+    fn sum(&self, x: u32, y: u32) -> Option<[u8; 2]> {
+        let block = PixelRect {
+            x: 2 * x,
+            y: 2 * y,
+            width: 2,
+            height: 2,
+        };
+        let mut alpha = 0;
+        let mut color = [0; 2];
+        let mut is_covered = [false; 4];
+        for (overlay, has_edges) in self
+            .0
+            .iter()
+            .filter(|(overlay, _)| overlay.at.cut(block).is_some())
+        {
+            let (left, top) = block.offset_in(overlay.at);
+            let Some(plane) = overlay.alpha.first().filter(|_| *has_edges) else {
+                break;
+            };
+            let pixels: [u8; 4] =
+                std::array::from_fn(|n| plane.data[(top + n / 2) * plane.stride + left + n % 2]);
+            if pixels
+                .iter()
+                .zip(is_covered)
+                .any(|(alpha, is_covered)| *alpha > 1 && (*alpha < 254 || is_covered))
+            {
+                break;
+            }
+            is_covered = std::array::from_fn(|n| is_covered[n] || pixels[n] > 1);
+            let sample = |plane: &Plane| u32::from(plane.data[top / 2 * plane.stride + left / 2]);
+            alpha += sample(&overlay.alpha[1]);
+            color = [0, 1].map(|n| color[n] + sample(&overlay.color.planes[n + 1]));
+            if alpha == 0 {
+                break;
+            }
+        }
+        (is_covered == [true; 4] && alpha > 0).then(|| {
+            color.map(|sum| u8::try_from((sum * 255 + alpha / 2) / alpha).unwrap_or(u8::MAX))
+        })
+    }
+}
