@@ -54,6 +54,8 @@ mod transcripts;
 mod transitions;
 mod unprobed;
 mod visibility;
+#[cfg(test)]
+mod warning_tests;
 mod warnings;
 pub(crate) mod words;
 

@@ -23,8 +23,10 @@ impl Timeline {
     /// The shots among `candidates`, which are sorted by time. That leaves out overlays: a logo that spans several slides,
     /// a sticker within one, and any text or small element during a sequence of full-canvas ones.
     pub(super) fn sequence<'a>(&self, candidates: Vec<&'a Element>) -> Vec<&'a Element> {
-        if candidates.len() <= 2 {
-            return candidates;
+        match candidates[..] {
+            [first, second] if self.is_overlaid(first, second) == Some(true) => return Vec::new(),
+            [] | [_] | [_, _] => return candidates,
+            _ => {}
         }
         let frame = MediaTime::of_frame(FrameIndex(1), self.composition.frame_rate).as_f64();
         let mut spans: Vec<Span<'a>> = candidates
@@ -45,8 +47,20 @@ impl Timeline {
         chain.into_iter().map(|span| span.0).collect()
     }
 
+    /// Whether two elements are one shot and its overlay, rather than two shots.
+    fn is_overlaid(&self, first: &Element, second: &Element) -> Option<bool> {
+        let [one, other] = [self.span(first)?, self.span(second)?];
+        let shared = one.1.min(other.1) - one.0.max(other.0);
+        let shorter = (one.1 - one.0).min(other.1 - other.0);
+        Some(
+            one == other
+                || self.fills_canvas(first) != self.fills_canvas(second)
+                    && shared + shared > shorter,
+        )
+    }
+
     /// Whether the element is no text, and its box is as wide or as high as the canvas and at least half of it.
-    fn fills_canvas(&self, element: &Element) -> bool {
+    pub(super) fn fills_canvas(&self, element: &Element) -> bool {
         let Some(visual) = element.visual() else {
             return false;
         };

@@ -278,6 +278,7 @@ impl Timeline {
                 )
             }));
         }
+        warnings.extend(self.taken_by_scenes(list, &passages));
         passages.sort_by_key(|passage| (passage.frames.start, passage.transition));
         (apart(passages), warnings)
     }
@@ -316,9 +317,54 @@ impl Timeline {
         let seen = self
             .composition
             .children(list)
-            .filter(|element| element.is_visible() && !element.has_backdrop());
-        let has_scenes = seen.clone().filter_map(Element::scene).count() > 1;
-        let seen = seen.filter(move |element| !has_scenes || element.scene().is_some());
+            .filter(|element| element.is_visible());
+        let has_scenes = seen.filter_map(Element::scene).count() > 1;
+        self.row_of(list, |element| !has_scenes || element.scene().is_some())
+    }
+
+    /// A warning if scenes have taken a transition without IDs, and left a cut between two clips without one.
+    fn taken_by_scenes(&self, list: Option<usize>, passages: &[Passage]) -> Option<Warning> {
+        let mut transitions = self.composition.transitions_in(list).iter().enumerate();
+        let (index, transition) = transitions.find(|(_, one)| one.from_id.is_none())?;
+        self.row(list)
+            .iter()
+            .all(|element| element.scene().is_some())
+            .then_some(())?;
+        let clips = self.row_of(list, |element| {
+            self.source_of(element.index).is_some() && self.fills_canvas(element)
+        });
+        let [from, to] = clips.array_windows().find(|[from, to]| {
+            self.frames_of(&Pair {
+                index,
+                transition,
+                from,
+                to,
+            })
+            .is_some()
+                && passages.iter().all(|passage| passage.from != from.index)
+        })?;
+        let message = format!(
+            "the transition does not join {} and {}: in a list with several scenes, it joins only those; set from_id and \
+             to_id, or put each clip into a scene",
+            from.path(),
+            to.path()
+        );
+        Some(Warning::new(
+            self.composition.transition_path(list, index),
+            "transition_ignored",
+            message,
+        ))
+    }
+
+    /// The sequence among the candidates of a list that have the lowest `z_index`.
+    fn row_of(
+        &self,
+        list: Option<usize>,
+        is_candidate: impl Fn(&Element) -> bool,
+    ) -> Vec<&Element> {
+        let seen = self.composition.children(list).filter(|element| {
+            element.is_visible() && !element.has_backdrop() && is_candidate(element)
+        });
         let seen = seen.filter_map(|element| Some((element.visual()?.z_index, element)));
         let lowest = seen.clone().map(|(z_index, _)| z_index).min();
         let lowest = seen.filter(|(z_index, _)| Some(*z_index) == lowest);
