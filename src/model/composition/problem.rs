@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::time::MediaTime;
+
 /// One violation of the contract, or one thing worth a warning.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Violation {
@@ -71,6 +73,17 @@ impl Warning {
             from: None,
             to: None,
         }
+    }
+
+    /// A warning about a span of the output. Its message starts with the times, for clients that show nothing else.
+    pub(crate) fn during(
+        path: &str,
+        code: &str,
+        span: (MediaTime, MediaTime),
+        message: &str,
+    ) -> Self {
+        let [from, to] = [span.0, span.1].map(|time| (time.as_f64() * 1000.0).round() / 1000.0);
+        Self::new(path, code, format!("from {from} s to {to} s, {message}")).between(from, to)
     }
 
     /// The same, about a part of the output, in seconds.

@@ -2,6 +2,7 @@
 
 #[cfg(test)]
 mod animation_tests;
+mod backdrops;
 mod boxes;
 mod captions;
 mod cues;

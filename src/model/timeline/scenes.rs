@@ -6,7 +6,7 @@ use super::layout::{self, Natural};
 use super::span::rounding_gap;
 use super::{Timeline, keyframes};
 use crate::composition::time::MediaTime;
-use crate::composition::{Clip, Element, ElementKind, Warning};
+use crate::composition::{Clip, Element, ElementKind};
 
 impl Timeline {
     /// The box of the element's scene, or the canvas. An animated box counts with its final size.
@@ -140,53 +140,37 @@ impl Timeline {
         end.map_or(self.last, |end| end.saturating_sub(1).min(self.last))
     }
 
-    /// A warning if a backdrop filter has nothing below it while one of its scenes is isolated: a redaction would fail.
-    pub(super) fn isolated_backdrop(&self, element: &Element) -> Option<Warning> {
-        let composition = &self.composition;
-        let order = |element: &Element| {
-            Some((
-                element.visual()?.z_index,
-                Reverse(composition.depth(element.index)),
-            ))
-        };
-        let mut inner = Some(element).filter(|element| element.has_backdrop())?;
-        for outer in composition.ancestors(element) {
-            let scene = outer.scene()?;
-            let is_below = |other: &Element| {
-                other.is_visible()
-                    && !other.has_backdrop()
-                    && order(other).is_some()
-                    && order(other) < order(inner)
-            };
-            if scene.background_color.a > 0 || composition.children(Some(outer.index)).any(is_below)
-            {
-                return None;
-            }
-            if !scene.is_plain
-                || self
-                    .passages
-                    .iter()
-                    .any(|passage| passage.touches(outer.index))
-            {
-                let when = if scene.is_plain {
-                    "during its transitions"
-                } else {
-                    "because it is not plain"
-                };
-                let message = format!(
-                    "the backdrop filter does not reach what is below {}, which is isolated {when}; move that into the \
-                     scene, or the shape out of it",
-                    outer.path()
-                );
-                return Some(Warning::new(
-                    element.path(),
-                    "field_without_effect",
-                    message,
-                ));
-            }
-            inner = outer;
-        }
-        None
+    /// An element and the scenes around it, innermost first.
+    pub(super) fn lineage<'a>(&'a self, element: &'a Element) -> impl Iterator<Item = &'a Element> {
+        std::iter::once(element).chain(self.composition.ancestors(element))
+    }
+
+    /// What is stacked in one list of two elements: they themselves, or their scenes.
+    pub(super) fn stacked<'a>(
+        &'a self,
+        one: &'a Element,
+        other: &'a Element,
+    ) -> Option<[&'a Element; 2]> {
+        self.lineage(one).find_map(|own| {
+            let sibling = self
+                .lineage(other)
+                .find(|other| other.common().parent == own.common().parent);
+            Some([own, sibling?])
+        })
+    }
+
+    /// The stacking order of a visual element within its list.
+    pub(super) fn order(&self, element: &Element) -> Option<(i32, Reverse<usize>)> {
+        Some((
+            element.visual()?.z_index,
+            Reverse(self.composition.depth(element.index)),
+        ))
+    }
+
+    /// Whether `lower` is drawn before `upper`, outside transitions.
+    pub(super) fn is_below(&self, lower: &Element, upper: &Element) -> bool {
+        self.stacked(lower, upper)
+            .is_some_and(|[lower, upper]| self.order(lower) < self.order(upper))
     }
 
     /// The element's amplitude factor, with the volume of its scenes.

@@ -99,6 +99,16 @@ impl Timeline {
             .get(passage.transition)
     }
 
+    /// The stacking order of a transition within its list.
+    pub(super) fn order_of(&self, passage: &Passage) -> Option<(i32, Reverse<usize>)> {
+        let order = |index: usize| self.order(self.composition.elements.get(index)?);
+        let (z_index, depth) = order(passage.from)?.max(order(passage.to)?);
+        Some((
+            self.transition_of(passage)?.z_index.unwrap_or(z_index),
+            depth,
+        ))
+    }
+
     /// The [`View::footage_time`] that `handles` gives one side of a transition outside its own frames.
     fn footage_time(
         &self,
@@ -123,7 +133,7 @@ impl Timeline {
         let asked = self.transition_of(passage)?;
         let element = |index: usize| self.composition.elements.get(index);
         let (from, to) = (element(passage.from)?, element(passage.to)?);
-        let (leaving, coming) = (from.visual()?, to.visual()?);
+        let order = self.order_of(passage)?;
         let at = MediaTime::of_frame(frame, self.composition.frame_rate);
         let layer = |element| {
             let mut view = view;
@@ -152,16 +162,8 @@ impl Timeline {
         let sides = [(&change.from, from), (&change.to, to)];
         let shown = sides.iter().filter(|(layer, _)| layer.is_some());
         let elements: Vec<_> = shown.map(|(_, element)| Some(element.index)).collect();
-        let upper = [(leaving, from), (coming, to)];
-        let upper = upper.map(|(visual, element)| {
-            (
-                visual.z_index,
-                Reverse(self.composition.depth(element.index)),
-            )
-        });
-        let (z_index, index) = upper[0].max(upper[1]);
-        (!elements.is_empty()).then(|| Placed {
-            order: (asked.z_index.unwrap_or(z_index), index),
+        (!elements.is_empty()).then_some(Placed {
+            order,
             elements,
             node: Node::Change(change),
         })

@@ -89,13 +89,7 @@ impl Timeline {
     }
 
     fn hidden_behind(&self, element: &Element, cover: usize) -> Option<String> {
-        // The two that are stacked in one list: the elements themselves, or their scenes.
-        let chain = |element| std::iter::once(element).chain(self.composition.ancestors(element));
-        let (own, cover) = chain(element).find_map(|own| {
-            let sibling = chain(self.composition.elements.get(cover)?)
-                .find(|other| other.common().parent == own.common().parent);
-            Some((own, sibling?))
-        })?;
+        let [own, cover] = self.stacked(element, self.composition.elements.get(cover)?)?;
         let (z_index, subject) = (
             cover.visual()?.z_index,
             if own.index == element.index {
@@ -127,7 +121,7 @@ impl Timeline {
         })
     }
 
-    fn time_of(&self, frame: u64) -> MediaTime {
+    pub(super) fn time_of(&self, frame: u64) -> MediaTime {
         MediaTime::of_frame(FrameIndex(frame), self.composition.frame_rate)
     }
 

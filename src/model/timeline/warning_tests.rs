@@ -93,3 +93,101 @@ fn name_cards_that_take_the_transition_of_clips_are_reported() {
         "",
     );
 }
+
+fn mask(time: f64, duration: f64) -> Value {
+    with(
+        logo(),
+        json!({"time": time, "duration": duration, "backdrop_pixelate": 20, "z_index": 1}),
+    )
+}
+
+#[test]
+fn a_transition_that_uncovers_a_redaction_is_reported_with_its_frames() {
+    let glass = with(
+        mask(0.0, 4.0),
+        json!({"backdrop_pixelate": 0, "backdrop_blur": 9}),
+    );
+    for (kind, masks, expected) in [
+        (
+            "fade",
+            vec![mask(0.0, 2.0)],
+            "backdrop_uncovered [0] 60..75",
+        ),
+        (
+            "fade",
+            vec![mask(2.0, 2.0)],
+            "backdrop_uncovered [0] 45..60",
+        ),
+        (
+            "push_left",
+            vec![mask(0.0, 2.0)],
+            "backdrop_uncovered [0] 45..75",
+        ),
+        (
+            "swirl",
+            vec![mask(0.0, 4.0)],
+            "backdrop_uncovered [0] 45..75",
+        ),
+        ("fade", vec![mask(0.0, 2.5)], ""),
+        ("heart", vec![mask(0.0, 2.0), mask(2.0, 2.0)], ""),
+        ("push_left", vec![mask(0.0, 1.0)], ""),
+        ("push_left", vec![glass], ""),
+    ] {
+        let in_scene = scene(json!({}), &[shot(0.0)]);
+        for shots in [[shot(0.0), shot(2.0)], [in_scene.clone(), in_scene]] {
+            check(&joined(kind, &[&masks[..], &shots].concat()), expected);
+        }
+    }
+    let mut raised = joined("fade", &[mask(0.0, 4.0), shot(0.0), shot(2.0)]);
+    raised["transitions"][0]["z_index"] = 2.into();
+    check(&raised, "backdrop_uncovered [0] 45..75");
+    let held = scene(
+        json!({"duration": 2.2}),
+        &[media("video", json!({"out_point": 2}))],
+    );
+    check(
+        &json!({"elements": [mask(0.0, 2.0), held]}),
+        "backdrop_uncovered [0] 60..66",
+    );
+    let together = scene(json!({}), &[mask(0.0, 2.0), shot(0.0)]);
+    check(&joined("push_left", &[together.clone(), together]), "");
+}
+
+#[test]
+fn a_scene_that_isolates_a_filter_or_a_blend_mode_from_footage_is_reported() {
+    let tinted = json!({"background_color": "#00000040"});
+    let blended = with(logo(), json!({"blend_mode": "screen", "duration": 2}));
+    for (fields, elements, expected) in [
+        (
+            tinted.clone(),
+            vec![mask(0.0, 2.0)],
+            "field_without_effect [0].[0] 45..75",
+        ),
+        (
+            json!({}),
+            vec![mask(0.0, 2.0), with(logo(), json!({"x": 50}))],
+            "field_without_effect [0].[0] 45..75",
+        ),
+        (
+            with(tinted.clone(), json!({"opacity": 90})),
+            vec![mask(0.0, 2.0)],
+            "field_without_effect [0].[0] 0..75",
+        ),
+        (
+            json!({}),
+            vec![blended.clone()],
+            "transition_blend_ignored [0].[0] 45..75",
+        ),
+        (tinted, vec![mask(0.0, 2.0), shot(0.0)], ""),
+        (json!({"background_color": "navy"}), vec![blended], ""),
+    ] {
+        let next = scene(json!({"duration": 2}), &[]);
+        check(
+            &joined(
+                "fade",
+                &[scene(fields, &elements), next, media("video", json!({}))],
+            ),
+            expected,
+        );
+    }
+}

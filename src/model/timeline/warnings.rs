@@ -108,7 +108,6 @@ impl Timeline {
             }
             warnings.extend(self.unfinished_count(element));
             warnings.extend(self.flat_waveform(element));
-            warnings.extend(self.isolated_backdrop(element));
             let lut = self.tables.get(element.index).copied().flatten();
             if let Some(lut) = lut.and_then(|source| self.sources.get(source)) {
                 let path = format!("{path}.lut_url");
@@ -131,6 +130,9 @@ impl Timeline {
                     warnings.extend(info.notices.iter().map(of_whole));
                 }
             }
+        }
+        if shows {
+            warnings.extend(self.backdrop_warnings());
         }
         let background = self.background.and_then(|source| self.sources.get(source));
         let notices = background
