@@ -172,7 +172,7 @@ async fn rendered(
         .map(|(index, (item, truth))| element(index, &origin.url(&item.name()), truth))
         .collect();
     let composition = json!({
-        "width": WIDTH, "height": HEIGHT, "frame_rate": 30,
+        "width": WIDTH, "height": HEIGHT, "frame_rate": 30, "background_color": "black",
         "duration": seconds(batch.len() * SLOT_FRAMES), "encoding": {"crf": 8},
         "elements": elements,
     });

@@ -13,6 +13,7 @@ mod drawn;
 mod evaluate;
 mod follow;
 mod frame_table;
+mod gaps;
 mod graphics;
 mod groups;
 #[cfg(test)]

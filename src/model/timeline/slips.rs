@@ -28,7 +28,7 @@ pub(super) struct Known {
 }
 
 impl Timeline {
-    /// Warnings about hidden elements, text that runs off the canvas, uneven strokes, and motions or durations beyond
+    /// Warnings about gaps, hidden elements, text that runs off the canvas, uneven strokes, and motions or durations beyond
     /// an element. `is_opaque` tells whether an element's source is known to have no alpha.
     pub fn layout_warnings(&self, is_opaque: impl Fn(&Element) -> bool) -> Vec<Warning> {
         let known = |element| Known {
@@ -68,6 +68,7 @@ impl Timeline {
             warnings.extend(self.missed_motions(motions, self.span(element), &path));
         }
         if timed().count() == visible().count() {
+            warnings.extend(self.gap_warnings(known));
             for (index, group) in self.composition.groups.iter().enumerate() {
                 let path = format!("groups[{index}].animations");
                 warnings.extend(self.missed_motions(
@@ -89,7 +90,7 @@ impl Timeline {
         )
     }
 
-    fn ends_early(&self, element: &Element) -> Option<Warning> {
+    pub(super) fn ends_early(&self, element: &Element) -> Option<Warning> {
         let ((start, end), duration) = (self.span(element)?, element.common().duration?);
         let requested = self
             .cut_end(element)

@@ -191,3 +191,57 @@ fn a_scene_that_isolates_a_filter_or_a_blend_mode_from_footage_is_reported() {
         );
     }
 }
+
+#[test]
+fn a_span_that_shots_leave_empty_is_reported() {
+    let captions = json!({"type": "text", "captions_url": "http://a/captions"});
+    let title = |time| json!({"type": "text", "text": "End", "time": time, "duration": 2});
+    let card = scene(json!({"duration": 3, "background_color": "navy"}), &[]);
+    let faded = with(
+        shot(2.0),
+        json!({"motion": [{"type": "fade"}, {"type": "fade", "reversed": true}]}),
+    );
+    for (elements, expected) in [
+        (
+            json!([card, card, card, card, captions]),
+            "background_visible [3] 360..450",
+        ),
+        (
+            json!([logo(), shot(0.0), shot(2.1)]),
+            "background_visible [1] 60..63",
+        ),
+        (
+            json!([media("image", json!({"duration": 3})), shot(0.0)]),
+            "background_visible [1] 60..90",
+        ),
+        (
+            json!([scene(json!({"duration": 3}), &[shot(0.0)]), card]),
+            "background_visible [0].[0] 60..90",
+        ),
+        (
+            json!([shot(0.0), title(5.0)]),
+            "background_visible [0] 60..150",
+        ),
+        (json!([shot(0.0), title(2.0), shot(4.0)]), ""),
+        (json!([shot(0.0), faded, shot(4.0)]), ""),
+        (json!([shot(1.0)]), ""),
+        (json!([shot(0.0), shot(3.0), block(json!({}))]), ""),
+    ] {
+        check(&json!({"elements": elements}), expected);
+        check(
+            &json!({"elements": elements, "background_color": "black"}),
+            "",
+        );
+    }
+    check(
+        &joined(
+            "fade",
+            &[scene(json!({"duration": 2.1}), &[shot(0.0)]), card.clone()],
+        ),
+        "background_visible [0].[0] 60..78",
+    );
+    check(
+        &joined("fade", &[card, scene(json!({}), &[shot(0.1)])]),
+        "background_visible [0] 75..93",
+    );
+}

@@ -14,8 +14,11 @@ fn codes(fields: &Value, is_opaque: bool) -> Vec<String> {
     let logo = json!({"type": "image", "id": "logo", "source_url": "https://example.com/logo", "duration": 2,
             "x": 100, "width": 100, "height": "auto"});
     let sources = vec![video(400, 300, frames(0, 30, 60)), picture(8, 8)];
-    let warnings =
-        timeline(&json!({"elements": [clip, logo]}), sources).layout_warnings(|_| is_opaque);
+    let warnings = timeline(
+        &json!({"elements": [clip, logo], "background_color": "black"}),
+        sources,
+    )
+    .layout_warnings(|_| is_opaque);
     warnings
         .iter()
         .map(|warning| format!("{} {}", warning.path, warning.code))
