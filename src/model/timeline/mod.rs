@@ -56,6 +56,7 @@ mod transcripts;
 mod transitions;
 mod unprobed;
 mod visibility;
+mod voices;
 #[cfg(test)]
 mod warning_tests;
 mod warnings;

@@ -245,3 +245,46 @@ fn a_span_that_shots_leave_empty_is_reported() {
         "background_visible [0] 75..93",
     );
 }
+
+#[test]
+fn a_scene_that_cuts_its_voice_is_reported() {
+    for (fields, expected) in [
+        (json!({}), "audio_cut_off [0].[0]"),
+        (json!({"volume": 20}), ""),
+        (json!({"duration": "end"}), ""),
+        (json!({"out_point": 3.1}), ""),
+    ] {
+        check(
+            &json!({"elements": [scene(json!({"duration": 3}), &[media("audio", fields)])]}),
+            expected,
+        );
+    }
+}
+
+#[test]
+fn clips_and_captions_that_cuts_take_out_of_sync_are_reported() {
+    let cut = |end| json!([{"start": 1, "end": end}]);
+    let captions = json!({"type": "text", "captions_url": "http://a/captions"});
+    for (other, expected) in [
+        (
+            media("audio", json!({"remove": cut(2.1)})),
+            "cuts_differ [1]",
+        ),
+        (media("audio", json!({})), "cuts_differ [1]"),
+        (captions.clone(), "cuts_differ [1].captions_url"),
+        (with(captions, json!({"follow": "camera"})), ""),
+        (
+            media("audio", json!({"follow": "camera", "in_point": 4})),
+            "",
+        ),
+        (media("audio", json!({"remove": cut(2.0)})), ""),
+        (media("audio", json!({"remove": cut(3.0), "time": 5})), ""),
+        (media("audio", json!({"volume": 20})), ""),
+    ] {
+        let camera = media(
+            "video",
+            json!({"id": "camera", "muted": true, "remove": cut(2.0)}),
+        );
+        check(&json!({"elements": [camera, other]}), expected);
+    }
+}

@@ -5,7 +5,7 @@ use super::frame_table::{FrameTable, HOLD_NANOS};
 use super::span::source_end;
 use super::{MediaInfo, Notice, Timeline};
 use crate::composition::time::MediaTime;
-use crate::composition::{Audio, Clip, Element, ElementKind, RelativeDuration, Warning};
+use crate::composition::{Clip, Element, ElementKind, Warning};
 use crate::output::Holds;
 
 /// Code of tracks that are not used.
@@ -14,52 +14,6 @@ const TRACKS: &str = "tracks_ignored";
 const AUDIO_SLACK: i64 = HOLD_NANOS;
 
 impl Timeline {
-    /// The audio elements that the output's end is probably meant to follow, though it will not: those with no sign of
-    /// being background music, where a visual lasts until `"end"` or other audio ducks under them.
-    pub(super) fn leading_audio(&self) -> Vec<usize> {
-        let composition = &self.composition;
-        if composition.duration.is_some() || composition.relative_end.is_some() {
-            return Vec::new();
-        }
-        let visible = || composition.elements.iter().filter(|one| one.is_visible());
-        let top_level = || visible().filter(|one| one.common().parent.is_none());
-        let is_open = |one: &Element| one.common().relative_duration == Some(RelativeDuration::End);
-        let has_open_visual = top_level().any(|one| one.visual().is_some() && is_open(one));
-        let triggers: Vec<&String> = visible()
-            .filter_map(|one| one.clip()?.duck.as_ref())
-            .flat_map(|duck| &duck.under)
-            .collect();
-        let leads = |element: &&Element| {
-            let ElementKind::Audio(Audio { clip, common, .. }) = &element.kind else {
-                return false;
-            };
-            let is_trigger = common.id.as_ref().is_some_and(|id| triggers.contains(&id));
-            let is_background =
-                clip.duck.is_some() || element.gain() < 0.5 || common.keyframes.is_some();
-            let has_ending =
-                clip.repeats || is_open(element) || clip.fade_out_duration > MediaTime::ZERO;
-            !has_ending && element.gain() > 0.0 && (is_trigger || has_open_visual && !is_background)
-        };
-        top_level()
-            .filter(leads)
-            .map(|element| element.index)
-            .collect()
-    }
-
-    /// A warning if the output's end cuts the audio element with this index.
-    pub(super) fn cut_off(&self, index: usize, output_end: MediaTime) -> Option<Warning> {
-        let element = self.composition.elements.get(index)?;
-        let (start, end) = self.span(element)?;
-        (start < output_end && end > output_end + Clip::max_hold()).then(|| {
-            let message = format!(
-                "the audio lasts until {end}, but the output ends with its last visual element at {output_end}; to play \
-                 all of it, set the composition's duration to {{\"until\": {:?}}}",
-                element.common().id.as_deref().unwrap_or("an id of this element")
-            );
-            Warning::new(element.path(), "audio_cut_off", message)
-        })
-    }
-
     fn flat_waveform(&self, element: &Element) -> Option<Warning> {
         let ElementKind::Waveform(waveform) = &element.kind else {
             return None;
@@ -108,6 +62,7 @@ impl Timeline {
             }
             warnings.extend(self.unfinished_count(element));
             warnings.extend(self.flat_waveform(element));
+            warnings.extend(self.cut_differently(element));
             let lut = self.tables.get(element.index).copied().flatten();
             if let Some(lut) = lut.and_then(|source| self.sources.get(source)) {
                 let path = format!("{path}.lut_url");

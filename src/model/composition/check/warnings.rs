@@ -26,6 +26,7 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
         }
         words(element, path, report);
         preset(element, path, report);
+        uncut_captions(composition, element, report);
     }
 }
 
@@ -63,6 +64,48 @@ fn words(element: &Element, path: &str, report: &mut Report<'_>) {
     if outside > 0 {
         let message = format!("{outside} word(s) fall outside the element; word times {base}");
         report.warning(&path, "caption_outside_element", message);
+    }
+}
+
+/// A caption file over a clip whose cuts it does not follow.
+fn uncut_captions(composition: &Composition, captions: &Element, report: &mut Report<'_>) {
+    if captions.captions_url().is_none() || captions.followed().is_some() {
+        return;
+    }
+    let list = captions.common().parent;
+    let ends_before = |one: &Element, other: &Element| {
+        let [one, other] = [one.common(), other.common()];
+        one.parent == other.parent
+            && one.relative_time.is_none()
+            && one
+                .duration
+                .is_some_and(|duration| one.time + duration <= other.time)
+    };
+    let clips = composition.elements.iter().filter(|clip| {
+        clip.is_visible()
+            && clip.clip().is_some()
+            && (list.is_none()
+                || composition
+                    .ancestors(clip)
+                    .any(|scene| Some(scene.index) == list))
+            && !ends_before(clip, captions)
+            && !ends_before(captions, clip)
+    });
+    // Silent footage under a voice-over is not what the captions transcribe.
+    let has_audio = clips.clone().any(|clip| clip.gain() > 0.0);
+    if let Some(clip) = clips
+        .into_iter()
+        .find(|clip| clip.has_cuts() && (clip.gain() > 0.0 || !has_audio))
+    {
+        let message = format!(
+            "{} has cuts, but the cues do not move with them; unless the file is timed for the cut clip, set follow to its id",
+            clip.path()
+        );
+        report.warning(
+            &member(captions.path(), "captions_url"),
+            "cuts_differ",
+            message,
+        );
     }
 }
 
