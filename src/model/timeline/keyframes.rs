@@ -46,6 +46,11 @@ impl Timeline {
                 shape.fill = Fill::Solid(color);
             }
         }
+        if let ElementKind::Scene(scene) = &mut element.kind {
+            scene.background_color = sample
+                .color(&keys.background_color)
+                .unwrap_or(scene.background_color);
+        }
         sample.visual(element.visual_mut()?, canvas);
         if keys.border_radius.is_some() {
             let (width, height) = self.placement(&element)?.size;

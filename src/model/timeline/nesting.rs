@@ -204,14 +204,14 @@ impl Timeline {
         at: MediaTime,
         view: View,
     ) -> Option<Layer> {
-        let nested = if let Some(scene) = element.scene() {
+        let nested = if element.scene().is_some() {
             // A transition holds the edge frames.
             let (first, last) = self.frames_of_element(element)?;
             let frame = FrameIndex(at.frame_at(self.composition.frame_rate).clamp(first, last));
             let view = view.inside(&mut layer);
             self.finish(
                 self.stack(Some(element.index), frame, view),
-                scene.background_color,
+                self.animated(element, at)?.scene()?.background_color,
                 view,
             )
         } else if element.letterbox() == Letterbox::Blur && leaves_bars(&layer) {

@@ -6,7 +6,7 @@ use kurbo::PathSeg;
 use super::Timeline;
 use super::motions::Moving;
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, ElementKind, Motion, Warning};
+use crate::composition::{Curve, CurveName, Element, ElementKind, Keyframes, Motion, Warning};
 use crate::output::Holds;
 
 /// Seconds by which `duration` may exceed a clip: container durations include audio padding.
@@ -28,7 +28,7 @@ pub(super) struct Known {
 }
 
 impl Timeline {
-    /// Warnings about gaps, hidden elements, text that runs off the canvas, uneven strokes, and motions or durations beyond
+    /// Warnings about gaps, hidden elements, text that runs off the canvas, uneven strokes, and motions, keyframes or durations beyond
     /// an element. `is_opaque` tells whether an element's source is known to have no alpha.
     pub fn layout_warnings(&self, is_opaque: impl Fn(&Element) -> bool) -> Vec<Warning> {
         let known = |element| Known {
@@ -59,6 +59,11 @@ impl Timeline {
         let mut warnings: Vec<Warning> = timed()
             .filter_map(|element| self.ends_early(element))
             .collect();
+        warnings.extend(
+            timed()
+                .filter_map(|element| self.missed_keyframes(element))
+                .flatten(),
+        );
         if self.composition.output_format.facts().holds == Holds::Sound {
             return warnings;
         }
@@ -103,6 +108,56 @@ impl Timeline {
             Warning::new(format!("{}.duration", element.path()), "duration_exceeds_source", message)
                 .between(end.as_f64(), requested.as_f64())
         })
+    }
+
+    /// The tracks with a keyframe that the element never moves towards, or hardly.
+    fn missed_keyframes(&self, element: &Element) -> Option<Vec<Warning>> {
+        /// A keyframe at this multiple of the element's length is probably in milliseconds or frames.
+        const FAR: f64 = 10.0;
+        let (start, end) = self.span(element)?;
+        let end =
+            Some(self.scene_end(element).unwrap_or(end).min(end)).filter(|end| *end > start)?;
+        let length = end - start;
+        let warning = |field: &str, message| {
+            Warning::new(
+                format!("{}.{field}", element.path()),
+                "field_without_effect",
+                message,
+            )
+        };
+        let mut warnings = Vec::new();
+        // A transition plays the element's keyframes on.
+        let shown = self
+            .drawn_span(element)
+            .map_or(length, |(_, drawn)| length.max(drawn - start));
+        let mut tracks = element.common().keyframes.clone();
+        for (name, keys) in tracks.iter_mut().flat_map(Keyframes::times_mut) {
+            let missed = keys.iter().enumerate().find(|(index, key)| {
+                let is_jump = key.easing == Curve::Named(CurveName::Hold);
+                let approach = if is_jump {
+                    key.time
+                } else {
+                    keys[index.saturating_sub(1)].time
+                };
+                approach >= shown && (key.time > shown || *index == 0)
+                    || key.time.as_f64() > FAR * shown.as_f64()
+            });
+            warnings.extend(missed.map(|(_, key)| {
+                let message = format!("a keyframe is at {}, but the element lasts {length}; times are seconds from the element's start", key.time);
+                warning(&format!("keyframes.{name}"), message)
+            }));
+        }
+        if let ElementKind::Shape(shape) = &element.kind
+            && let Some([first, .., last]) = shape.trim_keyframes.as_deref()
+            && (last.time <= start || first.time >= end)
+        {
+            let message = format!(
+                "the keyframes last from {} to {} on the output timeline, but the shape from {start} to {end}; move them into that span",
+                first.time, last.time
+            );
+            warnings.push(warning("trim_keyframes", message));
+        }
+        Some(warnings)
     }
 
     /// Motions whose `time` puts them outside `span`.

@@ -2,7 +2,8 @@
 
 use super::{TextBlock, TextMeasure, Timeline, keyframes, layout};
 use crate::composition::{
-    ElementKind, Length, Size, Text, TextFit, TextStyle, TextWrap, Warning, WordStyle,
+    Easing, Element, ElementKind, Length, Size, Text, TextFit, TextStyle, TextWrap, Warning,
+    WordStyle,
 };
 
 /// Pixels to which a shrunk font size is searched.
@@ -38,6 +39,45 @@ pub(super) fn adopt(text: &mut Text, fitted: &Text) {
 }
 
 impl Timeline {
+    /// A message if a text that is not fitted is clearly larger than its box.
+    pub(super) fn box_overflow(&self, element: &Element) -> Option<String> {
+        /// In em: about the space that a line has above and below its glyphs.
+        const TOLERANCE: f64 = 0.5;
+        let ElementKind::Text(text) = &element.kind else {
+            return None;
+        };
+        let scrolls = text
+            .visual
+            .motion
+            .iter()
+            .any(|motion| motion.easing == Easing::Linear);
+        if text.style.text_fit == TextFit::Shrink || scrolls {
+            return None;
+        }
+        let (width, height) = self.placement(element)?.size;
+        let canvas = self.canvas_of(element);
+        let captions = self
+            .captions_of(element.index)
+            .iter()
+            .map(|caption| &caption.lines);
+        let widest = captions
+            .chain(self.texts.get(element.index)?)
+            .map(ink_width)
+            .fold(0.0, f64::max);
+        // A box as large as the canvas is that of a ticker, or has the warning `text_off_canvas`.
+        let axes = [
+            (widest, width, canvas.0, "wider"),
+            (self.tallest(element), height, canvas.1, "taller"),
+        ];
+        let (needed, given, _, how) = axes.into_iter().find(|(needed, given, canvas, _)| {
+            given < canvas && needed - given > TOLERANCE * text.style.font_size
+        })?;
+        (width.min(height) > 0.0).then(|| format!(
+            "the text is about {:.0} px {how} than its box; set \"text_fit\": \"shrink\", enlarge the box or shorten the text",
+            needed - given
+        ))
+    }
+
     /// Writes the fitted sizes into the elements and captions, and measures them again.
     pub(super) fn fit_texts(&mut self, measure: &dyn TextMeasure) -> Vec<Warning> {
         let canvases: Vec<_> = self

@@ -1,6 +1,8 @@
 //! The layout warnings of a request whose sources are not probed yet. It is resolved with stand-ins, and whatever
 //! depends on those is left to the render.
 
+use std::collections::BTreeSet;
+
 use super::placeholder::Placeholder;
 use super::slips::Known;
 use super::{TextMeasure, Timeline, text_fit};
@@ -73,9 +75,26 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
         ..Limits::default()
     };
     let resolved = Timeline::resolve(assumed, sources, measure, &limits);
-    resolved
+    let mut warnings = resolved
         .map(|(timeline, _)| timeline.slips(&known, BUDGET))
-        .unwrap_or_default()
+        .unwrap_or_default();
+    let reported: BTreeSet<String> = visible().flat_map(late_tracks).collect();
+    warnings.retain(|warning| !reported.contains(&warning.path));
+    warnings
+}
+
+/// The paths of the keyframe tracks that start after the element's own `duration`, which validation reports.
+fn late_tracks(element: &Element) -> Vec<String> {
+    let common = element.common();
+    let Some((mut tracks, duration)) = common.keyframes.clone().zip(common.duration) else {
+        return Vec::new();
+    };
+    let late = tracks
+        .times_mut()
+        .into_iter()
+        .filter(|(_, keys)| keys.first().is_some_and(|first| first.time >= duration));
+    late.map(|(name, _)| format!("{}.keyframes.{name}", element.path()))
+        .collect()
 }
 
 /// Whether a box's size is known, and whether the source is sure to fill it opaquely.

@@ -80,7 +80,10 @@ impl Timeline {
                     Some(Fate::Hidden(cover)) if known.time => {
                         ("element_hidden", self.hidden_behind(element, cover)?)
                     }
-                    _ if known.bounds => ("text_off_canvas", self.text_overflow(element)?),
+                    _ if known.bounds => match self.text_overflow(element) {
+                        Some(message) => ("text_off_canvas", message),
+                        None => ("text_overflow", self.box_overflow(element)?),
+                    },
                     _ => return None,
                 };
                 Some(Warning::new(element.path(), code, message))

@@ -288,3 +288,83 @@ fn clips_and_captions_that_cuts_take_out_of_sync_are_reported() {
         check(&json!({"elements": [camera, other]}), expected);
     }
 }
+
+#[test]
+fn keyframes_that_cannot_take_effect_are_reported() {
+    let track = |times: &[f64]| {
+        Value::from_iter(times.iter().map(|time| json!({"time": time, "value": 50})))
+    };
+    let keyed = |name: &str, times: &[f64]| {
+        media(
+            "video",
+            json!({"out_point": 2, "keyframes": {name: track(times)}}),
+        )
+    };
+    let ring = |time| {
+        block(
+            json!({"time": time, "duration": 2, "stroke": "red", "trim_keyframes": [{"time": 0, "end": 0}, {"time": 1, "end": 1}]}),
+        )
+    };
+    for (element, field) in [
+        (keyed("opacity", &[3.0, 4.0]), "keyframes.opacity"),
+        (keyed("volume", &[0.0, 1.0, 9.0, 10.0]), "keyframes.volume"),
+        (keyed("blur", &[0.0, 500.0]), "keyframes.blur"),
+        (
+            keyed("lut_intensity", &[0.0, 1.0]),
+            "keyframes.lut_intensity",
+        ),
+        (
+            with(keyed("volume", &[0.0, 1.0]), json!({"muted": true})),
+            "keyframes.volume",
+        ),
+        (
+            scene(json!({"duration": 1}), &[keyed("blur", &[1.5, 2.0])]),
+            "[0].keyframes.blur",
+        ),
+        (ring(5), "trim_keyframes"),
+    ] {
+        check(
+            &json!({"elements": [element]}),
+            &format!("field_without_effect [0].{field}"),
+        );
+    }
+    for element in [
+        keyed("blur", &[0.0, 2.0]),
+        keyed("blur", &[1.0, 3.0]),
+        ring(0),
+    ] {
+        check(&json!({"elements": [element]}), "");
+    }
+}
+
+#[test]
+fn keyframes_change_the_background_of_a_scene() {
+    let keys =
+        json!({"background_color": [{"time": 0, "value": "black"}, {"time": 1, "value": "red"}]});
+    let (timeline, _) =
+        resolved(&json!({"elements": [scene(json!({"duration": 2, "keyframes": keys}), &[])]}));
+    let red = |frame| {
+        super::scene_tests::layers(&timeline, frame)[0]
+            .nested
+            .as_ref()
+            .unwrap()
+            .scene
+            .background
+            .r
+    };
+    assert_eq!([0, 15, 30].map(red), [0, 128, 255]);
+}
+
+#[test]
+fn text_and_paths_that_leave_their_box_are_reported() {
+    let text = |height| json!({"type": "text", "text": "A", "duration": 1, "font_size": 16, "height": height});
+    let path = json!({"type": "shape", "path": "M0 0H512V512Z", "duration": 1});
+    for (element, expected) in [
+        (text(20), "text_overflow [0]"),
+        (text(36), ""),
+        (path.clone(), "path_outside_view_box [0].path"),
+        (with(path, json!({"view_box": [0, 0, 500, 500]})), ""),
+    ] {
+        check(&json!({"elements": [element]}), expected);
+    }
+}

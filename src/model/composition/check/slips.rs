@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::composition::fields::report::{Report, element_at, item, member};
 use crate::composition::{
-    BackgroundStyle, Composition, Element, ElementKind, Fit, Group, Length, Letterbox, Size,
+    BackgroundStyle, Composition, Element, ElementKind, Fit, Group, Length, Letterbox, Shape, Size,
     StackDirection, Text, TextFit, TextStyle, TextWrap, Visual, WordStyle,
 };
 use crate::output::{Container, Holds};
@@ -54,14 +54,16 @@ pub(super) fn check(composition: &Composition, json: &Value, report: &mut Report
             }
         }
         super::animation_slips::check(element, fields, &path, report);
-        if let ElementKind::Text(text) = &element.kind {
-            pixels_for_em(&text.style, &path, report);
+        match &element.kind {
+            ElementKind::Text(text) => pixels_for_em(&text.style, &path, report),
+            ElementKind::Shape(shape) => outside_view_box(shape, &path, report),
+            _ => {}
         }
         for (field, companion) in
             lacking_companions(&super::animation_slips::with_keyframed_colors(element))
         {
             let message = format!("{field} has no effect without {companion}");
-            report.warning(&member(&path, field), "field_without_effect", message);
+            report.warning(&format!("{path}.{field}"), "field_without_effect", message);
         }
     }
 }
@@ -183,7 +185,58 @@ fn lacking_companions(element: &Element) -> impl Iterator<Item = (&'static str, 
         .chain(style.into_iter().flat_map(of_text))
         .chain(of_graphics(element))
         .chain(of_box(element))
+        .chain(of_keyframes(element).into_iter().flatten())
         .filter_map(|(field, companion, is_lacking)| is_lacking.then_some((field, companion)))
+}
+
+fn of_keyframes(element: &Element) -> Option<[Dependency; 3]> {
+    let keys = element.common().keyframes.as_ref()?;
+    let has_no_stroke =
+        matches!(&element.kind, ElementKind::Shape(shape) if shape.stroke_width == 0.0);
+    Some([
+        (
+            "keyframes.volume",
+            "audio: the element is muted or frozen",
+            keys.volume.is_some() && element.gain() == 0.0,
+        ),
+        (
+            "keyframes.lut_intensity",
+            "lut_url",
+            keys.lut_intensity.is_some() && element.table_url().is_none(),
+        ),
+        (
+            "keyframes.stroke",
+            "stroke_width",
+            keys.stroke.is_some() && has_no_stroke,
+        ),
+    ])
+}
+
+/// A path that was probably copied from an SVG without its `viewBox`.
+fn outside_view_box(shape: &Shape, path: &str, report: &mut Report<'_>) {
+    /// The fraction of the view box by which a path may bleed.
+    const BLEED: f64 = 0.1;
+    let [x, y, width, height] = shape.view();
+    let [left, top, right, bottom] = shape.path.bounds;
+    let excess = [
+        (x - left) / width,
+        (y - top) / height,
+        (right - x) / width - 1.0,
+        (bottom - y) / height - 1.0,
+    ];
+    if shape.primitive.is_none() && excess.iter().any(|excess| *excess > BLEED) {
+        let fitting = [
+            left.floor(),
+            top.floor(),
+            (right - left.floor()).ceil().max(1.0),
+            (bottom - top.floor()).ceil().max(1.0),
+        ];
+        let message = format!(
+            "the path reaches outside view_box {:?}, and so outside the element's box; a view_box of {fitting:?} holds it",
+            shape.view()
+        );
+        report.warning(&member(path, "path"), "path_outside_view_box", message);
+    }
 }
 
 fn of_box(element: &Element) -> [Dependency; 3] {
@@ -194,7 +247,12 @@ fn of_box(element: &Element) -> [Dependency; 3] {
             .iter()
             .any(|motion| motion.kind.name.starts_with("ken_burns"))
     });
-    let has_focus = element.look().is_some_and(|look| look.focus.is_some());
+    let has_focus = element.look().is_some_and(|look| look.focus.is_some())
+        || element
+            .common()
+            .keyframes
+            .as_ref()
+            .is_some_and(|keys| keys.focus.is_some());
     let has_both_widths = matches!(&element.kind, ElementKind::Text(text) if text.style.max_width.is_some() && text.visual.width != Size::Auto);
     [
         (
