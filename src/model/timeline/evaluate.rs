@@ -45,7 +45,7 @@ impl Timeline {
     ) -> Option<Layer> {
         let element = &*self.animated(element, at)?;
         let (visual, group) = (element.visual()?, self.inherited(element, at)?);
-        if visual.opacity <= 0.0 {
+        if visual.opacity <= 0.0 || element.is_blank() {
             return None;
         }
         let canvas = self.canvas_at(element, Some(at));

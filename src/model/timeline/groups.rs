@@ -170,6 +170,7 @@ impl Timeline {
         let (ids, extents): (Vec<_>, Vec<_>) = group
             .member_ids
             .iter()
+            .filter(|id| group.layout.is_none() || !self.is_blank_member(id))
             .filter_map(|id| Some((id, self.lay_out_member(id, layout)?)))
             .unzip();
         let canvas = extents.first()?.canvas;
@@ -208,6 +209,14 @@ impl Timeline {
             );
         }
         Some(extent)
+    }
+
+    /// Whether an element or a whole group draws nothing, and so takes no space in a stack.
+    fn is_blank_member(&self, id: &str) -> bool {
+        match self.composition.groups.iter().find(|group| group.id == id) {
+            Some(group) => group.member_ids.iter().all(|id| self.is_blank_member(id)),
+            None => self.composition.element(id).is_some_and(Element::is_blank),
+        }
     }
 
     /// A keyframed element counts as it is at its end.

@@ -505,3 +505,29 @@ fn the_layout_has_boxes_in_stacking_order_through_scaled_scenes() {
         "position": [20.0, 20.0], "container": [80.0, 40.0], "axes": [2.0, 0.0, 0.0, 2.0]});
     assert_eq!(json!(layout.boxes[2]), expected);
 }
+
+#[test]
+fn empty_text_and_boxes_draw_nothing_and_take_no_space_in_a_stack() {
+    let stacked = |middle: Value| {
+        let text = |id| json!({"type": "text", "id": id, "text": "A"});
+        let elements = [text("a"), with(middle, json!({"id": "b"})), text("c")]
+            .map(|element| with(element, json!({"duration": 1})));
+        let groups = json!([{"id": "g", "member_ids": ["a", "b", "c"], "layout": {"gap": 0.1}}]);
+        layers(
+            &timeline(
+                &json!({"elements": elements, "groups": groups}),
+                vec![clip()],
+            ),
+            0,
+        )
+    };
+    for blank in [
+        json!({"type": "text", "text": ""}),
+        json!({"type": "text", "text": "A", "width": 0}),
+        block(json!({"width": "0%", "stroke": "red"})),
+        media("video", json!({"height": 0, "width": "auto"})),
+        scene(json!({"width": 0}), &[block(json!({}))]),
+    ] {
+        assert_eq!(stacked(blank), stacked(block(json!({"visible": false}))));
+    }
+}

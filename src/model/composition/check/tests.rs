@@ -408,7 +408,7 @@ fn each_thing_wrong_with_an_element_has_its_field_and_code() {
             "shadow",
             Conflict,
         ),
-        ("text", json!({"width": 0}), "width", Range),
+        ("text", json!({"width": -1}), "width", Range),
         ("text", json!({"x": "left"}), "x", Type),
         ("text", json!({"x": "50 %"}), "x", Type),
         ("text", json!({"x": 1e9}), "x", Range),

@@ -11,7 +11,6 @@ use super::typography::TextStyle;
 use super::visual::Visual;
 use super::waveform::{Waveform, WaveformGiven};
 use super::{Duck, Keyframes, RelativeDuration, RelativeTime, SPEED};
-use crate::composition::TrackChoice;
 use crate::composition::fields::adapters::{Anything, Array, Computed, Synonym};
 use crate::composition::fields::animated::{EndOrShare, Relative, SecondsOr};
 use crate::composition::fields::names::{Choice, names};
@@ -21,6 +20,7 @@ use crate::composition::fields::object::{Change, Part, object};
 use crate::composition::fields::references::{CLIP_ID, MEDIA_URL};
 use crate::composition::fields::spelled::{NAME, TRACK};
 use crate::composition::time::{FrameRate, MediaTime};
+use crate::composition::{Size, TrackChoice};
 
 object! {
     /// A video clip, with its audio.
@@ -305,6 +305,19 @@ impl Element {
                 .or(text.style.follow.as_deref()),
             _ => None,
         }
+    }
+
+    /// Whether it never draws anything: it is an empty text, or a side of its box is 0.
+    pub(crate) fn is_blank(&self) -> bool {
+        let keys = self.common().keyframes.as_ref();
+        let is_zero =
+            |size: Size| matches!(size, Size::Length(length) if length.pixels(1.0) == 0.0);
+        let is_flat = self
+            .visual()
+            .is_some_and(|visual| is_zero(visual.width) || is_zero(visual.height))
+            && keys.is_none_or(|keys| keys.width.is_none() && keys.height.is_none());
+        is_flat
+            || matches!(&self.kind, ElementKind::Text(text) if text.style.text.as_deref() == Some("") && text.style.word_animation.is_none())
     }
 
     pub(crate) fn has_backdrop(&self) -> bool {

@@ -50,10 +50,10 @@ spelled! {
     DISTANCE: Length = distance,
         json!({ "anyOf": [{ "type": "number", "minimum": 0 }, { "type": "string", "pattern": LENGTH }] }),
         r#""7%""#;
-    /// A size: a length over zero, or "auto".
+    /// A size: a length from zero, or "auto".
     EXTENT: Size = extent,
         json!({ "anyOf": [
-            { "type": "number", "exclusiveMinimum": 0 },
+            { "type": "number", "minimum": 0 },
             { "const": "auto" },
             { "type": "string", "pattern": LENGTH },
         ] }),
@@ -209,8 +209,8 @@ fn extent(value: &Value) -> Result<Size, Misfit> {
         return Ok(Size::Auto);
     }
     let length = notation::length(value)?;
-    if length.number() <= 0.0 {
-        return Err(Misfit::range("must be greater than 0"));
+    if length.number() < 0.0 {
+        return Err(Misfit::range("must not be negative"));
     }
     Ok(Size::Length(length))
 }
