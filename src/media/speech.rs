@@ -37,7 +37,7 @@ pub fn read(
         );
         source.read(&mut stereo)?;
         source.take_lost();
-        mono.extend(stereo.iter().map(|[left, right]| (left + right) / 2.0));
+        mono.extend(crate::sound::mono(&stereo));
         let filtered = mono.windows(TAPS).step_by(3).map(|window| {
             window
                 .iter()

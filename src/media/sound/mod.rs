@@ -9,6 +9,7 @@ pub(crate) mod joint;
 mod limiter;
 #[cfg(feature = "gst")]
 pub(crate) mod loudness;
+mod mono;
 mod part;
 mod pieces;
 mod spliced;
@@ -21,6 +22,8 @@ mod true_peak;
 pub use envelope::amplitude;
 pub use fold::{Fold, Speaker};
 pub use limiter::Limiter;
+#[doc(hidden)]
+pub use mono::mono;
 pub use part::Part;
 #[cfg(feature = "gst")]
 pub(crate) use pieces::pieces_at;

@@ -155,10 +155,7 @@ impl Decoders {
                     let mut stereo = vec![[0.0; 2]; BLOCK];
                     self.engine
                         .read_audio(file, track, key.2 * BLOCK as u64, &mut stereo)?;
-                    stereo
-                        .iter()
-                        .map(|[left, right]| left.midpoint(*right))
-                        .collect()
+                    crate::media::sound::mono(&stereo).collect()
                 };
             let (now, rest) = out.split_at_mut((BLOCK - offset).min(out.len()));
             now.copy_from_slice(&block[offset..offset + now.len()]);
