@@ -26,6 +26,7 @@ mod reading;
 mod selection;
 mod sound;
 mod splicing;
+mod voices;
 mod writing;
 
 use framelane::media::gst::GstEngine;

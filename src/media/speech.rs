@@ -1,10 +1,13 @@
 //! Audio for speech recognition, and voice activity detection by Silero.
 
+mod detector;
+
 use std::path::Path;
 
 use framelane_model::speech::{MAX_REGION, SAMPLE_RATE, Span};
-use silero_vad_crs::{SileroVad, TimestampConfig, get_timestamps_from_probs_with_config};
+use silero_vad_crs::{TimestampConfig, get_timestamps_from_probs_with_config};
 
+use self::detector::Detector;
 use crate::sound::SoundStream;
 use crate::{MediaEngine, MediaError};
 
@@ -63,14 +66,14 @@ pub fn regions(
     progress: impl Fn(),
 ) -> Result<Vec<Span>, MediaError> {
     let failed = |error| MediaError::Engine(format!("voice activity detection failed: {error}"));
-    let (mut detector, mut probabilities, mut samples) =
-        (SileroVad::new().map_err(failed)?, Vec::new(), 0);
+    let mut detector = Detector::new().map_err(failed)?;
+    let mut samples = 0;
     read(engine, file, track, (0, length), |block| {
         progress();
         samples += block.len();
-        probabilities.extend(detector.push(block).map_err(failed)?);
-        Ok(())
+        detector.push(block).map_err(failed)
     })?;
+    let probabilities = detector.finish().map_err(failed)?;
     let config = TimestampConfig {
         // Short words count: they must not be cut.
         min_speech_duration_ms: 100,

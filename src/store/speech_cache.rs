@@ -9,6 +9,8 @@ use crate::segment_cache::record_use;
 use crate::{ObjectStore, Purpose, StoreError, keys};
 
 const CONCURRENT: usize = 16;
+/// Raised when the detector or the alignment changes. Entries of earlier versions are not read, but are purged.
+const VERSION: u32 = 2;
 
 /// The entries of one source.
 #[derive(Clone, Copy)]
@@ -30,12 +32,17 @@ impl std::fmt::Debug for Entries<'_> {
 }
 
 impl Entries<'_> {
-    fn key(&self, name: &str) -> String {
-        format!("speech-1/{}/{name}", self.source)
+    fn key(&self, version: u32, name: &str) -> String {
+        format!("speech-{version}/{}/{name}", self.source)
     }
 
-    async fn names(&self) -> Result<Vec<String>, StoreError> {
-        let prefix = format!("{}{}/{}", keys::SEGMENTS, self.workspace, self.key(""));
+    async fn names(&self, version: u32) -> Result<Vec<String>, StoreError> {
+        let prefix = format!(
+            "{}{}/{}",
+            keys::SEGMENTS,
+            self.workspace,
+            self.key(version, "")
+        );
         let listed = self.store.list(&prefix).await?;
         let mut names: Vec<_> = listed
             .iter()
@@ -56,15 +63,15 @@ impl Entries<'_> {
 
     async fn used(&self, name: &str) -> Result<framelane_types::ObjectKey, StoreError> {
         if let Some(job) = self.job {
-            record_use(self.store, job, self.key(name)).await?;
+            record_use(self.store, job, self.key(VERSION, name)).await?;
         }
-        let [key, _] = keys::cached_segment(self.workspace, self.key(name));
+        let [key, _] = keys::cached_segment(self.workspace, self.key(VERSION, name));
         Ok(key)
     }
 
     /// The entries whose name `is_wanted`. Any failure is a miss.
     pub async fn read(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<Bytes> {
-        let mut names = self.names().await.unwrap_or_default();
+        let mut names = self.names(VERSION).await.unwrap_or_default();
         names.retain(|name| is_wanted(name));
         let read = |name: String| async move {
             let key = self.used(&name).await.ok()?;
@@ -93,11 +100,16 @@ impl Entries<'_> {
     /// # Errors
     /// When the store fails.
     pub async fn purge(&self) -> Result<(), StoreError> {
-        let delete =
-            |name: String| async move { self.store.delete(&self.used(&name).await?).await };
-        futures::stream::iter(self.names().await?)
-            .map(Ok)
-            .try_for_each_concurrent(CONCURRENT, delete)
-            .await
+        for version in 1..=VERSION {
+            let delete = |name: String| async move {
+                let [key, _] = keys::cached_segment(self.workspace, self.key(version, &name));
+                self.store.delete(&key).await
+            };
+            futures::stream::iter(self.names(version).await?)
+                .map(Ok)
+                .try_for_each_concurrent(CONCURRENT, delete)
+                .await?;
+        }
+        Ok(())
     }
 }

@@ -1,0 +1,83 @@
+//! Voice activity detection on the human recordings that `.ci/setup test` installs.
+
+use framelane::media::speech;
+
+use super::engine;
+use crate::support::clips::ffmpeg;
+
+const PROMPTS: &str = "/usr/share/asterisk/sounds/en_US_f_Allison";
+const READERS: &str = "/usr/share/pocketsphinx/test/data";
+const MUSIC: [&str; 4] = [
+    "macroform-cold_day",
+    "macroform-the_simplicity",
+    "manolo_camp-morning_coffee",
+    "reno_project-system",
+];
+/// The default of `remove_silence`, in milliseconds.
+const PADDING: i64 = 150;
+
+/// The speech in the first 14 s of what ffmpeg makes with these arguments.
+fn regions(arguments: &str) -> Vec<(i64, i64)> {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("mix.wav");
+    ffmpeg(
+        &Vec::from_iter(arguments.split(' ').chain(["-ar", "48000"])),
+        &[],
+        &file,
+    );
+    speech::regions(&engine(), &file, 0, 14_000, || {}).unwrap()
+}
+
+#[track_caller]
+fn assert_kept(regions: &[(i64, i64)], (start, end): (i64, i64), case: &str) {
+    let is_kept = |time| {
+        regions
+            .iter()
+            .any(|(from, to)| (from - PADDING..to + PADDING).contains(&time))
+    };
+    assert!((start..end).all(is_kept), "{case}: {regions:?}");
+}
+
+#[test]
+fn a_greeting_after_music_is_speech_and_the_music_is_not() {
+    for music in MUSIC {
+        for (from, start) in [(0, 9000), (20, 8500), (30, 10_000), (40, 8200)] {
+            let found = regions(&format!(
+                "-ss {from} -t 8 -i /usr/share/asterisk/moh/{music}.wav -i {PROMPTS}/hello-world.wav -filter_complex \
+                 [1]adelay={start}[v];[0][v]amix=normalize=0"
+            ));
+            assert_kept(&found, (start + 100, start + 1300), music);
+            assert!(found[0].0 > 8000, "{music} from {from} s: {found:?}");
+        }
+    }
+}
+
+#[test]
+fn a_speaker_20_db_down_is_speech() {
+    for (name, end) in [
+        ("cards/001", 950),
+        ("cards/003", 1300),
+        ("librivox/sense_and_sensibility_01_austen_64kb-0880", 2700),
+    ] {
+        let found = regions(&format!(
+            "-i {PROMPTS}/vm-intro.wav -i {READERS}/{name}.wav -f lavfi -i anoisesrc=d=12:a=0.004:seed=1 -filter_complex \
+             [1]aecho=1:0.8:31|67|113:0.5|0.35|0.2,volume=-20dB,adelay=7500[v];[2][0][v]amix=3:normalize=0"
+        ));
+        assert_kept(&found, (7500 + 300, 7500 + end), name);
+        assert!(
+            found.iter().all(|(from, to)| *to < 6200 || *from > 7200),
+            "{name}: {found:?}"
+        );
+    }
+}
+
+#[test]
+fn speech_in_opposite_phase_is_found_as_in_phase() {
+    let [equal, opposite] = ["1", "-1"].map(|sign| {
+        regions(&format!(
+            "-i {PROMPTS}/vm-intro.wav -af pan=stereo|c0=c0|c1={sign}*c0"
+        ))
+    });
+    assert!(!equal.is_empty());
+    assert_eq!(equal, opposite);
+}
