@@ -5,8 +5,10 @@ use serde::Deserialize;
 use super::{Chunk, Span, TimedWord, Transcribed};
 use crate::timeline::words;
 
-/// The shortest word, unless the next one starts sooner.
+/// The shortest word, unless its region is too short for that.
 const MIN_WORD: i64 = 60;
+/// How late the engine may time the first word after a pause. A later one follows speech that it has omitted.
+const MAX_DELAY: i64 = 600;
 
 /// The engine's output for one chunk.
 #[derive(Debug, Deserialize)]
@@ -74,23 +76,20 @@ impl Chunk {
             let (Some(first), Some(last)) = (spoken.first(), spoken.last()) else {
                 continue;
             };
-            let (start, end) = self.snap((first.0, last.1));
-            let start = words
-                .last()
-                .map_or(start, |previous| start.max(previous.start + 1));
-            if let Some(previous) = words.last_mut() {
-                previous.end = previous.end.min(start);
-            }
             let confidence = spoken
                 .iter()
                 .map(|(.., probability)| *probability)
                 .fold(1.0, f32::min);
             words.push(TimedWord {
                 text: word.to_owned(),
-                start,
-                end: end.max(start + MIN_WORD),
+                start: first.0,
+                end: last.1,
                 confidence: (confidence * 1000.0).round() / 1000.0,
             });
+        }
+        for group in words.chunk_by_mut(|one, next| self.region_of(one) == self.region_of(next)) {
+            let region = self.region_of(&group[0]);
+            fit(group, region);
         }
         Transcribed {
             omitted_terms: Some(recognized.omitted_terms),
@@ -100,14 +99,30 @@ impl Chunk {
         }
     }
 
-    /// Moves a word into the region that it overlaps most, or is nearest to.
-    fn snap(&self, (start, end): Span) -> Span {
-        let region = self
-            .regions
-            .iter()
-            .max_by_key(|region| end.min(region.1) - start.max(region.0));
-        region.map_or((start, end), |&(from, to)| {
-            (start.min(to - MIN_WORD).max(from), end.min(to))
-        })
+    /// The region that a word overlaps most, or is nearest to.
+    fn region_of(&self, word: &TimedWord) -> Span {
+        let regions = self.regions.iter().copied();
+        regions
+            .max_by_key(|region| word.end.min(region.1) - word.start.max(region.0))
+            .unwrap_or(self.span)
+    }
+}
+
+/// Moves consecutive words into their region. The first starts with it, and none is shorter than necessary.
+fn fit(words: &mut [TimedWord], (from, to): Span) {
+    let count = i64::try_from(words.len()).unwrap_or(i64::MAX);
+    let shortest = ((to - from) / count).clamp(1, MIN_WORD);
+    if words[0].start < from + MAX_DELAY {
+        words[0].start = from;
+    }
+    let mut earliest = from;
+    for (word, remaining) in words.iter_mut().zip((1..=count).rev()) {
+        word.start = word.start.min(to - remaining * shortest).max(earliest);
+        earliest = word.start + shortest;
+    }
+    let mut latest = to;
+    for word in words.iter_mut().rev() {
+        word.end = word.end.min(latest).max(word.start + shortest);
+        latest = word.start;
     }
 }

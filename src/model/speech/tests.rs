@@ -183,3 +183,53 @@ fn version_1_of_a_cache_entry_is_read() {
             .transcript(1, None, "", |_| true);
     assert_eq!((&*transcript.text, missing.len()), ("A", 0));
 }
+
+#[test]
+fn a_word_after_a_pause_starts_with_its_speech_and_none_is_an_instant() {
+    let tokens: [(&[u8], u16); 6] = [
+        (b" clubs", 900),
+        (b".", 3320),
+        (b" Seven", 3500),
+        (b" young", 3500),
+        (b" men", 4200),
+        (b" go", 4200),
+    ];
+    let times: Vec<Span> = aligned(&[(1200, 2000), (4000, 5000)], &tokens)
+        .iter()
+        .map(|word| (word.1, word.2))
+        .collect();
+    assert_eq!(
+        times,
+        [
+            (1200, 1900),
+            (4000, 4500),
+            (4500, 4560),
+            (4560, 4940),
+            (4940, 5000)
+        ]
+    );
+}
+
+#[test]
+fn an_abbreviation_ends_no_cue() {
+    let sentences = [
+        "Ask Mr. Smith.",
+        "Dr. J. Doe left the U.S. Navy.",
+        "So did I.",
+        "No. 5 costs approx. ten.",
+        "No.",
+        "Hola, Sra. Ruiz.",
+    ];
+    let words = sentences
+        .iter()
+        .flat_map(|sentence| sentence.split(' '))
+        .zip((0..).step_by(200));
+    let words = words.map(|(text, start)| TimedWord {
+        text: text.to_owned(),
+        start,
+        end: start + 200,
+        confidence: 1.0,
+    });
+    let srt = Transcript::new(words.collect(), None).to_srt();
+    assert_eq!(Vec::from_iter(srt.lines().skip(2).step_by(4)), sentences);
+}

@@ -74,7 +74,8 @@ impl Transcript {
         };
         while let Some(first) = rest.first() {
             let ends_sentence = |[word, next]: &[TimedWord; 2]| {
-                ends_in(word, ".?!…。？！؟।") || next.start - word.end >= PAUSE
+                ends_in(word, ".?!…。？！؟।") && !is_abbreviated(&word.text, &next.text)
+                    || next.start - word.end >= PAUSE
             };
             let sentence = rest
                 .array_windows()
@@ -182,6 +183,27 @@ impl Transcript {
             .chain(self.lines().into_iter().map(cue))
             .collect()
     }
+}
+
+/// Whether `word` has a full stop that does not end its sentence: a title, an initial, an acronym or an ordinal.
+fn is_abbreviated(word: &str, next: &str) -> bool {
+    const TITLES: &str = "Mr Mrs Ms Dr Prof St Mt Jr Sr Sra Srta Dra Mme Mlle Hr Fr Nr Sig Gen Sgt Capt Lt Rev Sen Gov vs bzw ca";
+    let Some(stem) = word
+        .trim_start_matches(|first: char| !first.is_alphanumeric())
+        .strip_suffix('.')
+    else {
+        return false;
+    };
+    let is_letter =
+        |part: &str| part.chars().count() == 1 && part.to_lowercase() != part.to_uppercase();
+    let is_initial = stem != "I"
+        && stem.split('.').all(is_letter)
+        && (stem.contains('.') || stem.starts_with(char::is_uppercase));
+    let is_number = stem == "No" && next.starts_with(char::is_numeric);
+    TITLES.split(' ').any(|title| title == stem)
+        || is_initial
+        || is_number
+        || next.starts_with(char::is_lowercase)
 }
 
 /// Each word with the space that follows it.

@@ -98,8 +98,7 @@ impl Timeline {
                 span: self.span(element)?,
             });
         }
-        // Cue times are rounded to milliseconds.
-        let at = self.nearest_moment(element, at)? + MediaTime::new(1, 2000);
+        let at = self.nearest_moment(element, at)? + rounding();
         let own = self.captions_of(element.index);
         let next = own.partition_point(|caption| caption.span.0 <= at);
         let caption = own.get(next.checked_sub(1)?)?;
@@ -412,6 +411,11 @@ pub(super) fn located_words(cue: &Cue) -> (String, Vec<Word>, Vec<Range<usize>>)
 fn letters(word: &str) -> i64 {
     let count = word.chars().filter(|c| c.is_alphanumeric()).count();
     i64::try_from(count).unwrap_or(i64::MAX).max(1)
+}
+
+/// The error of cue times, which are rounded to milliseconds.
+pub(super) fn rounding() -> MediaTime {
+    MediaTime::new(1, 2000)
 }
 
 pub(super) fn millis(time: i64) -> MediaTime {

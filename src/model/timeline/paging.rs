@@ -186,7 +186,61 @@ impl Timeline {
         }
         self.captions
             .sort_by_key(|caption| (caption.element, caption.span.0));
+        let mut captions = std::mem::take(&mut self.captions);
+        for pages in captions.chunk_by_mut(|one, next| one.element == next.element) {
+            self.show_every_page(pages);
+        }
+        self.captions = captions;
         Ok(())
+    }
+
+    /// Gives a frame to each page of one element that falls between two, at the expense of its neighbours.
+    fn show_every_page(&self, pages: &mut [Caption]) -> Option<()> {
+        let element = &self.composition.elements[pages.first()?.element];
+        let ElementKind::Text(text) = &element.kind else {
+            return None;
+        };
+        text.style.max_words?;
+        let (first, last) = self.frames_of_element(element)?;
+        let frames_of = |page: &Caption| {
+            let [start, end] = [page.span.0, page.span.1].map(|time| {
+                let frames = (time - cues::rounding()).ratio() / self.time_of(1).ratio();
+                u64::try_from(frames.ceil().to_integer())
+                    .unwrap_or(0)
+                    .max(first)
+            });
+            start..end
+        };
+        // The overlap of two cues is no page.
+        let needed = |page: &Caption| u64::from(page.span == page.whole);
+        // Words that are faster than the frame rate would otherwise drift from their audio.
+        let max_shift = self.frame_from(MediaTime::new(1, 2));
+        let shown = pages.partition_point(|page| page.span.0 < self.time_of(last + 1));
+        let mut earliest = first;
+        let delayed = pages[..shown].iter().map(|page| {
+            let own = frames_of(page);
+            let start = earliest.clamp(own.start, own.start + max_shift);
+            earliest = own.end.max(start + needed(page));
+            start..earliest
+        });
+        let delayed: Vec<Range<u64>> = delayed.collect();
+        let mut latest = last + 1;
+        for (page, frames) in pages.iter_mut().zip(delayed).rev() {
+            let own = frames_of(page);
+            let end = frames.end.min(latest);
+            latest = frames
+                .start
+                .min(end.saturating_sub(needed(page)))
+                .max(own.start.saturating_sub(max_shift))
+                .min(end);
+            if latest != own.start {
+                page.span.0 = self.time_of(latest);
+            }
+            if end != own.end.min(last + 1) {
+                page.span.1 = self.time_of(end);
+            }
+        }
+        Some(())
     }
 }
 

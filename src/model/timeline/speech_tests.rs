@@ -320,3 +320,44 @@ fn captions_end_with_the_scene_that_cuts_off_their_clip() {
     let captions = json!({"type": "text", "captions_url": "http://host/a.vtt", "follow": "a"});
     assert_eq!(resolved(&[scene, captions]).0.frames, 75);
 }
+
+#[test]
+fn a_page_between_two_frames_is_shown() {
+    let times = [0.0, 0.51, 0.511, 0.512, 0.998, 0.999, 1.0];
+    let spoken = || "abcdef".chars().zip(times.array_windows());
+    let words = Value::from_iter(
+        spoken().map(|(text, [start, end])| json!({"text": text, "start": start, "end": end})),
+    );
+    let cues: String = spoken()
+        .map(|(text, [start, end])| format!("\n00:0{start:.3} --> 00:0{end:.3}\n{text}\n"))
+        .collect();
+    let file = subtitles::probe(format!("WEBVTT\n{cues}").as_bytes()).unwrap();
+    for origin in [
+        json!({"text": "a b c d e f", "word_animation": {"style": "color", "words": words}}),
+        json!({"captions_url": "http://a/a"}),
+    ] {
+        for rate in [10, 30] {
+            let text = merged(
+                json!({"type": "text", "duration": 1, "max_words": 1}),
+                &origin,
+            );
+            let (timeline, _) = try_resolve(
+                &json!({"frame_rate": rate, "elements": [text]}),
+                vec![file.clone()],
+            )
+            .unwrap();
+            let written = |frame| {
+                timeline
+                    .written(&timeline.composition.elements[0], timeline.time_of(frame))
+                    .unwrap()
+                    .style
+                    .text
+                    .clone()
+                    .unwrap()
+            };
+            let mut shown: Vec<String> = (0..rate).map(written).collect();
+            shown.dedup();
+            assert_eq!(shown.concat(), "abcdef", "{rate} fps, {origin}");
+        }
+    }
+}
