@@ -95,16 +95,28 @@ impl Speech {
                 .iter()
                 .filter(|known| known.chunk.track == track)
         };
-        let detected = known()
-            .filter(|known| known.chunk.language.is_none())
-            .min_by_key(|known| known.chunk.span);
+        // The language is detected once, where there is most speech. What other excerpts have detected does not count.
+        let fullest = used
+            .iter()
+            .max_by_key(|(_, regions)| regions.iter().map(|(start, end)| end - start).sum::<i64>());
+        let detected = fullest.and_then(|(span, _)| {
+            known().find(|known| known.chunk.span == *span && known.chunk.language.is_none())
+        });
         let language = language.or(detected.map(|known| &*known.language));
-        if language.is_none() {
-            // It is detected once, where there is most speech.
-            let fullest = used.iter().max_by_key(|(_, regions)| {
-                regions.iter().map(|(start, end)| end - start).sum::<i64>()
+        if let (None, Some(&(span, regions))) = (language, fullest) {
+            // A preview shows the words of any language meanwhile.
+            let provisional = used.iter().filter_map(|(span, _)| {
+                known().find(|known| known.chunk.span == *span && known.chunk.prompt == prompt)
             });
-            used = Vec::from_iter(fullest.copied());
+            let words = provisional.flat_map(|known| known.words.clone()).collect();
+            let chunk = Chunk {
+                track,
+                span,
+                regions: regions.to_vec(),
+                language: None,
+                prompt: prompt.to_owned(),
+            };
+            return (Transcript::new(words, None), vec![chunk]);
         }
         let (mut words, mut missing) = (Vec::new(), Vec::new());
         for (span, regions) in used {

@@ -233,3 +233,24 @@ fn an_abbreviation_ends_no_cue() {
     let srt = Transcript::new(words.collect(), None).to_srt();
     assert_eq!(Vec::from_iter(srt.lines().skip(2).step_by(4)), sentences);
 }
+
+#[test]
+fn the_language_of_another_excerpt_does_not_count() {
+    let mut speech = Speech {
+        regions: [(0, vec![(0, 20_000), (40_000, 50_000)])].into(),
+        chunks: Vec::new(),
+    };
+    let second = |speech: &Speech| speech.transcript(0, None, "", |(start, _)| start > 0).1;
+    let cold = second(&speech);
+    // The whole file: detection, then the other chunk.
+    while let Some(chunk) = speech.transcript(0, None, "", |_| true).1.pop() {
+        speech.chunks.push(Transcribed {
+            omitted_terms: None,
+            chunk,
+            language: "en".to_owned(),
+            words: Vec::new(),
+        });
+        assert_eq!(second(&speech), cold);
+    }
+    assert_eq!(speech.chunks.len(), 2);
+}

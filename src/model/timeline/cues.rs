@@ -224,6 +224,13 @@ impl Timeline {
                     transcript.cues(),
                     missing.is_none_or(|missing| !missing.is_empty()),
                 );
+                if !is_pending {
+                    warnings.extend(
+                        self.wordless_speech(element, &transcript, speech)
+                            .into_iter()
+                            .flatten(),
+                    );
+                }
             }
             let origin = if element.followed().is_some() {
                 let rounds = self.rounds(element, cues.len())?;
@@ -235,7 +242,7 @@ impl Timeline {
                     warnings.push(Warning::new(
                         &path,
                         "transcript_pending",
-                        "captions are omitted until a render or a task has transcribed this speech",
+                        "captions are omitted or provisional until a render or a task has transcribed this speech",
                     ));
                 } else if cues.is_empty() {
                     let what = if field == "captions_url" {

@@ -80,7 +80,7 @@ impl Timeline {
 
 impl Round<'_> {
     /// When a source time is played, or the nearest time that is.
-    fn output(&self, time: MediaTime) -> MediaTime {
+    pub(super) fn output(&self, time: MediaTime) -> MediaTime {
         let played = self
             .timeline
             .cut(self.element, time)

@@ -361,3 +361,43 @@ fn a_page_between_two_frames_is_shown() {
         }
     }
 }
+
+#[test]
+fn detected_speech_without_words_is_reported_in_output_time() {
+    let speech = json!({"regions": {"1": [[1000, 2500], [6000, 8000]]}, "chunks": [{
+        "chunk": {"track": 1, "span": [800, 8300], "regions": [], "prompt": ""},
+        "language": "en", "words": [{"text": "A", "start": 1000, "end": 2000}],
+    }]});
+    let speech: [Speech; 1] = [serde_json::from_value(speech).unwrap()];
+    for (trim, expected) in [
+        (
+            json!({"in_point": 1}),
+            json!([["speech_without_words", 5.0, 7.0]]),
+        ),
+        (json!({"out_point": 5}), json!([])),
+    ] {
+        let request =
+            json!({"elements": [clip(&trim), {"type": "text", "transcript_source": "a"}]});
+        let (composition, _) = validate(&Json::new(request), &Limits::default()).unwrap();
+        let source = Source {
+            digest: Digest([1; 32]),
+            info: footage(30),
+        };
+        let (_, warnings) = Timeline::resolve_with_speech(
+            composition,
+            vec![source],
+            &speech,
+            &Lines,
+            &Limits::default(),
+        )
+        .unwrap();
+        assert_eq!(
+            Value::from_iter(
+                warnings
+                    .iter()
+                    .map(|one| json!([one.code, one.from, one.to]))
+            ),
+            expected
+        );
+    }
+}

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use framelane_types::FrameIndex;
 
 use super::cues::millis;
+use super::cuts::{Span, without};
 use super::{ResolveError, Source, Timeline};
 use crate::composition::time::MediaTime;
 use crate::composition::{Composition, Element, ElementKind, SourceNeed, Text, Warning};
@@ -89,6 +90,52 @@ pub(super) fn omitted_terms(element: &Element, text: &Text, speech: &[Speech]) -
 }
 
 impl Timeline {
+    /// Warnings for the detected speech that is played while a text is shown, and has no word in its `transcript`.
+    pub(super) fn wordless_speech(
+        &self,
+        text: &Element,
+        transcript: &Transcript,
+        speech: &[Speech],
+    ) -> Option<Vec<Warning>> {
+        /// In milliseconds: the shortest that is reported, and the error of a word's times.
+        const MIN_LENGTH: i64 = 800;
+        const ERROR: i64 = 400;
+        const MAX_WARNINGS: usize = 8;
+        let round = *self.rounds(text, 1).ok()?.first()?;
+        let (source, info) = self.source_of(round.element.index)?;
+        let track = info.sound(round.clip.audio_track.as_ref())?.track;
+        let regions = speech.get(source)?.regions.get(&track)?;
+        let regions: Vec<Span> = regions
+            .iter()
+            .map(|&(start, end)| (millis(start), millis(end)))
+            .collect();
+        let words = transcript
+            .words
+            .iter()
+            .map(|word| (millis(word.start - ERROR), millis(word.end + ERROR)));
+        let (start, end) = self.span(text)?;
+        let end = end.min(self.time_of(self.last + 1));
+        let wordless = without(&regions, words.collect())
+            .into_iter()
+            .filter(|(from, to)| *to - *from >= millis(MIN_LENGTH));
+        let mut spans: Vec<Span> = wordless
+            .map(|(from, to)| (round.output(from).max(start), round.output(to).min(end)))
+            .filter(|(from, to)| from < to)
+            .collect();
+        // The last warning stands for all later ones.
+        let (_, latest) = *spans.last()?;
+        spans.truncate(MAX_WARNINGS);
+        spans.last_mut()?.1 = latest;
+        let path = format!("{}.transcript_source", text.path());
+        let message = "speech was detected, but no words were recognised; set language, use a larger model, or correct the transcript";
+        Some(
+            spans
+                .into_iter()
+                .map(|span| Warning::during(&path, "speech_without_words", span, message))
+                .collect(),
+        )
+    }
+
     /// The known transcript of what is played while `text` is shown, and the chunks to transcribe next, with their
     /// source; `None` while the speech regions are unknown. `speech[n]` is that of source `n`.
     ///

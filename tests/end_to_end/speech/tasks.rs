@@ -268,3 +268,32 @@ async fn a_long_word_boost_keeps_its_first_terms_and_warns() -> Result<()> {
     assert_eq!(transcribe(100 - omitted).await?, (json!([]), truncated));
     Ok(())
 }
+
+#[tokio::test]
+async fn each_excerpt_has_its_own_language_with_a_warm_cache() -> Result<()> {
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    let [english, spanish] = ["en_US", "es_MX"].map(|locale| {
+        format!("-t 12 -i /usr/share/asterisk/sounds/{locale}_f_Allison/demo-nogo.wav")
+    });
+    ffmpeg(
+        bench,
+        &format!("{english} {spanish} -filter_complex [1]adelay=30s[v];[0][v]amix=normalize=0"),
+        "both.wav",
+    )
+    .await?;
+    let origin = bench.origin().await?;
+    let server = server().await?;
+    let api = server.api()?;
+    let mut outputs = Vec::new();
+    for (start, language) in [(0, None), (30, None), (30, Some("es"))] {
+        let composition = json!({"width": 320, "height": 180, "frame_rate": 5, "elements": [
+            {"type": "audio", "id": "a", "source_url": origin.url("both.wav"), "in_point": start, "duration": 4},
+            {"type": "text", "transcript_source": "a", "language": language, "y": "50%"},
+        ]});
+        outputs.push(bench.rendered(&api, &composition).await?.render["output"]["sha256"].clone());
+    }
+    assert_eq!(outputs[1], outputs[2]);
+    assert_eq!(metric(&server, TRANSCRIBED).await?, 2);
+    Ok(())
+}
