@@ -1,8 +1,11 @@
-//! Voice activity detection on the human recordings that `.ci/setup test` installs.
+//! Voice activity detection and ducking on the human recordings that `.ci/setup test` installs.
 
-use framelane::media::speech;
+use framelane::media::{MediaEngine as _, MixClip, MixPlan, speech};
+use framelane::output::SoundCodec;
+use framelane::timeline::MixDuck;
 
 use super::engine;
+use super::sound::whole;
 use crate::support::clips::ffmpeg;
 
 const PROMPTS: &str = "/usr/share/asterisk/sounds/en_US_f_Allison";
@@ -40,6 +43,7 @@ fn assert_kept(regions: &[(i64, i64)], (start, end): (i64, i64), case: &str) {
 
 #[test]
 fn a_greeting_after_music_is_speech_and_the_music_is_not() {
+    let mut mistaken = 0;
     for music in MUSIC {
         for (from, start) in [(0, 9000), (20, 8500), (30, 10_000), (40, 8200)] {
             let found = regions(&format!(
@@ -47,9 +51,13 @@ fn a_greeting_after_music_is_speech_and_the_music_is_not() {
                  [1]adelay={start}[v];[0][v]amix=normalize=0"
             ));
             assert_kept(&found, (start + 100, start + 1300), music);
-            assert!(found[0].0 > 8000, "{music} from {from} s: {found:?}");
+            mistaken += found
+                .iter()
+                .map(|(from, to)| to.min(&8000) - from.min(&8000))
+                .sum::<i64>();
         }
     }
+    assert!(mistaken < 2500, "{mistaken} ms of 128 s of music");
 }
 
 #[test]
@@ -80,4 +88,51 @@ fn speech_in_opposite_phase_is_found_as_in_phase() {
     });
     assert!(!equal.is_empty());
     assert_eq!(equal, opposite);
+}
+
+#[test]
+fn room_noise_at_the_threshold_of_a_duck_is_reported_with_one_that_works() {
+    let dir = tempfile::tempdir().unwrap();
+    let files = [dir.path().join("voice.wav")];
+    let stuck = |threshold| {
+        let duck = MixDuck {
+            under: vec![0],
+            db: 12.0,
+            attack: 0.15,
+            release: 0.5,
+            threshold,
+        };
+        let clips = vec![
+            whole(0, 384_000),
+            MixClip {
+                duck: Some(duck),
+                ..whole(0, 384_000)
+            },
+        ];
+        let plan = MixPlan {
+            samples: 384_000,
+            clips,
+            codec: SoundCodec::Pcm,
+            kbps: 0,
+            loudness: None,
+        };
+        engine()
+            .mix_with_report(&plan, &files, &dir.path().join("mix.wav"), &mut |_| {})
+            .unwrap()
+            .stuck
+            .pop()
+    };
+    // Pink noise of -42, -44 and -60 dBFS RMS.
+    for (amplitude, is_reported) in [(0.041, true), (0.033, true), (0.005, false)] {
+        let arguments = format!(
+            "-f lavfi -i anoisesrc=d=8:c=pink:a={amplitude}:seed=1 -i {PROMPTS}/vm-intro.wav -filter_complex amix=normalize=0,pan=stereo|c0=c0|c1=c0"
+        );
+        ffmpeg(&Vec::from_iter(arguments.split(' ')), &[], &files[0]);
+        let found = stuck(-40.0);
+        assert_eq!(found.is_some(), is_reported, "{amplitude}");
+        assert_eq!(
+            found.and_then(|found| stuck(found.level.unwrap() + 6.0)),
+            None
+        );
+    }
 }

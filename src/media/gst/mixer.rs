@@ -116,13 +116,11 @@ impl<'a> Mixer<'a> {
 
     /// Where audio could not be decoded, and which ducking is stuck.
     pub(super) fn report(self) -> MixReport {
-        let ducked = self
+        let stuck = self
             .voices
             .iter()
             .enumerate()
-            .filter(|(_, voice)| voice.clip.duck.is_some());
-        let stuck = ducked
-            .filter_map(|(clip, voice)| voice.ducker.stuck(clip))
+            .filter_map(|(clip, voice)| voice.ducker.stuck(clip, voice.clip.duck.as_ref()?))
             .collect();
         let damaged = self
             .voices

@@ -16,6 +16,9 @@ pub(crate) const WINDOW: usize = 10 * MILLISECOND;
 const FLOOR: u8 = 120;
 /// Quiet windows before the release starts, so that the level does not pump between words.
 const HOLD: u32 = 15;
+/// The dB around the threshold within which room noise flickers, and the windows for which no voice stays there.
+const NOISE: std::ops::Range<f64> = -12.0..8.0;
+const STEADY: u32 = 50;
 
 /// The amplitude factor of a gain in dB.
 pub(super) fn from_db(db: f64) -> f64 {
@@ -83,6 +86,10 @@ pub(crate) struct Ducker {
     histogram: BTreeMap<u8, u64>,
     /// Those of them above the threshold.
     audible: u64,
+    /// Consecutive windows near the threshold.
+    steady: u32,
+    /// The windows in which such a steady level delayed the release.
+    noisy: u64,
 }
 
 impl Ducker {
@@ -129,6 +136,12 @@ impl Ducker {
             } else {
                 self.hold.saturating_sub(1)
             };
+            self.steady = if NOISE.contains(&(f64::from(level) - duck.threshold)) {
+                self.steady.saturating_add(1)
+            } else {
+                0
+            };
+            self.noisy += u64::from(self.steady > STEADY && self.hold > 0);
             let previous = self.depth;
             self.depth = if self.hold > 0 {
                 (previous + seconds / duck.attack.max(seconds)).min(1.0)
@@ -145,26 +158,35 @@ impl Ducker {
         }
     }
 
-    /// Whether the triggers were never audible, or for a second and more all but always.
-    pub(crate) fn stuck(&self, clip: usize) -> Option<StuckDuck> {
+    /// Whether the triggers were never audible, or for a second and more all but always, or their noise was.
+    pub(crate) fn stuck(&self, clip: usize, duck: &MixDuck) -> Option<StuckDuck> {
         let windows: u64 = self.histogram.values().sum();
-        let is_always = windows >= 100 && self.audible * 50 >= windows * 49;
         let mut quieter = 0;
         let floor = self.histogram.iter().rev().find(|(_, count)| {
             quieter += **count;
             quieter * 10 > windows
         });
+        let is_noisy = self.noisy > u64::from(HOLD)
+            && floor.is_some_and(|(below, _)| -f64::from(*below) > duck.threshold + NOISE.start);
+        let is_always = is_noisy || windows >= 100 && self.audible * 50 >= windows * 49;
         let level = if is_always {
             floor
         } else {
             self.histogram.first_key_value()
         };
+        let level = level
+            .filter(|(below, _)| **below < FLOOR)
+            .map(|(below, _)| -f64::from(*below));
         (is_always || self.audible == 0).then(|| StuckDuck {
             clip,
             is_always,
-            level: level
-                .filter(|(below, _)| **below < FLOOR)
-                .map(|(below, _)| -f64::from(*below)),
+            level: level.map(|level| {
+                if is_always {
+                    level.max(duck.threshold)
+                } else {
+                    level
+                }
+            }),
         })
     }
 }
@@ -191,7 +213,9 @@ mod tests {
         ducker.process(&duck, &[(7, levels(trigger))], block.len(), &mut block);
         (
             block[block.len() - 1][0],
-            ducker.stuck(0).map(|stuck| (stuck.is_always, stuck.level)),
+            ducker
+                .stuck(0, &duck)
+                .map(|stuck| (stuck.is_always, stuck.level)),
         )
     }
 
