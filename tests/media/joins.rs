@@ -220,3 +220,44 @@ fn aac_has_a_roll_group() {
         assert!(video.windows(expected.len()).any(|bytes| bytes == expected));
     }
 }
+
+#[test]
+fn samples_beyond_the_declared_size_are_played_and_tags_are_not() {
+    let dir = tempfile::tempdir().unwrap();
+    for (format, codec, size) in [
+        ("wav", "s16le", 4000_u32.to_le_bytes()),
+        ("aiff", "s16be", 4000_u32.to_be_bytes()),
+    ] {
+        let file = dir.path().join("audio");
+        let encoded = |format| {
+            ffmpeg(
+                &["-f", "lavfi", "-i", "sine=d=1:r=24000", "-f", format],
+                &[],
+                &file,
+            );
+            std::fs::read(&file).unwrap()
+        };
+        let first = encoded(format);
+        let samples = encoded(codec);
+        let silence = vec![0; samples.len()];
+        for (rest, seconds) in [
+            ([&samples[..], &samples].concat(), 3),
+            ([&silence[..], &samples].concat(), 3),
+            ([b"iXML", &size[..], &samples[..4000]].concat(), 1),
+            ([b"ID3", &samples[..]].concat(), 1),
+            (silence, 1),
+        ] {
+            let file = tempfile::NamedTempFile::new_in(&dir)
+                .unwrap()
+                .keep()
+                .unwrap()
+                .1;
+            std::fs::write(&file, [&first[..], &rest].concat()).unwrap();
+            assert_eq!(
+                engine().probe(&file).unwrap().sounds[0].end,
+                seconds * 1_000_000_000,
+                "{format}"
+            );
+        }
+    }
+}

@@ -1,6 +1,6 @@
 //! AIFF and AIFF-C files.
 
-use super::wav::{blocks, track};
+use super::wav::{blocks, end_of_samples, track};
 use super::{AudioFormat, Codec, Container, Contents, Finding, Input, PcmFormat};
 use crate::MediaError;
 
@@ -42,7 +42,12 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
         Codec::AdpcmImaQt => (34 * u64::from(common.channels), 64),
         _ => (0, 0),
     };
-    let packets = blocks(start, end.min(length), block, samples)?;
+    let packets = blocks(
+        start,
+        end_of_samples(input, end, length, u32::from_be_bytes)?,
+        block,
+        samples,
+    )?;
     let format = AudioFormat {
         sample_rate: common.rate,
         channels: common.channels,

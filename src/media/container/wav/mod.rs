@@ -61,7 +61,12 @@ pub(super) fn read(input: &mut Input, offset: u64) -> Result<Link, MediaError> {
     let next = chain::find(input, from, (b'R', 12), |head| {
         head.starts_with(b"RIFF") && head.ends_with(b"WAVE")
     })?;
-    let end = declared_end.min(next.unwrap_or(length));
+    let end = end_of_samples(
+        input,
+        declared_end,
+        next.unwrap_or(length),
+        u32::from_le_bytes,
+    )?;
     // Streaming writers declare the largest length, signed or unsigned.
     let is_cut = declared_end > length
         && !(0x7fff_0000..=0x8000_0000).contains(&size)
@@ -91,7 +96,7 @@ pub(super) fn read(input: &mut Input, offset: u64) -> Result<Link, MediaError> {
     let block = u64::from(described.block_align);
     let packets = blocks(start, end, block, per_block)?;
     let tail = match declared {
-        Some(declared) if per_block > 1 => {
+        Some(declared) if per_block > 1 && end <= declared_end => {
             let all = packets
                 .iter()
                 .map(|packet| u64::from(packet.duration))
@@ -103,13 +108,64 @@ pub(super) fn read(input: &mut Input, offset: u64) -> Result<Link, MediaError> {
     let contents = Contents {
         container: Container::Wav,
         tracks: vec![track(codec, config, described, packets, tail)],
-        findings: if is_cut {
-            vec![Finding::Truncated]
-        } else {
-            Vec::new()
-        },
+        findings: Vec::from_iter(
+            is_cut
+                .then_some(Finding::Truncated)
+                .or(further_data(input, end)?),
+        ),
     };
     Ok((contents, next))
+}
+
+/// Where the samples end, at most at `limit`. A streaming writer may declare only its first buffer, so they continue unless
+/// a chunk, a tag or padding follows. `size_of` reads a chunk's size.
+pub(super) fn end_of_samples(
+    input: &mut Input,
+    declared: u64,
+    limit: u64,
+    size_of: fn([u8; 4]) -> u32,
+) -> Result<u64, MediaError> {
+    /// Fewer bytes are taken for a trailer.
+    const MIN_BYTES: u64 = 1024;
+    /// They count even if they are truncated.
+    const TAGS: [&[u8]; 7] = [
+        b"ID3",
+        b"id3 ",
+        b"TAG",
+        b"APETAGEX",
+        b"LYRICS",
+        b"LIST",
+        b"data",
+    ];
+    if limit.saturating_sub(declared) < MIN_BYTES {
+        return Ok(declared.min(limit));
+    }
+    let mut at = declared;
+    while at < limit {
+        let bytes = input.available(at, 64 * 1024)?;
+        let zeros = bytes.iter().take_while(|byte| **byte == 0).count();
+        if zeros == 0 {
+            break;
+        }
+        at += zeros as u64;
+    }
+    // Some writers pad an odd size with another byte than 0.
+    for start in [at, declared + declared % 2] {
+        let head = input.available(start, 8)?;
+        let is_chunk = matches!(head.as_chunks::<4>().0, [name, size, ..]
+            if name.iter().all(|byte| (b' '..=b'~').contains(byte)) && start + 8 + u64::from(size_of(*size)) <= limit + 1);
+        if start >= limit || is_chunk || TAGS.iter().any(|tag| head.starts_with(tag)) {
+            return Ok(declared);
+        }
+    }
+    Ok(limit)
+}
+
+/// A finding if another `data` chunk follows the one that ends at `end`.
+fn further_data(input: &mut Input, end: u64) -> Result<Option<Finding>, MediaError> {
+    let follows = input.available(end + end % 2, 4)?.starts_with(b"data");
+    Ok(follows
+        .then(|| Finding::Ignored("only the first of several WAV `data` chunks is played".into())))
 }
 
 /// Packets of blocks of a constant size: several frames of uncompressed sound, or one block of
