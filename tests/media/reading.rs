@@ -383,3 +383,33 @@ fn sound_is_measured_without_codec_delay() {
         assert!(error.abs() <= allowed, "{name}: {error} ns");
     }
 }
+
+#[test]
+fn a_seek_into_intra_refresh_with_b_frames_gives_the_frames_of_a_full_decode() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("refresh.mp4");
+    let arguments = "-f lavfi -i testsrc2=s=320x180:r=30:d=8 -pix_fmt yuv420p -x264-params intra-refresh=1:keyint=30:bframes=3";
+    ffmpeg(&Vec::from_iter(arguments.split(' ')), &[], &file);
+    let engine = engine();
+    let video = engine.probe(&file).unwrap().video.unwrap();
+    let mut whole = engine.open(&file, &video, 0).unwrap();
+    let frames: Vec<_> = (0..240)
+        .map(|index| crate::shortcuts::samples(&whole.frame(index).unwrap()))
+        .collect();
+    let is_wrong = |first: &u64| {
+        let readers = [
+            engine.open(&file, &video, *first),
+            engine.open_for_single(&file, &video, *first),
+        ];
+        readers.into_iter().map(Result::unwrap).any(|mut reader| {
+            (*first..first + 2).any(|index| {
+                crate::shortcuts::samples(&reader.frame(index).unwrap()) != frames[index as usize]
+                    || reader.is_damaged()
+            })
+        })
+    };
+    assert_eq!(
+        Vec::from_iter((30..238).step_by(3).filter(is_wrong)),
+        [0; 0]
+    );
+}

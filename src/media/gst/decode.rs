@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::super::bitstream::Entry;
+use super::super::bitstream::{Entry, is_disposable};
 use super::super::container::{Description, Input, Packets, Track};
 use super::super::{Frame, FrameSource, MediaError};
 use super::develop::Development;
@@ -158,9 +158,7 @@ impl VideoReader {
                 Entry::Closed => true,
                 // Shown before the picture that opens the group: leans on the group before.
                 Entry::Open => at == packet || wanted >= here,
-                Entry::Gradual(frames) => {
-                    packet >= at.saturating_add(usize::try_from(frames).unwrap_or(usize::MAX))
-                }
+                Entry::Gradual(frames) => self.is_refreshed(track, at, frames, packet)?,
                 Entry::None => false,
             };
             if is_right && more == 0 {
@@ -173,6 +171,45 @@ impl VideoReader {
             }
         }
         Ok(0)
+    }
+
+    /// Whether the intra refresh that starts at packet `start` is complete for packet `wanted`. Its `frames` are reference
+    /// frames, and those that are displayed before the last of them may still be wrong.
+    fn is_refreshed(
+        &mut self,
+        track: &Track,
+        start: usize,
+        mut frames: u32,
+        wanted: usize,
+    ) -> Result<bool, MediaError> {
+        /// With reordering, libavcodec needs a few frames more than the recovery point states.
+        const MARGIN: u32 = 4;
+        frames = frames.saturating_add(MARGIN);
+        let mut bytes = Vec::new();
+        for (index, packet) in track
+            .packets
+            .iter()
+            .enumerate()
+            .take(wanted + 1)
+            .skip(start + 1)
+        {
+            self.packets.read(track, packet, &mut bytes)?;
+            let description = self.description(index)?;
+            frames = frames.saturating_sub(u32::from(!is_disposable(
+                &description.codec,
+                &description.config,
+                &bytes,
+            )));
+            if frames == 0 {
+                return Ok(track.packets[start..=index].iter().all(|before| {
+                    track
+                        .packets
+                        .get(wanted)
+                        .is_some_and(|wanted| wanted.pts >= before.pts)
+                }));
+            }
+        }
+        Ok(false)
     }
 
     /// Starts decoding at a packet; the picture of `wanted` is why.
@@ -202,7 +239,10 @@ impl VideoReader {
             .partition_point(|&packet| (packet as usize) < from) as u64;
         let contents = Arc::clone(&self.opened.contents);
         let is_open = match contents.tracks.get(self.track) {
-            Some(track) => entry(&mut self.packets, track, from)? == Entry::Open,
+            Some(track) => matches!(
+                entry(&mut self.packets, track, from)?,
+                Entry::Open | Entry::Gradual(_)
+            ),
             None => false,
         };
         let selected = self.start_selected(&feeding, &description)?;
