@@ -8,7 +8,9 @@ use cluster::model::{FrameIndex, FrameRange};
 use super::child::Run;
 use super::segment::encode_settings;
 use crate::composition::{ElementKind, Warning};
-use crate::media::{Conformance, Frame, MediaEngine, MediaError, VideoInfo};
+use crate::media::bitstream::{self, Chroma, Coded};
+use crate::media::container::{self, Input, Packets};
+use crate::media::{Conformance, Frame, MediaEngine, MediaError, PictureReport, VideoInfo};
 use crate::output::VideoCodec;
 use crate::plan::{Copied, Plan};
 use crate::render::path;
@@ -78,7 +80,7 @@ impl Search<'_> {
             }
             self.run.advance(1);
         }
-        Err(unused(&explain(timeline, &reasons)))
+        Err(unused(&explain(self, &reasons)))
     }
 
     /// The GOPs whose frames follow one another in the output, each alone on the canvas.
@@ -170,7 +172,8 @@ fn unchanged_frame(timeline: &Timeline, frame: u64) -> Option<(usize, u64, &Vide
 }
 
 /// Why the longest video element is not copied. `reasons` are the media engine's, by source.
-fn explain(timeline: &Timeline, reasons: &BTreeMap<usize, String>) -> String {
+fn explain(search: &Search<'_>, reasons: &BTreeMap<usize, String>) -> String {
+    let timeline = &search.plan.timeline;
     let composition = &timeline.composition;
     let videos = composition
         .elements
@@ -186,7 +189,7 @@ fn explain(timeline: &Timeline, reasons: &BTreeMap<usize, String>) -> String {
     };
     let rate = f64::from(composition.frame_rate.numerator())
         / f64::from(composition.frame_rate.denominator());
-    let source_rate = (video.frames.average_rate().unwrap_or(rate) * 1000.0).round() / 1000.0;
+    let source_rate = video.frames.nominal_rate().unwrap_or(rate);
     let (width, height) = composition.render_size();
     let changes = [
         (
@@ -214,9 +217,28 @@ fn explain(timeline: &Timeline, reasons: &BTreeMap<usize, String>) -> String {
     } else if video.rotation != 0 || video.mirrored {
         format!("{path} is stored rotated or mirrored")
     } else if !video.plain {
-        format!("{path} is not progressive 8-bit 4:2:0 in limited-range BT.709 with square pixels")
+        let report = search
+            .engine
+            .report(&search.files[source], &timeline.sources[source].info);
+        let track = report.ok().and_then(|report| {
+            report
+                .tracks
+                .into_iter()
+                .find_map(|track| track.video.filter(|_| track.used))
+        });
+        let found = track
+            .zip(headers(&search.files[source], video.track))
+            .map(|(track, headers)| conversions(video, &track, &headers));
+        let found = found
+            .filter(|found| !found.is_empty())
+            .unwrap_or_else(|| "needs a colour conversion to BT.709".to_owned());
+        format!("{path} {found}")
     } else if let Some(reason) = reasons.get(&source) {
         format!("{path} does not qualify, because {reason}")
+    } else if changes.is_empty() && !video.frames.is_constant(2 * video.frames.tolerance()) {
+        format!(
+            "{path} has a variable frame rate, nominally {source_rate}, and shows no whole GOP unchanged"
+        )
     } else if changes.is_empty() {
         format!("{path} shows no whole GOP unchanged, at normal speed and with nothing on top")
     } else {
@@ -225,4 +247,51 @@ fn explain(timeline: &Timeline, reasons: &BTreeMap<usize, String>) -> String {
             changes.join(", ")
         )
     }
+}
+
+/// What the SPS of a file's video track declares.
+fn headers(file: &Path, track: usize) -> Option<Coded> {
+    let contents = container::read(file).ok()?;
+    let track = contents.tracks.get(track)?;
+    let description = track.descriptions.first()?;
+    let mut bytes = Vec::new();
+    let keyframe = track.packets.iter().find(|packet| packet.flags.is_sync)?;
+    // An excerpt lacks the packet, but then the container has the SPS.
+    _ = Packets::new(Input::open(file).ok()?).read(track, keyframe, &mut bytes);
+    bitstream::coded(&description.codec, &description.config, &bytes)
+}
+
+/// The properties for which a track's frames are converted, as a predicate.
+fn conversions(video: &VideoInfo, track: &PictureReport, headers: &Coded) -> String {
+    let color = &track.color;
+    let matrix = format!(
+        "has the colour matrix {} ({}), not bt709",
+        color.matrix, color.matrix_from
+    );
+    let depth = format!("is {}-bit, not 8-bit", headers.depth);
+    let properties = [
+        (headers.is_interlaced, "is interlaced"),
+        (headers.depth != 8, &depth),
+        (headers.chroma != Chroma::Yuv420, "is not 4:2:0"),
+        (
+            track
+                .pixel_aspect
+                .or(headers.pixel_aspect)
+                .is_some_and(|(width, height)| width != height),
+            "has non-square pixels",
+        ),
+        (track.crop != [0; 4], "is cropped by its container"),
+        (color.curve != "sdr", "is HDR"),
+        (color.range == "full", "is full-range, not limited-range"),
+        (color.matrix != "bt709", &matrix),
+        (
+            video.color.centered_chroma,
+            "has centred chroma, not left-sited",
+        ),
+    ];
+    let found: Vec<&str> = properties
+        .into_iter()
+        .filter_map(|(applies, property)| applies.then_some(property))
+        .collect();
+    found.join(" and ")
 }

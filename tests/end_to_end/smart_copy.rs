@@ -204,6 +204,8 @@ async fn what_does_not_qualify_renders_normally_with_a_warning() -> Result<()> {
         ("a.mp4", ""),
         ("open.mp4", "-x264-params open-gop=1:b-adapt=0"),
         ("full.mp4", "-color_range pc"),
+        ("deep.mp4", "-pix_fmt yuv420p10le -flags +ildct"),
+        ("601.mp4", "-colorspace smpte170m"),
         ("25.mp4", "-r 25 -s 160x90"),
     ] {
         source(bench, name, &format!("-preset superfast -an {options}")).await?;
@@ -236,7 +238,15 @@ async fn what_does_not_qualify_renders_normally_with_a_warning() -> Result<()> {
         .map(|(field, value)| ("a.mp4", "/elements/0", field, value, "no whole GOP"));
     for (name, pointer, field, value, reason) in changed.chain([
         ("open.mp4", "", "metadata", json!({}), "GOPs are open"),
-        ("full.mp4", "", "metadata", json!({}), "limited-range"),
+        ("full.mp4", "", "metadata", json!({}), "is full-range"),
+        (
+            "deep.mp4",
+            "",
+            "metadata",
+            json!({}),
+            "is interlaced and is 10-bit",
+        ),
+        ("601.mp4", "", "metadata", json!({}), "matrix bt601"),
         (
             "25.mp4",
             "",

@@ -314,6 +314,32 @@ impl FrameTable {
         Some((rate * 1000.0).round() / 1000.0)
     }
 
+    /// The frame rate that the source was recorded at: without dropped frames and jitter, and a usual rate if it is near one.
+    pub fn nominal_rate(&self) -> Option<f64> {
+        let mut runs = self.packed.runs.clone();
+        runs.sort_unstable_by_key(|(_, step)| *step);
+        let mut shorter = 0;
+        let &(_, median) = runs.iter().find(|(count, _)| {
+            shorter += count;
+            shorter >= self.count / 2
+        })?;
+        runs.retain(|(_, step)| *step > 0 && step.abs_diff(median) <= median / 4);
+        let frames: f64 = runs.iter().map(|(count, _)| *count as f64).sum();
+        let ticks: f64 = runs
+            .iter()
+            .map(|(count, step)| *count as f64 * *step as f64)
+            .sum();
+        let rate = frames * self.packed.ticks as f64 / (ticks * self.packed.seconds as f64);
+        let error = |usual: &f64| (usual / rate - 1.0).abs();
+        let usual = [rate.round(), 23.976, 29.97, 59.94, 119.88]
+            .into_iter()
+            .filter(|usual| error(usual) < 0.003);
+        let rate = usual
+            .min_by(|a, b| error(a).total_cmp(&error(b)))
+            .unwrap_or(rate);
+        rate.is_finite().then(|| (rate * 1000.0).round() / 1000.0)
+    }
+
     fn nanos(&self, ticks: i64) -> i64 {
         let scaled = i128::from(ticks) * i128::from(self.packed.seconds) * NANOS;
         let nanos = scaled.div_euclid(i128::from(self.packed.ticks));

@@ -132,3 +132,17 @@ fn every_frame_with_a_jitter_of_a_millisecond_is_shown_once() {
         }
     }
 }
+
+#[test]
+fn the_nominal_rate_ignores_dropped_frames_and_rounding() {
+    for (step, rate) in [(3000, 30.0), (3003, 29.97), (3600, 25.0), (7200, 12.5)] {
+        let times: Vec<i64> = (0..900)
+            .filter(|n| n % 50 != 7)
+            .map(|n| (n * step + 45) / 90)
+            .collect();
+        assert_eq!(
+            FrameTable::new(1000, 1, &times, 10 * step).nominal_rate(),
+            Some(rate)
+        );
+    }
+}
