@@ -11,7 +11,7 @@ use framelane_model::template::Missing;
 use serde_json::{Value, json};
 
 use super::api::{ApiFlags, describe};
-use super::values::{ValueFlags, blame};
+use super::values::{ValueFlags, add_warnings, blame};
 
 pub(super) fn run(
     file: &Path,
@@ -52,7 +52,8 @@ pub(super) fn run(
                 .await?;
             let mut image = response.bytes().await?.to_vec();
             // An older server responds with the image alone.
-            if let Ok(preview) = serde_json::from_slice::<Value>(&image) {
+            if let Ok(mut preview) = serde_json::from_slice::<Value>(&image) {
+                add_warnings(&mut preview, expanded.as_ref());
                 for warning in preview["warnings"].as_array().into_iter().flatten() {
                     errln!("warning: {}", describe(warning));
                 }

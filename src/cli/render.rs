@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use super::api::{Api, ApiError, ApiFlags, describe};
 use super::progress::{self, RenderProgress};
-use super::values::{ValueFlags, blame};
+use super::values::{ValueFlags, add_warnings, blame};
 use crate::output::Container;
 
 pub(super) fn run(
@@ -34,7 +34,10 @@ pub(super) fn run(
             check_place(output, &super::local_files::inputs(file, &body, values))?;
             let outcome = flags.run(async |api| {
                 let body = super::local_files::upload(api, file, body, json).await?;
-                render(api, body, output, json).await
+                let mut render = render_to(api, body, output, json).await?;
+                add_warnings(&mut render, expanded.as_ref());
+                report(&render, output, json);
+                Ok(ExitCode::SUCCESS)
             });
             outcome.map_err(|error| blame(error, expanded.as_ref()))
         });
@@ -127,8 +130,7 @@ fn with_format(body: Vec<u8>, output: &Path) -> anyhow::Result<Vec<u8>> {
     }
 }
 
-async fn render(api: &Api, body: Vec<u8>, output: &Path, json: bool) -> anyhow::Result<ExitCode> {
-    let render = render_to(api, body, output, json).await?;
+fn report(render: &Value, output: &Path, json: bool) {
     if json {
         outln!("{render}");
     } else {
@@ -143,7 +145,6 @@ async fn render(api: &Api, body: Vec<u8>, output: &Path, json: bool) -> anyhow::
             errln!("warning: {}", describe(warning));
         }
     }
-    Ok(ExitCode::SUCCESS)
 }
 
 /// Submits a render, downloads its output, and returns it.

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::ExitCode;
 
-use framelane_model::template::Missing;
+use framelane_model::template::{Missing, Template};
 use serde_json::json;
 
 use super::ConfigFlags;
@@ -38,7 +38,7 @@ fn findings(
     let tree = composition::Json::parse(&body)?;
     let (tree, unreadable) = super::local_files::check(file, &tree)?;
     let tree = tree.with_default_dialect(settings.api.dialect);
-    let (mut violations, warnings) =
+    let (mut violations, mut warnings) =
         match composition::validate(&tree, &crate::app::composition_limits(&settings)) {
             Ok((composition, mut warnings)) => {
                 let text = TextEngine::with(&crate::roles::fonts::library(&settings).into());
@@ -48,7 +48,16 @@ fn findings(
             Err(violations) => (violations, Vec::new()),
         };
     violations.extend(unreadable);
-    if let Some(expanded) = expanded {
+    let plain = || {
+        super::values::expand(
+            &Template::new(tree.value().clone(), settings.api.dialect).ok()?,
+            &[],
+            Missing::Sample,
+        )
+        .ok()
+    };
+    if let Some(expanded) = expanded.or_else(plain) {
+        warnings.extend_from_slice(expanded.warnings());
         violations = expanded.blame(violations);
     }
     Ok((violations, warnings))

@@ -117,3 +117,15 @@ pub(super) fn blame(mut error: anyhow::Error, expanded: Option<&Expanded>) -> an
     }
     error
 }
+
+/// Adds a template's warnings to the server's. That got the expansion, in which braces are meant as text.
+pub(super) fn add_warnings(response: &mut Value, expanded: Option<&Expanded>) {
+    if let (Some(Value::Array(warnings)), Some(expanded)) = (response.get_mut("warnings"), expanded)
+    {
+        warnings.retain(|warning| warning["code"] != "placeholder_ignored");
+        warnings.splice(
+            ..0,
+            expanded.warnings().iter().map(|warning| json!(warning)),
+        );
+    }
+}

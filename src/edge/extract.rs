@@ -148,7 +148,13 @@ impl JsonBody {
         };
         let essence = essence(parts.headers.get(header::CONTENT_TYPE));
         let is_csv = accepts == Accepts::Rows
-            && matches!(essence.as_str(), "text/csv" | "text/tab-separated-values");
+            && matches!(
+                essence.as_str(),
+                "text/csv"
+                    | "text/tab-separated-values"
+                    | "application/x-ndjson"
+                    | "application/jsonl"
+            );
         let is_json = essence == "application/json"
             || essence.starts_with("application/") && essence.ends_with("+json");
         let declared = parts

@@ -464,7 +464,9 @@ pub(super) fn judge(
         let expanded = edge.expand(&template, values, Missing::Example)?;
         shown = (is_dry && template.has_variables()).then(|| expanded.json.value().clone());
         match edge.validate(workspace, &expanded.json) {
-            Ok((composition, warnings)) => Ok((composition, expanded.locate(warnings), expanded)),
+            Ok((composition, warnings)) => {
+                Ok((composition, expanded.all_warnings(warnings), expanded))
+            }
             Err(violations) => Err(expanded.blame(violations)),
         }
     });

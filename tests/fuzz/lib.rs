@@ -13,9 +13,12 @@ use framelane_media::presentation::{origin, present};
 use framelane_media::sound::{entry, pieces};
 use framelane_media::{FrameTable, MediaInfo, VideoInfo, YuvColor};
 use framelane_model::composition::time::FrameIndex;
-use framelane_model::composition::{ElementKind, Json, Limits, SourceKind, TextStyle, validate};
+use framelane_model::composition::{
+    Dialect, ElementKind, Json, Limits, SourceKind, TextStyle, validate,
+};
 use framelane_model::plan::{Plan, RequestObject};
 use framelane_model::scene::Rect;
+use framelane_model::template::{Missing, Table, Template};
 use framelane_model::timeline::{Source, TextBlock, TextMeasure, Timeline, subtitles};
 use framelane_render::text::{Drawing, TextEngine};
 use framelane_types::{Digest, FrameRate};
@@ -325,8 +328,30 @@ pub fn compositions(bytes: &[u8]) {
     let Ok((timeline, _)) = Timeline::resolve(composition, sources, &Lines, &limits) else {
         return;
     };
+    drop((timeline.layout_warnings(|_| true), timeline.mix()));
     for part in 0..8 {
         drop(timeline.evaluate(FrameIndex(timeline.frames * part / 8)));
+    }
+}
+
+/// Reads CSV or JSON Lines, and expands a template with its first rows.
+pub fn batch_rows(bytes: &[u8]) {
+    static TEMPLATE: LazyLock<Template> = LazyLock::new(|| {
+        let request = br#"{"elements": [{"type": "text", "text": "{{t}} {{n}}"}], "variables": {"t": {"type": "text"},
+            "n": {"type": "number"}, "b": {"type": "boolean"}, "l": {"type": "list", "fields": {"u": {"type": "url"}}}}}"#;
+        Template::new(
+            Json::parse(request).expect("JSON").into_value(),
+            Dialect::Native,
+        )
+        .expect("a template")
+    });
+    if let Ok((table, _)) = Table::from_csv(bytes, None, &TEMPLATE) {
+        for (index, row) in table.rows.iter().enumerate().take(8) {
+            drop((
+                table.label(index),
+                TEMPLATE.expand(&[&row.values], Missing::Sample, 500, 1 << 20),
+            ));
+        }
     }
 }
 
@@ -375,6 +400,7 @@ mod tests {
         tables: tables_of_colours;
         fonts: font_files;
         requests: compositions;
+        rows: batch_rows;
         captions: captions_of_files;
     }
 }

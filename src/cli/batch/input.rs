@@ -55,16 +55,17 @@ impl Input {
             .rows
             .extension()
             .is_some_and(|extension| extension.eq_ignore_ascii_case("json"))
+            && !bytes.trim_ascii_start().starts_with(b"{\"")
         {
             let rows = Json::parse(&bytes)
                 .with_context(|| format!("`{}` is not valid JSON", call.rows.display()))?;
-            Table::from_json(rows.into_value()).map_err(invalid)?
+            Table::from_json_for(rows.into_value(), &template).map_err(invalid)?
         } else {
             let (table, warnings) =
                 Table::from_csv(&bytes, call.charset.as_deref(), &template).map_err(invalid)?;
             warnings
                 .iter()
-                .for_each(|warning| errln!("warning: {}", warning.message));
+                .for_each(|warning| errln!("warning: {}: {}", warning.path, warning.message));
             table
         };
         let (values, directory) = (
@@ -77,20 +78,21 @@ impl Input {
         let template = Template::new(request.clone(), Dialect::Native).map_err(invalid)?;
         let (mut outputs, mut violations) = (Vec::new(), Vec::new());
         for index in 0..table.rows.len() {
-            let label = label(&table, index);
+            let label = table.label(index);
             let row = &mut table.rows[index];
+            let mut fails_throughout = false;
             match confine(&template, row, &directory)
                 .and_then(|()| paths.complete(&row.values, &values))
                 .and_then(|own| output(&template, own, &values, label))
             {
                 Ok(output) => outputs.push(output),
-                Err(found) => violations.extend(
-                    found
-                        .into_iter()
-                        .map(|violation| row.blame(index, paths.blame(violation))),
-                ),
+                Err(found) => violations.extend(found.into_iter().map(|violation| {
+                    let mut violation = paths.blame(violation);
+                    fails_throughout |= table.generalise(&mut violation);
+                    table.rows[index].blame(index, violation)
+                })),
             }
-            if violations.len() >= MAX_VIOLATIONS {
+            if fails_throughout || violations.len() >= MAX_VIOLATIONS {
                 break;
             }
         }
@@ -202,26 +204,6 @@ fn confine(template: &Template, row: &mut Row, directory: &Path) -> Result<(), V
         }]);
     }
     Ok(())
-}
-
-/// The row's number and first cell, as the file name of a template without `output_filename`.
-fn label(table: &Table, index: usize) -> String {
-    let first = table
-        .cells(&table.rows[index])
-        .into_iter()
-        .next()
-        .map(|(_, cell)| cell)
-        .unwrap_or_default();
-    let text: String = first
-        .as_str()
-        .unwrap_or_default()
-        .chars()
-        .take(40)
-        .collect();
-    let words = text
-        .split(|c: char| !c.is_alphanumeric())
-        .filter(|word| !word.is_empty());
-    words.fold(format!("{:03}", index + 1), |name, word| name + "-" + word)
 }
 
 fn output(

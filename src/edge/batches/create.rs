@@ -250,7 +250,7 @@ pub(crate) async fn create(
     let load = move || -> Result<_, Vec<Violation>> {
         let template = document.template()?;
         let (table, warnings) = match request.rows {
-            Rows::Json(rows) => (Table::from_json(rows)?, Vec::new()),
+            Rows::Json(rows) => (Table::from_json_for(rows, &template)?, Vec::new()),
             Rows::Csv(bytes, charset) => Table::from_csv(&bytes, charset.as_deref(), &template)?,
         };
         let input = Input {

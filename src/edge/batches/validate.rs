@@ -32,6 +32,8 @@ pub(super) struct Totals {
     /// The template's path of a text that needs a transcript.
     transcribed: Option<String>,
     rows: usize,
+    /// Later rows would repeat a violation.
+    fails_throughout: bool,
     bytes: usize,
     /// The first row with each file name and destination.
     names: BTreeMap<(&'static str, String), usize>,
@@ -46,22 +48,25 @@ impl Totals {
         let mut totals = Self::default();
         while !totals.is_done(loaded) {
             let (shared, owner, loaded) = (edge.clone(), workspace.to_owned(), Arc::clone(loaded));
-            let chunk =
-                move || {
-                    let started = Instant::now();
-                    while !totals.is_done(&loaded) && started.elapsed() < TURN {
-                        let index = totals.rows;
-                        let found = totals
-                            .add(&shared, &owner, &loaded)
-                            .err()
-                            .unwrap_or_default();
-                        totals.violations.extend(found.into_iter().map(|violation| {
+            let chunk = move || {
+                let started = Instant::now();
+                while !totals.is_done(&loaded) && started.elapsed() < TURN {
+                    let index = totals.rows;
+                    let found = totals
+                        .add(&shared, &owner, &loaded)
+                        .err()
+                        .unwrap_or_default();
+                    totals
+                        .violations
+                        .extend(found.into_iter().map(|mut violation| {
+                            totals.fails_throughout |=
+                                loaded.input.table.generalise(&mut violation);
                             loaded.input.table.rows[index].blame(index, violation)
                         }));
-                        totals.rows += 1;
-                    }
-                    totals
-                };
+                    totals.rows += 1;
+                }
+                totals
+            };
             totals = edge.pool.run(workspace, chunk).await?;
         }
         if totals.bytes > MAX_BYTES {
@@ -87,6 +92,7 @@ impl Totals {
         self.rows == loaded.input.table.rows.len()
             || self.violations.len() >= MAX_FINDINGS
             || self.bytes > MAX_BYTES
+            || self.fails_throughout
     }
 
     /// Adds the next row.
@@ -109,7 +115,7 @@ impl Totals {
                 |(number, _)| format!("row {number}"),
             )
         };
-        for mut warning in expanded.locate(warnings) {
+        for mut warning in expanded.all_warnings(warnings) {
             if self.warnings.len() < MAX_FINDINGS
                 && self
                     .warnings

@@ -181,7 +181,7 @@ pub(super) fn findings(
             .map_err(|violations| expanded.blame(violations))
         {
             Ok((_, warnings)) => Ok(expanded
-                .locate(warnings)
+                .all_warnings(warnings)
                 .into_iter()
                 .map(JudgedBody::from)
                 .collect()),

@@ -87,7 +87,7 @@ impl Edge {
             version: RequestObject::VERSION,
             composition: canonical
                 .map_err(|error| ApiError::unexpected("parse a canonicalised request", error))?,
-            warnings,
+            warnings: [expanded.warnings(), &warnings].concat(),
             public_url: base,
             is_transcription,
             destination_prefix: prefix.map_err(|violation| invalid(vec![violation]))?,

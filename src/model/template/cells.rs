@@ -1,10 +1,11 @@
 //! Values from text: the columns and cells of CSV, and `--set`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
 use super::fields::{unknown, violation};
+use super::notation::{self, Mark};
 use super::variables::{Kind, MAX_ITEMS, Variable, Variables};
 use super::{MAX_VIOLATIONS, Template, Values};
 use crate::composition::{Violation, ViolationCode};
@@ -15,55 +16,92 @@ const FORMULA_ERRORS: &str = "#N/A #REF! #VALUE! #DIV/0! #NAME? #NUM! #NULL! #SP
 
 /// The variable that a column or `--set` names.
 pub(super) struct Target<'a> {
-    variable: &'a Variable,
+    pub(super) variable: &'a Variable,
     /// The list, and the item's number.
     list: Option<(&'a Variable, usize)>,
 }
 
-/// How a CSV file writes numbers.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Notation {
-    has_decimal_commas: bool,
-    /// Whether a point, and a comma, is known to be a decimal mark before three digits too.
-    is_decimal: [bool; 2],
-}
-
-impl Notation {
-    /// Infers it from the delimiter and the numbers that can be read in only one way.
-    pub(super) fn of(
-        delimiter: u8,
-        targets: &[Option<Target<'_>>],
-        rows: &[(usize, Vec<String>)],
-    ) -> Self {
-        let is_number = |target: &Option<Target<'_>>| {
-            target
-                .as_ref()
-                .is_some_and(|target| matches!(target.variable.kind, Kind::Number { .. }))
-        };
-        let numbers = || {
-            rows.iter()
-                .flat_map(|(_, cells)| cells.iter().zip(targets))
-                .filter(|(_, target)| is_number(target))
-        };
-        let is_used = |mark| {
-            numbers().any(|(cell, _)| cell.contains(mark) && !could_be_thousands(cell.trim()))
-        };
-        let (points, commas) = (is_used('.'), is_used(','));
-        Self {
-            has_decimal_commas: delimiter != b',',
-            is_decimal: [
-                delimiter == b',' || points && !commas,
-                !points && (delimiter == b';' || commas),
-            ],
-        }
+impl Target<'_> {
+    /// Such as `values.slides[0].photo`.
+    pub(super) fn path(&self) -> String {
+        let list = self.list.map_or_else(String::new, |(list, number)| {
+            format!("{}[{}].", list.name, number - 1)
+        });
+        format!("values.{list}{}", self.variable.name)
     }
 }
 
-fn could_be_thousands(cell: &str) -> bool {
-    let parts = cell.trim_start_matches(['-', '+']).split_once(['.', ',']);
-    parts.is_some_and(|(whole, rest)| {
-        (1..=3).contains(&whole.len()) && !whole.starts_with('0') && rest.len() == 3
-    })
+/// A column of a variable, with what all its cells tell about their notation.
+pub(super) struct Column<'a> {
+    pub(super) target: Target<'a>,
+    delimiter: u8,
+    /// The decimal marks that its own numbers prove, and those of all number columns.
+    own_marks: BTreeSet<Mark>,
+    file_marks: BTreeSet<Mark>,
+    /// Airtable writes `checked`, and leaves the other cells empty.
+    is_checkbox: bool,
+}
+
+impl<'a> Column<'a> {
+    pub(super) fn all(
+        delimiter: u8,
+        targets: Vec<Option<Target<'a>>>,
+        rows: &[(usize, Vec<String>)],
+    ) -> Vec<Option<Self>> {
+        let mut columns: Vec<Option<Self>> = Vec::from_iter(targets.into_iter().map(|target| {
+            Some(Self {
+                target: target?,
+                delimiter,
+                own_marks: BTreeSet::new(),
+                file_marks: BTreeSet::new(),
+                is_checkbox: false,
+            })
+        }));
+        for (_, cells) in rows {
+            for (column, cell) in columns
+                .iter_mut()
+                .zip(cells)
+                .filter_map(|(column, cell)| Some((column.as_mut()?, cell)))
+            {
+                match column.target.variable.kind {
+                    Kind::Number { .. } => column.own_marks.extend(notation::proven_mark(cell)),
+                    Kind::Boolean => {
+                        column.is_checkbox |= cell.trim().eq_ignore_ascii_case("checked");
+                    }
+                    _ => {}
+                }
+            }
+        }
+        let marks: BTreeSet<Mark> = columns
+            .iter()
+            .flatten()
+            .flat_map(|column| column.own_marks.clone())
+            .collect();
+        columns
+            .iter_mut()
+            .flatten()
+            .for_each(|column| column.file_marks.clone_from(&marks));
+        columns
+    }
+
+    /// The decimal mark of a number in it. `None`: it is ambiguous.
+    pub(super) fn mark(&self, cell: &str) -> Option<Mark> {
+        if !notation::is_ambiguous(cell) {
+            return notation::proven_mark(cell).or(Some(Mark::Point));
+        }
+        match [&self.own_marks, &self.file_marks]
+            .into_iter()
+            .find(|marks| !marks.is_empty())
+        {
+            Some(marks) => marks.first().copied().filter(|_| marks.len() == 1),
+            None if self.delimiter == b','
+                && (cell.contains('.') || cell.starts_with(['$', '£', '¥', '₹'])) =>
+            {
+                Some(Mark::Point)
+            }
+            None => (self.delimiter == b';' && cell.contains(',')).then_some(Mark::Comma),
+        }
+    }
 }
 
 impl Template {
@@ -85,6 +123,13 @@ impl Template {
             let value = match variable.kind {
                 Kind::Text { .. } => Ok(text.as_str().into()),
                 _ if text.trim().is_empty() => Ok(Value::Null),
+                // As a string, it gets the warning about its zeros.
+                Kind::Number { .. }
+                    if notation::lone_number(text).is_some()
+                        && notation::has_padding(text, Mark::Point) =>
+                {
+                    Ok(text.as_str().into())
+                }
                 _ => parse(&variable.kind, text.trim(), None),
             };
             let value = value.map_err(|problem| {
@@ -121,7 +166,24 @@ fn normalised(header: &str) -> String {
         .replace(char::is_whitespace, "_")
 }
 
-fn find<'a>(variables: &'a Variables, name: &str) -> Option<&'a Variable> {
+/// A header without the marks that forms add, as in `City *`.
+pub(super) fn undecorated(header: &str) -> String {
+    header
+        .trim_matches(|character: char| {
+            character.is_whitespace() || "*:?\u{200b}\u{feff}".contains(character)
+        })
+        .replace('-', "_")
+}
+
+/// Whether a header or key is probably a misspelling of a variable.
+pub(super) fn is_near(header: &str, variable: &str) -> bool {
+    let name = normalised(header.split('.').next().unwrap_or_default());
+    name.len().abs_diff(variable.len()) <= 32
+        && strsim::osa_distance(&name, &variable.to_lowercase())
+            <= variable.len().div_ceil(6).min(variable.len() / 3)
+}
+
+pub(super) fn find<'a>(variables: &'a Variables, name: &str) -> Option<&'a Variable> {
     variables.get(name).or_else(|| {
         variables
             .0
@@ -185,10 +247,18 @@ pub(super) fn targets<'a>(
     variables: &'a Variables,
     columns: &[String],
 ) -> Result<Vec<Option<Target<'a>>>, Vec<Violation>> {
-    let targets: Vec<_> = columns
+    let mut targets: Vec<_> = columns
         .iter()
         .map(|header| target(variables, header))
         .collect();
+    let mut taken: BTreeSet<String> = targets.iter().flatten().map(Target::path).collect();
+    for (header, found) in columns
+        .iter()
+        .zip(&mut targets)
+        .filter(|(_, found)| found.is_none())
+    {
+        *found = target(variables, &undecorated(header)).filter(|found| taken.insert(found.path()));
+    }
     let (mut seen, mut errors) = (BTreeMap::new(), Vec::new());
     for (header, target) in columns
         .iter()
@@ -221,11 +291,7 @@ pub(super) fn targets<'a>(
         .take(1000)
     {
         let name = normalised(header.split('.').next().unwrap_or_default());
-        let is_near = |variable: &&str| {
-            strsim::osa_distance(&name, &variable.to_lowercase())
-                <= variable.len().div_ceil(6).min(variable.len() / 3)
-        };
-        if absent.iter().any(is_near)
+        if absent.iter().any(|variable| is_near(header, variable))
             || find(variables, &name).is_some_and(|variable| matches!(variable.kind, Kind::List(_)))
         {
             errors.push(unknown_column(variables, header, "rows"));
@@ -241,12 +307,13 @@ pub(super) fn targets<'a>(
 
 /// The values of one row. Empty cells mean the default.
 pub(super) fn values_of<'a>(
-    cells: impl Iterator<Item = (&'a Target<'a>, &'a str)>,
-    notation: Notation,
+    cells: impl Iterator<Item = (&'a Column<'a>, &'a str)>,
     errors: &mut Vec<Violation>,
 ) -> Values {
     let (mut values, mut items) = (Values::new(), BTreeMap::<_, Values>::new());
-    for (target, cell) in cells {
+    let mut unchecked = Vec::new();
+    for (column, cell) in cells {
+        let target = &column.target;
         let Variable { name, kind, .. } = target.variable;
         if let Some((list, _)) = target.list.filter(|(list, _)| list.default.is_none()) {
             values.insert(list.name.clone(), json!([]));
@@ -254,9 +321,10 @@ pub(super) fn values_of<'a>(
         let is_text = matches!(kind, Kind::Text { .. });
         let cell = if is_text { cell } else { cell.trim() };
         if cell.is_empty() {
+            unchecked.extend(column.is_checkbox.then_some(target));
             continue;
         }
-        match (parse(kind, cell, Some(notation)), target.list) {
+        match (parse(kind, cell, Some(column)), target.list) {
             (Ok(value), Some((list, number))) => {
                 _ = items
                     .entry((&list.name, number))
@@ -264,17 +332,22 @@ pub(super) fn values_of<'a>(
                     .insert(name.clone(), value);
             }
             (Ok(value), None) => _ = values.insert(name.clone(), value),
-            (Err(problem), list) => {
-                let list = list.map_or_else(String::new, |(list, number)| {
-                    format!("{}[{}].", list.name, number - 1)
-                });
+            (Err(problem), _) => {
                 let cell: String = cell.chars().take(64).collect();
                 errors.push(violation(
-                    &format!("values.{list}{name}"),
+                    &target.path(),
                     ViolationCode::Type,
                     format!("{cell:?} {problem}"),
                 ));
             }
+        }
+    }
+    for target in unchecked {
+        let owner = target.list.map_or(Some(&mut values), |(list, number)| {
+            items.get_mut(&(&list.name, number))
+        });
+        if let Some(owner) = owner {
+            owner.insert(target.variable.name.clone(), false.into());
         }
     }
     for ((list, _), item) in items {
@@ -285,9 +358,9 @@ pub(super) fn values_of<'a>(
     values
 }
 
-/// `notation` is that of a CSV file.
-fn parse(kind: &Kind, cell: &str, notation: Option<Notation>) -> Result<Value, &'static str> {
-    if notation.is_some()
+/// `column` is that of a CSV file.
+fn parse(kind: &Kind, cell: &str, column: Option<&Column<'_>>) -> Result<Value, &'static str> {
+    if column.is_some()
         && cell.starts_with('#')
         && FORMULA_ERRORS.split(' ').any(|error| error == cell)
     {
@@ -295,38 +368,20 @@ fn parse(kind: &Kind, cell: &str, notation: Option<Notation>) -> Result<Value, &
     }
     match kind {
         Kind::Number { .. } => {
-            let has_decimal_commas = notation.is_some_and(|notation| notation.has_decimal_commas);
-            if has_decimal_commas
-                && could_be_thousands(cell)
-                && notation
-                    .is_some_and(|notation| !notation.is_decimal[usize::from(cell.contains(','))])
-            {
-                return Err(
-                    "is ambiguous: remove a thousands separator, or append a 0 to a decimal",
-                );
-            }
-            let text = if has_decimal_commas {
-                cell.replace(',', ".")
-            } else {
-                cell.to_owned()
+            let ambiguous =
+                "is ambiguous: remove a thousands separator, or append a 0 to a decimal";
+            let number = match column {
+                Some(column) => notation::number(cell, column.mark(cell).ok_or(ambiguous)?),
+                None => notation::lone_number(cell),
             };
-            let float = || {
-                text.parse()
-                    .ok()
-                    .filter(|number: &f64| number.is_finite())
-                    .map(Value::from)
-            };
-            text.parse::<i64>()
-                .ok()
-                .map(Value::from)
-                .or_else(float)
-                .ok_or("is not a number such as 1234.5, without units or thousands separators")
+            number.ok_or("is not a number such as 1234.5, without units")
         }
-        Kind::Boolean => match cell.to_lowercase().as_str() {
-            "true" | "yes" | "1" => Ok(true.into()),
-            "false" | "no" | "0" => Ok(false.into()),
-            _ => Err("is not true, false, yes, no, 1 or 0"),
-        },
+        Kind::Boolean => notation::boolean(cell)
+            .map(Value::from)
+            .ok_or("is not true, false, yes, no, 1 or 0"),
+        Kind::Url => notation::attachment(cell)
+            .map(Value::from)
+            .ok_or("has several attachments; leave one"),
         Kind::Enum(options) if !options.iter().any(|option| option == cell) => {
             let option = options
                 .iter()

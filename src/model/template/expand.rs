@@ -2,11 +2,11 @@
 
 use serde_json::{Map, Value, json};
 
-use super::MAX_VIOLATIONS;
 use super::fields::{Fields, unknown, violation, wrong_type};
 use super::links::{self, Links, ORIGIN, STUB};
 use super::placeholders::{Part, Place, parts};
-use super::variables::{Kind, Variables, is_name};
+use super::variables::{Kind, Variable, Variables, is_name};
+use super::{MAX_VIOLATIONS, slips};
 use crate::composition::{Violation, ViolationCode, item, member};
 
 /// Elements that conditions may drop: 500 for each item of the longest list. They take work, but count towards no size.
@@ -39,6 +39,8 @@ pub(super) struct Expansion<'a> {
     size: (usize, usize),
     limit: (usize, usize),
     dropped: usize,
+    /// The `time` of the element that was dropped last.
+    dropped_time: Option<Value>,
     pub(super) links: Links,
     pub(super) filled: Vec<Filled>,
     pub(super) errors: Vec<Violation>,
@@ -58,6 +60,7 @@ impl<'a> Expansion<'a> {
             repeat: None,
             size: (0, 0),
             dropped: 0,
+            dropped_time: None,
             limit: limit.unwrap_or((usize::MAX, usize::MAX)),
             links: Links::default(),
             filled: Vec::new(),
@@ -110,18 +113,22 @@ impl<'a> Expansion<'a> {
             let at = member(path, key);
             let expanded = match (key.as_str(), value) {
                 ("if" | "unless" | "repeat", _) if !path.is_empty() => None,
-                ("elements", Value::Array(elements)) => {
-                    let mut list = Vec::new();
-                    for (index, element) in elements.iter().enumerate() {
-                        self.repeated(element, &item(&at, index), &mut list);
-                    }
-                    Some(list.into())
-                }
+                ("elements", Value::Array(elements)) => Some(self.elements(elements, &at).into()),
                 ("transitions" | "groups", Value::Array(items)) => {
                     let expand = |(index, one)| {
                         let path = item(&at, index);
                         let one = self.fill(one, Place::Other, &path)?;
                         Some(self.tagged(one, &path))
+                    };
+                    Some(items.iter().enumerate().filter_map(expand).collect())
+                }
+                // An empty text styles and boosts nothing.
+                ("words" | "word_boost", Value::Array(items)) => {
+                    let expand = |(index, template): (usize, &Value)| {
+                        let one =
+                            self.fill(template, Place::Other.child(key), &item(&at, index))?;
+                        let word = if one.is_object() { &one["word"] } else { &one };
+                        (one == *template || !word.is_null() && word != "").then_some(one)
                     };
                     Some(items.iter().enumerate().filter_map(expand).collect())
                 }
@@ -131,6 +138,39 @@ impl<'a> Expansion<'a> {
             object.extend(expanded.map(|value| (key.clone(), value)));
         }
         object.into()
+    }
+
+    /// A list of elements. The scene after a dropped one starts where that would have.
+    fn elements(&mut self, templates: &'a [Value], path: &str) -> Vec<Value> {
+        let mut list = Vec::new();
+        let mut last_kept: Option<&Value> = None;
+        let mut vacant = None;
+        for (index, template) in templates.iter().enumerate() {
+            let start = list.len();
+            self.repeated(template, &item(path, index), &mut list);
+            if slips::pile_up(&list[start..]) {
+                self.links
+                    .piles
+                    .push((item(path, index), template["id"].clone()));
+            }
+            let dropped_time = self.dropped_time.take();
+            if template["type"] != "scene" {
+                continue;
+            }
+            for scene in &mut list[start..] {
+                if let Some(time) = vacant.as_ref().filter(|_| scene["time"].is_null()) {
+                    start_at(scene, time, path);
+                }
+                if scene["visible"] != false {
+                    vacant = None;
+                    last_kept = Some(template);
+                }
+            }
+            if !last_kept.is_some_and(|kept| are_alternatives(kept, template)) {
+                vacant = dropped_time.or(vacant);
+            }
+        }
+        list
     }
 
     fn tagged(&self, mut object: Value, path: &str) -> Value {
@@ -155,7 +195,12 @@ impl<'a> Expansion<'a> {
             .nested
             .extend(children.flat_map(links::ids).map(str::to_owned));
         if count == 0 {
-            self.stubs(element, path, list);
+            self.stubs(
+                element,
+                path,
+                &format!("the list {} of its repeat is empty", repeat.list),
+                list,
+            );
         }
         let mut follows = false;
         for index in 0..count {
@@ -204,7 +249,7 @@ impl<'a> Expansion<'a> {
                 ViolationCode::Range,
                 "must be a name of letters, digits and underscores",
             );
-        } else if let (Kind::List(fields), ..) = self.lookup(list, &member(path, "over"))? {
+        } else if let Kind::List(fields) = &self.lookup(list, &member(path, "over"))?.0.kind {
             return Some(Repeat {
                 list,
                 alias,
@@ -229,7 +274,17 @@ impl<'a> Expansion<'a> {
             ["if", "unless"].map(|field| self.condition(&element[field], path, field));
         if !self.keeps_all && (wanted == Some(false) || unwanted == Some(true)) {
             self.dropped += element_count(element);
-            return self.stubs(element, path, list);
+            let field = if wanted == Some(false) {
+                "if"
+            } else {
+                "unless"
+            };
+            return self.stubs(
+                element,
+                path,
+                &format!("of \"{field}\": {:.200}", element[field].to_string()),
+                list,
+            );
         }
         self.size.0 += 1;
         let expanded = if element.is_object() {
@@ -241,13 +296,18 @@ impl<'a> Expansion<'a> {
     }
 
     /// Appends an invisible scene for each ID in a dropped element. It marks the start that references inherit.
-    fn stubs(&mut self, element: &'a Value, path: &str, list: &mut Vec<Value>) {
+    fn stubs(&mut self, element: &'a Value, path: &str, reason: &str, list: &mut Vec<Value>) {
         let time = self
             .fill(&element["time"], Place::Other, &member(path, "time"))
             .filter(|time| !time.is_null());
+        self.dropped_time.clone_from(&time);
         let time = time.or_else(|| (element["type"] != "scene").then(|| json!(0)));
         for id in links::ids(element) {
             self.size.1 += id.len() + 64;
+            self.links
+                .reasons
+                .entry(id.to_owned())
+                .or_insert_with(|| format!("{path} is dropped because {reason}"));
             let mut stub = json!({"type": "scene", "id": id, "visible": false, "duration": links::STUB_SECONDS, STUB: true});
             if let Some(time) = &time {
                 stub["time"] = time.clone();
@@ -270,7 +330,9 @@ impl<'a> Expansion<'a> {
                 let mut holds = true;
                 for (name, expected) in expected {
                     let path = member(&path(), name);
-                    let (kind, value, _) = self.lookup(name, &path)?;
+                    let (Variable { kind, .. }, value, _) = self.lookup(name, &path)?;
+                    let converted = kind.converted(expected);
+                    let expected = converted.as_ref().unwrap_or(expected);
                     if self.keeps_all && !expected.is_null() {
                         kind.accept(expected, super::Missing::Sample, &path, &mut self.errors);
                     }
@@ -290,14 +352,14 @@ impl<'a> Expansion<'a> {
         }
     }
 
-    /// The type, value and value's path of `name` or `alias.field`.
-    fn lookup(&mut self, name: &str, path: &str) -> Option<(&'a Kind, &'a Value, String)> {
+    /// The declaration, value and value's path of `name` or `alias.field`.
+    fn lookup(&mut self, name: &str, path: &str) -> Option<(&'a Variable, &'a Value, String)> {
         let found = match (self.repeat, name.split_once('.')) {
             (Some(repeat), Some((alias, field))) if alias == repeat.alias => {
                 repeat.fields.get(field).map(|variable| {
                     let path = format!("values.{}[{}].{field}", repeat.list, repeat.index);
                     (
-                        &variable.kind,
+                        variable,
                         &self.values[repeat.list][repeat.index][field],
                         path,
                     )
@@ -306,7 +368,7 @@ impl<'a> Expansion<'a> {
             _ => self
                 .variables
                 .get(name)
-                .map(|variable| (&variable.kind, &self.values[name], format!("values.{name}"))),
+                .map(|variable| (variable, &self.values[name], format!("values.{name}"))),
         };
         if found.is_none() {
             let fields = self.repeat.iter().flat_map(|repeat| {
@@ -379,7 +441,12 @@ impl<'a> Expansion<'a> {
             match part {
                 Part::Literal(literal) => text.push_str(literal),
                 Part::Placeholder(name) => {
-                    let (kind, value, source) = self.lookup(name, path)?;
+                    let (Variable { kind, default, .. }, value, source) =
+                        self.lookup(name, path)?;
+                    let value = default
+                        .as_ref()
+                        .filter(|_| matches!(kind, Kind::Url) && value == "")
+                        .unwrap_or(value);
                     let is_whole = parts.len() == 1;
                     if let Some(reason) = place.rejects(kind, is_whole, literal) {
                         self.reject(
@@ -408,6 +475,35 @@ impl<'a> Expansion<'a> {
             }
         }
         Some(text.into())
+    }
+}
+
+/// Whether two scenes of a template fill one place: they start together, or depend on one variable.
+fn are_alternatives(one: &Value, other: &Value) -> bool {
+    let subject = |scene: &Value| {
+        ["if", "unless"]
+            .iter()
+            .find_map(|field| match &scene[field] {
+                Value::Object(expected) => expected.keys().next().cloned(),
+                name => name.as_str().map(str::to_owned),
+            })
+    };
+    one["time"] == other["time"] || subject(one).is_some() && subject(one) == subject(other)
+}
+
+/// Gives a `time` to a scene of the list at `path`. Its motions keep counting from its start.
+fn start_at(scene: &mut Value, time: &Value, path: &str) {
+    scene["time"] = time.clone();
+    let start = time.as_f64().filter(|_| path == "elements");
+    for motion in scene
+        .get_mut("motion")
+        .and_then(Value::as_array_mut)
+        .into_iter()
+        .flatten()
+    {
+        if let Some((start, own)) = start.zip(motion["time"].as_f64()) {
+            motion["time"] = json!(start + own);
+        }
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
 
-use crate::composition::{clip_id_fields, item, member};
+use crate::composition::{Warning, clip_id_fields, item, member};
 
 /// Keys that mark objects during expansion: the template's path with the copy's index, and a dropped element's stand-in.
 pub(super) const ORIGIN: &str = "\0origin";
@@ -57,6 +57,19 @@ pub(super) struct Links {
     pub(super) dropped: BTreeSet<String>,
     /// Dropped elements whose start is referred to.
     anchors: BTreeSet<String>,
+    /// Why elements were dropped, by their ID in the template.
+    pub(super) reasons: BTreeMap<String, String>,
+    /// The path and ID of each repeated element whose copies have one time and position.
+    pub(super) piles: Vec<(String, Value)>,
+    notes: Notes,
+}
+
+/// What linking has found, by the template's paths.
+#[derive(Debug, Default)]
+pub(super) struct Notes {
+    pub(super) warnings: Vec<Warning>,
+    /// The message for a violation of a field that refers to a dropped element.
+    pub(super) causes: BTreeMap<String, String>,
 }
 
 impl Links {
@@ -82,7 +95,24 @@ impl Links {
     }
 
     /// Resolves the remaining references, and removes the marks and the stubs that nothing refers to.
-    pub(super) fn finish(mut self, composition: &mut Value) -> Origins {
+    pub(super) fn finish(mut self, composition: &mut Value) -> (Origins, Notes) {
+        for (path, id) in &self.piles {
+            let mut groups = composition["groups"].as_array().into_iter().flatten();
+            if !groups.any(|group| {
+                group["layout"].is_object()
+                    && group["member_ids"]
+                        .as_array()
+                        .is_some_and(|ids| ids.contains(id))
+            }) {
+                let message = "the copies have the same time and position; repeat a scene around the element, take time or a \
+                               position from the item, or put it in a group with a layout";
+                self.notes.warnings.push(Warning::new(
+                    member(path, "repeat"),
+                    "copies_overlap",
+                    message,
+                ));
+            }
+        }
         if let Some(Value::Array(groups)) = composition.get_mut("groups") {
             self.repeat_groups(groups);
         }
@@ -101,7 +131,7 @@ impl Links {
         walk_mut(composition, &mut |object| self.relink(object));
         let mut origins = Origins::new();
         self.unmark(composition, "", &mut origins);
-        origins
+        (origins, self.notes)
     }
 
     /// Copies each group whose members are in a repeated scene: a group cannot span scenes.
@@ -185,7 +215,45 @@ impl Links {
         self.dropped.get(id).cloned()
     }
 
+    /// Records why the `field` of the element at `path` is invalid: it needs the dropped element `id`.
+    fn explain(&mut self, path: &str, field: &str, id: &str) {
+        let original = id.rsplit_once('.').map_or(id, |(original, _)| original);
+        if let Some(reason) = self.reasons.get(id).or(self.reasons.get(original)) {
+            let message =
+                format!("refers to {id:?}, but {reason}; give this element the same condition");
+            self.notes.causes.insert(member(path, field), message);
+        }
+    }
+
+    /// Warns if a clip reference from outside a repeat reaches only the first of several copies.
+    fn check_copies(&mut self, path: &str, field: &str, id: Option<&Value>) {
+        let copies = id
+            .and_then(|id| self.copies.get(id.as_str()?))
+            .into_iter()
+            .flatten();
+        if copies
+            .filter(|copy| !self.dropped.contains(*copy))
+            .nth(1)
+            .is_some()
+        {
+            let message = format!(
+                "{field} names a repeated element, and follows only its first copy; put both into one repeated scene"
+            );
+            self.notes.warnings.push(Warning::new(
+                member(path, field),
+                "first_copy_only",
+                message,
+            ));
+            self.notes.warnings.dedup();
+        }
+    }
+
     fn relink(&mut self, object: &mut Map<String, Value>) {
+        let path = object
+            .get(ORIGIN)
+            .and_then(|origin| origin[0].as_str())
+            .unwrap_or_default()
+            .to_owned();
         if let Some(Value::Object(time)) = object.get_mut("time") {
             if let Some(id) = self.point(time.get_mut("after"), true)
                 && !time.contains_key("with")
@@ -200,12 +268,16 @@ impl Links {
             if let Some(id) = self.point(duration.get_mut("until"), true) {
                 duration["offset"] = json!(offset - STUB_SECONDS);
                 self.anchors.insert(id);
-            } else if self.point(duration.get_mut("of"), false).is_some() {
+            } else if let Some(id) = self.point(duration.get_mut("of"), false) {
+                self.explain(&path, "duration", &id);
                 *duration = json!(offset);
             }
         }
         for field in clip_id_fields() {
-            self.point(object.get_mut(field), false);
+            self.check_copies(&path, field, object.get(field));
+            if let Some(id) = self.point(object.get_mut(field), false) {
+                self.explain(&path, field, &id);
+            }
         }
         self.relink_lists(object);
     }

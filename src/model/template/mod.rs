@@ -4,12 +4,20 @@ mod cells;
 mod edit;
 mod expand;
 mod fields;
+mod json_rows;
 mod links;
+mod notation;
 mod placeholders;
+mod row_slips;
+mod slips;
 mod table;
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod value_tests;
 mod variables;
+
+use std::collections::BTreeSet;
 
 use serde_json::{Map, Value};
 
@@ -19,7 +27,7 @@ pub use table::{Row, Table, manifest_line};
 
 use self::expand::{Expansion, Filled};
 use self::fields::wrong_type;
-use self::links::Origins;
+use self::links::{Notes, Origins};
 use self::variables::{Kind, Variables};
 use crate::composition::{
     Dialect, Json, Limits, Named, Violation, ViolationCode, Warning, validate,
@@ -48,6 +56,9 @@ pub struct Template {
     variables: Option<Variables>,
     /// The request's own `values`.
     values: Values,
+    /// The paths of the values that are drawn as text, without list indices.
+    drawn: BTreeSet<String>,
+    warnings: Vec<Warning>,
 }
 
 /// A composition made from a template.
@@ -57,6 +68,7 @@ pub struct Expanded {
     pub json: Json,
     origins: Origins,
     filled: Vec<Filled>,
+    notes: Notes,
 }
 
 impl Template {
@@ -81,18 +93,28 @@ impl Template {
         if dialect != Dialect::Native && body.is_object() && body["dialect"].is_null() {
             body["dialect"] = dialect.name().into();
         }
+        let mut warnings = Vec::new();
+        slips::literal_placeholders(&body, "", variables.as_ref(), &mut warnings);
+        let mut drawn = BTreeSet::new();
         if let Some(variables) = variables.as_ref().filter(|_| errors.is_empty()) {
             let samples = variables.samples();
             let mut check = Expansion::new(variables, &samples, None);
             let mut whole = check.composition(&body);
             errors = check.errors;
+            let texts = check.filled.iter().filter(|filled| {
+                slips::DRAWN
+                    .iter()
+                    .any(|field| filled.field.ends_with(field))
+            });
+            drawn.extend(texts.map(|filled| slips::unindexed(&filled.value)));
             if errors.is_empty() {
                 // Other violations depend on the values, or on which elements are kept.
-                let origins = check.links.finish(&mut whole);
+                let (origins, notes) = check.links.finish(&mut whole);
                 let whole = Expanded {
                     json: Json::new(whole),
                     origins,
                     filled: Vec::new(),
+                    notes,
                 };
                 let mut found = validate(&whole.json, &Limits::default())
                     .err()
@@ -109,6 +131,8 @@ impl Template {
                 body: Json::new(body),
                 variables,
                 values,
+                drawn,
+                warnings,
             })
         } else {
             Err(errors)
@@ -147,6 +171,10 @@ impl Template {
                 json: self.body.clone(),
                 origins: Origins::new(),
                 filled: Vec::new(),
+                notes: Notes {
+                    warnings: self.warnings.clone(),
+                    ..Notes::default()
+                },
             });
         };
         let mut expansion = Expansion::new(variables, &values, Some((max_elements, max_bytes)));
@@ -154,11 +182,14 @@ impl Template {
         if !expansion.errors.is_empty() {
             return Err(expansion.errors);
         }
-        let origins = expansion.links.finish(&mut composition);
+        let (origins, mut notes) = expansion.links.finish(&mut composition);
+        notes.warnings.extend_from_slice(&self.warnings);
+        self.check_values(variables, &given, "values", &mut notes.warnings);
         Ok(Expanded {
             json: Json::new(composition),
             origins,
             filled: expansion.filled,
+            notes,
         })
     }
 
@@ -172,7 +203,10 @@ impl Template {
         ) {
             for (name, value) in values {
                 match (variables.get(name).map(|variable| &variable.kind), value) {
-                    (Some(Kind::Url), value) => urls.push((format!("{prefix}{name}"), value)),
+                    (Some(kind @ Kind::Url), value) => {
+                        *value = kind.converted(value).unwrap_or_else(|| value.take());
+                        urls.push((format!("{prefix}{name}"), value));
+                    }
                     (Some(Kind::List(fields)), Value::Array(items)) => {
                         for (index, item) in items.iter_mut().enumerate() {
                             if let Value::Object(item) = item {
@@ -203,6 +237,16 @@ impl Expanded {
         found.unwrap_or_else(|| (path.to_owned(), None))
     }
 
+    /// Warnings about the template and its values, which the composition no longer shows.
+    pub fn warnings(&self) -> &[Warning] {
+        &self.notes.warnings
+    }
+
+    /// Those, followed by the composition's `warnings` with the template's paths.
+    pub fn all_warnings(&self, warnings: Vec<Warning>) -> Vec<Warning> {
+        [self.warnings(), &self.locate(warnings)].concat()
+    }
+
     /// Gives warnings the template's paths.
     pub fn locate(&self, mut warnings: Vec<Warning>) -> Vec<Warning> {
         for warning in &mut warnings {
@@ -216,6 +260,9 @@ impl Expanded {
         let mut blamed: Vec<Violation> = Vec::new();
         for mut violation in violations {
             let (field, copy) = self.origin(&violation.path);
+            if let Some(cause) = self.notes.causes.get(&field) {
+                violation.message.clone_from(cause);
+            }
             violation.path = match self
                 .filled
                 .iter()

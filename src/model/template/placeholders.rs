@@ -55,7 +55,9 @@ impl Place {
         match key {
             _ if self == Self::Metadata => self,
             "metadata" => Self::Metadata,
-            "text" | "prefix" | "suffix" | "font_family" => Self::Text,
+            "text" | "prefix" | "suffix" | "font_family" | "word" | "word_boost" | "name" => {
+                Self::Text
+            }
             "output_filename" | "key" => Self::Name,
             "webhook_url" => Self::Webhook,
             "type" | "id" => Self::Fixed,
@@ -94,7 +96,7 @@ impl Place {
                 "a text variable may only be in the path or query of a URL: use a url variable",
             ),
             Kind::Text { .. } if self == Self::Other => Some(
-                "a text variable may only be in text, prefix, suffix, font_family, metadata, file names and URLs: use \
+                "a text variable may only be in text, prefix, suffix, font_family, word, word_boost, name, metadata, file names and URLs: use \
                  a number, color or enum variable",
             ),
             _ => None,

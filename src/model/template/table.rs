@@ -4,10 +4,13 @@ use std::cmp::Reverse;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use unicode_segmentation::UnicodeSegmentation as _;
 
-use super::cells::{Notation, target, targets, values_of};
+use super::cells::{Column, target, targets, undecorated, values_of};
 use super::fields::{violation, wrong_type};
-use super::variables::Variables;
+use super::row_slips::{Sheet, drops_quotes};
+use super::slips::unindexed;
+use super::variables::{Variables, is_word_character};
 use super::{MAX_VIOLATIONS, Template, Values};
 use crate::charset;
 use crate::composition::{Violation, ViolationCode, Warning, item};
@@ -34,6 +37,9 @@ pub struct Row {
     /// From CSV: the row number that a spreadsheet shows, and the cells as they were.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub csv: Option<(usize, Vec<String>)>,
+    /// From JSON: the keys that are no variable's name.
+    #[serde(default, skip_serializing_if = "Values::is_empty")]
+    pub other: Values,
 }
 
 impl Table {
@@ -66,7 +72,10 @@ impl Table {
                 return Err(vec![wrong_type(&item("rows", index), "an object", &row)]);
             };
             columns.extend(values.keys().map(|name| (name.clone(), Value::Null)));
-            rows.push(Row { values, csv: None });
+            rows.push(Row {
+                values,
+                ..Row::default()
+            });
         }
         Ok(Self {
             columns: columns.into_iter().map(|(name, _)| name).collect(),
@@ -74,7 +83,7 @@ impl Table {
         })
     }
 
-    /// Reads CSV for the variables of `template`. The encoding is detected unless `charset` names it.
+    /// Reads CSV or JSON Lines for the variables of `template`. The encoding is detected unless `charset` names it.
     ///
     /// # Errors
     /// An unreadable file, a header that does not fit, and cells that are not of their variable's type.
@@ -85,55 +94,36 @@ impl Table {
     ) -> Result<(Self, Vec<Warning>), Vec<Violation>> {
         let none = Variables::default();
         let variables = template.variables.as_ref().unwrap_or(&none);
-        let (text, warnings) = decode(bytes, charset)
+        let (text, mut warnings) = decode(bytes, charset)
             .map_err(|message| vec![violation("rows", ViolationCode::Type, message)])?;
-        let (text, delimiters) = match text.trim_start_matches('"').as_bytes() {
-            [
-                b's' | b'S',
-                b'e' | b'E',
-                b'p' | b'P',
-                b'=',
-                delimiter @ 0..=127,
-                ..,
-            ] => (
-                text.split_once('\n').unwrap_or_default().1,
-                vec![*delimiter],
-            ),
-            _ => (text.as_str(), b"\t;,".to_vec()),
-        };
-        let matches = |cells: &[String]| {
-            cells
-                .iter()
-                .filter(|cell| target(variables, cell).is_some())
-                .count()
-        };
-        let headers = delimiters.into_iter().filter_map(|delimiter| {
-            // A title can be a variable's name too.
-            let first = records(text, delimiter)
-                .take(MAX_TITLE_ROWS)
-                .filter(|(_, cells)| matches(cells) > 0);
-            Some((
-                delimiter,
-                first.min_by_key(|(_, cells)| Reverse(matches(cells)))?,
-            ))
-        });
-        let Some((delimiter, (header, mut columns))) =
-            headers.max_by_key(|(_, (_, cells))| (matches(cells), cells.len()))
-        else {
-            let names: Vec<_> = variables.names().collect();
-            let message = format!(
-                "no header row names a variable of the template, which has: {}",
-                names.join(", ")
-            );
-            return Err(vec![violation("rows", ViolationCode::Required, message)]);
-        };
+        if let Some(table) = Self::from_json_lines(&text, template) {
+            return Ok((table?, warnings));
+        }
+        let (
+            text,
+            delimiter,
+            Record {
+                number: header,
+                cells: mut columns,
+                drops_quotes: quotes_all,
+            },
+        ) = find_header(&text, variables)?;
         let results = result_columns(&columns);
         let mut names = columns.clone();
         results.iter().for_each(|index| names[*index].clear());
         let targets = targets(variables, &names)?;
         let (mut rows, mut errors) = (Vec::new(), Vec::new());
-        let below = records(text, delimiter).skip_while(|(number, _)| *number <= header);
-        let mut below: Vec<_> = below.take(Self::MAX_ROWS + 1).collect();
+        let below = records(text, delimiter).skip_while(|record| record.number <= header);
+        let below: Vec<Record> = below.take(Self::MAX_ROWS + 1).collect();
+        let unquoted: Vec<usize> = below
+            .iter()
+            .filter(|record| record.drops_quotes && !quotes_all)
+            .map(|record| record.number)
+            .collect();
+        let mut below: Vec<_> = below
+            .into_iter()
+            .map(|record| (record.number, record.cells))
+            .collect();
         check_count(below.len())?;
         if !results.is_empty() {
             for cell in below
@@ -146,11 +136,18 @@ impl Table {
                 }
             }
         }
-        let notation = Notation::of(delimiter, &targets, &below);
+        let targets = Column::all(delimiter, targets, &below);
         let named = columns
             .iter()
             .rposition(|name| !name.trim().is_empty())
             .map_or(0, |last| last + 1);
+        let sheet = Sheet {
+            header: &columns[..named],
+            columns: &targets,
+            rows: &below,
+            unquoted: &unquoted,
+        };
+        warnings.extend(sheet.warnings(template));
         for (number, cells) in below {
             let mut found = Vec::new();
             if cells.last().is_some_and(|cell| cell.ends_with('\0')) {
@@ -174,12 +171,12 @@ impl Table {
             );
             let values = values_of(
                 pairs.filter_map(|(target, cell)| Some((target.as_ref()?, cell))),
-                notation,
                 &mut found,
             );
             let row = Row {
                 values,
                 csv: Some((number, cells)),
+                other: Values::new(),
             };
             errors.extend(
                 found
@@ -197,6 +194,56 @@ impl Table {
         Ok((Self { columns, rows }, warnings))
     }
 
+    /// Whether a row's violation is about a value that no row has: a missing column, or a value for all rows. Later rows
+    /// would only repeat it, so its message now says that.
+    pub fn generalise(&self, violation: &mut Violation) -> bool {
+        let path = unindexed(&violation.path);
+        let Some(name) = path.strip_prefix("values.") else {
+            return false;
+        };
+        let has_value = |row: &Row| match name.split_once('.') {
+            Some((list, field)) => row
+                .values
+                .get(list)
+                .and_then(Value::as_array)
+                .is_some_and(|items| items.iter().any(|item| item.get(field).is_some())),
+            None => row.values.contains_key(name),
+        };
+        let is_general = violation.code != ViolationCode::UnknownField
+            && self.rows.len() > 1
+            && !self.rows.iter().any(has_value);
+        if is_general && violation.code == ViolationCode::Required {
+            violation.message += "; no row has it: add its column, or a value for all rows";
+        }
+        is_general
+    }
+
+    /// A file name for the row at `index`: its number, and the first words of its first cell.
+    pub fn label(&self, index: usize) -> String {
+        const MAX_CHARACTERS: usize = 40;
+        let cells = self
+            .rows
+            .get(index)
+            .map(|row| self.cells(row))
+            .unwrap_or_default();
+        let first = cells
+            .first()
+            .and_then(|(_, cell)| cell.as_str())
+            .unwrap_or_default();
+        let mut length = 0;
+        let start: String = first
+            .graphemes(true)
+            .take_while(|grapheme| {
+                length += grapheme.chars().count();
+                length <= MAX_CHARACTERS
+            })
+            .collect();
+        let words = start
+            .split(|character| !is_word_character(character))
+            .filter(|word| word.contains(char::is_alphanumeric));
+        words.fold(format!("{:03}", index + 1), |name, word| name + "-" + word)
+    }
+
     /// The input's columns with their content in `row`. Those of an earlier manifest are left out.
     pub fn cells(&self, row: &Row) -> Vec<(String, Value)> {
         let results = result_columns(&self.columns);
@@ -212,7 +259,11 @@ impl Table {
             ),
             None => (
                 name.clone(),
-                row.values.get(name).cloned().unwrap_or_default(),
+                row.other
+                    .get(name)
+                    .or(row.values.get(name))
+                    .cloned()
+                    .unwrap_or_default(),
             ),
         };
         columns.map(cell).collect()
@@ -236,6 +287,54 @@ impl Row {
         }
         violation
     }
+}
+
+/// The text without a `sep=` line, its delimiter and its header.
+fn find_header<'a>(
+    text: &'a str,
+    variables: &Variables,
+) -> Result<(&'a str, u8, Record), Vec<Violation>> {
+    let (text, delimiters) = match text.trim_start_matches('"').as_bytes() {
+        [
+            b's' | b'S',
+            b'e' | b'E',
+            b'p' | b'P',
+            b'=',
+            delimiter @ 0..=127,
+            ..,
+        ] => (
+            text.split_once('\n').unwrap_or_default().1,
+            vec![*delimiter],
+        ),
+        _ => (text, b"\t;,".to_vec()),
+    };
+    let matches = |cells: &[String]| {
+        cells
+            .iter()
+            .filter(|cell| target(variables, &undecorated(cell)).is_some())
+            .count()
+    };
+    let headers = delimiters.into_iter().filter_map(|delimiter| {
+        // A title can be a variable's name too.
+        let first = records(text, delimiter)
+            .take(MAX_TITLE_ROWS)
+            .filter(|record| matches(&record.cells) > 0);
+        Some((
+            delimiter,
+            first.min_by_key(|record| Reverse(matches(&record.cells)))?,
+        ))
+    });
+    let Some((delimiter, header)) =
+        headers.max_by_key(|(_, Record { cells, .. })| (matches(cells), cells.len()))
+    else {
+        let names: Vec<_> = variables.names().collect();
+        let message = format!(
+            "no header row names a variable of the template, which has: {}",
+            names.join(", ")
+        );
+        return Err(vec![violation("rows", ViolationCode::Required, message)]);
+    };
+    Ok((text, delimiter, header))
 }
 
 /// The indices of the columns that a manifest has appended: `render_row` and others of its names. Where the input had such
@@ -307,8 +406,15 @@ fn decode(bytes: &[u8], charset: Option<&str>) -> Result<(String, Vec<Warning>),
     ))
 }
 
-/// The records that are not blank, with their row numbers.
-fn records(text: &str, delimiter: u8) -> impl Iterator<Item = (usize, Vec<String>)> {
+struct Record {
+    /// The row number that a spreadsheet shows.
+    number: usize,
+    cells: Vec<String>,
+    drops_quotes: bool,
+}
+
+/// The records that are not blank.
+fn records(text: &str, delimiter: u8) -> impl Iterator<Item = Record> {
     let reader = csv::ReaderBuilder::new()
         .has_headers(false)
         .flexible(true)
@@ -328,15 +434,23 @@ fn records(text: &str, delimiter: u8) -> impl Iterator<Item = (usize, Vec<String
                 .iter()
                 .take_while(|byte| **byte == b'\n')
                 .count();
-            (number, record)
+            let cells: Vec<String> = record.iter().map(str::to_owned).collect();
+            let raw = text
+                .get(start..)
+                .unwrap_or_default()
+                .trim_start_matches('\n');
+            Record {
+                number,
+                drops_quotes: drops_quotes(raw, &cells, delimiter),
+                cells,
+            }
         });
-    numbered
-        .filter(|(_, record)| {
-            record
-                .iter()
-                .any(|cell| cell != "\0" && !cell.trim().is_empty())
-        })
-        .map(|(number, record)| (number, record.iter().map(str::to_owned).collect()))
+    numbered.filter(|record| {
+        record
+            .cells
+            .iter()
+            .any(|cell| cell != "\0" && !cell.trim().is_empty())
+    })
 }
 
 /// One line of RFC 4180 CSV. A cell that a spreadsheet would run as a formula gets a leading apostrophe.

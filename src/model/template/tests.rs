@@ -8,7 +8,7 @@ use crate::composition::{Dialect, Limits, Violation, validate};
 use crate::timeline::testing::try_resolve;
 
 /// The valid composition that `template` gives with `values`.
-fn expand(template: &Value, values: &Value) -> Result<Value, Vec<Violation>> {
+pub(super) fn expand(template: &Value, values: &Value) -> Result<Value, Vec<Violation>> {
     let template = Template::new(template.clone(), Dialect::Native)?;
     let expanded = template.expand(
         &[values.as_object().unwrap()],
@@ -28,7 +28,11 @@ fn a_request_without_variables_is_not_copied() {
 }
 
 #[track_caller]
-fn assert_violation<T: std::fmt::Debug>(result: Result<T, Vec<Violation>>, path: &str, text: &str) {
+pub(super) fn assert_violation<T: std::fmt::Debug>(
+    result: Result<T, Vec<Violation>>,
+    path: &str,
+    text: &str,
+) {
     let found = result.unwrap_err();
     assert!(
         found
@@ -38,7 +42,7 @@ fn assert_violation<T: std::fmt::Debug>(result: Result<T, Vec<Violation>>, path:
     );
 }
 
-fn block(fields: &Value) -> Value {
+pub(super) fn block(fields: &Value) -> Value {
     let mut block = json!({"type": "shape", "shape": "rectangle", "duration": 1});
     block
         .as_object_mut()
@@ -354,11 +358,15 @@ fn spreadsheet_exports_give_the_values_of_the_clean_file() {
 fn csv_that_could_be_misread_is_rejected() {
     for (text, path, message) in [
         (
-            "first_name,price\nA,1\n\nB,\"1,5\"",
+            "first_name,price\nA,1\n\nB,\"1,500\"",
             "rows[1].price",
             "row 4",
         ),
-        ("first_name;price\nA;1.234,5", "rows[0].price", "thousands"),
+        (
+            "first_name;price\nA;1.23,5",
+            "rows[0].price",
+            "not a number",
+        ),
         ("first_name,price\n#N/A,1", "rows[0].first_name", "formula"),
         ("first_name,price\nDoe, Jane,1", "rows[0]", "more cells"),
         ("price,first_name\n1,\"A\n2,B", "rows[0]", "closing quote"),
@@ -367,7 +375,7 @@ fn csv_that_could_be_misread_is_rejected() {
         ("price,Price\n1,2", "rows", "same variable"),
         ("price,first_name,,\n5,Doe, Jane,", "rows[0]", "more cells"),
         (
-            "first_name\tprice\nA\t1,234\nB\t12.5",
+            "first_name\tprice\nA\t1,234\nB\t12.5\nC\t1,5",
             "rows[0].price",
             "ambiguous",
         ),

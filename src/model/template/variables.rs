@@ -1,9 +1,11 @@
 //! Declarations of variables, and the values that they accept.
 
+use icu_properties::CodePointSetData;
+use icu_properties::props::XidContinue;
 use serde_json::{Map, Value, json};
 
-use super::Missing;
 use super::fields::{Fields, unknown, violation, wrong_type};
+use super::{Missing, notation};
 use crate::composition::{Violation, ViolationCode, item, member};
 
 const MAX_VARIABLES: usize = 100;
@@ -37,7 +39,13 @@ pub(super) struct Variables(pub(super) Vec<Variable>);
 pub(super) fn is_name(name: &str) -> bool {
     name.len() <= 64
         && name.starts_with(|c: char| !c.is_numeric())
-        && name.chars().all(|c| c.is_alphanumeric() || c == '_')
+        && name.chars().all(|c| is_word_character(c) || c == '_')
+}
+
+/// Letters and digits, with the combining marks that scripts such as Devanagari and Thai need.
+pub(super) fn is_word_character(character: char) -> bool {
+    character.is_alphanumeric()
+        || !character.is_ascii() && CodePointSetData::new::<XidContinue>().contains(character)
 }
 
 impl Variables {
@@ -102,10 +110,11 @@ impl Variables {
             } else {
                 default.or(example)
             };
-            let value = match given
-                .iter()
-                .find_map(|values| values.get(name).filter(|value| !value.is_null()))
-            {
+            let value = match given.iter().find_map(|values| {
+                values
+                    .get(name)
+                    .filter(|value| !variable.kind.is_absent(value))
+            }) {
                 Some(value) => variable
                     .kind
                     .accept(value, missing, &member(path, name), errors),
@@ -214,6 +223,46 @@ impl Variable {
 }
 
 impl Kind {
+    /// Whether a value stands for none. Forms send `""` for every type.
+    fn is_absent(&self, value: &Value) -> bool {
+        value.is_null()
+            || value == ""
+                && match self {
+                    // An empty URL fails a condition, and is replaced only where it is used.
+                    Self::Text { .. } | Self::Url => false,
+                    Self::Enum(options) => !options.iter().any(String::is_empty),
+                    _ => true,
+                }
+    }
+
+    /// A value in this type, if it is written in another one that leaves no doubt.
+    pub(super) fn converted(&self, value: &Value) -> Option<Value> {
+        match (self, value) {
+            (Self::Number { .. }, Value::String(text)) => {
+                let number = notation::lone_number(text)?;
+                self.converted(&number).or(Some(number))
+            }
+            (Self::Number { .. }, _) if value.is_f64() => {
+                Some(notation::denoised(value.as_f64()?).into())
+            }
+            (Self::Text { .. } | Self::Enum(_), _) if value.is_f64() => {
+                Some(notation::denoised(value.as_f64()?).to_string().into())
+            }
+            (Self::Text { .. } | Self::Enum(_), Value::Number(number)) => {
+                Some(number.to_string().into())
+            }
+            (Self::Boolean, Value::String(text)) => notation::boolean(text.trim()).map(Value::from),
+            (Self::Boolean, Value::Number(number)) => {
+                notation::boolean(&number.to_string()).map(Value::from)
+            }
+            (Self::Url, Value::String(text)) => notation::attachment(text).map(Value::from),
+            (Self::List(_), Value::String(text)) => {
+                serde_json::from_str(text).ok().filter(Value::is_array)
+            }
+            _ => None,
+        }
+    }
+
     /// `value`, with the defaults of a list's items. URLs are validated in the fields that they fill.
     pub(super) fn accept(
         &self,
@@ -222,6 +271,8 @@ impl Kind {
         path: &str,
         errors: &mut Vec<Violation>,
     ) -> Value {
+        let converted = self.converted(value);
+        let value = converted.as_ref().unwrap_or(value);
         let range = |message: String| Some(violation(path, ViolationCode::Range, message));
         errors.extend(match (self, value) {
             (Self::Text { max_length }, Value::String(text)) => {

@@ -1,0 +1,129 @@
+//! Numbers, booleans and attachments as spreadsheets write them.
+
+use icu_properties::CodePointMapData;
+use icu_properties::props::GeneralCategory;
+use serde_json::Value;
+
+const TRUE: &str = "true yes y 1 on checked x ✓ ✔ ✅ wahr ja vrai oui verdadero sí si vero sì verdadeiro sim waar sant sand \
+                    sann tosi prawda pravda igaz doğru истина да";
+const FALSE: &str = "false no n 0 off unchecked falsch nein faux non falso não onwaar nee falskt falsk usann epätosi fałsz \
+                     nepravda hamis yanliş yanlış ложь нет";
+/// Thousands separators that are never decimal marks.
+const SPACERS: [char; 5] = [' ', '\u{a0}', '\u{202f}', '\'', '’'];
+
+/// A decimal mark.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Mark {
+    Point,
+    Comma,
+}
+
+pub(super) fn boolean(text: &str) -> Option<bool> {
+    let text = text.to_lowercase();
+    let is_among = |words: &str| words.split(' ').any(|word| word == text);
+    (is_among(TRUE) || is_among(FALSE)).then(|| is_among(TRUE))
+}
+
+/// The content of `="00501"`, the formula with which exports protect leading zeros.
+pub(super) fn text_formula(cell: &str) -> Option<&str> {
+    cell.strip_prefix("=\"")?.strip_suffix('"')
+}
+
+/// The URL in Airtable's `name.png (URL)`, or else the cell. `None`: it has several.
+pub(super) fn attachment(cell: &str) -> Option<&str> {
+    let mut starts = [" (https://", " (http://"]
+        .into_iter()
+        .flat_map(|start| cell.match_indices(start));
+    match (cell.strip_suffix(')'), starts.next()) {
+        (Some(cell), Some((at, _))) => starts.next().is_none().then(|| &cell[at + 2..]),
+        _ => Some(cell),
+    }
+}
+
+/// A number in Rust's syntax: without its currency symbol and thousands separators.
+fn plain(cell: &str, mark: Mark) -> Option<String> {
+    let is_currency = |character| {
+        CodePointMapData::<GeneralCategory>::new().get(character) == GeneralCategory::CurrencySymbol
+    };
+    let cell = text_formula(cell).unwrap_or(cell).trim().replace('−', "-");
+    let cell = match cell.split_once(is_currency) {
+        Some((sign @ ("" | "-" | "+"), amount)) => format!("{sign}{}", amount.trim_start()),
+        Some(("R" | "US" | "A" | "CA", amount) | (amount, "")) => amount.trim().to_owned(),
+        _ => cell,
+    };
+    let (decimal, separator) = if mark == Mark::Point {
+        ('.', ',')
+    } else {
+        (',', '.')
+    };
+    let (integer, fraction) = cell.split_at(cell.find(decimal).unwrap_or(cell.len()));
+    let groups: Vec<&str> = integer
+        .split(|character| character == separator || SPACERS.contains(&character))
+        .collect();
+    if let [first, middle @ .., last] = &groups[..] {
+        let first = first.trim_start_matches(['-', '+']);
+        // India groups by two before the last three.
+        let is_grouped = (1..=3).contains(&first.len())
+            && !first.starts_with('0')
+            && middle.iter().all(|group| (2..=3).contains(&group.len()))
+            && last.len() == 3
+            && last.bytes().all(|byte| byte.is_ascii_digit());
+        is_grouped.then_some(())?;
+    }
+    Some(groups.concat() + &fraction.replacen(decimal, ".", 1))
+}
+
+/// The number in a cell, if `mark` is its decimal mark.
+pub(super) fn number(cell: &str, mark: Mark) -> Option<Value> {
+    let text = plain(cell, mark)?;
+    let float = || {
+        text.parse()
+            .ok()
+            .filter(|number: &f64| number.is_finite())
+            .map(Value::from)
+    };
+    text.parse::<i64>().ok().map(Value::from).or_else(float)
+}
+
+/// The only decimal mark with which a cell is a number.
+pub(super) fn proven_mark(cell: &str) -> Option<Mark> {
+    match [Mark::Point, Mark::Comma].map(|mark| cell.len() <= 64 && number(cell, mark).is_some()) {
+        [true, false] => Some(Mark::Point),
+        [false, true] => Some(Mark::Comma),
+        _ => None,
+    }
+}
+
+/// Whether a number reads differently with either mark, like `1.234`.
+pub(super) fn is_ambiguous(cell: &str) -> bool {
+    cell.contains(['.', ','])
+        && [Mark::Point, Mark::Comma]
+            .iter()
+            .all(|mark| number(cell, *mark).is_some())
+}
+
+/// A number outside a column. `1.234` has a decimal point, as in JSON.
+pub(super) fn lone_number(text: &str) -> Option<Value> {
+    number(
+        text,
+        proven_mark(text).or((!text.contains(',')).then_some(Mark::Point))?,
+    )
+}
+
+/// Whether a number is written with leading or trailing zeros, which its value lacks.
+pub(super) fn has_padding(cell: &str, mark: Mark) -> bool {
+    plain(cell, mark).is_some_and(|text| {
+        text.contains('.') && text.ends_with('0')
+            || matches!(text.as_bytes(), [b'0', b'0'..=b'9', ..])
+    })
+}
+
+/// `7.000000000000001` as 7: what is only the rounding error of a formula is dropped.
+pub(super) fn denoised(number: f64) -> f64 {
+    let short: f64 = format!("{number:.11e}").parse().unwrap_or(number);
+    if number.fract() != 0.0 && (short - number).abs() <= number.abs() * 1e-15 {
+        short
+    } else {
+        number
+    }
+}

@@ -1,0 +1,146 @@
+//! Templates and values that are valid, but probably not meant. Messages quote no value, because they outlive a purge.
+
+use std::collections::HashSet;
+
+use serde_json::Value;
+
+use super::notation::{self, Mark};
+use super::variables::{Kind, Variables, is_name};
+use super::{MAX_VIOLATIONS, Template, Values};
+use crate::composition::{Warning, item, member};
+
+pub(super) const SUSPICIOUS: &str = "suspicious_value";
+pub(super) const LITERAL: &str = "placeholder_ignored";
+pub(super) const PADDED: &str = "the number is drawn without its leading or trailing zeros; to keep them, make the variable a text";
+/// The fields whose text is drawn.
+pub(super) const DRAWN: [&str; 3] = ["text", "prefix", "suffix"];
+
+/// Whether two of a repeated element's `copies` have the same time and position. Scenes without `time` are in sequence.
+pub(super) fn pile_up(copies: &[Value]) -> bool {
+    const PLACEMENT: [&str; 13] = [
+        "time",
+        "x",
+        "y",
+        "x_anchor",
+        "y_anchor",
+        "scale",
+        "z_rotation",
+        "z_index",
+        "keyframes",
+        "motion",
+        "path",
+        "trim",
+        "word_animation",
+    ];
+    let placed = copies.iter().filter(|copy| {
+        copy["visible"] != false && (copy["type"] != "scene" || !copy["time"].is_null())
+    });
+    let mut seen = HashSet::new();
+    placed
+        .map(|copy| PLACEMENT.map(|field| &copy[field]))
+        .any(|placement| !seen.insert(placement))
+}
+
+/// The path of a value without the index of its list item.
+pub(super) fn unindexed(path: &str) -> String {
+    path.split(['[', ']']).step_by(2).collect()
+}
+
+/// Finds drawn text that looks like a placeholder but is none, in a composition or an element.
+pub(super) fn literal_placeholders(
+    container: &Value,
+    path: &str,
+    variables: Option<&Variables>,
+    warnings: &mut Vec<Warning>,
+) {
+    let counter = &container["counter"];
+    for (field, text) in [
+        ("text", &container["text"]),
+        ("counter.prefix", &counter["prefix"]),
+        ("counter.suffix", &counter["suffix"]),
+    ] {
+        let text = text.as_str().unwrap_or_default();
+        let mut braced = text
+            .split('{')
+            .skip(1)
+            .filter_map(|rest| rest.split_once('}'))
+            .map(|(name, after)| (name.trim(), after.starts_with('}')));
+        let (is_found, message) = match variables {
+            Some(variables) => (
+                braced.any(|(name, is_double)| !is_double && is_declared(variables, name)),
+                "a variable's name in single braces is drawn as it is; write {{name}}",
+            ),
+            None => (
+                braced.any(|(name, is_double)| is_double && name.split('.').all(is_name)),
+                "a placeholder is drawn as it is, because the composition has no variables; declare it there",
+            ),
+        };
+        if is_found && warnings.len() < MAX_VIOLATIONS {
+            warnings.push(Warning::new(format!("{path}.{field}"), LITERAL, message));
+        }
+    }
+    for (index, element) in container["elements"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .enumerate()
+    {
+        literal_placeholders(
+            element,
+            &item(&member(path, "elements"), index),
+            variables,
+            warnings,
+        );
+    }
+}
+
+/// Whether `name` is a variable, or has the form `alias.field` for a field of a list.
+fn is_declared(variables: &Variables, name: &str) -> bool {
+    match name.split_once('.') {
+        Some((_, field)) => variables.0.iter().any(
+            |variable| matches!(&variable.kind, Kind::List(fields) if fields.get(field).is_some()),
+        ),
+        None => variables.get(name).is_some(),
+    }
+}
+
+impl Template {
+    /// Warns about the values that count among `given`, as they were sent.
+    pub(super) fn check_values(
+        &self,
+        variables: &Variables,
+        given: &[&Values],
+        path: &str,
+        warnings: &mut Vec<Warning>,
+    ) {
+        for variable in &variables.0 {
+            let path = || member(path, &variable.name);
+            let value = given
+                .iter()
+                .find_map(|values| values.get(&variable.name).filter(|value| !value.is_null()));
+            let message = match (&variable.kind, value) {
+                (Kind::Text { .. }, Some(Value::String(text)))
+                    if variable.default.is_none() && text.trim().is_empty() =>
+                {
+                    "the required text is empty; if that is intended, give the variable a default"
+                }
+                (Kind::Number { .. }, Some(Value::String(text)))
+                    if notation::has_padding(text, Mark::Point)
+                        && self.drawn.contains(&unindexed(&path())) =>
+                {
+                    PADDED
+                }
+                (Kind::List(fields), Some(Value::Array(items))) => {
+                    for (index, given) in items.iter().filter_map(Value::as_object).enumerate() {
+                        self.check_values(fields, &[given], &item(&path(), index), warnings);
+                    }
+                    continue;
+                }
+                _ => continue,
+            };
+            if warnings.len() < MAX_VIOLATIONS {
+                warnings.push(Warning::new(path(), SUSPICIOUS, message));
+            }
+        }
+    }
+}
