@@ -32,16 +32,20 @@ pub(super) struct McpCall {
 }
 
 pub(super) fn run(call: &McpCall) -> anyhow::Result<ExitCode> {
-    let root = call.root.canonicalize().ok().filter(|root| root.is_dir());
+    let root = with_home(&call.root)
+        .canonicalize()
+        .ok()
+        .filter(|root| root.is_dir());
     let root =
         root.with_context(|| format!("--root: `{}` is not a directory", call.root.display()))?;
+    let data_dir = call.data_dir.as_deref().map(with_home);
     // An agent's URLs may come from anything that it has read.
     let private = Private {
-        data_dir: call.data_dir.clone(),
+        data_dir: data_dir.clone(),
         trusts_urls: false,
     };
     call.flags.run_on(private, async |api| {
-        let record = match (&call.data_dir, &call.flags.server) {
+        let record = match (&data_dir, &call.flags.server) {
             (Some(directory), _) => Record::open(directory),
             (None, Some(_)) => state_directory().and_then(|directory| Record::open(&directory)),
             (None, None) => Ok(Record::default()),
@@ -58,6 +62,12 @@ urls: Mutex::default(), record: Mutex::new(record), earlier: OnceCell::new(),
         .await?;
         Ok(ExitCode::SUCCESS)
     })
+}
+
+/// Expands a leading `~`: no shell has seen a client's configuration or a model's paths.
+fn with_home(path: &Path) -> PathBuf {
+    let expanded = path.strip_prefix("~").ok().zip(std::env::home_dir());
+    expanded.map_or_else(|| path.to_owned(), |(rest, home)| home.join(rest))
 }
 
 struct Local {
@@ -136,7 +146,7 @@ impl Local {
 
     /// The absolute path, with symlinks resolved, if it is under the root. Its last components need not exist.
     fn resolve(&self, path: &Path) -> anyhow::Result<PathBuf> {
-        let joined = self.root.join(path);
+        let joined = self.root.join(with_home(path));
         let resolved = joined
             .ancestors()
             .find(|part| part.symlink_metadata().is_ok())

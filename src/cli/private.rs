@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context;
+use tokio::signal::unix::{SignalKind, signal};
 
 use super::api::Api;
 use super::{ConfigFlags, LAST_CALLS};
@@ -61,7 +62,10 @@ pub(super) fn with_server<T>(
         .build()
         .context("failed to start the async runtime")?;
     let outcome = runtime.block_on(async {
+        let mut terminate =
+            signal(SignalKind::terminate()).context("failed to install the signal handler")?;
         let mut app = tokio::select! {
+            _ = terminate.recv() => anyhow::bail!("terminated"),
             started = App::start(settings) => started?,
             _ = tokio::signal::ctrl_c() => anyhow::bail!("interrupted"),
         };
@@ -69,6 +73,7 @@ pub(super) fn with_server<T>(
         let outcome = tokio::select! {
             outcome = work(&private) => outcome,
             _ = tokio::signal::ctrl_c() => Err(anyhow::anyhow!("interrupted")),
+            _ = terminate.recv() => Err(anyhow::anyhow!("terminated")),
             reason = app.failed() => Err(anyhow::anyhow!(reason)),
         };
         app.stop(Duration::from_secs(1)).await;

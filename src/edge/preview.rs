@@ -215,6 +215,7 @@ pub(super) async fn respond(
         assets,
         at,
         is_spread,
+        with_checkerboard: accepted().any(|accept| accept.contains("matte=checkerboard")),
         as_jpeg,
     };
     let mut drawn = edge

@@ -15,6 +15,9 @@ static TOOLS: LazyLock<[Vec<Tool>; 2]> = LazyLock::new(|| {
         let mut tools: Vec<Value> =
             serde_json::from_str(include_str!("tools.json")).expect("tools.json is JSON");
         tools.retain(|tool| !has_files || tool["name"] != "create_upload");
+        for tool in &mut tools {
+            declare_open(&mut tool["inputSchema"]);
+        }
         for tool in tools.iter_mut().filter(|_| !has_files) {
             if let Value::Object(properties) = &mut tool["inputSchema"]["properties"]
                 && properties.shift_remove("output_path").is_some()
@@ -26,6 +29,18 @@ static TOOLS: LazyLock<[Vec<Tool>; 2]> = LazyLock::new(|| {
     })
 });
 
+/// Some clients take an object without `properties` for one that must be empty.
+fn declare_open(schema: &mut Value) {
+    if schema["type"] == "object" && schema["properties"].is_null() {
+        schema["additionalProperties"] = true.into();
+    }
+    schema
+        .as_object_mut()
+        .into_iter()
+        .flatten()
+        .for_each(|(_, inner)| declare_open(inner));
+}
+
 pub(crate) fn tools(has_files: bool) -> &'static [Tool] {
     &TOOLS[usize::from(has_files)]
 }
@@ -34,18 +49,11 @@ pub(crate) fn tool(has_files: bool, name: &str) -> Option<&'static Tool> {
     tools(has_files).iter().find(|tool| tool.name == name)
 }
 
-/// Checks arguments against the tool's schema. Some clients send objects and numbers as JSON in a string.
+/// Checks arguments against the tool's schema.
 pub(crate) fn read(tool: &'static Tool, mut arguments: Values) -> anyhow::Result<Value> {
     let schema = &tool.input_schema;
     let properties = || schema["properties"].as_object().into_iter().flatten();
-    for (name, _) in properties().filter(|(_, property)| property["type"] != "string") {
-        if let Some(value) = arguments.get_mut(name)
-            && let Some(Ok(parsed)) = value.as_str().map(serde_json::from_str)
-        {
-            *value = parsed;
-        }
-    }
-    arguments.retain(|_, value| !value.is_null());
+    crate::clients::repair_arguments(schema, &mut arguments);
     let arguments = Value::Object(arguments);
     let mut fields = Fields::of(&arguments, "");
     for (name, property) in properties() {
@@ -116,6 +124,9 @@ fn declared<'a>(variables: &'a mut Value, urls: &mut Vec<&'a mut Value>) {
 
 /// The URLs in the value of a variable.
 fn typed<'a>(value: &'a mut Value, declaration: &Value, urls: &mut Vec<&'a mut Value>) {
+    if declaration["type"] == "list" {
+        crate::clients::unquote(value);
+    }
     match value {
         Value::Array(items) => items
             .iter_mut()

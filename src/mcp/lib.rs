@@ -2,6 +2,7 @@
 //! request.
 
 mod arguments;
+mod clients;
 mod manual;
 mod previews;
 mod tools;
@@ -10,7 +11,7 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use axum::extract::Request;
-use axum::http::Method;
+use axum::http::{HeaderValue, Method, header};
 use axum::response::Response;
 use rmcp::model::{
     CallToolRequestParams, CallToolResponse, CallToolResult, ContentBlock, Implementation,
@@ -21,11 +22,12 @@ use rmcp::transport::streamable_http_server::session::never::NeverSessionManager
 use rmcp::transport::{StreamableHttpServerConfig, StreamableHttpService};
 use rmcp::{ErrorData, RoleServer, ServerHandler, ServiceExt as _};
 use serde_json::{Value, json};
+use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 
 pub use manual::EXAMPLES;
 
 /// The `Accept` header of every call: JSON, with a preview as JPEG in it.
-pub const ACCEPT: &str = "application/json, image/jpeg;q=0.5";
+pub const ACCEPT: &str = "application/json, image/jpeg;matte=checkerboard;q=0.5";
 
 /// A request to `/v1`.
 #[derive(Debug, Clone)]
@@ -139,7 +141,21 @@ pub async fn serve_http<B: Backend>(backend: B, request: Request) -> Response {
         Arc::new(NeverSessionManager::default()),
         config,
     );
-    service.handle(request).await.map(Body::new)
+    let (mut parts, body) = request.into_parts();
+    // Responses are always JSON, so a client need not accept an event stream.
+    parts.headers.insert(
+        header::ACCEPT,
+        HeaderValue::from_static("application/json, text/event-stream"),
+    );
+    parts.headers.remove(header::CONTENT_LENGTH);
+    let body = axum::body::to_bytes(body, usize::MAX)
+        .await
+        .unwrap_or_default();
+    let body = clients::repair_message(&body).map_or_else(|| Body::from(body), Body::from);
+    service
+        .handle(Request::from_parts(parts, body))
+        .await
+        .map(Body::new)
 }
 
 /// Serves one client on stdin and stdout, until it closes stdin.
@@ -147,9 +163,18 @@ pub async fn serve_http<B: Backend>(backend: B, request: Request) -> Response {
 /// # Errors
 /// When the client does not speak MCP.
 pub async fn serve_stdio(backend: impl Backend) -> anyhow::Result<()> {
-    let service = Server(Arc::new(backend))
-        .serve(rmcp::transport::io::stdio_pipes())
-        .await?;
+    let (stdin, stdout) = rmcp::transport::io::stdio_pipes();
+    let (repaired, mut pipe) = tokio::io::duplex(64 << 10);
+    tokio::spawn(async move {
+        let mut lines = BufReader::new(stdin).split(b'\n');
+        while let Some(line) = lines.next_segment().await? {
+            pipe.write_all(&clients::repair_message(&line).unwrap_or(line))
+                .await?;
+            pipe.write_all(b"\n").await?;
+        }
+        std::io::Result::Ok(())
+    });
+    let service = Server(Arc::new(backend)).serve((repaired, stdout)).await?;
     service.waiting().await?;
     Ok(())
 }

@@ -76,10 +76,20 @@ pub(crate) async fn asset(
                 .max(16)
                 & !1
         };
-        let mut element = json!({"type": if is_still { "image" } else { "video" }, "source_url": url, "fit": "contain"});
-        element["duration"] = json!(is_still.then_some(1));
-        // Grey shows transparency behind both black and white logos.
-        let body = json!({"width": side(width), "height": side(height), "background_color": "gray", "elements": [element], "contact_sheet": !is_still});
+        let is_animation = ["gif", "png", "webp", "avif"]
+            .iter()
+            .any(|name| report["container"] == *name);
+        let element = if is_still || is_animation {
+            let duration = report["duration"]
+                .as_f64()
+                .filter(|_| !is_still)
+                .unwrap_or(1.0);
+            json!({"type": "image", "source_url": url, "fit": "fill", "duration": duration})
+        } else {
+            json!({"type": "video", "source_url": url, "fit": "fill"})
+        };
+        let body = json!({"width": side(width), "height": side(height), "output_format": "png", "background_color": "transparent",
+            "elements": [element], "contact_sheet": !is_still});
         content.push(image(post_when_ready(api, "/v1/preview", &body).await?).await?);
     }
     Ok(content)

@@ -91,6 +91,9 @@ pub struct PreviewOrder {
     /// Spaces as many frames as `at` has evenly over the output, and labels them with their times.
     #[serde(default)]
     pub is_spread: bool,
+    /// Shows transparency as a checkerboard.
+    #[serde(default)]
+    pub with_checkerboard: bool,
     /// Also returns the layout of the first frame.
     #[serde(default)]
     pub with_layout: bool,

@@ -67,6 +67,7 @@ pub(super) fn preview(
         out: &order.out,
         frames: order.at.len(),
         as_jpeg: order.as_jpeg,
+        with_checkerboard: order.with_checkerboard && container != Container::Jpg,
         labels: order.is_spread.then_some(&text),
     };
     for (output, (index, at)) in (0..).zip(order.at.iter().enumerate().skip(order.frames_done)) {
@@ -108,6 +109,7 @@ struct Image<'a> {
     out: &'a Path,
     frames: usize,
     as_jpeg: bool,
+    with_checkerboard: bool,
     /// Draws the time on each tile.
     labels: Option<&'a TextEngine>,
 }
@@ -129,6 +131,9 @@ impl Image<'_> {
             ..frame.clone()
         })
         .map_err(of_media)?;
+        if self.with_checkerboard && frame.format == PixelFormat::Rgba {
+            image = on_checkerboard(&image);
+        }
         if self.frames > 1 {
             let (_, size) = grid(self.frames, (image.width, image.height));
             let mut pixels = reduced(&image, size);
@@ -164,6 +169,20 @@ impl Image<'_> {
         fs::write(&file, bytes).map_err(|error| failure::of_io(&error))?;
         Ok(file)
     }
+}
+
+/// Premultiplied RGBA over two greys, against which both black and white show.
+fn on_checkerboard(image: &Frame) -> Frame {
+    let side = (image.width.max(image.height) / 32).max(4);
+    let mut pixels = reduced(image, (image.width, image.height));
+    for (pixel, index) in pixels.as_chunks_mut::<4>().0.iter_mut().zip(0_u32..) {
+        let is_light = (index % image.width / side + index / image.width / side).is_multiple_of(2);
+        let grey: u16 = if is_light { 170 } else { 120 };
+        let behind = u8::try_from(grey * u16::from(u8::MAX - pixel[3]) / 255).unwrap_or(0);
+        *pixel = pixel.map(|channel| channel.saturating_add(behind));
+        pixel[3] = u8::MAX;
+    }
+    rgba_frame(image.width, image.height, pixels)
 }
 
 /// Writes the time in the top left corner of a tile, white on black.

@@ -34,6 +34,7 @@ mod idempotency;
 mod imports;
 mod keys;
 mod limits;
+mod mcp_clients;
 mod minimal;
 mod monitoring;
 mod mutants;

@@ -156,6 +156,7 @@ impl Previews {
             at: request.at,
             as_jpeg: request.as_jpeg,
             is_spread: request.is_spread,
+            with_checkerboard: request.with_checkerboard,
             with_layout: request.with_layout,
             placeholders: request.placeholders,
             frames_done: 0,
