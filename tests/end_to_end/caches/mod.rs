@@ -7,6 +7,7 @@ mod fields;
 mod origins;
 mod placement;
 mod ranges;
+mod sequences;
 mod sources;
 
 use std::path::{Path, PathBuf};
