@@ -7,6 +7,7 @@ use sha2::{Digest as _, Sha256};
 use shaders::catalogue::Blend;
 use shaders::raster::Pass;
 
+use super::drawn::Edges;
 use super::stack::Placed;
 use super::{Timeline, layout};
 use crate::composition::time::MediaTime;
@@ -32,6 +33,8 @@ pub(super) struct View {
     pub(super) size: (u32, u32),
     /// Whether it is evaluated for warnings, which need hidden layers too.
     pub(super) is_survey: bool,
+    /// The box of a nested canvas that never moves, in its pixels.
+    pub(super) fixed_box: Option<Edges>,
     /// The time at which videos and animated images are sampled, if that is not the layout's.
     pub(super) footage_time: Option<MediaTime>,
 }
@@ -179,6 +182,7 @@ impl Timeline {
             size: (self.composition.width, self.composition.height),
             is_survey: true,
             footage_time: None,
+            fixed_box: None,
         }
     }
 
@@ -193,6 +197,21 @@ impl Timeline {
             size,
             is_survey: false,
             footage_time: None,
+            fixed_box: None,
+        }
+    }
+
+    /// [`View::inside`] for the `layer` of `element`.
+    fn view_inside(&self, element: &Element, layer: &mut Layer, outer: View) -> View {
+        let view = outer.inside(layer);
+        let is_fixed = !self.composition.overrides(element)
+            && element
+                .visual()
+                .is_some_and(|visual| visual.motion.is_empty());
+        let (right, bottom) = view.uniform().apply(layer.size);
+        View {
+            fixed_box: is_fixed.then_some([view.origin.0, view.origin.1, right, bottom]),
+            ..view
         }
     }
 
@@ -208,7 +227,7 @@ impl Timeline {
             // A transition holds the edge frames.
             let (first, last) = self.frames_of_element(element)?;
             let frame = FrameIndex(at.frame_at(self.composition.frame_rate).clamp(first, last));
-            let view = view.inside(&mut layer);
+            let view = self.view_inside(element, &mut layer, view);
             self.finish(
                 self.stack(Some(element.index), frame, view),
                 self.animated(element, at)?.scene()?.background_color,
@@ -261,7 +280,7 @@ impl Timeline {
             sigma: LETTERBOX_SIGMA,
         });
         blurred.camera = Camera::STILL;
-        let view = view.inside(outer);
+        let view = self.view_inside(element, outer, view);
         let stack = [blurred, sharp].map(|layer| {
             let (transform, blend) = (view.uniform(), Blend::NONE);
             let layer = Layer {

@@ -9,7 +9,8 @@ const NEAR: f64 = 0.5;
 /// A thinner layer could collapse.
 const MIN_SIDE: f64 = 2.0;
 
-pub(super) fn close(nodes: &mut [Node], canvas: (f64, f64)) {
+/// Layers that fill the `outer` box of a nested canvas grow to whole pixels, because that box antialiases them again.
+pub(super) fn close(nodes: &mut [Node], canvas: (f64, f64), outer: Option<Edges>) {
     let layers = nodes.iter_mut().flat_map(|node| match node {
         Node::Layer(layer) => [Some(layer), None],
         Node::Change(change) => [change.from.as_deref_mut(), change.to.as_deref_mut()],
@@ -46,7 +47,12 @@ pub(super) fn close(nodes: &mut [Node], canvas: (f64, f64)) {
         }
     }
     let border = [0.0, 0.0, canvas.0, canvas.1];
-    for ((layer, from), snapped) in layers.into_iter().zip(boxes).zip(snapped) {
+    for ((layer, from), mut snapped) in layers.into_iter().zip(boxes).zip(snapped) {
+        for (side, edge) in outer.into_iter().flatten().enumerate() {
+            if (edge - from[side]).abs() < 1e-6 && !is_whole(edge) {
+                snapped[side] = Some(if side < 2 { edge.floor() } else { edge.ceil() });
+            }
+        }
         // The outer tiles abut the canvas's border.
         let to: Edges = std::array::from_fn(|side| {
             let on_border = Some(border[side]).filter(|border| (border - from[side]).abs() <= NEAR);
@@ -68,10 +74,29 @@ fn tile(layer: &Layer) -> Option<Edges> {
     ((edges[2] - edges[0]).min(edges[3] - edges[1]) >= MIN_SIDE).then_some(edges)
 }
 
+fn is_whole(position: f64) -> bool {
+    (position - position.round()).abs() < 1e-6
+}
+
 fn stretch(layer: &mut Layer, from: Edges, to: Edges) {
     let [x, y] = [0, 1].map(|axis| (to[axis + 2] - to[axis]) / (from[axis + 2] - from[axis]));
     let old = layer.transform;
     let (e, f) = (to[0] + (old.e - from[0]) * x, to[1] + (old.f - from[1]) * y);
+    let (left, top) = old.apply((layer.area.x, layer.area.y));
+    if layer.nested.is_some()
+        && layer.passes.is_empty()
+        && layer.rest.is_none()
+        && [old.a, old.d] == [layer.detail; 2]
+        && is_whole(left)
+        && is_whole(top)
+    {
+        // A nested canvas stays on the pixel grid, and only its box changes.
+        layer.area.x -= (e - old.e) / old.a;
+        layer.area.y -= (f - old.f) / old.d;
+        layer.size = (layer.size.0 * x, layer.size.1 * y);
+        layer.transform = Homography { e, f, ..old };
+        return;
+    }
     if layer.content != Content::Shape {
         layer.transform = Homography {
             a: old.a * x,
@@ -84,7 +109,7 @@ fn stretch(layer: &mut Layer, from: Edges, to: Edges) {
     }
     // A shape's raster has antialiased edges of its own, so it is drawn at the new size.
     let exact = |value: f64| {
-        if (value - value.round()).abs() < 1e-6 {
+        if is_whole(value) {
             value.round()
         } else {
             value

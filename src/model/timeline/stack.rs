@@ -83,7 +83,7 @@ impl Timeline {
             .into_iter()
             .map(|placed| (placed.elements, placed.node))
             .unzip();
-        super::seams::close(&mut nodes, view.pixels());
+        super::seams::close(&mut nodes, view.pixels(), view.fixed_box);
         Evaluated {
             scene: Scene {
                 width: view.size.0,
