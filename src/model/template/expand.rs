@@ -128,7 +128,11 @@ impl<'a> Expansion<'a> {
                         let one =
                             self.fill(template, Place::Other.child(key), &item(&at, index))?;
                         let word = if one.is_object() { &one["word"] } else { &one };
-                        (one == *template || !word.is_null() && word != "").then_some(one)
+                        let written = template.get("word").unwrap_or(template);
+                        let is_emptied = written.is_string()
+                            && written != word
+                            && (word.is_null() || word == "");
+                        (!is_emptied).then_some(one)
                     };
                     Some(items.iter().enumerate().filter_map(expand).collect())
                 }
@@ -198,7 +202,7 @@ impl<'a> Expansion<'a> {
             self.stubs(
                 element,
                 path,
-                &format!("the list {} of its repeat is empty", repeat.list),
+                || format!("the list {} of its repeat is empty", repeat.list),
                 list,
             );
         }
@@ -282,7 +286,7 @@ impl<'a> Expansion<'a> {
             return self.stubs(
                 element,
                 path,
-                &format!("of \"{field}\": {:.200}", element[field].to_string()),
+                || format!("of \"{field}\": {:.200}", element[field].to_string()),
                 list,
             );
         }
@@ -296,7 +300,13 @@ impl<'a> Expansion<'a> {
     }
 
     /// Appends an invisible scene for each ID in a dropped element. It marks the start that references inherit.
-    fn stubs(&mut self, element: &'a Value, path: &str, reason: &str, list: &mut Vec<Value>) {
+    fn stubs(
+        &mut self,
+        element: &'a Value,
+        path: &str,
+        reason: impl Fn() -> String,
+        list: &mut Vec<Value>,
+    ) {
         let time = self
             .fill(&element["time"], Place::Other, &member(path, "time"))
             .filter(|time| !time.is_null());
@@ -307,7 +317,7 @@ impl<'a> Expansion<'a> {
             self.links
                 .reasons
                 .entry(id.to_owned())
-                .or_insert_with(|| format!("{path} is dropped because {reason}"));
+                .or_insert_with(|| format!("{path} is dropped because {}", reason()));
             let mut stub = json!({"type": "scene", "id": id, "visible": false, "duration": links::STUB_SECONDS, STUB: true});
             if let Some(time) = &time {
                 stub["time"] = time.clone();

@@ -202,11 +202,13 @@ impl Template {
             urls: &mut Vec<(String, &'a mut Value)>,
         ) {
             for (name, value) in values {
-                match (variables.get(name).map(|variable| &variable.kind), value) {
-                    (Some(kind @ Kind::Url), value) => {
-                        *value = kind.converted(value).unwrap_or_else(|| value.take());
-                        urls.push((format!("{prefix}{name}"), value));
-                    }
+                let kind = variables.get(name).map(|variable| &variable.kind);
+                // Callers check these URLs, so expansion must find no others.
+                if let Some(kind @ (Kind::Url | Kind::List(_))) = kind {
+                    *value = kind.converted(value).unwrap_or_else(|| value.take());
+                }
+                match (kind, value) {
+                    (Some(Kind::Url), value) => urls.push((format!("{prefix}{name}"), value)),
                     (Some(Kind::List(fields)), Value::Array(items)) => {
                         for (index, item) in items.iter_mut().enumerate() {
                             if let Value::Object(item) = item {

@@ -269,3 +269,22 @@ fn text_variables_name_words_and_a_dropped_clip_names_its_condition() {
         r#"elements[0] is dropped because of "if": "name""#,
     );
 }
+
+#[test]
+fn the_urls_of_a_list_in_a_string_are_found() {
+    let slides = json!({"type": "list", "fields": {"photo": {"type": "url"}}});
+    let mut values = json!({"slides": r#"[{"photo": "../a.png"}]"#});
+    let urls =
+        template(json!({"variables": {"slides": slides}})).urls(values.as_object_mut().unwrap());
+    assert_eq!(json!(urls), json!([["slides[0].photo", "../a.png"]]));
+}
+
+#[test]
+fn a_styled_word_without_its_word_is_an_error() {
+    let text = json!({"type": "text", "text": "A", "duration": 1, "words": [{"text": "{{name}}"}]});
+    assert_violation(
+        expand(&listed(&json!([text])), &json!({})),
+        "elements[0].words[0].text",
+        "",
+    );
+}

@@ -115,7 +115,7 @@ impl Timeline {
     }
 
     /// The frame of a video's source that is shown at `at`; `None` where the source has none near enough. Before and after
-    /// the time that the element is there, it is the nearest frame that the source has and the cuts leave.
+    /// the element's span, it is the nearest frame that the source has and the cuts leave.
     pub(super) fn source_frame(
         &self,
         element: &Element,
