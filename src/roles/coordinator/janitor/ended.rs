@@ -137,7 +137,9 @@ pub(super) async fn remove_working_files(
         let Some(directory) = keys::directory_in_job(&left.key) else {
             continue;
         };
-        if directory != joins && directory != findings {
+        // A standalone task's artifact is the output of its prepare.
+        let has_named = named.iter().any(|key| key.0.starts_with(directory));
+        if directory != joins && directory != findings && !has_named {
             directories.insert(directory.to_owned());
         } else if !named.contains(&left.key) {
             store.delete(&left.key).await?;
@@ -162,7 +164,7 @@ fn artifact_keys(job: &Job) -> impl Iterator<Item = &ObjectKey> {
 mod tests {
     use bytes::Bytes;
     use cluster::command::Command;
-    use cluster::model::{Epoch, JobId, TaskKind};
+    use cluster::model::{Artifact, Epoch, FrameRate, JobId, TaskKind};
 
     use super::super::tests::{apply_at, submission};
     use super::*;
@@ -178,6 +180,35 @@ mod tests {
             workspace: "w".to_owned(),
         };
         apply_at(state, at, cancel);
+    }
+
+    #[tokio::test]
+    async fn a_transcript_outlives_the_working_files_beside_it() {
+        let directory = tempfile::tempdir().unwrap();
+        let store = LocalStore::open(directory.path()).unwrap();
+        let mut state = State::default();
+        ended(&mut state, JobId(1), DAY);
+        let mut job = Job::clone(&state.jobs[&JobId(1)]);
+        let [transcript, audio] = ["json", "pcm"]
+            .map(|extension| keys::attempt(job.id, TaskKind::Prepare, Epoch(1), extension));
+        store.put(audio.clone(), Bytes::from("x")).await.unwrap();
+        job.artifact = Some(Artifact {
+            object: store
+                .put(transcript.clone(), Bytes::from("{}"))
+                .await
+                .unwrap(),
+            filename: String::new(),
+            content_type: String::new(),
+            width: 0,
+            height: 0,
+            frames: 1,
+            rate: FrameRate::new(1000, 1).unwrap(),
+            thumbnail: None,
+            join_millis: 0,
+        });
+        remove_working_files(&store, &job).await.unwrap();
+        assert_eq!(store.head(&transcript).await.unwrap(), Some(2));
+        assert_eq!(store.head(&audio).await.unwrap(), None);
     }
 
     #[tokio::test]
