@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use cluster::State;
+use cluster::model::NodeId;
 use cluster::model::{Fingerprint, NodeInfo, NodeState};
 
 use crate::config::Timings;
@@ -13,8 +14,8 @@ use crate::live::LiveFacts;
 pub(crate) struct Availability {
     /// The fingerprints of those that do.
     pub(crate) ready: Vec<Fingerprint>,
-    /// Whether one of them transcribes.
-    pub(crate) has_speech: bool,
+    /// Their IDs.
+    pub(crate) ready_ids: Vec<NodeId>,
     pub(crate) drained: usize,
     pub(crate) quarantined: usize,
     /// They have not polled lately.
@@ -44,9 +45,9 @@ impl Availability {
             (NodeState::Ready, None) => self.silent += 1,
             (NodeState::Ready, Some(node)) if node.is_draining => self.drained += 1,
             (NodeState::Ready, Some(node)) if !node.can_render => self.without_worker += 1,
-            (NodeState::Ready, Some(node)) => {
+            (NodeState::Ready, Some(_)) => {
                 self.ready.push(info.fingerprint);
-                self.has_speech |= node.can_transcribe;
+                self.ready_ids.push(info.id);
             }
         }
     }
@@ -93,7 +94,7 @@ mod tests {
             held: 0,
             is_draining: false,
             can_render: true,
-            can_transcribe: false,
+
             first_expiry: None,
         };
         let silent = LiveNode {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use cluster::State;
+use cluster::model::Requirement;
 use cluster::model::{Digest, NodeId, ObjectRef};
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
@@ -29,9 +30,17 @@ pub struct Inventory {
     pub has_overflow_slot: bool,
     /// The name of its speech model; empty if it cannot transcribe.
     pub speech_model: String,
+    /// What it offers to auxiliary tasks that have a [`Requirement`].
+    pub capabilities: BTreeSet<String>,
 }
 
 impl Inventory {
+    /// Whether the node meets `requirement`. Older nodes announce only their speech model.
+    pub fn meets(&self, requirement: &Requirement) -> bool {
+        self.capabilities.contains(&requirement.capability)
+            || requirement.capability == Requirement::SPEECH && !self.speech_model.is_empty()
+    }
+
     /// A prefix of the digest. A collision only costs a download.
     pub fn source_id(digest: Digest) -> u64 {
         u64::from_be_bytes(digest.0.first_chunk().copied().unwrap_or_default())

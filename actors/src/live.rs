@@ -1,6 +1,7 @@
 //! The leader's records of nodes and running attempts, from their polls alone. Published
 //! by the scheduler, read by the job actors and by operators; never in the log.
 
+use crate::Inventories;
 use std::collections::BTreeMap;
 use std::time::Instant;
 
@@ -14,6 +15,7 @@ pub(crate) struct LiveFacts {
     pub(crate) nodes: BTreeMap<NodeId, LiveNode>,
     /// Units done of every attempt that a node listed.
     pub(crate) units: BTreeMap<(TaskRef, Epoch), u64>,
+    pub(crate) inventories: Inventories,
 }
 
 /// A node as its last poll showed it.
@@ -26,8 +28,6 @@ pub(crate) struct LiveNode {
     pub(crate) is_draining: bool,
     /// It has a worker that renders, or one that is being started.
     pub(crate) can_render: bool,
-    /// It has a speech engine and a model.
-    pub(crate) can_transcribe: bool,
     /// When the first of its leases expires unless it polls.
     pub(crate) first_expiry: Option<Instant>,
 }

@@ -1,5 +1,6 @@
 //! Messages between a node and the leader. They cross machines.
 
+use cluster::command::AttemptCost;
 use cluster::command::{Rejection, Report};
 use cluster::model::{Epoch, Incarnation, NodeId, NodeState, Registration, RunNumber, TaskRef};
 use futures::FutureExt as _;
@@ -7,6 +8,7 @@ use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 
 use crate::Inventory;
+use crate::ports::Extension;
 
 /// What a node sends to the leader every second, and at once when a slot frees.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,6 +32,32 @@ pub struct Poll {
     pub free_transfers: u32,
     /// Takes nothing new.
     pub draining: bool,
+    /// The costs of `reports`. `None`: the node's build is below level 13. They travel in an [`ExtendedPoll`].
+    #[serde(skip)]
+    pub costs: Option<Vec<AttemptCost>>,
+}
+
+/// A poll with the fields of level 13, which older builds could not decode.
+pub type ExtendedPoll = (Poll, Option<Vec<AttemptCost>>);
+
+/// An answer with the [`Extension`] of each of its assignments.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct ExtendedAnswer(PollAnswer, Vec<Extension>);
+
+impl From<PollAnswer> for ExtendedAnswer {
+    fn from(mut answer: PollAnswer) -> Self {
+        let extensions = answer.extensions().map(std::mem::take).collect();
+        Self(answer, extensions)
+    }
+}
+
+impl From<ExtendedAnswer> for PollAnswer {
+    fn from(ExtendedAnswer(mut answer, extensions): ExtendedAnswer) -> Self {
+        for (field, extension) in answer.extensions().zip(extensions) {
+            *field = extension;
+        }
+        answer
+    }
 }
 
 /// A lease a node works on.
@@ -97,6 +125,11 @@ impl PollAnswer {
         rank: None,
         reply: Err(PollError::NoLeader),
     };
+
+    fn extensions(&mut self) -> impl Iterator<Item = &mut Extension> {
+        let runs = self.reply.iter_mut().flat_map(|reply| &mut reply.assign);
+        runs.flatten().map(|assignment| &mut assignment.extension)
+    }
 }
 
 /// Why a poll has no answer.

@@ -11,6 +11,7 @@ use cluster::model::{
     Artifact, Asset, AssetId, Delivery, Endpoint, Epoch, Failure, JobId, LogIndex, LogTime,
     ObjectRef, RanTime, TaskOutput,
 };
+use cluster::model::{CostMeter, Stage};
 use cluster::state::Job;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -81,16 +82,16 @@ pub struct Assignment {
     pub workspace: String,
     /// The client's request.
     pub request: ObjectRef,
-    /// The plan, or for a speech chunk the list of chunks; `None` for prepare.
+    /// The plan, or the payload of a stage before planning; `None` for prepare.
     pub plan: Option<ObjectRef>,
     /// What the API reports of the plan; `None` for prepare, and for a plan of level 0.
     pub findings: Option<ObjectRef>,
     /// For a join: the committed segment files in order, then the sound if there is any. For a prepare: the
-    /// transcribed chunks.
+    /// chunks that were transcribed below level 13.
     pub inputs: Vec<ObjectRef>,
     /// Whether the last input is sound.
     pub has_audio: bool,
-    /// The output must not come from the cache.
+    /// The attempt must use neither cached outputs nor partial sources.
     pub no_cache: bool,
     /// For a prepare: the bytes of the uploads and imports that the composition uses.
     pub assets: Vec<(AssetId, ObjectRef)>,
@@ -100,6 +101,26 @@ pub struct Assignment {
     pub ingest: Option<Asset>,
     /// For a delivery: the render whose artifact is to be copied, and the artifact.
     pub deliver: Option<(JobId, Artifact)>,
+    /// The fields of level 13. They travel in an [`ExtendedAnswer`](crate::poll::ExtendedAnswer).
+    #[serde(skip)]
+    pub extension: Extension,
+}
+
+/// What level 13 adds to an [`Assignment`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Extension {
+    /// The cluster accepts [`TaskOutput::Deferred`] and [`Failure::SHORTCUT`].
+    pub supports_stages: bool,
+    /// For a prepare: some live node is too old to run auxiliary tasks.
+    pub has_older_nodes: bool,
+    /// The stage of an auxiliary task.
+    pub stage: Option<Stage>,
+    /// The stages that the task has asked for, each with its outputs.
+    pub finished: Vec<(Stage, Vec<ObjectRef>)>,
+    /// Where the host adds what it uses. The node actor adds the worker's CPU time.
+    #[serde(skip)]
+    pub meter: CostMeter,
 }
 
 /// Most inputs that one failure blames: the next join blames the rest.
@@ -181,7 +202,7 @@ pub type SourceDownload = BoxFuture<'static, Result<SourcePins, Failure>>;
 
 /// Everything round a child's work: inputs in, outputs out. Implemented by the binary.
 pub trait TaskHost: Send + Sync + 'static {
-    /// Moves the bytes of a fetch, ingest or delivery, without a slot. `progress` counts
+    /// Moves the bytes of a fetch, ingest, delivery or auxiliary task, without a slot. `progress` counts
     /// bytes moved. Dropping the future must remove what it had left in scratch so far.
     fn transfer(
         &self,
@@ -214,7 +235,7 @@ pub trait TaskHost: Send + Sync + 'static {
     /// Removes what an ended run left in scratch.
     fn clean(&self, scratch: PathBuf) -> BoxFuture<'static, ()>;
 
-    /// Whether [`Self::cached_output`] is to be asked before each segment and audio mix.
+    /// Whether [`Self::cached_output`] is to be asked before each segment, audio mix and auxiliary task.
     fn caches_outputs(&self) -> bool {
         false
     }
@@ -237,6 +258,18 @@ pub trait TaskHost: Send + Sync + 'static {
         _progress: Arc<AtomicU64>,
     ) -> BoxFuture<'static, Option<SourceDownload>> {
         async { None }.boxed()
+    }
+
+    /// [`Self::missing_sources`] for all tasks of a run.
+    fn missing_sources_of_run(
+        &self,
+        run: &[Assignment],
+        progress: Arc<AtomicU64>,
+    ) -> BoxFuture<'static, Option<SourceDownload>> {
+        match run.first() {
+            Some(first) => self.missing_sources(first.clone(), progress),
+            None => async { None }.boxed(),
+        }
     }
 
     /// Counts a worker's death: during a `task`, while `idle` or starting, or because its task was `revoked`.

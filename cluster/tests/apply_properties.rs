@@ -136,6 +136,10 @@ proptest! {
                     if now.status.is_terminal() || job.chunks().next().is_some() && *kind != TaskKind::Fetch {
                         continue;
                     }
+                    // A restart of the parent removes its stages.
+                    if job.parent_of(*kind).is_some_and(|parent| now.tasks[&parent].reopens > job.tasks[&parent].reopens) {
+                        continue;
+                    }
                     prop_assert_eq!(&task.phase, &now.tasks[kind].phase);
                 }
             }
@@ -176,7 +180,9 @@ proptest! {
                 && kind == TaskKind::Prepare
                 && reported.artifact.is_none()
                 && reported.tasks.get(&kind).is_none_or(|task| !task.is_done());
-            if !(is_misfit || is_failure && reported.status.is_terminal()) {
+            // A restart of the stages removes the task.
+            let is_removed = is_failure && !reported.tasks.contains_key(&kind);
+            if !(is_misfit || is_removed || is_failure && reported.status.is_terminal()) {
                 prop_assert_eq!(&repeated, outcome);
             }
             prop_assert_eq!(&again.jobs, &after.jobs);

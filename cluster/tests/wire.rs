@@ -9,6 +9,8 @@ mod fixture_names;
 mod level_10;
 #[path = "support/level_11.rs"]
 mod level_11;
+#[path = "support/level_13.rs"]
+mod level_13;
 #[path = "support/level_9.rs"]
 mod level_9;
 
@@ -564,6 +566,7 @@ fn old_bytes_of_every_command_decode_and_are_what_we_still_write() {
         .chain(commands_of_level_8())
         .chain(level_9::commands())
         .chain(level_11::commands())
+        .chain(level_13::commands())
         .chain(level_10::commands(&cluster::State::default(), [0; 4]))
     {
         // One command may have several files, one for each of its shapes.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use cluster::command::{Command, Outcome, Rejection};
+use cluster::model::TaskId;
 use cluster::model::{Asset, AssetId, Level, Subject};
 
 use super::assets::kind_name;
@@ -71,6 +72,19 @@ impl Edge {
             Outcome::Accepted => {
                 self.once(|state| (!state.assets.contains_key(&id)).then_some(()))
                     .await?;
+            }
+            Outcome::Rejected(Rejection::AssetInUse(user))
+                if self
+                    .state()
+                    .jobs
+                    .get(&user)
+                    .is_some_and(|job| job.kind.task_type().is_some()) =>
+            {
+                let message = format!(
+                    "Cannot {operation}: {} uses it. Cancel that task or wait for it to finish.",
+                    TaskId(user.0)
+                );
+                return Err(ApiError::new(Code::InvalidState, message));
             }
             other => return Err(rejected(id, &other)),
         }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use cluster::model::Label;
 use cluster::model::{
     Artifact, DestinationStatus, Failure, FrameIndex, FrameRate, JobError, JobStatus, LogTime,
 };
@@ -282,7 +283,14 @@ fn percent(progress: f64) -> u8 {
 
 fn stage(job: &Job) -> Option<&'static str> {
     match job.status {
-        JobStatus::Processing if job.chunks().next().is_some() => Some("transcribing"),
+        JobStatus::Processing
+            if job.plan.is_none()
+                && job
+                    .auxiliary_tasks()
+                    .any(|(kind, _)| job.label(kind) == Label::TRANSCRIBE) =>
+        {
+            Some("transcribing")
+        }
         JobStatus::Processing if job.plan.is_none() => Some(status::FIRST_STAGE),
         JobStatus::Processing if job.rendered_at.is_none() => Some("compositing"),
         JobStatus::Processing => Some("encoding"),

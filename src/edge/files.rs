@@ -151,7 +151,7 @@ fn served(edge: &Edge, name: FileName<'_>) -> Result<Served, ApiError> {
     let job = state.jobs.get(&name.job).ok_or_else(expired)?;
     let artifact = job.artifact.as_ref().ok_or_else(expired)?;
     if !edge.keeps_files_of(job) {
-        return Err(expired());
+        return Err(super::renders::output_expired(job));
     }
     let made_at = job.finished_at.unwrap_or(job.submitted_at);
     match name.part {

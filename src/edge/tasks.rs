@@ -7,7 +7,7 @@ use axum::extract::{FromRequestParts, Path, Request, State};
 use axum::http::header;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
-use cluster::model::{JobId, JobKind, Level, TaskId};
+use cluster::model::{JobId, Label, Level, TaskId};
 use cluster::state::Job;
 use framelane_model::speech::Transcript;
 
@@ -46,8 +46,7 @@ impl FromRequestParts<Edge> for OwnTask {
         let text = Path::<String>::from_request_parts(parts, edge).await.ok();
         let id = text.and_then(|Path(text)| text.parse::<TaskId>().ok());
         let job = id.and_then(|id| edge.state().jobs.get(&JobId(id.0)).cloned());
-        let job =
-            job.filter(|job| job.kind == JobKind::Transcription && job.workspace == workspace);
+        let job = job.filter(|job| job.kind.task_type().is_some() && job.workspace == workspace);
         job.map(Self).ok_or_else(|| ApiError::not_found("task"))
     }
 }
@@ -91,7 +90,8 @@ pub(crate) async fn transcribe(
             &owner,
             &template.map_err(ApiError::validation)?,
             &[],
-            (base, true),
+            base,
+            Some(Label::TRANSCRIBE),
         )
     };
     let begun = creation.begin(&edge, check).await;
@@ -144,7 +144,7 @@ impl RenderBody {
             id: TaskId(job.id.0).to_string(),
             object: "task",
             kind: "task",
-            task_type: Some(TRANSCRIBE.to_owned()),
+            task_type: job.kind.task_type().map(String::from),
             composition: None,
             ..self
         }
@@ -214,13 +214,13 @@ pub(crate) async fn list(
     let params = params.only(&["limit", "cursor", "status", "type"])?;
     let listing = Listing::new(edge, client, "tasks", params, &["status", "type"])?;
     let status = listing.params.choice("status", &status::NAMES)?;
-    let is_wanted = listing
+    let wanted = listing
         .params
-        .choice("type", &TYPES.map(|name| (name, name == TRANSCRIBE)))?
-        != Some(false);
+        .choice("type", &TYPES.map(|name| (name, name)))?;
     let is_listed = move |job: &Job| {
-        is_wanted
-            && job.kind == JobKind::Transcription
+        job.kind
+            .task_type()
+            .is_some_and(|own| wanted.is_none_or(|wanted| wanted == own.as_str()))
             && status.is_none_or(|status| job.status == status)
     };
     listing
@@ -281,9 +281,7 @@ pub(crate) async fn cancel(
     params: Params,
 ) -> Result<Json<RenderBody>, ApiError> {
     params.only(&[])?;
-    renders::end(&edge, job.workspace.clone(), job.id)
-        .await
-        .map_err(about_task)?;
+    renders::end(&edge, job.workspace.clone(), job.id).await?;
     let job = edge
         .caught_up(job.id, |job| job.status.is_terminal())
         .await?;
@@ -308,7 +306,7 @@ pub(crate) async fn purge(
     params: Params,
 ) -> Result<Json<RenderBody>, ApiError> {
     params.only(&[])?;
-    renders::purge_job(&edge, &job).await.map_err(about_task)
+    renders::purge_job(&edge, &job).await
 }
 
 /// Download a transcript.
@@ -340,9 +338,7 @@ pub(crate) async fn download(
         "format",
         &[("json", None), ("srt", Some("srt")), ("vtt", Some("vtt"))],
     )?;
-    let redirect = renders::download_job(&edge, &job, &params)
-        .await
-        .map_err(about_task)?;
+    let redirect = renders::download_job(&edge, &job, &params).await?;
     let (Some(extension), Some(artifact)) = (subtitles.flatten(), &job.artifact) else {
         return Ok(redirect);
     };
@@ -352,7 +348,7 @@ pub(crate) async fn download(
         .get(&artifact.object.key)
         .await
         .map_err(|error| match error {
-            StoreError::NotFound(_) => about_task(renders::expired()),
+            StoreError::NotFound(_) => renders::output_expired(&job),
             error => error.into(),
         })?;
     let convert = move || {
@@ -373,11 +369,7 @@ pub(crate) async fn download(
     Ok((headers, text).into_response())
 }
 
-/// An error of the shared logic, which speaks of renders.
-fn about_task(error: ApiError) -> ApiError {
-    error.reworded(|text| {
-        *text = text
-            .replace("render the composition", "submit the task")
-            .replace("he render", "he task");
-    })
+/// What messages call a client's job.
+pub(crate) fn noun(job: &Job) -> &'static str {
+    if job.is_render() { "render" } else { "task" }
 }

@@ -295,6 +295,7 @@ fn task(kind: TaskKind) -> String {
         TaskKind::Audio => "audio".to_owned(),
         TaskKind::Segment(index) => format!("segment-{index:05}"),
         TaskKind::Transcribe(index) => format!("transcribe-{index:05}"),
+        TaskKind::Auxiliary(task) => format!("stage-{}", task.stage),
         TaskKind::Join => "join".to_owned(),
         TaskKind::Ingest => "ingest".to_owned(),
         TaskKind::Deliver => "deliver".to_owned(),

@@ -113,7 +113,10 @@ counter! {
 
 impl Level {
     /// The newest level that this build supports.
-    pub const NEWEST: Self = Self(12);
+    pub const NEWEST: Self = Self(13);
+
+    /// The first level with auxiliary tasks and the costs of attempts.
+    pub const STAGES: Self = Self(13);
 
     /// The level, if this build supports it.
     ///

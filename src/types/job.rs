@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::Label;
 use super::{AssetId, AssetUse, Digest, FrameRate, JobId, LogTime, ObjectRef, Seq};
 
 /// Where a job is in its life. The last three never change again.
@@ -53,7 +54,7 @@ pub struct Submission {
 }
 
 /// What a job is for. All kinds are leased, retried and watched by the same machinery; only
-/// renders and transcriptions are shown to clients.
+/// renders and tasks are shown to clients.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum JobKind {
     /// A client's render.
@@ -62,8 +63,21 @@ pub enum JobKind {
     Ingest(AssetId),
     /// Copies a completed render's file to its client's destination. Removed when it has ended.
     Deliver(JobId),
-    /// A client's transcription task. Its request is a composition, and its last prepare makes the artifact.
+    /// A [`Self::Task`] of the type `transcribe` that was admitted below level 13.
     Transcription,
+    /// A client's standalone task of this type. It has no plan: its last prepare makes the artifact.
+    Task(Label),
+}
+
+impl JobKind {
+    /// The type of a standalone task.
+    pub fn task_type(self) -> Option<Label> {
+        match self {
+            Self::Task(label) => Some(label),
+            Self::Transcription => Some(Label::TRANSCRIBE),
+            Self::Render | Self::Ingest(_) | Self::Deliver(_) => None,
+        }
+    }
 }
 
 /// A new job with everything that a request can set.

@@ -6,6 +6,7 @@
 
 mod access;
 mod asset;
+mod cost;
 pub mod disk_space;
 pub mod file_kind;
 mod frames;
@@ -15,6 +16,7 @@ mod node;
 mod object;
 mod project;
 mod size_limit;
+mod stage;
 mod task;
 mod ulids;
 mod webhook;
@@ -23,6 +25,7 @@ pub use access::{ApiKey, Day, DayUsage, is_workspace_name};
 pub use asset::{
     Arrival, Asset, AssetId, AssetKind, AssetStatus, AssetUse, Ingested, NewAsset, PartLayout,
 };
+pub use cost::{Cost, CostMeter, process_cpu_time};
 pub use frames::{FrameIndex, FrameRange, FrameRate};
 pub use ids::{
     Boot, Epoch, Generation, Incarnation, JobId, Level, LogIndex, LogTime, NodeId, NotAnId,
@@ -36,6 +39,7 @@ pub use node::{Fingerprint, NodeInfo, NodeState, Registration, Roles};
 pub use object::{Digest, ObjectKey, ObjectRef, longest_transfer};
 pub use project::{NewBatch, Origin, Project, ProjectVersion};
 pub use size_limit::SizeLimit;
+pub use stage::{Label, Requirement, Stage, StageTask};
 pub use task::{
     Attempt, AttemptOutcome, Failure, PlanFacts, SegmentMark, TaskKind, TaskOutput, TaskRef,
 };

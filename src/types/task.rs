@@ -6,6 +6,7 @@ use super::{
     Epoch, Fingerprint, FrameRange, FrameRate, Generation, Incarnation, JobId, LogTime, NodeId,
     ObjectRef, RunNumber,
 };
+use super::{Label, Stage, StageTask};
 
 /// Which piece of a job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -24,15 +25,28 @@ pub enum TaskKind {
     Deliver,
     /// Bring a render's remote sources to the node that is to prepare it.
     Fetch,
-    /// Recognise the speech of one chunk that prepare asked for.
+    /// Recognise the speech of one chunk that prepare asked for. Level 13 has [`Self::Auxiliary`] for it.
     Transcribe(u32),
+    /// One task of a stage. Since level 13.
+    Auxiliary(StageTask),
 }
 
 impl TaskKind {
     /// Whether it moves bytes rather than renders: such tasks take no slot, so that a slow
     /// network never holds up rendering.
     pub fn is_transfer(self) -> bool {
-        matches!(self, Self::Fetch | Self::Ingest | Self::Deliver)
+        match self {
+            Self::Auxiliary(task) => !task.takes_slot,
+            _ => matches!(self, Self::Fetch | Self::Ingest | Self::Deliver),
+        }
+    }
+
+    /// Its position in its stage, if it is an auxiliary task of any level.
+    pub fn auxiliary_index(self) -> Option<u32> {
+        match self {
+            Self::Auxiliary(StageTask { index, .. }) | Self::Transcribe(index) => Some(index),
+            _ => None,
+        }
     }
 
     /// Its name for operators; all segments have one.
@@ -46,6 +60,7 @@ impl TaskKind {
             Self::Ingest => "ingest",
             Self::Deliver => "deliver",
             Self::Transcribe(_) => "transcribe",
+            Self::Auxiliary(_) => "auxiliary",
         }
     }
 }
@@ -117,6 +132,17 @@ impl Failure {
 
     /// The `path` of a failure because the node's GPU is lost or is not the registered one.
     pub const DEVICE: &str = "gpu";
+
+    /// The `path` of a failure that may be due to an optimisation. The task runs again without any, and is not charged.
+    pub const SHORTCUT: &str = "shortcut";
+
+    /// The `path` of a failure because a stage's payload or output is missing or damaged. The stages run again.
+    pub const STAGES: &str = "stages";
+
+    /// Whether its `path` is [`Self::SHORTCUT`] or [`Self::STAGES`].
+    pub fn asks_for_restart(&self) -> bool {
+        matches!(self.path.as_deref(), Some(Self::SHORTCUT | Self::STAGES))
+    }
 
     /// Whether the node's GPU is at fault.
     pub fn is_of_device(&self) -> bool {
@@ -196,6 +222,17 @@ pub enum TaskOutput {
     },
     /// The words of a chunk.
     Transcribed(ObjectRef),
+    /// The task is to run again once all tasks of these stages are done. Since level 13.
+    Deferred(Vec<Stage>),
+    /// The output of an auxiliary task.
+    Auxiliary {
+        /// The file.
+        object: ObjectRef,
+        /// It came from the cache.
+        from_cache: bool,
+        /// Amounts to add to the workspace's usage counters.
+        usage: Vec<(Label, u64)>,
+    },
 }
 
 /// What the coordinator uses of a plan.

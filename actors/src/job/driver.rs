@@ -6,8 +6,9 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use cluster::command::{Command, Outcome};
+use cluster::model::Requirement;
 use cluster::model::{AttemptOutcome, Epoch, JobId, RanTime, TaskKind};
-use cluster::state::{Job, Task, TaskPhase};
+use cluster::state::{Job, TaskPhase};
 
 use super::limits;
 use super::rate::Rate;
@@ -36,6 +37,8 @@ pub(crate) struct Sight {
     pub(crate) units: BTreeMap<(TaskKind, Epoch), u64>,
     /// Which nodes take work.
     pub(crate) nodes: Availability,
+    /// A requirement of an open stage that none of them meets.
+    pub(crate) unmet: Option<Requirement>,
 }
 
 /// What is to be done about it.
@@ -61,9 +64,9 @@ pub(crate) struct JobDriver {
     is_proposing: bool,
     without_node_since: Option<Instant>,
     without_fingerprint_since: Option<Instant>,
-    without_speech_since: Option<Instant>,
-    /// The part of the progress that transcription has made.
-    transcribed: f64,
+    without_capability_since: Option<Instant>,
+    /// The part of the progress that stages before planning have made.
+    prepared: f64,
     rate: Rate,
     shown: JobProgress,
 }
@@ -83,8 +86,8 @@ impl JobDriver {
             is_proposing: false,
             without_node_since: None,
             without_fingerprint_since: None,
-            without_speech_since: None,
-            transcribed: 0.0,
+            without_capability_since: None,
+            prepared: 0.0,
             rate: Rate::default(),
             shown,
         }
@@ -127,8 +130,8 @@ impl JobDriver {
         limits::since(&mut self.without_node_since, !any, now);
         limits::since(&mut self.without_fingerprint_since, any && !fits, now);
         limits::since(
-            &mut self.without_speech_since,
-            !sight.nodes.has_speech && !job.chunks().all(Task::is_done),
+            &mut self.without_capability_since,
+            sight.unmet.is_some(),
             now,
         );
         let due = || self.overdue(job, sight, now);
@@ -201,10 +204,9 @@ impl JobDriver {
         limits::past_deadline(job, sight.ran, &self.timings)
             .or_else(|| limits::without_node(job, since, now, &sight.nodes, &self.timings))
             .or_else(|| {
-                let message =
-                    "no render node with a speech model is available (see `framelane doctor`)";
-                limits::is_over(self.without_speech_since, now, self.timings.no_node)
-                    .then(|| limits::fail(self.id, "engine_error", message.to_owned()))
+                let advice = &sight.unmet.as_ref()?.advice;
+                limits::is_over(self.without_capability_since, now, self.timings.no_node)
+                    .then(|| limits::fail(self.id, "engine_error", advice.clone()))
             })
             .or_else(replan)
     }
@@ -218,10 +220,9 @@ impl JobDriver {
         self.rate.note(done, now);
         let fps = self.rate.per_second(now);
         let left = total.map(|total| total.saturating_sub(done));
-        self.transcribed = self.transcribed.max(transcribed(job));
+        self.prepared = self.prepared.max(prepared(job));
         let rendered = total.map_or(0.0, |total| share(done, total));
-        let fraction =
-            (self.transcribed + (1.0 - self.transcribed) * rendered).max(self.shown.fraction);
+        let fraction = (self.prepared + (1.0 - self.prepared) * rendered).max(self.shown.fraction);
         let progress = JobProgress {
             frames_done: done,
             frames_total: total,
@@ -244,15 +245,19 @@ fn fingerprint_lives(job: &Job, sight: &Sight) -> bool {
         .is_none_or(|wanted| sight.nodes.ready.contains(&wanted))
 }
 
-/// The progress that speech chunks have made: up to a third of a render's.
-fn transcribed(job: &Job) -> f64 {
-    /// The first chunk detects the language, before the number of the others is known.
-    const MIN_CHUNKS: usize = 4;
-    let (done, all) = (
-        job.chunks().filter(|task| task.is_done()).count(),
-        job.chunks().count(),
-    );
-    share(done as u64, all.max(MIN_CHUNKS) as u64) / if job.is_render() { 3.0 } else { 1.0 }
+/// The progress that stages before planning have made: up to a third of a render's.
+fn prepared(job: &Job) -> f64 {
+    /// A small first stage is often followed by a larger one.
+    const MIN_TASKS: u64 = 4;
+    let mut all = 0;
+    let mut done = 0;
+    for (kind, task) in job.auxiliary_tasks() {
+        if job.parent_of(kind) == Some(TaskKind::Prepare) {
+            all += 1;
+            done += u64::from(task.is_done());
+        }
+    }
+    share(done, all.max(MIN_TASKS)) / if job.is_render() { 3.0 } else { 1.0 }
 }
 
 fn frames_done(job: &Job, sight: &Sight) -> u64 {
@@ -291,13 +296,24 @@ fn sound_done(job: &Job, sight: &Sight) -> u64 {
     if task.is_done() {
         return plan.facts.frames;
     }
+    // The number of stages is unknown, so each counts for half of the rest.
+    let mut left = plan.facts.frames;
+    for stage in job
+        .stages
+        .iter()
+        .filter(|stage| stage.parent == TaskKind::Audio)
+    {
+        left -= left / 2 * u64::from(stage.stage.tasks - stage.open) / u64::from(stage.stage.tasks);
+    }
     let units = task.live.iter();
     let units = units.filter_map(|attempt| sight.units.get(&(TaskKind::Audio, attempt.epoch)));
     let samples = u128::from(units.max().copied().unwrap_or(0));
     let rate = plan.facts.rate;
     let frames = samples * u128::from(rate.numerator())
         / (u128::from(SOUND_UNITS) * u128::from(rate.denominator()));
-    u64::try_from(frames).unwrap_or(u64::MAX)
+    u64::try_from(frames)
+        .unwrap_or(u64::MAX)
+        .max(plan.facts.frames - left)
 }
 
 /// Below 1 until the artifact is committed: the join is still to come.

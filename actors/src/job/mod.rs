@@ -127,8 +127,19 @@ impl JobState {
             .filter(|((task, _), _)| task.job == self.args.job)
             .map(|((task, epoch), &units)| ((task.kind, *epoch), units))
             .collect();
+        let job = applied.jobs.get(&self.args.job).cloned();
+        let stages = job.iter().flat_map(|job| job.open_stages());
+        let unmet = stages
+            .filter_map(|stage| stage.requirement.clone())
+            .find(|requirement| {
+                !nodes
+                    .ready_ids
+                    .iter()
+                    .any(|node| live.inventories.of(*node).meets(requirement))
+            });
         Sight {
-            job: applied.jobs.get(&self.args.job).cloned(),
+            job,
+            unmet,
             ran: self.args.clock.ran(),
             units,
             nodes,

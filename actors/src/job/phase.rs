@@ -6,13 +6,13 @@ use cluster::state::{Job, TaskPhase};
 pub(super) fn phase(job: &Job) -> String {
     let tasks = job.tasks.iter();
     let open = tasks.filter(|(_, task)| task.phase == TaskPhase::Open);
-    let mut kinds: Vec<&str> = open.map(|(kind, _)| kind.name()).collect();
+    let mut kinds: Vec<_> = open.map(|(kind, _)| job.label(*kind)).collect();
     // Tasks are in order of kind.
     kinds.dedup();
     if kinds.is_empty() {
         job.status.name().to_owned()
     } else {
-        kinds.join(", ")
+        Vec::from_iter(kinds.into_iter().map(String::from)).join(", ")
     }
 }
 

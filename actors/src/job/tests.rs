@@ -29,6 +29,7 @@ fn sight(job: &Arc<Job>, stamp: u64, units: &[(u32, u64, u64)], nodes: &[Fingerp
             .iter()
             .map(|&(segment, epoch, units)| ((TaskKind::Segment(segment), Epoch(epoch)), units))
             .collect(),
+        unmet: None,
         nodes: Availability {
             ready: nodes.to_vec(),
             ..Availability::default()

@@ -4,6 +4,7 @@
 //! tasks it owns; their results come back as messages. Rendering happens in the slots' children.
 
 pub(crate) mod book;
+mod costs;
 mod register;
 pub(crate) mod slots;
 mod standing;
@@ -85,6 +86,7 @@ pub(crate) struct NodeActorState {
     mailbox: Mailbox,
     args: NodeArgs,
     book: Book,
+    costs: costs::Costs,
     slots: Vec<SlotHandle>,
     system: Option<SlotSystem>,
     tasks: JoinSet<()>,
@@ -155,6 +157,7 @@ impl Actor for NodeActor {
         Ok(NodeActorState {
             mailbox: Mailbox::default(),
             book,
+            costs: costs::Costs::default(),
             args,
             slots,
             system: Some(system),
@@ -191,6 +194,7 @@ impl Actor for NodeActor {
             NodeMsg::Answered(sent, answer) => state.answered(sent, answer, now, &myself),
             NodeMsg::Slot(slot, event) => {
                 state.report_worker_death(slot, &event);
+                state.charge_worker(slot, &event);
                 state.book.slot(slot, event, now)
             }
             NodeMsg::Transferred(run, result) => state.book.transferred(run, result, now),
@@ -281,6 +285,7 @@ impl NodeActorState {
                 // at once; else the interval is kept (see `tick`).
                 let was_parked = now.saturating_duration_since(sent) >= interval / 2;
                 self.polls.is_wanted |= was_parked || !reply.is_empty();
+                self.costs.track(&reply);
                 self.book.reply(reply, now)
             }
             Err(PollError::NoLeader) => {
@@ -352,10 +357,12 @@ impl NodeActorState {
         self.polls.is_wanted = false;
         self.polls.open += 1;
         self.polls.last_sent = Some(now);
+        let held = self.book.held();
         let answer = self.args.leader.poll(Poll {
             node: self.args.info.id,
             incarnation: self.args.info.incarnation,
-            held: self.book.held(),
+            costs: Some(self.costs.collect(&held, self.book.reports())),
+            held,
             reports: self.book.reports().to_vec(),
             handed_back: self.book.handed_back().to_vec(),
             free_slots: u32::try_from(self.book.free_slots()).unwrap_or(u32::MAX),

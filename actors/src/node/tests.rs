@@ -57,6 +57,7 @@ fn assigned(count: u32) -> PollReply {
                 fetched: None,
                 ingest: None,
                 deliver: None,
+                extension: Default::default(),
             }
         })
         .collect();

@@ -39,8 +39,8 @@ impl NodeActorState {
                 let host = Arc::clone(&self.args.host);
                 self.spawn(run, async move {
                     let missing = async {
-                        let first = assignments.first()?.clone();
-                        host.missing_sources(first, Arc::clone(&fetched)).await
+                        host.missing_sources_of_run(&assignments, Arc::clone(&fetched))
+                            .await
                     };
                     let _ = if let Ok(Some(download)) = caught(missing.map(Ok)).await {
                         let _ = myself.cast(NodeMsg::Downloading(run));
@@ -122,6 +122,20 @@ impl NodeActorState {
             let hit = lookup.await.ok().and_then(Result::ok).flatten();
             let _ = myself.cast(NodeMsg::LookedUp(run, lease, hit));
         });
+    }
+
+    /// Adds a worker's CPU time to the attempt that `event` is about. Its start-up counts for none.
+    pub(super) fn charge_worker(&mut self, slot: SlotIndex, event: &SlotEvent) {
+        let attempt = match *event {
+            SlotEvent::Progress { run, output, .. }
+            | SlotEvent::Output { run, output, .. }
+            | SlotEvent::Failed { run, output, .. } => self.book.epoch_of(run, output),
+            SlotEvent::Ready => None,
+            _ => return,
+        };
+        if let Some(pid) = self.slots.get(slot).and_then(crate::slot::SlotHandle::pid) {
+            self.costs.sample(slot, pid, attempt);
+        }
     }
 
     /// Logs and counts a worker's death, if `event` is one.

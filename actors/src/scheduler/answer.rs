@@ -1,10 +1,12 @@
 //! Answers to polls: what to begin, what to stop, which reports were dealt with. Built
 //! from applied state, so that an assignment names exactly what was committed.
 
+use std::borrow::Cow;
 use std::time::{Duration, Instant};
 
 use cluster::State;
 use cluster::command::Granted;
+use cluster::model::Level;
 use cluster::model::{Epoch, JobKind, NodeId, TaskKind, TaskRef};
 use cluster::state::TaskPhase;
 
@@ -12,6 +14,7 @@ use super::core::SchedulerCore;
 use super::facts::Ticket;
 use crate::poll::PollReply;
 use crate::ports::Assignment;
+use crate::ports::Extension;
 
 /// Between two looks whether a poll that waits has an answer, for each node.
 const LOOK_EACH: Duration = Duration::from_micros(250);
@@ -94,6 +97,13 @@ impl SchedulerCore {
                 .collect()
         }));
         assign.retain(|run: &Vec<Assignment>| !run.is_empty());
+        for assignment in assign.iter_mut().flatten() {
+            assignment.extension.has_older_nodes = assignment.granted.task.kind
+                == TaskKind::Prepare
+                && self
+                    .takers(state, now)
+                    .any(|(facts, _)| facts.costs.is_none());
+        }
         let (kept, revoked): (Vec<_>, Vec<_>) = node
             .held
             .iter()
@@ -164,10 +174,9 @@ pub(super) fn assignment(state: &State, granted: &Granted) -> Option<Assignment>
     if !is_live || job.status.is_terminal() {
         return None;
     }
-    let plan = match granted.task.kind {
-        TaskKind::Transcribe(_) => Some(job.tasks.get(&TaskKind::Prepare)?.mark()?.object.clone()),
-        _ => job.plan.as_ref().map(|plan| plan.object.clone()),
-    };
+    let stage = job.stage_of(granted.task.kind).map(Cow::into_owned);
+    let plan = job.plan.as_ref().map(|plan| &plan.object);
+    let plan = plan.or(stage.as_ref().map(|stage| &stage.payload)).cloned();
     let (inputs, has_audio) = match granted.task.kind {
         TaskKind::Join => (job.join_inputs()?, job.tasks.contains_key(&TaskKind::Audio)),
         TaskKind::Prepare => (job.transcribed(), false),
@@ -175,14 +184,14 @@ pub(super) fn assignment(state: &State, granted: &Granted) -> Option<Assignment>
     };
     let ingest = match job.kind {
         JobKind::Ingest(asset) => Some(state.assets.get(&asset)?.as_ref().clone()),
-        JobKind::Render | JobKind::Transcription | JobKind::Deliver(_) => None,
+        _ => None,
     };
     let deliver = match job.kind {
         JobKind::Deliver(render) => {
             let artifact = state.jobs.get(&render)?.artifact.clone()?;
             Some((render, artifact))
         }
-        JobKind::Render | JobKind::Transcription | JobKind::Ingest(_) => None,
+        _ => None,
     };
     // A job is granted once all of them are ready.
     let assets = job
@@ -213,5 +222,11 @@ pub(super) fn assignment(state: &State, granted: &Granted) -> Option<Assignment>
             .map(|attempt| attempt.epoch),
         ingest,
         deliver,
+        extension: Extension {
+            supports_stages: state.level >= Level::STAGES,
+            stage,
+            finished: job.stage_outputs(granted.task.kind),
+            ..Extension::default()
+        },
     })
 }

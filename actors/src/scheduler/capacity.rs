@@ -25,6 +25,8 @@ pub(super) struct FreeSlots {
     pub(super) can_render: bool,
     /// It does transfers, if only later.
     pub(super) can_transfer: bool,
+    /// Its build can decode an auxiliary task.
+    pub(super) supports_stages: bool,
 }
 
 impl FreeSlots {
@@ -122,6 +124,7 @@ impl SchedulerCore {
                 },
                 can_render: facts.can_render(now, &self.timings),
                 can_transfer: facts.free_transfers > 0 || is_transferring,
+                supports_stages: facts.costs.is_some(),
             }
         });
         polling.chain(self.expected(state, now)).collect()
@@ -161,6 +164,7 @@ impl SchedulerCore {
                 transfers: 0,
                 can_render: true,
                 can_transfer: true,
+                supports_stages: true,
             })
     }
 

@@ -14,7 +14,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use cluster::State;
+use cluster::command::Command;
 use cluster::command::{Granted, Release, ReleaseCause, Report, Round, RoundOutcome};
+use cluster::model::Level;
 use cluster::model::{NodeId, RunNumber};
 
 use super::facts::{Lease, NodeFacts, Ticket};
@@ -140,6 +142,7 @@ impl SchedulerCore {
         }
         node.held.clone_from(&poll.held);
         node.reports.clone_from(&poll.reports);
+        node.costs.clone_from(&poll.costs);
         node.handed_back.clone_from(&poll.handed_back);
         self.polled.insert(poll.node);
         self.renew(poll, now);
@@ -314,6 +317,21 @@ impl SchedulerCore {
         Some(round)
     }
 
+    /// The command for the round in flight, with the costs of its reports if the state's level has them.
+    pub(super) fn command(&self, round: Round, level: Level) -> Command {
+        let reports = self.in_flight.iter().flat_map(|round| &round.reports);
+        let costs: Vec<_> = reports
+            .filter_map(|(node, lease)| {
+                let mut costs = self.nodes.get(node)?.costs.iter().flatten().copied();
+                costs.find(|(task, epoch, _)| (*task, *epoch) == *lease)
+            })
+            .collect();
+        if costs.is_empty() || level < Level::STAGES {
+            return Command::Round(round);
+        }
+        Command::MeteredRound(round, costs)
+    }
+
     /// Takes in what came of the round in flight.
     pub(super) fn settled(&mut self, outcome: Result<RoundOutcome, ProposeError>, now: Instant) {
         let Some(in_flight) = self.in_flight.take() else {
@@ -387,7 +405,6 @@ impl SchedulerCore {
                     held: u32::try_from(facts.held.len()).unwrap_or(u32::MAX),
                     is_draining: facts.is_draining,
                     can_render: facts.can_render(now, &self.timings),
-                    can_transcribe: !self.inventories.of(id).speech_model.is_empty(),
                     first_expiry,
                 };
                 (id, live)
@@ -400,7 +417,11 @@ impl SchedulerCore {
             .filter(|(_, facts)| facts.units > 0)
             .map(|(&lease, facts)| (lease, facts.units))
             .collect();
-        LiveFacts { nodes, units }
+        LiveFacts {
+            nodes,
+            units,
+            inventories: self.inventories.clone(),
+        }
     }
 
     /// Brings the leases in line with the live attempts of applied state.

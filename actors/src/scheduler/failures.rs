@@ -166,4 +166,5 @@ pub(super) fn is_of_node(failure: &Failure) -> bool {
         && !failure.is_for_want_of_space()
         && !failure.is_of_store()
         && !failure.is_of_plan()
+        && !failure.asks_for_restart()
 }

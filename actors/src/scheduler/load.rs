@@ -43,7 +43,9 @@ impl<'a> Loads<'a> {
             load.renders += 1;
             let is_fetched = job.plan.is_none() && job.tasks.contains_key(&TaskKind::Fetch);
             load.unprepared += u32::from(is_fetched);
-            let undivided = [TaskKind::Prepare, TaskKind::Audio].into_iter();
+            let undivided = [TaskKind::Prepare, TaskKind::Audio]
+                .into_iter()
+                .chain(job.stages.iter().filter_map(|stage| stage.kinds().next()));
             for kind in undivided.filter(|kind| is_undivided(job, *kind)) {
                 let live = job.tasks.get(&kind).map_or(0, |task| task.live.len());
                 load.undivided += u32::try_from(live).unwrap_or(u32::MAX);
@@ -89,5 +91,9 @@ fn is_new(job: &Job) -> bool {
 /// takes milliseconds: one after the other, such renders would leave slots idle.
 fn is_undivided(job: &Job, kind: TaskKind) -> bool {
     let has_sources = job.tasks.contains_key(&TaskKind::Fetch) || !job.assets.is_empty();
-    kind == TaskKind::Audio || (kind == TaskKind::Prepare && has_sources)
+    let is_whole_stage = job.parent_of(kind) == Some(TaskKind::Audio)
+        && job
+            .stage_of(kind)
+            .is_some_and(|stage| stage.tasks == 1 && stage.takes_slot);
+    is_whole_stage || kind == TaskKind::Audio || (kind == TaskKind::Prepare && has_sources)
 }

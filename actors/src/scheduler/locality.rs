@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::State;
+use cluster::model::TaskKind;
 use cluster::model::{Fingerprint, JobId, NodeId, ObjectRef, RunNumber};
 use cluster::state::Job;
 
@@ -55,8 +56,16 @@ impl<'a> Locality<'a> {
         self.backlogged.contains(&(node, job.id))
     }
 
-    pub(super) fn transcribes(&self, node: NodeId) -> bool {
-        !self.inventories.of(node).speech_model.is_empty()
+    /// Whether `node` has what the task's stage requires.
+    pub(super) fn is_capable(&self, job: &Job, kind: TaskKind, node: &FreeSlots) -> bool {
+        let Some(stage) = job.stage_of(kind) else {
+            return true;
+        };
+        let is_understood = node.supports_stages || !matches!(kind, TaskKind::Auxiliary(_));
+        let requirement = stage.requirement.as_ref();
+        is_understood
+            && requirement
+                .is_none_or(|requirement| self.inventories.of(node.node).meets(requirement))
     }
 
     /// Free slots that could share a job with `node`.

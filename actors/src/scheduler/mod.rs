@@ -194,7 +194,8 @@ impl SchedulerState {
                 .round(&applied, now, times, &mut rand::random::<f64>)
             {
                 self.rounds += 1;
-                let proposal = self.args.coordinator.propose(Command::Round(round));
+                let command = self.core.command(round, applied.level);
+                let proposal = self.args.coordinator.propose(command);
                 let (limit, myself) = (self.args.timings.propose, myself.clone());
                 self.tasks.spawn(async move {
                     let outcome = match tokio::time::timeout(limit, proposal).await {

@@ -1,6 +1,6 @@
 //! The open tasks of one job, and which free slots suit them. Pure.
 //!
-//! Within a job: join, sound (short, and the join needs it), then segments in runs. Which node:
+//! Within a job: join, audio and auxiliary tasks (short, and the join needs them), then segments in runs. Which node:
 //! one that [`Failures`] admit and that has its fonts, then the one that has most of its sources, then the one with
 //! most free slots.
 
@@ -24,14 +24,14 @@ pub(super) const LONGEST_RUN: usize = 64;
 /// A job's open tasks, and what it got in this round.
 pub(super) struct OpenJob<'a> {
     pub(super) job: &'a Job,
-    /// Prepare, join, audio or a speech chunk: one task, one slot.
+    /// Prepare, join, audio or an auxiliary task: one task, one slot.
     single: VecDeque<TaskKind>,
     segments: VecDeque<u32>,
     failures: Failures,
     fingerprint: Option<Fingerprint>,
-    /// Slots that got this job's sound just now: they come back soon and count as free
+    /// Slots that got this job's audio or auxiliary tasks just now: they come back soon and count as free
     /// when the segments are split.
-    audio_slots: u32,
+    single_slots: u32,
 }
 
 impl<'a> OpenJob<'a> {
@@ -41,11 +41,8 @@ impl<'a> OpenJob<'a> {
         for kind in tasks.grantable(ran) {
             match kind {
                 TaskKind::Segment(index) => segments.push_back(index),
-                // The film can be joined, or its sound must be mixed: never both.
-                TaskKind::Prepare | TaskKind::Join | TaskKind::Audio | TaskKind::Transcribe(_) => {
-                    single.push_back(kind);
-                }
-                TaskKind::Fetch | TaskKind::Ingest | TaskKind::Deliver => {}
+                _ if kind.is_transfer() => {}
+                _ => single.push_back(kind),
             }
         }
         Self {
@@ -54,7 +51,7 @@ impl<'a> OpenJob<'a> {
             segments,
             failures: Failures::of(job, tasks.failed(), now, ran),
             fingerprint: job.fingerprint,
-            audio_slots: 0,
+            single_slots: 0,
         }
     }
 
@@ -87,7 +84,7 @@ impl<'a> OpenJob<'a> {
         {
             slots[node].free -= 1;
             self.single.pop_front();
-            self.audio_slots += u32::from(kind == TaskKind::Audio);
+            self.single_slots += 1;
             return Some(slots[node].grant(self.job, vec![kind], false));
         }
         if self.segments.is_empty() {
@@ -100,7 +97,7 @@ impl<'a> OpenJob<'a> {
             .filter(|node| node.fingerprint == fingerprint)
             .map(|node| node.free)
             .sum::<u32>()
-            + self.audio_slots;
+            + self.single_slots;
         let share = self
             .segments
             .len()
@@ -150,20 +147,19 @@ impl<'a> OpenJob<'a> {
         slots: &[FreeSlots],
         locality: &Locality<'_>,
     ) -> Option<usize> {
-        let is_chunk = matches!(kind, TaskKind::Transcribe(_));
-        let fingerprint = fingerprint.filter(|_| !is_chunk);
+        let fingerprint = fingerprint.filter(|_| self.job.is_bound(kind));
         // The node that prepares a job decides its fingerprint, and so its fonts. After a failure, any node will do.
         let is_by_fonts =
             kind == TaskKind::Prepare && fingerprint.is_none() && !self.failures.has_any(kind);
         let with_fonts = is_by_fonts
             .then(|| locality.best_for_fonts(self.job, slots))
             .flatten();
-        // A chunk that failed must not wait for a node that cannot transcribe.
-        let able: Option<Vec<_>> = is_chunk.then(|| {
+        // An auxiliary task that failed must not wait for a node that cannot run it.
+        let able: Option<Vec<_>> = kind.auxiliary_index().map(|_| {
             slots
                 .iter()
                 .copied()
-                .filter(|node| locality.transcribes(node.node))
+                .filter(|node| locality.is_capable(self.job, kind, node))
                 .collect()
         });
         slots
@@ -175,7 +171,7 @@ impl<'a> OpenJob<'a> {
                     .as_ref()
                     .is_none_or(|best| best.contains(&node.node))
             })
-            .filter(|(_, node)| !is_chunk || locality.transcribes(node.node))
+            .filter(|(_, node)| locality.is_capable(self.job, kind, node))
             .filter(|(_, node)| fingerprint.is_none_or(|wanted| wanted == node.fingerprint))
             .filter(|(_, node)| {
                 self.failures.admit(

@@ -8,6 +8,7 @@ mod quarantine;
 mod retries;
 mod scans;
 mod sharing;
+mod stages;
 mod stragglers;
 mod transfers;
 
@@ -141,6 +142,7 @@ fn poll(id: u64, free_slots: u32, held: &[(u32, Epoch, u64)]) -> Poll {
         settling_slots: 0,
         free_transfers: 0,
         draining: false,
+        costs: Some(Vec::new()),
     }
 }
 

@@ -232,6 +232,11 @@ impl TaskHost for FakeHost {
             }),
             TaskKind::Deliver => TaskOutput::Delivered,
             TaskKind::Fetch => TaskOutput::Fetched,
+            TaskKind::Auxiliary(_) => TaskOutput::Auxiliary {
+                object,
+                from_cache: false,
+                usage: Vec::new(),
+            },
             TaskKind::Transcribe(_) => TaskOutput::Transcribed(object),
             TaskKind::Join => TaskOutput::Artifact(Artifact {
                 object,

@@ -26,7 +26,7 @@ fn failure(tree: &Tree, kind: TaskKind) -> Option<String> {
         .log()
         .into_iter()
         .find_map(|command| match command {
-            Command::Round(round) => round
+            Command::Round(round) | Command::MeteredRound(round, _) => round
                 .reports
                 .into_iter()
                 .find(|report| report.task.kind == kind && report.result.is_err())

@@ -66,7 +66,7 @@ async fn a_source_that_no_node_can_use_ends_its_job_and_no_node() {
     }
     let log = tree.coordinator.log();
     let grants = log.iter().filter_map(|command| match command {
-        Command::Round(round) => Some(&round.grants),
+        Command::Round(round) | Command::MeteredRound(round, _) => Some(&round.grants),
         _ => None,
     });
     let nodes: Vec<NodeId> = grants

@@ -47,7 +47,7 @@ async fn an_output_is_made_again_if_storing_it_panics() {
 /// The first failure that was reported.
 fn failure(tree: &Tree) -> Option<Failure> {
     tree.coordinator.log().into_iter().find_map(|command| {
-        let Command::Round(round) = command else {
+        let (Command::Round(round) | Command::MeteredRound(round, _)) = command else {
             return None;
         };
         round.reports.into_iter().find_map(|one| one.result.err())

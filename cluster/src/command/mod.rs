@@ -19,11 +19,12 @@ use serde::{Deserialize, Serialize};
 pub use batch::{Batch, BatchGrant, BatchRelease, BatchReport};
 pub use outcome::{BatchOutcome, Granted, Outcome, Rejection, RoundOutcome};
 pub use retention::{Retention, Trim};
-pub use round::{Grant, Release, ReleaseCause, Report, Round};
+pub use round::{AttemptCost, Grant, Release, ReleaseCause, Report, Round};
 pub use stamped::Stamped;
 pub(crate) use stamped::WithoutRan;
 pub use webhooks::{DeliveryResult, DeliveryRound, DeliveryVerdict, Resealed};
 
+use crate::model::Label;
 use crate::model::{
     Admission, ApiKey, Arrival, AssetId, BatchId, DeliveryId, Endpoint, EndpointId, EventKind,
     Generation, Incarnation, JobError, JobId, KeyId, Level, LogIndex, LogTime, NewAsset, NewBatch,
@@ -245,6 +246,10 @@ pub enum Command {
     },
     /// Admits a transcription task, or finds the one its idempotency key already admitted.
     AdmitTranscription(NewRender),
+    /// Admits a standalone task of this type, or finds the one that its idempotency key admitted.
+    AdmitTask(NewRender, Label),
+    /// A [`Command::Round`] with the costs of the attempts that it reports.
+    MeteredRound(Round, Vec<AttemptCost>),
 }
 
 impl Command {
@@ -270,6 +275,7 @@ impl Command {
                 | Self::CreateBatch(_)
                 | Self::AdmitFrom(..)
                 | Self::AdmitTranscription(_)
+                | Self::AdmitTask(..)
                 | Self::StopBatch { .. }
                 | Self::PurgeBatch { .. }
                 | Self::Reseal(_)
@@ -284,6 +290,7 @@ impl Command {
             Self::RaiseLevel(_)
                 | Self::Batch(_)
                 | Self::Round(_)
+                | Self::MeteredRound(..)
                 | Self::DeliveryRound(_)
                 | Self::FailJob { .. }
                 | Self::ReopenTasks { .. }
@@ -322,6 +329,7 @@ impl Command {
             | Self::AdmitFrom(..)
             | Self::StopBatch { .. }
             | Self::PurgeBatch { .. } => Level(10)..=Level::NEWEST,
+            Self::AdmitTask(..) | Self::MeteredRound(..) => Level::STAGES..=Level::NEWEST,
             Self::AdmitTranscription(_) => Level(11)..=Level::NEWEST,
             Self::CreateEndpoint(endpoint)
                 if endpoint

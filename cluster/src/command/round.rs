@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::model::Cost;
 use crate::model::{
     Epoch, Failure, Fingerprint, Generation, Incarnation, JobId, NodeId, TaskKind, TaskOutput,
     TaskRef,
@@ -34,6 +35,9 @@ pub struct Report {
     /// running time has passed. Set by the leader.
     pub retry_after_millis: u64,
 }
+
+/// An attempt, by its task and epoch, and what it used.
+pub type AttemptCost = (TaskRef, Epoch, Cost);
 
 /// The end of an attempt that did not report.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

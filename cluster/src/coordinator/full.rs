@@ -29,7 +29,9 @@ pub(super) fn may_use_reserve(command: &Command) -> bool {
         | Command::ForgetNodes(_) => true,
         // Grants and leases alone begin something.
         Command::Batch(batch) => !batch.reports.is_empty() || !batch.releases.is_empty(),
-        Command::Round(round) => !round.reports.is_empty() || !round.releases.is_empty(),
+        Command::Round(round) | Command::MeteredRound(round, _) => {
+            !round.reports.is_empty() || !round.releases.is_empty()
+        }
         Command::DeliveryRound(delivery_round) => !delivery_round.results.is_empty(),
         _ => false,
     }

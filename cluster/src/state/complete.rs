@@ -84,6 +84,17 @@ pub(super) fn accept(
             job.resume_prepare();
             editor.touch(job);
         }
+        TaskOutput::Deferred(stages) => {
+            job.defer(kind, stages);
+            editor.touch(job);
+        }
+        TaskOutput::Auxiliary {
+            object, from_cache, ..
+        } => {
+            task.phase = TaskPhase::Done(Some(mark(object, from_cache)));
+            job.finish_auxiliary(kind);
+            editor.touch(job);
+        }
         // A transfer job's report ends its job and never comes here.
         TaskOutput::Ingested(_) | TaskOutput::Delivered => {}
     }

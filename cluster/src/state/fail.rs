@@ -33,7 +33,7 @@ impl State {
 /// level 1, a failure of rendering for want of space counts for nothing: whoever filled the disk,
 /// it is not this render's fault, and it goes on once there is room. At level 4 the same holds of every
 /// task that fails because the object store does not work. At level 5, a job whose plan cannot be read is prepared
-/// anew.
+/// anew. At level 13, a failure may ask for a restart.
 pub(super) fn count_failure(
     job: &mut Job,
     editor: &mut JobEditor<'_>,
@@ -54,7 +54,11 @@ pub(super) fn count_failure(
     task.not_before = task.not_before.max(retry_at);
     let is_for_want_of_space = failure.is_for_want_of_space() && editor.level > Level(0);
     let is_of_store = failure.is_of_store() && editor.level > Level(3);
-    if is_of_store || is_for_want_of_space && is_rendering(kind) {
+    if is_of_store || is_for_want_of_space && !kind.is_transfer() {
+        return;
+    }
+    let is_restart = failure.asks_for_restart() && editor.level >= Level::STAGES;
+    if is_restart && job.restart(kind, &failure, editor.now) {
         return;
     }
     if failure.is_of_plan()
@@ -78,7 +82,7 @@ pub(super) fn count_failure(
         let error = JobError {
             code,
             message,
-            path: path.filter(|_| !is_for_want_of_space),
+            path: path.filter(|_| !is_for_want_of_space && !is_restart),
         };
         editor.fail(job, error);
     }
@@ -99,7 +103,7 @@ pub(super) fn count_loss(
     task.record(attempt, editor.now, AttemptOutcome::Lost);
     task.losses += 1;
     if task.losses >= MAX_LOSSES {
-        let work = work_of(kind);
+        let work = work_of(job, kind);
         let error = JobError {
             code: "engine_error".to_owned(),
             message: format!("{work} was lost {MAX_LOSSES} times, last with node {node}"),
@@ -109,26 +113,15 @@ pub(super) fn count_loss(
     }
 }
 
-/// Whether a task of this kind makes a render from what is here already.
-fn is_rendering(kind: TaskKind) -> bool {
-    match kind {
-        TaskKind::Prepare
-        | TaskKind::Segment(_)
-        | TaskKind::Audio
-        | TaskKind::Join
-        | TaskKind::Transcribe(_) => true,
-        TaskKind::Fetch | TaskKind::Ingest | TaskKind::Deliver => false,
-    }
-}
-
 /// What a task does, as the subject of a sentence.
-pub(super) fn work_of(kind: TaskKind) -> String {
+pub(super) fn work_of(job: &Job, kind: TaskKind) -> String {
     match kind {
         TaskKind::Fetch => "fetching the sources".to_owned(),
         TaskKind::Prepare => "preparing the render".to_owned(),
         TaskKind::Audio => "mixing the sound".to_owned(),
         TaskKind::Segment(segment) => format!("rendering segment {segment}"),
         TaskKind::Transcribe(chunk) => format!("transcribing chunk {chunk}"),
+        TaskKind::Auxiliary(task) => format!("{} task {}", job.label(kind), task.index),
         TaskKind::Join => "joining the segments".to_owned(),
         TaskKind::Ingest => "taking in the file".to_owned(),
         TaskKind::Deliver => "copying the file to its destination".to_owned(),

@@ -98,10 +98,7 @@ fn check(
     }
     // A job is bound to one fingerprint: by its plan from level 8 on, and by its first segment before. So is the plan
     // that takes the place of one which some node could not read.
-    let is_bound = match kind {
-        TaskKind::Prepare | TaskKind::Audio | TaskKind::Segment(_) | TaskKind::Join => true,
-        TaskKind::Fetch | TaskKind::Ingest | TaskKind::Deliver | TaskKind::Transcribe(_) => false,
-    };
+    let is_bound = job.is_bound(kind);
     let is_other = job.fingerprint.is_some_and(|own| own != grant.fingerprint);
     if node.fingerprint != grant.fingerprint || (is_bound && is_other) {
         return Err(Rejection::WrongFingerprint);

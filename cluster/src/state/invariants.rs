@@ -254,13 +254,38 @@ fn check_job(job: &Job) -> Result<(), Violation> {
 /// The tasks are those of the plan, and the join is open exactly when it can be done.
 fn check_shape(job: &Job) -> Result<(), Violation> {
     let id = &job.id;
+    for stage in &job.stages {
+        let open = stage
+            .kinds()
+            .filter(|kind| job.tasks.get(kind).is_some_and(|task| !task.is_done()));
+        require(
+            open.count() == stage.open as usize,
+            "a stage counts its open tasks",
+            id,
+        )?;
+        let is_blocked = job
+            .tasks
+            .get(&stage.parent)
+            .is_some_and(|parent| parent.phase == TaskPhase::Blocked);
+        require(
+            stage.open == 0 || is_blocked,
+            "a task waits for its stages",
+            id,
+        )?;
+    }
+    require(
+        job.stages.is_sorted_by_key(|stage| stage.parent),
+        "stages are in the order of their parents",
+        id,
+    )?;
+    let auxiliary = job.stages.iter().flat_map(super::JobStage::kinds);
     let Some(plan) = &job.plan else {
         let has_fetch = job.tasks.contains_key(&TaskKind::Fetch);
         let want: &[TaskKind] = match job.kind {
-            JobKind::Render | JobKind::Transcription if has_fetch => {
+            JobKind::Render | JobKind::Transcription | JobKind::Task(_) if has_fetch => {
                 &[TaskKind::Prepare, TaskKind::Fetch]
             }
-            JobKind::Render | JobKind::Transcription => &[TaskKind::Prepare],
+            JobKind::Render | JobKind::Transcription | JobKind::Task(_) => &[TaskKind::Prepare],
             JobKind::Ingest(_) => &[TaskKind::Ingest],
             JobKind::Deliver(_) => &[TaskKind::Deliver],
         };
@@ -269,8 +294,8 @@ fn check_shape(job: &Job) -> Result<(), Violation> {
             job.tasks
                 .keys()
                 .copied()
-                .eq(want.iter().copied().chain(chunks)),
-            "a job without a plan has only its first tasks, and chunks",
+                .eq(want.iter().copied().chain(chunks).chain(auxiliary)),
+            "a job without a plan has only its first tasks, and auxiliary ones",
             id,
         )?;
         let is_waiting = job
@@ -302,8 +327,8 @@ fn check_shape(job: &Job) -> Result<(), Violation> {
         )?;
         let is_blocked = first.is_some_and(|task| task.phase == TaskPhase::Blocked);
         return require(
-            is_blocked != job.waits_on.is_empty(),
-            "a job that waits for its assets is blocked, and no other",
+            is_blocked == (!job.waits_on.is_empty() || job.is_deferred(TaskKind::Prepare)),
+            "a job that waits for assets or stages is blocked, and no other",
             id,
         );
     };
@@ -315,6 +340,7 @@ fn check_shape(job: &Job) -> Result<(), Violation> {
     let segments = u32::try_from(plan.facts.segments.len()).unwrap_or(u32::MAX);
     let mut want: BTreeSet<TaskKind> = (0..segments).map(TaskKind::Segment).collect();
     want.extend([TaskKind::Prepare, TaskKind::Join]);
+    want.extend(auxiliary);
     if job.tasks.contains_key(&TaskKind::Fetch) {
         want.insert(TaskKind::Fetch);
     }
@@ -323,7 +349,7 @@ fn check_shape(job: &Job) -> Result<(), Violation> {
     }
     let is_whole = job.tasks.keys().copied().eq(want);
     require(is_whole, "a planned job has the tasks of its plan", id)?;
-    let join_phase = if job.is_rendered() {
+    let join_phase = if job.is_rendered() && !job.is_deferred(TaskKind::Join) {
         TaskPhase::Open
     } else {
         TaskPhase::Blocked
@@ -356,13 +382,12 @@ fn check_task(job: &Job, kind: TaskKind, task: &Task) -> Result<(), Violation> {
         "only an open task has attempts",
         id,
     )?;
-    let keeps_file = matches!(
-        kind,
-        TaskKind::Segment(_) | TaskKind::Audio | TaskKind::Transcribe(_)
-    ) || kind == TaskKind::Prepare && job.plan.is_none();
+    let keeps_file = matches!(kind, TaskKind::Segment(_) | TaskKind::Audio)
+        || kind.auxiliary_index().is_some()
+        || kind == TaskKind::Prepare && job.plan.is_none();
     require(
         !task.is_done() || task.mark().is_some() == keeps_file,
-        "exactly done segments, audio, chunks and a waiting prepare keep a file",
+        "exactly done segments, audio, auxiliary tasks and a waiting prepare keep a file",
         id,
     )?;
     require(

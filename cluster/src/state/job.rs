@@ -5,7 +5,9 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
+use super::JobStage;
 use super::Tally;
+use crate::model::Cost;
 use crate::model::{
     Artifact, AssetUse, Attempt, AttemptOutcome, DestinationStatus, Epoch, Fingerprint, Generation,
     JobError, JobId, JobKind, JobStatus, LogIndex, LogTime, NodeId, ObjectRef, PlanFacts, RanTime,
@@ -93,6 +95,9 @@ pub struct Job {
     /// How much of the current plan is done.
     #[serde(skip)]
     pub tally: Tally,
+    /// Its stages of auxiliary tasks; dropped at the end. Snapshots append them.
+    #[serde(skip)]
+    pub stages: Vec<JobStage>,
 }
 
 impl Job {
@@ -146,6 +151,7 @@ impl Job {
             reached: Vec::new(),
             accepted: OrdMap::new(),
             tally: Tally::default(),
+            stages: Vec::new(),
         }
     }
 
@@ -213,8 +219,11 @@ pub struct Task {
     pub not_before: RanTime,
     /// The last few ended attempts, for operators: attempt, end, outcome.
     pub history: Vec<(Attempt, LogTime, AttemptOutcome)>,
-    /// Its output must not come from the cache (a committed input was bad).
+    /// It must use neither cached outputs nor partial sources: an earlier attempt or output was bad.
     pub no_cache: bool,
+    /// The costs of the attempts in `history` that reported one. Snapshots append them.
+    #[serde(skip)]
+    pub costs: Vec<(Epoch, Cost)>,
 }
 
 /// Whether a task still has to be done.
@@ -245,6 +254,7 @@ impl Task {
             not_before: RanTime::default(),
             history: Vec::new(),
             no_cache: false,
+            costs: Vec::new(),
         }
     }
 
@@ -254,6 +264,13 @@ impl Task {
             .iter()
             .chain(&self.lingering)
             .find(|attempt| attempt.epoch == epoch)
+    }
+
+    /// What the attempt with this epoch used.
+    pub fn cost(&self, epoch: Epoch) -> Option<Cost> {
+        self.costs
+            .iter()
+            .find_map(|(own, cost)| (*own == epoch).then_some(*cost))
     }
 
     /// Whether it may be granted at `ran` as a first (not an extra) attempt.
@@ -285,7 +302,8 @@ impl Task {
     /// Remembers how an attempt ended.
     pub(super) fn record(&mut self, attempt: Attempt, at: LogTime, outcome: AttemptOutcome) {
         if self.history.len() >= HISTORY_LEN {
-            self.history.remove(0);
+            let (oldest, ..) = self.history.remove(0);
+            self.costs.retain(|(epoch, _)| *epoch != oldest.epoch);
         }
         self.history.push((attempt, at, outcome));
     }

@@ -7,6 +7,7 @@ use imbl::OrdMap;
 
 use super::side_effects::SideEffect;
 use super::{AttemptEnd, Job, JobEvent, Journal, State};
+use crate::model::Label;
 use crate::model::{
     Artifact, Attempt, JobError, JobId, JobStatus, Level, LogIndex, LogTime, TaskRef,
 };
@@ -49,9 +50,16 @@ impl JobEditor<'_> {
         self.journal.push(self.index, self.now, event);
     }
 
-    pub(super) fn log_attempt(&mut self, task: TaskRef, attempt: &Attempt, end: AttemptEnd) {
+    pub(super) fn log_attempt(
+        &mut self,
+        task: TaskRef,
+        label: Label,
+        attempt: &Attempt,
+        end: AttemptEnd,
+    ) {
         self.log(JobEvent::AttemptEnded {
             task,
+            label,
             attempt: attempt.clone(),
             end,
         });
@@ -115,6 +123,7 @@ impl JobEditor<'_> {
         job.plan = None;
         job.fingerprint = None;
         job.tasks = OrdMap::new();
+        job.stages = Vec::new();
         job.assets = Vec::new();
         job.waits_on = Vec::new();
         job.accepted = OrdMap::new();

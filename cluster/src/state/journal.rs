@@ -9,6 +9,7 @@ use std::sync::Arc;
 use imbl::Vector;
 
 use super::{Job, State};
+use crate::model::Label;
 use crate::model::{Attempt, Failure, JobId, LogIndex, LogTime, TaskKind, TaskRef};
 
 /// Readers wake on every applied entry, so they are never far behind.
@@ -29,6 +30,8 @@ pub enum JobEvent {
     AttemptEnded {
         /// Its task.
         task: TaskRef,
+        /// The task's name in metrics.
+        label: Label,
         /// The attempt.
         attempt: Attempt,
         /// How it ended.

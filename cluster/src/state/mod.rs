@@ -32,6 +32,8 @@ mod retention;
 mod round;
 mod side_effects;
 mod speech;
+mod stages;
+mod standalone;
 mod stored_bytes;
 mod submit;
 mod tally;
@@ -44,6 +46,7 @@ mod view;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use imbl::OrdMap;
@@ -57,6 +60,7 @@ pub use job::{HISTORY_LEN, Job, PlanState, Task, TaskPhase, Tasks};
 pub use keys::MAX_WORKSPACE_KEYS;
 pub use projects::Library;
 pub use queues::Queues;
+pub use stages::JobStage;
 pub use stored_bytes::ARRIVED_KEPT_MILLIS;
 pub use submit::IDEMPOTENCY_WINDOW_MILLIS;
 pub use tally::Tally;
@@ -69,6 +73,7 @@ use queues::Place;
 use side_effects::SideEffect;
 
 use crate::command::{Command, Outcome, Rejection, Stamped};
+use crate::model::Label;
 use crate::model::{
     Admission, ApiKey, Asset, AssetId, Boot, Day, DayUsage, Delivery, DeliveryId, Digest, Endpoint,
     EndpointId, Epoch, JobId, JobKind, KeyId, Level, LogIndex, LogTime, NodeId, NodeInfo, RanTime,
@@ -135,6 +140,9 @@ pub struct State {
     /// Completed tasks by workspace and day. Snapshots append it from level 11 on.
     #[serde(skip)]
     pub(crate) task_counts: OrdMap<(String, Day), u64>,
+    /// Named usage counters by workspace and day. Snapshots append it from level 13 on.
+    #[serde(skip)]
+    pub(crate) counters: OrdMap<(String, Day), BTreeMap<Label, u64>>,
     /// Recent events, for observers.
     #[serde(skip)]
     pub(crate) journal: Journal,
@@ -205,6 +213,11 @@ impl State {
                 new.admission,
                 new.has_remote_sources,
             ),
+            Command::AdmitTask(new, task_type) => self.submit_as(
+                JobKind::Task(task_type),
+                new.admission,
+                new.has_remote_sources,
+            ),
             Command::CreateAsset(new) => self.create_asset(new),
             Command::AssetArrived { asset, arrival } => self.asset_arrived(asset, arrival),
             Command::AbandonAsset { asset, workspace } => self.abandon_asset(asset, &workspace),
@@ -237,6 +250,10 @@ impl State {
             Command::Trim(trim) => self.trim(trim),
             Command::RaiseLevel(level) => self.raise_level(level),
             Command::Round(round) => self.round(round),
+            Command::MeteredRound(round, costs) => {
+                self.record_costs(&costs);
+                self.round(round)
+            }
             Command::Register(registration) => {
                 self.register_node(registration.info, registration.boot)
             }

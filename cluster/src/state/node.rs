@@ -108,17 +108,12 @@ impl State {
             let is_blamed = editor.level == Level(0)
                 && match kind {
                     TaskKind::Segment(_) => blamed.replace(id) != Some(id),
-                    TaskKind::Fetch
-                    | TaskKind::Prepare
-                    | TaskKind::Audio
-                    | TaskKind::Join
-                    | TaskKind::Ingest
-                    | TaskKind::Transcribe(_)
-                    | TaskKind::Deliver => true,
+                    _ => true,
                 };
             for attempt in former {
                 editor.log_attempt(
                     TaskRef { job: id, kind },
+                    job.label(kind),
                     &attempt,
                     AttemptEnd::NodeRestarted,
                 );

@@ -62,9 +62,18 @@ pub(super) fn withdraw(job: &mut Job, level: Level) {
     if let Some(prepare) = task_mut(&mut job.tasks, TaskKind::Prepare) {
         prepare.phase = TaskPhase::Open;
     }
-    let first = [TaskKind::Fetch, TaskKind::Prepare];
-    let kept = first.map(|kind| job.tasks.remove(&kind).map(|task| (kind, task)));
-    job.tasks = kept.into_iter().flatten().collect();
+    job.drop_stages(TaskKind::Join);
+    job.drop_stages(TaskKind::Audio);
+    // The outputs of prepare's stages serve the next plan too.
+    let tasks = std::mem::take(&mut job.tasks).into_iter();
+    job.tasks = tasks
+        .filter(|(kind, _)| {
+            matches!(
+                kind,
+                TaskKind::Fetch | TaskKind::Prepare | TaskKind::Auxiliary(_)
+            )
+        })
+        .collect();
     job.plan = None;
     if level < Level(6) {
         job.generation = Generation(0);
@@ -80,7 +89,7 @@ pub(super) fn withdraw(job: &mut Job, level: Level) {
 /// Sets up the tasks of a whole plan; the prepare task itself is the caller's.
 pub(super) fn adopt(job: &mut Job, object: ObjectRef, facts: PlanFacts, prepared_by: NodeId) {
     // The plan has their words.
-    job.tasks = job.tasks.split(&TaskKind::Transcribe(0)).0;
+    job.drop_chunks();
     job.generation = Generation(job.generation.0 + 1);
     job.tally = Tally::default();
     job.frames = Some(facts.frames);

@@ -12,6 +12,7 @@ impl State {
             return;
         };
         let kind = release.task.kind;
+        let label = job.label(kind);
         let Some(task) = task_mut(&mut job.tasks, kind) else {
             return;
         };
@@ -31,7 +32,7 @@ impl State {
             (ReleaseCause::Expired { is_charged }, Some(at)) => {
                 debug_assert_eq!(task.phase, TaskPhase::Open);
                 let attempt = task.live.remove(at);
-                editor.log_attempt(release.task, &attempt, AttemptEnd::LeaseExpired);
+                editor.log_attempt(release.task, label, &attempt, AttemptEnd::LeaseExpired);
                 // Cut off is not dead: its report is welcome until another node has the task.
                 task.lingering = Some(attempt.clone());
                 if is_charged {

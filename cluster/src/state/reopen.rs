@@ -30,12 +30,12 @@ impl State {
         for &kind in kinds {
             if kind == TaskKind::Fetch {
                 if fetch_again(job, &editor) {
-                    editor.fail(job, lost_too_often(kind));
+                    editor.fail(job, lost_too_often(job, kind));
                     return Outcome::Accepted;
                 }
                 continue;
             }
-            if matches!(kind, TaskKind::Prepare | TaskKind::Transcribe(_)) {
+            if kind == TaskKind::Prepare || kind.auxiliary_index().is_some() {
                 continue;
             }
             // Only what leaves a file can have lost it; an open task is being done again.
@@ -46,7 +46,7 @@ impl State {
             if editor.level > Level(0) {
                 task.reopens += 1;
                 if task.reopens > MAX_REOPENS {
-                    editor.fail(job, lost_too_often(kind));
+                    editor.fail(job, lost_too_often(job, kind));
                     return Outcome::Accepted;
                 }
             }
@@ -58,6 +58,7 @@ impl State {
             is_changed = true;
         }
         if is_changed {
+            job.drop_stages(TaskKind::Join);
             if let Some(join) = task_mut(&mut job.tasks, TaskKind::Join) {
                 join.drop_attempts(editor.now);
                 join.phase = TaskPhase::Blocked;
@@ -79,7 +80,7 @@ impl State {
 /// takes back what was charged to the prepare; whether it has done so too often.
 fn fetch_again(job: &mut Job, editor: &JobEditor<'_>) -> bool {
     let is_lost = job.plan.is_none()
-        && job.chunks().all(super::Task::is_done)
+        && job.open_stages().next().is_none()
         && job
             .tasks
             .get(&TaskKind::Fetch)
@@ -105,12 +106,12 @@ fn fetch_again(job: &mut Job, editor: &JobEditor<'_>) -> bool {
     fetch.reopens > MAX_REOPENS
 }
 
-fn lost_too_often(kind: TaskKind) -> JobError {
+fn lost_too_often(job: &Job, kind: TaskKind) -> JobError {
     JobError {
         code: "storage_unavailable".to_owned(),
         message: format!(
             "what came of {} was found damaged {} times",
-            fail::work_of(kind),
+            fail::work_of(job, kind),
             MAX_REOPENS + 1
         ),
         path: None,

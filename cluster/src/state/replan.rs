@@ -36,15 +36,9 @@ impl State {
         let kinds: Vec<TaskKind> = job.tasks.keys().copied().collect();
         for kind in kinds {
             let phase = match kind {
-                TaskKind::Fetch
-                | TaskKind::Prepare
-                | TaskKind::Ingest
-                | TaskKind::Deliver
-                | TaskKind::Transcribe(_) => {
-                    continue;
-                }
                 TaskKind::Audio | TaskKind::Segment(_) => TaskPhase::Open,
                 TaskKind::Join => TaskPhase::Blocked,
+                _ => continue,
             };
             if let Some(task) = task_mut(&mut job.tasks, kind) {
                 task.drop_attempts(editor.now);

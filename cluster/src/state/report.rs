@@ -3,7 +3,7 @@
 use super::journal::start_of;
 use super::{AttemptEnd, Job, State, TaskPhase};
 use crate::command::{Rejection, Report};
-use crate::model::{AttemptOutcome, Failure, JobKind, Level, RanTime, TaskKind, TaskOutput};
+use crate::model::{AttemptOutcome, Failure, Level, RanTime, TaskKind, TaskOutput};
 
 impl State {
     /// `retry_at`: after a failure, the task is not granted again before this.
@@ -18,7 +18,7 @@ impl State {
         admit(job, &report)?;
         let kind = report.task.kind;
         let fits = match &report.result {
-            Ok(output) => is_fitting(output, job.kind, kind, editor.level),
+            Ok(output) => is_fitting(output, job, kind, editor.level),
             Err(_) => true,
         };
         if !fits && editor.level == Level(0) {
@@ -31,13 +31,15 @@ impl State {
         {
             let end = match &report.result {
                 Err(failure) => AttemptEnd::Failed(failure.clone()),
-                Ok(_) if !fits => AttemptEnd::Failed(misfit(kind)),
+                Ok(_) if !fits => AttemptEnd::Failed(misfit(job, kind)),
                 Ok(
-                    TaskOutput::Segment { from_cache, .. } | TaskOutput::Audio { from_cache, .. },
+                    TaskOutput::Segment { from_cache, .. }
+                    | TaskOutput::Audio { from_cache, .. }
+                    | TaskOutput::Auxiliary { from_cache, .. },
                 ) if *from_cache => AttemptEnd::Cached,
                 Ok(_) => AttemptEnd::Done(editor.now.millis_since(start_of(job, kind, attempt))),
             };
-            editor.log_attempt(report.task, attempt, end);
+            editor.log_attempt(report.task, job.label(kind), attempt, end);
         }
         if fits && job.is_transfer() && report.result.is_ok() {
             return self.finish_transfer(report);
@@ -46,12 +48,23 @@ impl State {
             report.result
         } else {
             // Rejected it would be sent again and again; its attempt is over all the same.
-            Err(misfit(kind))
+            Err(misfit(job, kind))
         };
         let (editor, epoch) = (&mut editor, report.epoch);
         let fingerprint = |node| nodes.get(&node).map(|info| info.fingerprint);
         match result {
-            Ok(output) => super::complete::accept(job, editor, kind, epoch, output, fingerprint),
+            Ok(output) => {
+                let usage = match &output {
+                    TaskOutput::Auxiliary { usage, .. } => {
+                        Some((job.workspace.clone(), usage.clone()))
+                    }
+                    _ => None,
+                };
+                super::complete::accept(job, editor, kind, epoch, output, fingerprint);
+                if let Some((workspace, amounts)) = usage {
+                    self.add_to_counters(&workspace, &amounts);
+                }
+            }
             Err(failure) => {
                 super::fail::count_failure(
                     job,
@@ -69,12 +82,13 @@ impl State {
 }
 
 /// Whether an output is one that a task of this kind makes.
-fn is_fitting(output: &TaskOutput, job: JobKind, kind: TaskKind, level: Level) -> bool {
+fn is_fitting(output: &TaskOutput, job: &Job, kind: TaskKind, level: Level) -> bool {
     match (output, kind) {
         (TaskOutput::SpeechNeeded { chunks, .. }, TaskKind::Prepare) => {
-            level > Level(10) && (1..=super::speech::MAX_CHUNKS).contains(chunks)
+            level > Level(10) && (1..=super::stages::MAX_STAGE_TASKS).contains(chunks)
         }
-        (output, TaskKind::Prepare) if job == JobKind::Transcription => {
+        (TaskOutput::Deferred(stages), _) => level >= Level::STAGES && job.may_defer(kind, stages),
+        (output, TaskKind::Prepare) if job.kind.task_type().is_some() => {
             matches!(output, TaskOutput::Published { .. })
         }
         (TaskOutput::Plan { facts, .. }, TaskKind::Prepare) => super::plan::is_whole(facts, level),
@@ -88,15 +102,16 @@ fn is_fitting(output: &TaskOutput, job: JobKind, kind: TaskKind, level: Level) -
         | (TaskOutput::Ingested(_), TaskKind::Ingest)
         | (TaskOutput::Delivered, TaskKind::Deliver)
         | (TaskOutput::Transcribed(_), TaskKind::Transcribe(_))
+        | (TaskOutput::Auxiliary { .. }, TaskKind::Auxiliary(_))
         | (TaskOutput::Fetched, TaskKind::Fetch) => true,
         _ => false,
     }
 }
 
-fn misfit(kind: TaskKind) -> Failure {
+fn misfit(job: &Job, kind: TaskKind) -> Failure {
     Failure {
         code: "engine_error".to_owned(),
-        message: format!("{} came to something else", super::fail::work_of(kind)),
+        message: format!("{} came to something else", super::fail::work_of(job, kind)),
         path: None,
         permanent: false,
     }
@@ -130,7 +145,7 @@ fn admit(job: &Job, report: &Report) -> Result<(), Rejection> {
 fn is_repeated(job: &Job, report: &Report) -> bool {
     if let Ok(TaskOutput::Artifact(artifact) | TaskOutput::Published { artifact, .. }) =
         &report.result
-        && (report.task.kind == TaskKind::Join || job.kind == JobKind::Transcription)
+        && (report.task.kind == TaskKind::Join || job.kind.task_type().is_some())
         && job.artifact.as_ref() == Some(artifact)
     {
         return true;
@@ -148,6 +163,7 @@ fn is_repeated(job: &Job, report: &Report) -> bool {
         Ok(
             TaskOutput::Segment { object, .. }
             | TaskOutput::Audio { object, .. }
+            | TaskOutput::Auxiliary { object, .. }
             | TaskOutput::Transcribed(object),
         ) => task
             .mark()
@@ -155,6 +171,7 @@ fn is_repeated(job: &Job, report: &Report) -> bool {
         Ok(TaskOutput::SpeechNeeded { .. }) => {
             job.chunks().next().is_some() && task.ended_as(report.epoch, &AttemptOutcome::Done)
         }
+        Ok(TaskOutput::Deferred(_)) => task.ended_as(report.epoch, &AttemptOutcome::Done),
         Ok(TaskOutput::Fetched) => {
             task.is_done() && task.ended_as(report.epoch, &AttemptOutcome::Done)
         }

@@ -2,6 +2,8 @@
 //! can be granted by the same command.
 
 use super::State;
+use super::job::task_mut;
+use crate::command::AttemptCost;
 use crate::command::{
     Batch, BatchOutcome, Grant, Outcome, Release, ReleaseCause, Report, Round, RoundOutcome,
 };
@@ -22,6 +24,20 @@ impl State {
         }
         let grants = round.grants.iter().map(|grant| self.grant(grant)).collect();
         Outcome::Round(RoundOutcome { reports, grants })
+    }
+
+    /// Records the costs of attempts that have not ended yet.
+    pub(super) fn record_costs(&mut self, costs: &[AttemptCost]) {
+        for &(task, epoch, cost) in costs {
+            if let Some((job, _)) = self.open_job(task.job)
+                && let Some(task) = task_mut(&mut job.tasks, task.kind)
+                && task.attempt(epoch).is_some()
+                && task.cost(epoch).is_none()
+            {
+                task.costs.reserve_exact(1);
+                task.costs.push((epoch, cost));
+            }
+        }
     }
 
     /// A round of level 0. There running time follows log time, so its moments are the same.

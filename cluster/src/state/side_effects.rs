@@ -3,8 +3,7 @@
 
 use super::State;
 use crate::model::{
-    AssetId, AssetKind, AssetStatus, Day, EventKind, JobId, JobKind, JobStatus, Seq, Subject,
-    Target,
+    AssetId, AssetKind, AssetStatus, Day, EventKind, JobId, JobStatus, Seq, Subject, Target,
 };
 
 /// Something that has effects beyond what it changed.
@@ -54,7 +53,7 @@ impl State {
         } else {
             job.webhook_url.clone()
         };
-        if job.kind == JobKind::Transcription {
+        if job.kind.task_type().is_some() {
             return self.task_reached(&workspace, (id, status, sequence), own_url);
         }
         let is_completed = status == JobStatus::Completed;

@@ -1,20 +1,16 @@
-//! Transcription. Prepare may ask for chunks instead of making a plan: each becomes a task, and prepare runs again when
-//! all are done. Meanwhile its mark is the object with their audio.
+//! Transcription as logs and nodes below level 13 have it. Each chunk that prepare asks for becomes a task, and prepare
+//! runs again when all are done. Meanwhile its mark is their list. Readers see the chunks as a stage.
 
 use std::sync::Arc;
 
-use super::job::task_mut;
-use super::{Job, State, Task, TaskPhase};
-use crate::model::{Day, EventKind, JobId, JobStatus, ObjectRef, Seq, Subject, Target, TaskKind};
-
-/// The most chunks that one prepare may ask for.
-pub(super) const MAX_CHUNKS: u32 = 20_000;
+use super::job::{Job, Task, TaskPhase, task_mut};
+use crate::model::{ObjectRef, Stage, TaskKind};
 
 impl Job {
     /// The transcription tasks, in order.
     pub fn chunks(&self) -> impl Iterator<Item = &Task> {
         self.tasks
-            .range(TaskKind::Transcribe(0)..)
+            .range(TaskKind::Transcribe(0)..=TaskKind::Transcribe(u32::MAX))
             .map(|(_, task)| task.as_ref())
     }
 
@@ -23,6 +19,23 @@ impl Job {
         self.chunks()
             .filter_map(|task| Some(task.mark()?.object.clone()))
             .collect()
+    }
+
+    /// The chunks that prepare waits for.
+    pub(super) fn speech_stage(&self) -> Option<Stage> {
+        let list = self.tasks.get(&TaskKind::Prepare)?.mark()?;
+        let (last, _) = self.tasks.get_prev(&TaskKind::Transcribe(u32::MAX))?;
+        Some(Stage::transcription(
+            list.object.clone(),
+            last.auxiliary_index()? + 1,
+        ))
+    }
+
+    pub(super) fn drop_chunks(&mut self) {
+        let mut chunk = 0;
+        while self.tasks.remove(&TaskKind::Transcribe(chunk)).is_some() {
+            chunk += 1;
+        }
     }
 
     pub(super) fn add_chunks(&mut self, count: u32) {
@@ -42,42 +55,5 @@ impl Job {
         {
             prepare.phase = TaskPhase::Open;
         }
-    }
-}
-
-impl State {
-    /// The events and usage of a transcription task. `url` receives the event instead of the workspace's endpoints.
-    pub(super) fn task_reached(
-        &mut self,
-        workspace: &str,
-        (id, status, sequence): (JobId, JobStatus, Seq),
-        url: Option<String>,
-    ) {
-        let kind = match status {
-            JobStatus::Completed => EventKind::TaskCompleted,
-            JobStatus::Failed => EventKind::TaskFailed,
-            JobStatus::Queued | JobStatus::Processing | JobStatus::Cancelled => return,
-        };
-        self.announce(
-            workspace,
-            kind,
-            Subject::Job(id),
-            sequence,
-            url.map(Target::Url),
-        );
-        if status == JobStatus::Completed {
-            *self
-                .task_counts
-                .entry((workspace.to_owned(), Day::of(self.now)))
-                .or_default() += 1;
-        }
-    }
-
-    /// The tasks that `workspace` has completed from `day` on.
-    pub fn tasks_since(&self, workspace: &str, day: Day) -> u64 {
-        let days = self.task_counts.range((workspace.to_owned(), day)..);
-        days.take_while(|((owner, _), _)| owner == workspace)
-            .map(|(_, count)| count)
-            .sum()
     }
 }

@@ -10,5 +10,6 @@ mod fetching;
 mod leasing;
 mod levels;
 mod rendering;
+mod stages;
 mod submitting;
 pub(in crate::state) mod world;

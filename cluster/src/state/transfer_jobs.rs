@@ -112,7 +112,7 @@ impl State {
             path: None,
         });
         match job.kind {
-            JobKind::Render | JobKind::Transcription => {}
+            JobKind::Render | JobKind::Transcription | JobKind::Task(_) => {}
             JobKind::Ingest(asset) => self.settle_asset(asset, Err(error)),
             JobKind::Deliver(render) => self.settle_destination(render, Some(error)),
         }

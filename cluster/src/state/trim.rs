@@ -73,6 +73,10 @@ impl State {
         self.task_counts = counts
             .filter(|((_, day), _)| *day >= trim.usage_before)
             .collect();
+        let counters = std::mem::take(&mut self.counters).into_iter();
+        self.counters = counters
+            .filter(|((_, day), _)| *day >= trim.usage_before)
+            .collect();
         Outcome::Accepted
     }
 

@@ -1,6 +1,9 @@
 //! What each workspace had rendered, by day.
 
+use std::collections::BTreeMap;
+
 use super::State;
+use crate::model::Label;
 use crate::model::{Day, DayUsage, JobId};
 
 impl State {
@@ -21,6 +24,31 @@ impl State {
             .output_millis
             .saturating_add(u64::try_from(millis).unwrap_or(u64::MAX));
         usage.output_bytes = usage.output_bytes.saturating_add(artifact.object.size);
+    }
+
+    pub(super) fn add_to_counters(&mut self, workspace: &str, amounts: &[(Label, u64)]) {
+        for &(name, amount) in amounts {
+            let day = self
+                .counters
+                .entry((workspace.to_owned(), Day::of(self.now)))
+                .or_default();
+            let total = day.entry(name).or_default();
+            *total = total.saturating_add(amount);
+        }
+    }
+
+    /// The named usage counters of `workspace` from `day` on.
+    pub fn counters_since(&self, workspace: &str, day: Day) -> BTreeMap<Label, u64> {
+        let mut totals = BTreeMap::<Label, u64>::new();
+        let days = self.counters.range((workspace.to_owned(), day)..);
+        for (name, amount) in days
+            .take_while(|((owner, _), _)| owner == workspace)
+            .flat_map(|(_, counters)| counters)
+        {
+            let total = totals.entry(*name).or_default();
+            *total = total.saturating_add(*amount);
+        }
+        totals
     }
 
     /// What `workspace` had rendered from `day` on.

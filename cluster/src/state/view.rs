@@ -8,13 +8,7 @@ impl Job {
     pub fn segments(&self) -> impl Iterator<Item = (u32, &Task)> {
         self.tasks.iter().filter_map(|(kind, task)| match kind {
             TaskKind::Segment(segment) => Some((*segment, task.as_ref())),
-            TaskKind::Fetch
-            | TaskKind::Prepare
-            | TaskKind::Audio
-            | TaskKind::Join
-            | TaskKind::Ingest
-            | TaskKind::Transcribe(_)
-            | TaskKind::Deliver => None,
+            _ => None,
         })
     }
 

@@ -49,6 +49,8 @@ pub(crate) fn name(command: &Command) -> &'static str {
         Command::CreateBatch(_) => "create_batch",
         Command::AdmitFrom(..) => "admit_from",
         Command::AdmitTranscription(_) => "admit_transcription",
+        Command::AdmitTask(..) => "admit_task",
+        Command::MeteredRound(..) => "metered_round",
         Command::StopBatch { .. } => "stop_batch",
         Command::PurgeBatch { .. } => "purge_batch",
     }

@@ -5,6 +5,8 @@
 mod actions;
 #[path = "level_10.rs"]
 mod level_10;
+#[path = "outputs.rs"]
+mod outputs;
 
 use actions::{Action, any_action};
 use cluster::State;
@@ -228,11 +230,14 @@ impl Step {
         if level == Level(0) {
             return Command::Admit(admission);
         }
-        let admit = if level > Level(10) && job.0 == 3 {
-            Command::AdmitTranscription
-        } else {
-            Command::AdmitRender
-        };
+        let admit: fn(NewRender) -> Command =
+            if level >= Level::STAGES && job.0 == 3 && self.spoil > 99 {
+                |new| Command::AdmitTask(new, Label::TRANSCRIBE)
+            } else if level > Level(10) && job.0 == 3 {
+                Command::AdmitTranscription
+            } else {
+                Command::AdmitRender
+            };
         admit(NewRender {
             admission,
             has_remote_sources: self.pick[2].is_multiple_of(2),
@@ -435,7 +440,9 @@ impl Step {
             Err(Failure {
                 code: "invalid_source".to_owned(),
                 message: "broken".to_owned(),
-                path: None,
+                path: [Failure::SHORTCUT, Failure::STAGES]
+                    .get(usize::from(self.spoil % 6))
+                    .map(ToString::to_string),
                 permanent: self.pick[3].is_multiple_of(8),
             })
         };
@@ -461,70 +468,6 @@ impl Step {
             },
         }
     }
-
-    fn output(&self, level: Level, task: TaskRef) -> TaskOutput {
-        let object = object(self.pick[3], 7);
-        let from_cache = self.pick[3].is_multiple_of(5);
-        let artifact = Artifact {
-            object: object.clone(),
-            filename: "out.mp4".to_owned(),
-            content_type: "video/mp4".to_owned(),
-            width: 640,
-            height: 360,
-            frames: 10,
-            rate: FrameRate::new(25, 1).expect("25 is a rate"),
-            thumbnail: None,
-            join_millis: 5,
-        };
-        match task.kind {
-            _ if self.spoil == 0 => TaskOutput::Audio { object, from_cache },
-            TaskKind::Prepare if level > Level(10) && self.pick[1] % 4 == 1 => {
-                TaskOutput::SpeechNeeded {
-                    object,
-                    chunks: u32::from(self.pick[2] % 3),
-                }
-            }
-            TaskKind::Prepare if level > Level(10) && task.job.0 == 3 && self.pick[1] % 4 > 1 => {
-                TaskOutput::Published {
-                    artifact,
-                    findings: Some(object),
-                }
-            }
-            TaskKind::Transcribe(_) => TaskOutput::Transcribed(object),
-            TaskKind::Prepare => {
-                // A job that is prepared anew has the same frames.
-                let segments = if task.job.0.is_multiple_of(2) { 1 } else { 3 };
-                let facts = PlanFacts {
-                    frames: segments * 10 + u64::from(self.spoil == 1),
-                    rate: FrameRate::new(25, 1).expect("25 is a rate"),
-                    segments: (0..segments)
-                        .filter_map(|at| FrameRange::new(at * 10, at * 10 + 10))
-                        .collect(),
-                    has_audio: self.pick[2].is_multiple_of(2),
-                };
-                if level == Level(0) {
-                    TaskOutput::Plan { object, facts }
-                } else {
-                    TaskOutput::Planned {
-                        findings: object.clone(),
-                        object,
-                        facts,
-                    }
-                }
-            }
-            TaskKind::Segment(_) => TaskOutput::Segment { object, from_cache },
-            TaskKind::Audio => TaskOutput::Audio { object, from_cache },
-            TaskKind::Join => TaskOutput::Artifact(artifact),
-            TaskKind::Ingest => TaskOutput::Ingested(Ingested {
-                object,
-                content_type: "video/mp4".to_owned(),
-                filename: None,
-                probe: String::new(),
-            }),
-            TaskKind::Deliver => TaskOutput::Delivered,
-            TaskKind::Fetch => TaskOutput::Fetched,
-        }
-    }
 }
 
 /// A scheduling round in the form of the state's level.
@@ -534,6 +477,20 @@ fn round(
     releases: Vec<Release>,
     grants: Vec<Grant>,
 ) -> Command {
+    if state.level >= Level::STAGES && reports.len() > 1 {
+        let costs = reports
+            .iter()
+            .map(|report| (report.task, report.epoch, Cost::default()))
+            .collect();
+        return Command::MeteredRound(
+            Round {
+                reports,
+                releases,
+                grants,
+            },
+            costs,
+        );
+    }
     if state.level > Level(0) {
         return Command::Round(Round {
             reports,

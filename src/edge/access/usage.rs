@@ -1,5 +1,7 @@
 //! `GET /v1/workspace/usage`: what a workspace had rendered.
 
+use std::collections::BTreeMap;
+
 use axum::Json;
 use axum::extract::State;
 use cluster::model::{Day, LogTime};
@@ -54,6 +56,8 @@ pub(crate) struct UsageBody {
     renders_count: u64,
     /// Completed transcription tasks.
     task_count: u64,
+    /// Further usage by name; a counter that is 0 may be absent. `transcribed_ms`: milliseconds of transcribed audio.
+    counters: BTreeMap<String, u64>,
     /// Same as `bytes_out`; downloads are not metered.
     egress_bytes: u64,
     /// Same as `quota.render_minutes`.
@@ -107,6 +111,7 @@ pub(crate) async fn usage(
     };
     let (used, bytes_stored) = edge.in_turn(&workspace, look).await?;
     let start = LogTime(u64::from(first.0) * MILLIS_PER_DAY);
+    let counters = edge.state().counters_since(&workspace, first);
     Ok(Json(UsageBody {
         period: format!("{days}d"),
         from: rfc3339(start),
@@ -123,6 +128,10 @@ pub(crate) async fn usage(
         period_end: rfc3339(end),
         renders_count: used.renders,
         task_count: edge.state().tasks_since(&workspace, first),
+        counters: counters
+            .into_iter()
+            .map(|(name, total)| (name.into(), total))
+            .collect(),
         egress_bytes: used.output_bytes,
         render_minutes_limit: edge.config().quota.minutes_of(&workspace),
         workspace,

@@ -8,6 +8,7 @@ use axum::Json as JsonResponse;
 use axum::extract::State;
 use axum::response::Response;
 use cluster::command::{Command, Outcome, Rejection};
+use cluster::model::Label;
 use cluster::model::{BatchId, JobId, JobKind, JobStatus};
 use cluster::state::Job;
 use serde::{Deserialize, Serialize};
@@ -37,7 +38,7 @@ use crate::timestamp::rfc3339;
 pub(crate) struct JobBody {
     /// Render ID.
     id: String,
-    /// `render`, `ingest` (an upload, import or probe) or `delivery`.
+    /// `render`, `transcription`, `ingest` (an upload, import or probe) or `delivery`.
     kind: &'static str,
     /// Progress from 0 to 1.
     progress: f64,
@@ -230,7 +231,7 @@ pub(crate) async fn cancel_job(
     params.only(&[])?;
     let job = found(&edge, id)?;
     let cancelled = match job.kind {
-        JobKind::Render | JobKind::Transcription => {
+        JobKind::Render | JobKind::Transcription | JobKind::Task(_) => {
             end(&edge, job.workspace.clone(), id).await?;
             edge.caught_up(id, |job| job.status.is_terminal()).await?
         }
@@ -399,7 +400,8 @@ fn summarise(edge: &Edge, state: &cluster::State, job: &Arc<Job>) -> JobBody {
     JobBody {
         kind: match job.kind {
             JobKind::Render => "render",
-            JobKind::Transcription => "transcription",
+            JobKind::Transcription | JobKind::Task(Label::TRANSCRIBE) => "transcription",
+            JobKind::Task(_) => "task",
             JobKind::Ingest(_) => "ingest",
             JobKind::Deliver(_) => "delivery",
         },

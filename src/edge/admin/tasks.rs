@@ -11,11 +11,15 @@ use crate::timestamp::rfc3339;
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Task)]
 pub(crate) struct TaskBody {
-    /// `fetch`, `prepare`, `segment`, `audio` or `join` for a render; otherwise `ingest` or
-    /// `deliver`.
-    kind: &'static str,
-    /// Segment index; 0 for other kinds.
+    /// `fetch`, `prepare`, `segment`, `audio`, `join`, `ingest`, `deliver`, or an auxiliary task's label: `transcribe`,
+    /// `audio_mix` or `audio_encode`.
+    kind: String,
+    /// Index of a segment, or of an auxiliary task in its stage; otherwise 0.
     index: u32,
+    /// For an auxiliary task, the number of its stage in the job.
+    stage: Option<u16>,
+    /// For an auxiliary task, the kind of the task that waits for it.
+    parent: Option<&'static str>,
     /// Frame range of the segment: start (inclusive) and end (exclusive).
     frames: Option<[u64; 2]>,
     /// `blocked`, `open`, `running` or `done`.
@@ -46,6 +50,12 @@ struct AttemptBody {
     outcome: Option<&'static str>,
     /// Failure reason.
     error: Option<FailureBody>,
+    /// CPU time in milliseconds: the worker's, and a share of its node's. Null unless the attempt has reported.
+    cpu_ms: Option<u64>,
+    /// Bytes read from the object store and from URLs.
+    bytes_in: Option<u64>,
+    /// Bytes written to the object store.
+    bytes_out: Option<u64>,
 }
 
 /// Why an attempt failed.
@@ -65,10 +75,15 @@ pub(super) fn tasks(job: &Job) -> Vec<TaskBody> {
         .map(|(kind, task)| {
             let (index, frames) = match kind {
                 TaskKind::Segment(segment) => (*segment, job.segment_frames(*segment)),
-                _ => (0, None),
+                _ => (kind.auxiliary_index().unwrap_or(0), None),
             };
             TaskBody {
-                kind: kind.name(),
+                kind: job.label(*kind).into(),
+                stage: match kind {
+                    TaskKind::Auxiliary(task) => Some(task.stage),
+                    _ => None,
+                },
+                parent: job.parent_of(*kind).map(TaskKind::name),
                 index,
                 frames: frames.map(|frames| [frames.start, frames.end]),
                 state: state(task),
@@ -99,15 +114,19 @@ fn attempts(task: &Task) -> Vec<AttemptBody> {
     let ended = task
         .history
         .iter()
-        .map(|(attempt, at, outcome)| body(attempt, Some((*at, outcome))));
-    let running = task.live.iter().map(|attempt| body(attempt, None));
+        .map(|(attempt, at, outcome)| body(task, attempt, Some((*at, outcome))));
+    let running = task.live.iter().map(|attempt| body(task, attempt, None));
     ended.chain(running).collect()
 }
 
-fn body(attempt: &Attempt, end: Option<(LogTime, &AttemptOutcome)>) -> AttemptBody {
+fn body(task: &Task, attempt: &Attempt, end: Option<(LogTime, &AttemptOutcome)>) -> AttemptBody {
     let outcome = end.map(|(_, outcome)| outcome);
+    let cost = task.cost(attempt.epoch);
     AttemptBody {
         attempt: attempt.number,
+        cpu_ms: cost.map(|cost| cost.cpu_micros.div_ceil(1000)),
+        bytes_in: cost.map(|cost| cost.bytes_in),
+        bytes_out: cost.map(|cost| cost.bytes_out),
         node: attempt.node.0,
         run: attempt.run.0,
         started_at: rfc3339(attempt.granted_at),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use actors::ports::ProposeError;
 use axum::body::Bytes;
 use cluster::command::{Command, Outcome, Rejection};
+use cluster::model::Label;
 use cluster::model::{
     Admission, AssetUse, IdempotencyRow, JobId, Level, NewRender, ObjectKey, Origin, Submission,
 };
@@ -37,7 +38,8 @@ pub(crate) struct Checked {
     bytes: Bytes,
     /// What answers show of it.
     accepted: AcceptedRequest,
-    is_transcription: bool,
+    /// `None`: a render.
+    task_type: Option<Label>,
 }
 
 impl Edge {
@@ -65,16 +67,17 @@ impl Edge {
         values: &[&Values],
         base: String,
     ) -> Result<Checked, ApiError> {
-        self.check_job(workspace, template, values, (base, false))
+        self.check_job(workspace, template, values, base, None)
     }
 
-    /// The same for a render or a transcription task.
+    /// The same for a render or a standalone task.
     pub(crate) fn check_job(
         &self,
         workspace: &str,
         template: &Template,
         values: &[&Values],
-        (base, is_transcription): (String, bool),
+        base: String,
+        task_type: Option<Label>,
     ) -> Result<Checked, ApiError> {
         let expanded = self
             .expand(template, values, Missing::Reject)
@@ -89,12 +92,12 @@ impl Edge {
                 .map_err(|error| ApiError::unexpected("parse a canonicalised request", error))?,
             warnings: [expanded.warnings(), &warnings].concat(),
             public_url: base,
-            is_transcription,
+            is_transcription: task_type == Some(Label::TRANSCRIBE),
             destination_prefix: prefix.map_err(|violation| invalid(vec![violation]))?,
         };
         Ok(Checked {
             composition,
-            is_transcription,
+            task_type,
             bytes: request.to_bytes(),
             accepted: AcceptedRequest::of(request).ok_or_else(ApiError::internal)?,
         })
@@ -135,7 +138,7 @@ pub(crate) async fn admit(
         composition,
         bytes,
         accepted,
-        is_transcription,
+        task_type,
     } = request;
     // A row was accepted with its batch. Like any accepted render, it waits for a capable node.
     if origin.is_none_or(|origin| origin.batch.is_none()) {
@@ -168,14 +171,16 @@ pub(crate) async fn admit(
         admission,
         has_remote_sources: has_remote_sources(&composition),
     };
-    let command = match origin {
-        Some(origin) => Command::AdmitFrom(render, origin),
-        None if is_transcription => Command::AdmitTranscription(render),
-        None if render.has_remote_sources && edge.state().level >= Level(1) => {
-            Command::AdmitRender(render)
+    let level = edge.state().level;
+    let command = match (origin, task_type) {
+        (Some(origin), _) => Command::AdmitFrom(render, origin),
+        (None, Some(Label::TRANSCRIBE)) if level < Level::STAGES => {
+            Command::AdmitTranscription(render)
         }
+        (None, Some(task_type)) => Command::AdmitTask(render, task_type),
+        _ if render.has_remote_sources && level >= Level(1) => Command::AdmitRender(render),
         // A cluster that is not upgraded as a whole fetches sources when it prepares.
-        None => Command::Admit(render.admission),
+        _ => Command::Admit(render.admission),
     };
     match edge.propose_with(command, &[key]).await? {
         Outcome::Submitted(_) => {

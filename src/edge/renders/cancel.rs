@@ -55,7 +55,10 @@ pub(crate) async fn end(edge: &Edge, workspace: String, id: JobId) -> Result<(),
             let status = job.status.name();
             Err(ApiError::new(
                 Code::InvalidState,
-                format!("The render is {status} and cannot be cancelled."),
+                format!(
+                    "The {} is {status} and cannot be cancelled.",
+                    crate::tasks::noun(&job)
+                ),
             ))
         }
         other => {

@@ -65,12 +65,15 @@ pub(crate) async fn download_job(
         let status = job.status.name();
         return Err(ApiError::new(
             Code::InvalidState,
-            format!("Cannot download the output: the render is {status}, not completed."),
+            format!(
+                "Cannot download the output: the {} is {status}, not completed.",
+                crate::tasks::noun(job)
+            ),
         ));
     };
     let is_kept = edge.keeps_files_of(job);
     if !is_kept || edge.parts.store.head(&artifact.object.key).await?.is_none() {
-        return Err(expired());
+        return Err(output_expired(job));
     }
     let details = edge.details(job).await.whole()?;
     let link = edge.link(job, artifact, FilePart::Output, &details).await?;
@@ -95,5 +98,16 @@ pub(crate) fn expired() -> ApiError {
     ApiError::new(
         Code::ArtifactExpired,
         "The output has expired or was purged; render the composition again.",
+    )
+}
+
+/// The same for the output of a render or task.
+pub(crate) fn output_expired(job: &Job) -> ApiError {
+    if job.is_render() {
+        return expired();
+    }
+    ApiError::new(
+        Code::ArtifactExpired,
+        "The output has expired or was purged; submit the task again.",
     )
 }

@@ -45,19 +45,20 @@ pub(crate) async fn purge(
 /// The same for a render or a task.
 pub(crate) async fn purge_job(edge: &Edge, job: &Job) -> Result<Json<RenderBody>, ApiError> {
     let (id, workspace, status) = (job.id, &job.workspace, job.status.name());
+    let noun = crate::tasks::noun(job);
     let command = Command::PurgeRender {
         job: id,
         workspace: workspace.clone(),
     };
     match edge
-        .propose_if_supported("purge the render", command)
+        .propose_if_supported(&format!("purge the {noun}"), command)
         .await?
     {
         Outcome::Accepted => {}
-        Outcome::Rejected(Rejection::UnknownJob) => return Err(ApiError::not_found("render")),
+        Outcome::Rejected(Rejection::UnknownJob) => return Err(ApiError::not_found(noun)),
         Outcome::Rejected(Rejection::Unfinished) => {
             let message = format!(
-                "Cannot purge the render: it is {status}. Cancel it or wait for it to finish."
+                "Cannot purge the {noun}: it is {status}. Cancel it or wait for it to finish."
             );
             return Err(ApiError::new(Code::InvalidState, message));
         }

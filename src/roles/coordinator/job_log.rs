@@ -26,13 +26,17 @@ pub(crate) fn report_jobs(coordinator: Coordinator) -> impl Future<Output = ()> 
 fn report(event: &JobEvent) {
     match event {
         JobEvent::Accepted { job, workspace } => tracing::info!(%job, workspace, "render accepted"),
-        JobEvent::AttemptEnded { task, attempt, end } => attempt_ended(*task, attempt, end),
+        JobEvent::AttemptEnded {
+            task,
+            label,
+            attempt,
+            end,
+        } => attempt_ended(*task, label.as_str(), attempt, end),
         JobEvent::Finished(job) => render_finished(job),
     }
 }
 
-fn attempt_ended(task: TaskRef, attempt: &Attempt, end: &AttemptEnd) {
-    let kind = task.kind.name();
+fn attempt_ended(task: TaskRef, kind: &str, attempt: &Attempt, end: &AttemptEnd) {
     let (outcome, failure) = match end {
         AttemptEnd::Done(millis) => {
             metrics::task_duration(kind, Duration::from_millis(*millis));
@@ -52,7 +56,7 @@ fn attempt_ended(task: TaskRef, attempt: &Attempt, end: &AttemptEnd) {
     metrics::attempt_ended(kind, outcome);
     if let Some((code, cause)) = failure {
         let (node, attempt) = (attempt.node.0, attempt.number);
-        tracing::warn!(job = %task.job, task = ?task.kind, attempt, node, code, cause, "attempt failed");
+        tracing::warn!(job = %task.job, task = ?task.kind, kind, attempt, node, code, cause, "attempt failed");
     }
 }
 

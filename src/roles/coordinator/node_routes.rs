@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
+use actors::poll::{ExtendedAnswer, ExtendedPoll};
 use actors::poll::{Leader, Poll, StandingQuery};
 use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, State};
@@ -28,6 +29,8 @@ pub(crate) const COORDINATORS: &str = "/node/coordinators";
 pub(crate) const REGISTER: &str = "/node/register";
 /// Takes a [`Poll`], answers with that of [`Leader::poll`].
 pub(crate) const POLL: &str = "/node/poll";
+/// The same with an [`ExtendedPoll`] and an [`ExtendedAnswer`]. Builds below level 13 lack it.
+pub(crate) const EXTENDED_POLL: &str = "/node/poll/13";
 /// Takes a [`StandingQuery`], answers with that of [`Leader::standing`].
 pub(crate) const STANDING: &str = "/node/standing";
 /// Takes a node ID and the JSON of its inventory.
@@ -114,6 +117,7 @@ pub(crate) fn routes(nodes: Arc<OnceLock<Nodes>>) -> Router {
     Router::new()
         .route(REGISTER, post(register))
         .route(POLL, post(poll))
+        .route(EXTENDED_POLL, post(extended_poll))
         .route(STANDING, post(standing))
         .route(INVENTORY, post(inventory))
         .route_layer(require(&[Role::Render]))
@@ -167,6 +171,19 @@ async fn poll(
     let poll: Poll = decoded(&body)?;
     nodes.admit(poll.node, &peer)?;
     encoded(&nodes.leader.poll(poll).await)
+}
+
+async fn extended_poll(
+    State(nodes): State<Arc<OnceLock<Nodes>>>,
+    Extension(peer): Extension<Peer>,
+    body: Bytes,
+) -> Answer {
+    let nodes = open(&nodes)?;
+    let (poll, costs): ExtendedPoll = decoded(&body)?;
+    nodes.admit(poll.node, &peer)?;
+    encoded(&ExtendedAnswer::from(
+        nodes.leader.poll(Poll { costs, ..poll }).await,
+    ))
 }
 
 async fn standing(
@@ -329,6 +346,7 @@ mod tests {
             settling_slots: 0,
             free_transfers: 0,
             draining: false,
+            costs: None,
         };
         assert_eq!(leader.register(registration(1)).await, Ok(()));
         leader.registered().await.unwrap();

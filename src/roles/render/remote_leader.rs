@@ -5,7 +5,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use actors::poll::ExtendedAnswer;
 use actors::poll::{Leader, LeaderRank, Poll, PollAnswer, PollError, RegisterError, StandingQuery};
+use axum::http::StatusCode;
 use cluster::model::{NodeId, NodeState, Registration};
 use cluster::{Coordinator, codec};
 use futures::FutureExt;
@@ -14,10 +16,11 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::watch;
 
+use crate::internal::CallError;
 use crate::internal::Client;
 use crate::roles::coordinator::{
-    CLUSTER, COORDINATORS, CoordinatorFacts, Drawn, INVENTORY, POLL, PREVIEW_DRAWN, PREVIEW_TAKE,
-    REGISTER, STANDING, Taken, Welcome,
+    CLUSTER, COORDINATORS, CoordinatorFacts, Drawn, EXTENDED_POLL, INVENTORY, POLL, PREVIEW_DRAWN,
+    PREVIEW_TAKE, REGISTER, STANDING, Taken, Welcome,
 };
 use crate::roles::processes::{ProcessReport, REPORT};
 
@@ -192,11 +195,22 @@ impl RemoteLeader {
         limit: Duration,
         is_answer: impl Fn(&T) -> bool,
     ) -> Option<T> {
+        let ask =
+            |address: String| async move { self.shared.ask(&address, path, body, limit).await };
+        self.call_with(ask, is_answer).await
+    }
+
+    /// [`Self::call`], where `ask` makes the request to one address.
+    async fn call_with<T, F: Future<Output = Result<T, String>>>(
+        &self,
+        ask: impl Fn(String) -> F,
+        is_answer: impl Fn(&T) -> bool,
+    ) -> Option<T> {
         let shared = &*self.shared;
         for _ in 0..shared.places.count() {
             let index = shared.current.load(Ordering::Relaxed);
             let address = shared.places.at(index)?;
-            match shared.ask(&address, path, body, limit).await {
+            match ask(address.clone()).await {
                 Ok(answer) => {
                     shared.note_answer(&address);
                     if is_answer(&answer) {
@@ -261,6 +275,25 @@ impl Shared {
         codec::decode(&answer).map_err(|error| format!("failed to decode the response: {error}"))
     }
 
+    /// Polls in the newest form that the coordinator knows.
+    async fn poll(&self, address: String, poll: &Poll) -> Result<PollAnswer, String> {
+        let body = codec::encode(&(poll, &poll.costs)).map_err(|error| error.to_string())?;
+        match self
+            .client
+            .call(&address, EXTENDED_POLL, body.into(), LIMIT)
+            .await
+        {
+            Ok(answer) => codec::decode::<ExtendedAnswer>(&answer)
+                .map(PollAnswer::from)
+                .map_err(|error| format!("failed to decode the response: {error}")),
+            Err(CallError::Refused {
+                status: StatusCode::NOT_FOUND,
+                ..
+            }) => self.ask(&address, POLL, poll, LIMIT).await,
+            Err(error) => Err(error.to_string()),
+        }
+    }
+
     /// Asks the one that answers polls. An earlier build may not have the route, which is no reason to ask others or
     /// to warn.
     async fn ask_current<T: DeserializeOwned>(
@@ -320,7 +353,7 @@ impl Leader for RemoteLeader {
         let leader = self.clone();
         async move {
             let is_answer = |answer: &PollAnswer| leader.shared.is_current(answer);
-            let answer = leader.call(POLL, &poll, LIMIT, is_answer).await;
+            let answer = leader.call_with(|address| leader.shared.poll(address, &poll), is_answer).await;
             let answer = answer.unwrap_or(PollAnswer::NO_LEADER);
             if answer.reply == Err(PollError::Superseded) {
                 leader.note_acceptance(Acceptance::Dismissed(format!(

@@ -120,12 +120,12 @@ pub fn library(projects: usize, batches: usize, waiting_rows: usize) {
     gauge!(BATCH_ROWS).set(waiting_rows as f64);
 }
 
-pub fn attempt_ended(kind: &'static str, outcome: &'static str) {
-    counter!(ATTEMPTS, "kind" => kind, "outcome" => outcome).increment(1);
+pub fn attempt_ended(kind: &str, outcome: &'static str) {
+    counter!(ATTEMPTS, "kind" => kind.to_owned(), "outcome" => outcome).increment(1);
 }
 
-pub fn task_duration(kind: &'static str, duration: Duration) {
-    histogram!(TASK_SECONDS, "kind" => kind).record(duration);
+pub fn task_duration(kind: &str, duration: Duration) {
+    histogram!(TASK_SECONDS, "kind" => kind.to_owned()).record(duration);
 }
 
 pub fn lease_expired() {

@@ -17,6 +17,7 @@ mod sources;
 mod speech;
 mod speech_engine;
 mod stage;
+mod stages;
 mod take;
 #[cfg(test)]
 mod tests;

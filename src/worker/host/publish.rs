@@ -7,9 +7,12 @@ use cluster::model::{
     Artifact, Digest, Failure, FrameRate, ObjectKey, ObjectRef, PlanFacts, TaskId, TaskKind,
     TaskOutput,
 };
+use cluster::model::{Label, Stage};
+use framelane_model::speech::Transcribed;
 use framelane_model::speech::{Chunk, Transcript};
 
 use super::ingest::Taken;
+use super::stages;
 use super::take::{TakeError, take};
 use super::{Shared, accept, segment_cache, speech, stage};
 use crate::composition::Warning;
@@ -41,6 +44,7 @@ pub(super) async fn publish(
         assignment,
         dirs,
     };
+    let label = stages::work(assignment).map(|(label, _)| label);
     // The kind of output must match the task.
     Ok(match (assignment.granted.task.kind, made) {
         (
@@ -57,11 +61,7 @@ pub(super) async fn publish(
         (TaskKind::Prepare, Made::Transcript { file, warnings }) => {
             output.transcript(&file, warnings).await?
         }
-        (TaskKind::Transcribe(_), Made::Confirmed) => TaskOutput::Transcribed(
-            output
-                .put(output.key("json"), &stage::kept_order(&output.dirs), None)
-                .await?,
-        ),
+        (_, Made::Confirmed) if label == Some(Label::TRANSCRIBE) => output.words().await?,
         (TaskKind::Segment(_), Made::Segment { file, paths, cpu }) => {
             let object = output.store(&file).await?;
             for (stage, time) in cpu.iter() {
@@ -153,14 +153,37 @@ impl Output<'_> {
             .filter(|_| sizes.sum::<Option<u64>>() == Some(audio.size));
         let count =
             count.ok_or_else(|| failure::engine("the worker returned invalid speech chunks"))?;
+        // An older node may be the only one with a model.
+        let extension = &self.assignment.extension;
+        let is_stage = extension.supports_stages && !extension.has_older_nodes;
         let list = speech::ChunkList {
-            first: self.assignment.inputs.len(),
+            first: if is_stage {
+                0
+            } else {
+                self.assignment.inputs.len()
+            },
             chunks,
             audio,
         };
-        Ok(TaskOutput::SpeechNeeded {
-            object: self.put_json(self.key("json"), &list).await?,
-            chunks: count,
+        let object = self.put_json(self.key("json"), &list).await?;
+        Ok(if is_stage {
+            TaskOutput::Deferred(vec![Stage::transcription(object, count)])
+        } else {
+            TaskOutput::SpeechNeeded {
+                object,
+                chunks: count,
+            }
+        })
+    }
+
+    /// The words of a chunk, which staging has left.
+    async fn words(&self) -> Result<TaskOutput, Failure> {
+        let file = stage::kept_order(&self.dirs);
+        let (_, transcribed): (Digest, Transcribed) = accept::read_json(&file).await?;
+        let object = self.put(self.key("json"), &file, None).await?;
+        Ok(match self.assignment.granted.task.kind {
+            TaskKind::Transcribe(_) => TaskOutput::Transcribed(object),
+            _ => speech::output(object, &transcribed.chunk),
         })
     }
 

@@ -178,11 +178,7 @@ async fn of_task(
                 .chain(plan.fonts.iter().map(|font| &font.object));
             Some((sources.cloned().collect(), UsedSpans::of_plan(plan)))
         }
-        TaskKind::Join
-        | TaskKind::Fetch
-        | TaskKind::Ingest
-        | TaskKind::Deliver
-        | TaskKind::Transcribe(_) => None,
+        _ => None,
     }
 }
 

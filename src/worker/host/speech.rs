@@ -6,11 +6,13 @@ use std::time::Duration;
 use actors::ports::Assignment;
 use bytes::Bytes;
 use cluster::model::{Digest, Failure, JobId, ObjectKey, ObjectRef};
+use cluster::model::{Label, TaskOutput};
 use framelane_model::speech::{Chunk, SAMPLE_RATE, Speech, Transcribed};
 use futures::{StreamExt as _, TryStreamExt as _};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::stages;
 use super::take::take;
 use super::{Shared, accept, goes_on};
 use crate::composition::Composition;
@@ -25,10 +27,13 @@ use crate::telemetry::metrics;
 /// The start of the names of cached regions. Those of chunks start with their model's digest.
 const REGIONS: &str = "regions";
 
+/// The usage counter of audio that was transcribed for a task or render.
+const TRANSCRIBED_MS: Label = Label::new("transcribed_ms").expect("a valid label");
+
 /// The chunks that one prepare asked for.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct ChunkList {
-    /// The number of the first one's task.
+    /// The number of the first one's task: 0, except below level 13.
     pub(super) first: usize,
     /// Each with the digest of its source.
     pub(super) chunks: Vec<(Digest, Chunk)>,
@@ -165,6 +170,21 @@ impl<'a> Cache<'a> {
                 .await;
             }
         }
+    }
+}
+
+/// The results of the chunks that a prepare has asked for.
+pub(super) fn results(prepare: &Assignment) -> Vec<ObjectRef> {
+    let staged = stages::outputs(prepare, Label::TRANSCRIBE);
+    prepare.inputs.iter().chain(staged).cloned().collect()
+}
+
+/// The report of a chunk whose result is stored as `object`.
+pub(super) fn output(object: ObjectRef, chunk: &Chunk) -> TaskOutput {
+    TaskOutput::Auxiliary {
+        object,
+        from_cache: false,
+        usage: vec![(TRANSCRIBED_MS, chunk.span.1.abs_diff(chunk.span.0))],
     }
 }
 

@@ -11,11 +11,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use actors::ports::{Assignment, Staged};
+use cluster::model::Label;
 use cluster::model::{AssetId, AssetKind, Failure, ObjectRef, TaskKind};
 use futures::{StreamExt, TryStreamExt};
 
 use super::excerpts::UsedSpans;
 use super::ingest::Taken;
+use super::stages;
 use super::transfer::{self, FetchedSources, SOURCES_AT_ONCE};
 use super::{Shared, sources, speech};
 use crate::composition::{Composition, Json, Limits, SourceUse, validate};
@@ -53,7 +55,7 @@ pub(super) async fn stage(
         TaskKind::Segment(_) => "segments",
         TaskKind::Join => "join",
         TaskKind::Ingest => "ingest",
-        TaskKind::Transcribe(_) => "transcribe",
+        TaskKind::Transcribe(_) | TaskKind::Auxiliary(_) => "auxiliary",
         TaskKind::Fetch | TaskKind::Deliver => {
             return Err(failure::engine(
                 "this task type does not run in a worker slot",
@@ -141,13 +143,18 @@ async fn order(
         let prepare = prepare(&mut files, first, out).await?;
         return Ok(Order::Prepare(prepare));
     }
-    if let TaskKind::Transcribe(number) = first.granted.task.kind {
-        keep(
-            dirs,
-            &speech::transcribe(shared, first, number, progress).await?,
-        )
-        .await?;
-        return Ok(Order::Confirm);
+    if let Some((label, index)) = stages::work(first) {
+        return match label {
+            Label::TRANSCRIBE => {
+                keep(
+                    dirs,
+                    &speech::transcribe(shared, first, index, progress).await?,
+                )
+                .await?;
+                Ok(Order::Confirm)
+            }
+            _ => Err(stages::unknown(label)),
+        };
     }
     if let Some(asset) = &first.ingest {
         let bytes = to_probe.ok_or_else(|| failure::engine("the ingest task has no file"))?;
@@ -237,7 +244,7 @@ async fn prepare(
         .try_collect()
         .await?;
     speech::Cache::of(shared, assignment)
-        .fill(&composition, &mut sources, &assignment.inputs)
+        .fill(&composition, &mut sources, &speech::results(assignment))
         .await?;
     Ok(PrepareOrder {
         is_transcription,

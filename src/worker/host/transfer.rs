@@ -66,11 +66,7 @@ pub(super) async fn transfer(
         TaskKind::Fetch => "fetch",
         TaskKind::Ingest => "ingest",
         TaskKind::Deliver => "deliver",
-        TaskKind::Prepare
-        | TaskKind::Audio
-        | TaskKind::Segment(_)
-        | TaskKind::Join
-        | TaskKind::Transcribe(_) => {
+        _ => {
             return Err(failure::engine("expected a transfer task"));
         }
     };

@@ -112,7 +112,7 @@ pub(crate) struct Book {
     handed_back: Vec<(TaskRef, Epoch)>,
     is_draining: bool,
     pub(crate) outputs_made: u64,
-    /// Segments and audio are looked up in the cache, and runs are gated for that.
+    /// Outputs are looked up in the cache, and runs are gated for that.
     pub(crate) caches_outputs: bool,
 }
 
@@ -267,6 +267,11 @@ impl Book {
             .collect()
     }
 
+    /// The attempt at an output of a run.
+    pub(crate) fn epoch_of(&self, id: RunId, output: u32) -> Option<Epoch> {
+        Some(self.runs.get(&id)?.pieces.get(output as usize)?.lease().1)
+    }
+
     pub(crate) fn reports(&self) -> &[Report] {
         &self.reports
     }
@@ -353,7 +358,7 @@ impl Book {
         let mut known = Run::new(&run, Some(slot), Phase::LookingUp, now);
         let is_cacheable = matches!(
             run[0].granted.task.kind,
-            TaskKind::Segment(_) | TaskKind::Audio
+            TaskKind::Segment(_) | TaskKind::Audio | TaskKind::Auxiliary(_)
         );
         let effect = if self.caches_outputs && is_cacheable {
             Effect::LookUp(id, Box::new(run.swap_remove(0)))

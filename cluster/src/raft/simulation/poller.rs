@@ -267,6 +267,11 @@ fn output(kind: TaskKind) -> TaskOutput {
             object,
             from_cache: false,
         },
+        TaskKind::Auxiliary(_) => TaskOutput::Auxiliary {
+            object,
+            from_cache: false,
+            usage: Vec::new(),
+        },
         TaskKind::Transcribe(_) => TaskOutput::Transcribed(object),
         TaskKind::Join => TaskOutput::Artifact(Artifact {
             object,

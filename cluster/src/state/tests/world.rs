@@ -257,6 +257,11 @@ pub(in crate::state) fn output(kind: TaskKind) -> TaskOutput {
         TaskKind::Ingest => TaskOutput::Ingested(ingested()),
         TaskKind::Deliver => TaskOutput::Delivered,
         TaskKind::Fetch => TaskOutput::Fetched,
+        TaskKind::Auxiliary(_) => TaskOutput::Auxiliary {
+            object: object("jobs/1/auxiliary"),
+            from_cache: false,
+            usage: Vec::new(),
+        },
         TaskKind::Transcribe(_) => TaskOutput::Transcribed(object("jobs/1/words")),
     }
 }

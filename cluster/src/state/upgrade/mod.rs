@@ -1,6 +1,7 @@
 //! The state as bytes, for snapshots: written in the shape of its level, so that every build
 //! that supports the level can read it; earlier shapes are read and brought up to date.
 
+mod extras;
 mod first;
 mod second;
 
@@ -31,8 +32,10 @@ const WITH_KEY_ROOTS: u8 = 5;
 /// Encoding version of level 10: the same, followed by [`State::library`].
 const WITH_LIBRARY: u8 = 6;
 
-/// Encoding version from level 11 on: the same, followed by [`State::task_counts`].
+/// Encoding version of levels 11 and 12: the same, followed by [`State::task_counts`].
 const WITH_TASK_COUNTS: u8 = 7;
+/// Encoding version from level 13 on: the same, followed by [`State::counters`] and the stages and costs of jobs.
+const WITH_STAGES: u8 = 8;
 
 /// Encodes a state for a snapshot.
 ///
@@ -72,7 +75,7 @@ pub(crate) fn encode_into(state: &State, writer: &mut impl Write) -> Result<(), 
             WITH_LIBRARY,
             writer,
         ),
-        _ => codec::encode_version_into(
+        Level(11 | 12) => codec::encode_version_into(
             &(
                 state,
                 &state.deletions,
@@ -81,6 +84,19 @@ pub(crate) fn encode_into(state: &State, writer: &mut impl Write) -> Result<(), 
                 &state.task_counts,
             ),
             WITH_TASK_COUNTS,
+            writer,
+        ),
+        _ => codec::encode_version_into(
+            &(
+                state,
+                &state.deletions,
+                &state.key_roots,
+                &state.library,
+                &state.task_counts,
+                &state.counters,
+                extras::of(state),
+            ),
+            WITH_STAGES,
             writer,
         ),
     }
@@ -129,6 +145,19 @@ pub(crate) fn decode_from(
                         library,
                         task_counts,
                         ..state
+                    },
+                ),
+                WITH_STAGES => codec::decode_payload_from(reader, length).map(
+                    |(state, deletions, key_roots, library, task_counts, counters, jobs)| {
+                        let state = State {
+                            deletions,
+                            key_roots,
+                            library,
+                            task_counts,
+                            counters,
+                            ..state
+                        };
+                        extras::restore(state, jobs)
                     },
                 ),
                 _ => Err(CodecError::UnknownVersion(version)),

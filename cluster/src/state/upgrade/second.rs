@@ -210,7 +210,7 @@ macro_rules! convert_job {
 
 impl From<SecondJob> for Job {
     fn from(old: SecondJob) -> Self {
-        convert_job!(old, |task| Arc::new(Task::from(task)), submitted_ran: RanTime(old.submitted_at.0), findings: None, tally: Tally::default())
+        convert_job!(old, |task| Arc::new(Task::from(task)), submitted_ran: RanTime(old.submitted_at.0), findings: None, tally: Tally::default(), stages: Vec::new())
     }
 }
 
@@ -237,6 +237,7 @@ impl From<SecondTask> for Task {
                 .map(|(attempt, at, outcome)| (attempt.into(), at, outcome))
                 .collect(),
             no_cache: old.no_cache,
+            costs: Vec::new(),
         }
     }
 }

@@ -50,6 +50,7 @@ fn assignment(request: &ObjectRef, kind: TaskKind, fetched: Option<Epoch>) -> As
         fetched,
         ingest: None,
         deliver: None,
+        extension: Default::default(),
     }
 }
 

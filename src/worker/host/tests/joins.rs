@@ -40,6 +40,7 @@ async fn stage(world: &World, inputs: Vec<ObjectRef>) -> Result<Staged, Failure>
         assets: Vec::new(),
         ingest: None,
         deliver: None,
+        extension: Default::default(),
     };
     world.host.stage(0, vec![join], None, Arc::default()).await
 }

@@ -62,6 +62,7 @@ async fn ingest(host: &Host, state: &State, asset: AssetId) -> ObjectRef {
         fetched: None,
         ingest: Some((*state.assets[&asset]).clone()),
         deliver: None,
+        extension: Default::default(),
     };
     let Ok(Transferred::ToProbe(taken)) = host.transfer(assignment, Arc::default()).await else {
         panic!("the ingest failed");

@@ -1,0 +1,68 @@
+//! Placement of auxiliary tasks.
+
+use cluster::model::{Label, Requirement, Stage};
+
+use super::*;
+use crate::Inventory;
+use crate::testkit::object;
+
+#[test]
+fn a_stage_goes_to_nodes_that_understand_it_and_meet_its_requirement() {
+    for takes_slot in [true, false] {
+        let mut bench = Bench::new(newest());
+        for (id, capability) in [(1, "other"), (2, "voice"), (3, "voice")] {
+            bench.apply(Command::RegisterNode(node(id, 1, 4)));
+            let inventory = Inventory {
+                capabilities: [capability.to_owned()].into(),
+                ..Inventory::default()
+            };
+            bench
+                .core
+                .inventories
+                .update(NodeId(id), inventory, &bench.state);
+        }
+        bench.apply(Command::SubmitJob(submission(JOB)));
+        bench.send(&Poll {
+            costs: None,
+            ..poll(2, 0, &[])
+        });
+        let prepare = bench
+            .ask(&poll(1, 1, &[]))
+            .unwrap()
+            .assign
+            .remove(0)
+            .remove(0);
+        assert!(prepare.extension.supports_stages && prepare.extension.has_older_nodes);
+
+        let mut stage = Stage::new(Label::new("speak").unwrap(), object("payload", 1), 2);
+        stage.takes_slot = takes_slot;
+        stage.requirement = Some(Requirement::new("voice", "pull a voice"));
+        let report = Report {
+            task: prepare.granted.task,
+            epoch: prepare.granted.epoch,
+            generation: prepare.granted.generation,
+            result: Ok(TaskOutput::Deferred(vec![stage.clone()])),
+            retry_after_millis: 0,
+        };
+        let idle = |id| Poll {
+            free_transfers: if takes_slot { 0 } else { 4 },
+            ..poll(id, if takes_slot { 4 } else { 0 }, &[])
+        };
+        bench.send(&Poll {
+            reports: vec![report],
+            ..idle(1)
+        });
+        bench.send(&Poll {
+            costs: None,
+            ..idle(2)
+        });
+        assert_eq!(bench.round().unwrap().grants, []);
+
+        let assigned = bench.ask(&idle(3)).unwrap().assign.concat();
+        assert_eq!(assigned.len(), 2);
+        for assignment in assigned {
+            assert_eq!(assignment.extension.stage.as_ref(), Some(&stage));
+            assert_eq!(assignment.granted.task.kind.is_transfer(), !takes_slot);
+        }
+    }
+}

@@ -1,0 +1,46 @@
+//! What level 13 adds to unfinished jobs. Snapshots append it, so that jobs and tasks keep their encoding.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::model::{Cost, Epoch, JobId, TaskKind};
+use crate::state::job::task_mut;
+use crate::state::{JobStage, State};
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct JobExtras {
+    job: JobId,
+    stages: Vec<JobStage>,
+    costs: Vec<(TaskKind, Vec<(Epoch, Cost)>)>,
+}
+
+pub(super) fn of(state: &State) -> Vec<JobExtras> {
+    let mut all = Vec::new();
+    for job in state.leasing() {
+        let metered = job.tasks.iter().filter(|(_, task)| !task.costs.is_empty());
+        all.push(JobExtras {
+            job: job.id,
+            stages: job.stages.clone(),
+            costs: metered
+                .map(|(kind, task)| (*kind, task.costs.clone()))
+                .collect(),
+        });
+    }
+    all
+}
+
+pub(super) fn restore(mut state: State, all: Vec<JobExtras>) -> State {
+    for extras in all {
+        let Some(job) = state.jobs.get_mut(&extras.job).map(Arc::make_mut) else {
+            continue;
+        };
+        job.stages = extras.stages;
+        for (kind, costs) in extras.costs {
+            if let Some(task) = task_mut(&mut job.tasks, kind) {
+                task.costs = costs;
+            }
+        }
+    }
+    state
+}
