@@ -16,6 +16,8 @@ mod sha256;
 pub mod source_cache;
 #[doc(hidden)]
 pub mod speech_cache;
+#[doc(hidden)]
+pub mod traffic;
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};

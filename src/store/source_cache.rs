@@ -312,11 +312,12 @@ impl SourceCache {
             return Ok(());
         };
         let mut file = store.local_file(&object, incoming.path()).await?;
+        let meter = crate::traffic::meter();
         blocking(move || {
             if !file.starts_with(incoming.path()) {
                 // The store's own file, on a network file system.
                 let copy = incoming.path().join("copy");
-                fs::copy(file, &copy)?;
+                meter.add_in(fs::copy(file, &copy)?);
                 if hash_file(&copy)?.0 != object.sha256 {
                     return Err(StoreError::Damaged(object.key));
                 }

@@ -13,17 +13,17 @@ export interface Bar extends Attempt {
 /** The attempts that were started. A run's segments are leased together, but each starts when the previous one ends. */
 export function startedAttempts(tasks: Task[], now: number): Bar[] {
   const lastOfRun = new Map<number, Bar>();
-  return tasks.flatMap(({ kind, index, from_cache, attempts }) =>
+  return tasks.flatMap(({ kind, index, stage, parent, from_cache, attempts }) =>
     attempts.flatMap((attempt) => {
       const { outcome } = attempt;
       const previous = lastOfRun.get(attempt.run);
       const end = attempt.finished_at ? Date.parse(attempt.finished_at) : now;
       const wasReported = outcome === "done" || outcome === "failed";
       if (!wasReported && previous && (previous.outcome !== "done" || previous.end >= end)) return [];
-      const task = kind === "segment" ? `segment ${index}` : kind;
+      const task = kind === "segment" || parent ? `${kind} ${index}` : kind;
       const bar: Bar = {
         ...attempt,
-        id: `${task}, attempt ${attempt.attempt}`,
+        id: `${task}${stage == null ? "" : ` of stage ${stage}`}, attempt ${attempt.attempt}`,
         task,
         tone: outcome === "done" && from_cache ? "cached" : (outcome ?? "running"),
         start: Math.min(end, previous?.end ?? Date.parse(attempt.started_at)),

@@ -1,7 +1,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { Empty, Ruler } from "../shared/components";
-import { duration, percent, plural } from "../shared/format";
+import { bytes, duration, percent, plural } from "../shared/format";
 import { usePoll } from "../shared/hooks";
 import { lanes, startedAttempts } from "./bars";
 import { Card, Legend, Table } from "./layout";
@@ -54,7 +54,7 @@ export function Gantt({ job }: { job: Job }): JSX.Element {
                         width: percent((bar.end - bar.start) / span),
                       }}
                     >
-                      {[bar.task, bar.task.replace("segment ", "")].find(
+                      {[bar.task, bar.task.replace(/^(segment |audio_)/, "")].find(
                         (label) => (bar.end - bar.start) / span > (label.length + 1.5) / 140,
                       )}
                     </span>
@@ -74,6 +74,9 @@ export function Gantt({ job }: { job: Job }): JSX.Element {
             Node: (bar) => <code>{bar.node}</code>,
             Outcome: (bar) => bar.tone,
             Duration: (bar) => duration(bar.end - bar.start),
+            "CPU time": (bar) => (bar.cpu_ms == null ? "" : duration(bar.cpu_ms)),
+            Read: (bar) => (bar.bytes_in == null ? "" : bytes(bar.bytes_in)),
+            Written: (bar) => (bar.bytes_out == null ? "" : bytes(bar.bytes_out)),
             Error: (bar) => (
               <p>{bar.tone === "lost" ? "The node stopped responding or was restarted." : bar.error?.message}</p>
             ),

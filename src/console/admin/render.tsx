@@ -1,7 +1,7 @@
 import type { JSX } from "preact";
 import { type Job, type Render, isActive, request } from "../shared/api";
 import { Alert, Badge, CopyButton, Empty, Player, Problems, Progress } from "../shared/components";
-import { dateTime, duration, plural } from "../shared/format";
+import { bytes, dateTime, duration, plural } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
 import { OTHER_PAGE } from "../shared/session";
 import { Gantt } from "./gantt";
@@ -75,6 +75,7 @@ export function RenderDetail({ id }: { id: string }): JSX.Element {
             <Stat label="Segments" note={plural(job.timing.segments_from_cache, "cache hit")}>
               {job.timing.segments}
             </Stat>
+            <Cost job={job} />
           </div>
           <Gantt job={job} />
           {job.kind === "render" && (
@@ -86,6 +87,18 @@ export function RenderDetail({ id }: { id: string }): JSX.Element {
         </>
       )}
     </Loaded>
+  );
+}
+
+function Cost({ job }: { job: Job }): JSX.Element | null {
+  const attempts = job.tasks.flatMap((task) => task.attempts).filter((attempt) => attempt.cpu_ms != null);
+  if (attempts.length === 0) return null;
+  const total = (field: "cpu_ms" | "bytes_in" | "bytes_out"): number =>
+    attempts.reduce((sum, attempt) => sum + (attempt[field] ?? 0), 0);
+  return (
+    <Stat label="CPU time" note={`${bytes(total("bytes_in"))} read, ${bytes(total("bytes_out"))} written`}>
+      {duration(total("cpu_ms"))}
+    </Stat>
   );
 }
 

@@ -296,6 +296,7 @@ impl Download<'_> {
             };
             let come = Instant::now();
             got += chunk.len() as u64;
+            crate::traffic::received(&chunk);
             if let Some(length) = excerptable {
                 head.extend_from_slice(&chunk);
                 if head.len() >= Paused::HEAD {

@@ -16,6 +16,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use framelane_types::{Digest, ObjectKey, ObjectRef};
+use futures::TryFutureExt as _;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt, StreamExt};
@@ -30,6 +31,7 @@ use super::landing::blocking;
 use super::{
     ByteStream, Listed, Marks, ObjectAbout, ObjectStore, Presign, Purpose, StoreError, from_io,
 };
+use crate::traffic;
 
 /// Bytes read from disk at a time.
 const CHUNK: usize = 256 * 1024;
@@ -113,9 +115,9 @@ impl LocalStore {
             Ok(ObjectRef { key, sha256, size })
         };
         if is_source {
-            bulk::run(take).boxed()
+            bulk::run(take).inspect_ok(traffic::stored).boxed()
         } else {
-            blocking(take).boxed()
+            blocking(take).inspect_ok(traffic::stored).boxed()
         }
     }
 
@@ -150,6 +152,8 @@ impl ObjectStore for LocalStore {
             shared.verified.remember(&key, sha256, &path);
             Ok(ObjectRef { key, sha256, size })
         })
+        .inspect_ok(traffic::stored)
+        .boxed()
     }
 
     fn put_if_absent(
@@ -171,7 +175,7 @@ impl ObjectStore for LocalStore {
         key: ObjectKey,
         bytes: BoxStream<'a, Result<Bytes, StoreError>>,
     ) -> BoxFuture<'a, Result<ObjectRef, StoreError>> {
-        self.receive(key, bytes).boxed()
+        self.receive(key, bytes).inspect_ok(traffic::stored).boxed()
     }
 
     fn put_file<'a>(
@@ -199,6 +203,8 @@ impl ObjectStore for LocalStore {
                 .map(Bytes::from)
                 .map_err(|error| missing_or(error, &key))
         })
+        .inspect_ok(traffic::received)
+        .boxed()
     }
 
     fn read<'a>(
@@ -219,7 +225,9 @@ impl ObjectStore for LocalStore {
             let (file, length) = opened.await?;
             let bytes = tokio::fs::File::from_std(file).take(length);
             let chunks = ReaderStream::with_capacity(bytes, CHUNK);
-            Ok(chunks.map(|chunk| chunk.map_err(from_io)).boxed())
+            Ok(chunks
+                .map(|chunk| chunk.inspect(traffic::received).map_err(from_io))
+                .boxed())
         }
         .boxed()
     }
@@ -273,6 +281,10 @@ impl ObjectStore for LocalStore {
         object: &'a ObjectRef,
         _scratch: &'a Path,
     ) -> BoxFuture<'a, Result<PathBuf, StoreError>> {
+        // A source is linked for every run, of which it may read little.
+        if Purpose::of(&object.key) != Purpose::Source {
+            traffic::meter().add_in(object.size);
+        }
         let object = object.clone();
         self.blocking(move |shared| {
             let path = shared.path(&object.key)?;

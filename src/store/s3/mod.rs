@@ -38,6 +38,7 @@ use self::upload::Upload;
 use self::uses::{Uses, last_use};
 use super::landing::{Landing, blocking};
 use super::{ByteStream, Listed, ObjectAbout, ObjectStore, Presign, StoreError, digest, from_io};
+use crate::traffic;
 
 /// Where the markers are: the key of one is this and the object's key.
 const USED: &str = "used/";
@@ -99,7 +100,7 @@ impl S3Store {
         match self.bucket.client.get_opts(&path, options).await {
             Ok(got) => {
                 let key = key.clone();
-                let bytes = got.into_stream();
+                let bytes = got.into_stream().inspect_ok(traffic::received);
                 Ok(bytes.map_err(move |error| error::of(&error, &key)).boxed())
             }
             Err(error) => {
@@ -236,6 +237,7 @@ impl ObjectStore for S3Store {
             let (sha256, size) = (digest(&bytes), bytes.len() as u64);
             let put = self.bucket.client.put(&path, PutPayload::from(bytes)).await;
             put.map_err(|error| error::of(&error, &key))?;
+            traffic::meter().add_out(size);
             Ok(ObjectRef { key, sha256, size })
         }
         .boxed()
@@ -300,7 +302,7 @@ impl ObjectStore for S3Store {
             let path = self.bucket.path(key)?;
             let failed = |error| error::of(&error, key);
             let got = self.bucket.client.get(&path).await.map_err(failed)?;
-            got.bytes().await.map_err(failed)
+            got.bytes().await.inspect(traffic::received).map_err(failed)
         }
         .boxed()
     }

@@ -244,6 +244,7 @@ impl Cutter<'_> {
         }
         let part: PutPayload = part.into_iter().collect();
         self.size += part.content_length() as u64;
+        crate::traffic::meter().add_out(part.content_length() as u64);
         if self.known.is_some() {
             return Ok(Some(part));
         }

@@ -9,6 +9,7 @@ mod deliver;
 mod engine_memory;
 mod excerpts;
 mod ingest;
+mod metering;
 mod previews;
 mod publish;
 mod segment_cache;
@@ -30,6 +31,7 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 
+use self::metering::metered;
 use actors::Inventory;
 use actors::ports::{Assignment, SourceDownload, Staged, TaskHost, Transferred};
 use cluster::model::{Failure, TaskOutput};
@@ -171,7 +173,9 @@ impl TaskHost for Host {
         progress: Arc<AtomicU64>,
     ) -> BoxFuture<'static, Result<Transferred, Failure>> {
         let shared = Arc::clone(&self.shared);
-        async move { transfer::transfer(&shared, &assignment, &progress).await }.boxed()
+        metered(assignment.extension.meter.clone(), async move {
+            transfer::transfer(&shared, &assignment, &progress).await
+        })
     }
 
     fn stage(
@@ -182,9 +186,10 @@ impl TaskHost for Host {
         progress: Arc<AtomicU64>,
     ) -> BoxFuture<'static, Result<Staged, Failure>> {
         let shared = Arc::clone(&self.shared);
+        let meter = run.first().map(|first| first.extension.meter.clone());
         let staging =
             async move { stage::stage(&shared, slot, &run, to_probe.as_deref(), &progress).await };
-        staging.boxed()
+        metered(meter.unwrap_or_default(), staging)
     }
 
     fn publish(
@@ -194,7 +199,9 @@ impl TaskHost for Host {
         body: Vec<u8>,
     ) -> BoxFuture<'static, Result<TaskOutput, Failure>> {
         let shared = Arc::clone(&self.shared);
-        async move { publish::publish(&shared, &assignment, &scratch, &body).await }.boxed()
+        metered(assignment.extension.meter.clone(), async move {
+            publish::publish(&shared, &assignment, &scratch, &body).await
+        })
     }
 
     fn worker_died(&self, cause: &'static str) {
@@ -211,7 +218,9 @@ impl TaskHost for Host {
 
     fn cached_output(&self, assignment: Assignment) -> BoxFuture<'static, Option<TaskOutput>> {
         let shared = Arc::clone(&self.shared);
-        async move { segment_cache::restore(&shared, &assignment).await }.boxed()
+        metered(assignment.extension.meter.clone(), async move {
+            segment_cache::restore(&shared, &assignment).await
+        })
     }
 
     fn missing_sources(

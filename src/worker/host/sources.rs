@@ -8,7 +8,7 @@ use std::time::Duration;
 use actors::Inventory;
 use actors::ports::{Assignment, SourceDownload, SourcePins};
 use cluster::model::{ObjectRef, TaskKind};
-use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _};
+use futures::{StreamExt as _, TryStreamExt as _};
 
 use super::excerpts::{self, UsedSpans};
 use super::transfer::{self, Fetched, SOURCES_AT_ONCE};
@@ -102,6 +102,7 @@ pub(super) async fn missing(
     {
         return None;
     }
+    let meter = assignment.extension.meter.clone();
     let download = async move {
         let (cache, shared, progress, assignment) = (&cache, &shared, &progress, &assignment);
         let spans = &spans;
@@ -128,7 +129,7 @@ pub(super) async fn missing(
             .await?;
         Ok(Box::new(pins) as SourcePins)
     };
-    Some(download.boxed())
+    Some(super::metering::metered(meter, download))
 }
 
 async fn of_task(

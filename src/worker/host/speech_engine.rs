@@ -5,6 +5,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use cluster::model::Digest;
+use cluster::model::process_cpu_time;
 use framelane_model::speech::Recognized;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::OnceCell;
@@ -108,19 +109,18 @@ impl SpeechEngine {
                 .ok()
         };
         let all = async {
-            tokio::join!(
-                feed,
-                bounded(stdout, 1 << 20),
-                bounded(stderr, 4096),
-                child.wait()
-            )
+            let (_, output, message) =
+                tokio::join!(feed, bounded(stdout, 1 << 20), bounded(stderr, 4096));
+            let cpu = child.id().and_then(process_cpu_time);
+            crate::store::traffic::meter().add_cpu(cpu.unwrap_or_default());
+            (output, message, child.wait().await)
         };
         let timeout = if pcm.is_empty() {
             CHECK_TIMEOUT
         } else {
             TIMEOUT
         };
-        let (_, output, message, status) = tokio::time::timeout(timeout, all)
+        let (output, message, status) = tokio::time::timeout(timeout, all)
             .await
             .map_err(|_| "the speech engine timed out")?;
         match status.map_err(|error| error.to_string())? {
