@@ -307,6 +307,11 @@ impl SoundStream for AudioReader {
         Ok(())
     }
 
+    fn skip(&mut self, samples: u64) -> Result<(), MediaError> {
+        self.at = self.at.saturating_add_unsigned(samples);
+        Ok(())
+    }
+
     fn take_lost(&mut self) -> Vec<(u64, u64)> {
         let from = self.from;
         let here = |sample: i64| u64::try_from(sample.saturating_sub(from)).unwrap_or(0);

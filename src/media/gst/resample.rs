@@ -48,6 +48,12 @@ fn narrow(value: Ratio<i128>) -> i64 {
     i64::try_from(value.round().to_integer()).unwrap_or(i64::MAX)
 }
 
+/// Where conversion starts for output position `from`: at an input sample that coincides with an output sample.
+fn first_input(ratio: Ratio<i128>, from: i128) -> Ratio<i128> {
+    let earliest = ratio.recip() * from - i128::from(MARGIN);
+    (earliest / ratio.denom()).floor() * ratio.denom()
+}
+
 fn count(samples: i64) -> usize {
     usize::try_from(samples).unwrap_or(0)
 }
@@ -61,9 +67,7 @@ impl<S: SoundStream> Resampled<S> {
         from: u64,
     ) -> Result<Self, MediaError> {
         let ratio = Ratio::new(i128::from(SOUND_RATE), rate.into());
-        // Conversion starts where an input and an output sample coincide.
-        let earliest = ratio.recip() * i128::from(from) - i128::from(MARGIN);
-        let start = (earliest / ratio.denom()).floor() * ratio.denom();
+        let start = first_input(ratio, from.into());
         let (converted, from) = (narrow(start), i64::try_from(from).unwrap_or(i64::MAX));
         Ok(Self {
             source: open(converted.max(0).unsigned_abs())?,
@@ -142,6 +146,15 @@ impl<S: SoundStream> SoundStream for Resampled<S> {
         }
         self.ready_at = self.at;
         Ok(())
+    }
+
+    fn skip(&mut self, samples: u64) -> Result<(), MediaError> {
+        self.at = self.at.saturating_add_unsigned(samples);
+        let start = first_input(self.ratio, self.at.into());
+        self.converted = narrow(start);
+        self.ready_at = narrow(start * self.ratio);
+        let previous = std::mem::replace(&mut self.window_at, self.converted.max(0));
+        self.source.skip(self.window_at.abs_diff(previous))
     }
 
     fn take_lost(&mut self) -> Vec<(u64, u64)> {

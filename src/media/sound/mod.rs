@@ -47,6 +47,25 @@ pub trait SoundStream {
     /// What could not be decoded since this was asked last: samples of this stream, from one to before
     /// another.
     fn take_lost(&mut self) -> Vec<(u64, u64)>;
+
+    /// Skips `samples` before the first read. A stream that can seek does, so its next second may not be exact.
+    ///
+    /// # Errors
+    /// As [`Self::read`].
+    fn skip(&mut self, samples: u64) -> Result<(), MediaError> {
+        discard(self, samples)
+    }
+}
+
+/// Reads and drops `samples`.
+fn discard(stream: &mut (impl SoundStream + ?Sized), mut samples: u64) -> Result<(), MediaError> {
+    let mut block = vec![[0.0; 2]; 4_800];
+    while samples > 0 {
+        block.truncate(usize::try_from(samples).unwrap_or(usize::MAX));
+        stream.read(&mut block)?;
+        samples -= block.len() as u64;
+    }
+    Ok(())
 }
 
 impl<S: SoundStream + ?Sized> SoundStream for Box<S> {
@@ -56,5 +75,9 @@ impl<S: SoundStream + ?Sized> SoundStream for Box<S> {
 
     fn take_lost(&mut self) -> Vec<(u64, u64)> {
         (**self).take_lost()
+    }
+
+    fn skip(&mut self, samples: u64) -> Result<(), MediaError> {
+        (**self).skip(samples)
     }
 }

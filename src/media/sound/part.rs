@@ -88,7 +88,11 @@ impl<S: SoundStream, Open: FnMut() -> Result<S, MediaError>> Part<S, Open> {
         } else {
             let source = match &mut self.source {
                 Some(source) => source,
-                none => none.insert((self.open)()?),
+                none => {
+                    let source = none.insert((self.open)()?);
+                    source.skip(self.at - self.begin)?;
+                    source
+                }
             };
             source.read(out)?;
             let begin = self.begin;
@@ -135,6 +139,25 @@ impl<S: SoundStream, Open: FnMut() -> Result<S, MediaError>> SoundStream for Par
             self.at += now.len() as u64;
             rest = later;
         }
+        Ok(())
+    }
+
+    fn skip(&mut self, samples: u64) -> Result<(), MediaError> {
+        // Later rounds need the head of the first one, or all of a kept one.
+        let needed = if self.kept.is_some() {
+            self.end
+        } else {
+            NEAR as u64
+        };
+        if samples <= needed || !self.repeats {
+            return super::discard(self, samples);
+        }
+        super::discard(self, needed)?;
+        self.round = (self.length.recip() * i128::from(samples)).to_integer();
+        self.begin = begin_of(self.round, self.length);
+        self.end = begin_of(self.round + 1, self.length);
+        self.at = samples;
+        self.source = None;
         Ok(())
     }
 

@@ -100,6 +100,11 @@ impl<S: SoundStream, Open: FnMut(u64) -> Result<S, MediaError>> SoundStream
         Ok(())
     }
 
+    fn skip(&mut self, samples: u64) -> Result<(), MediaError> {
+        self.at += samples;
+        Ok(())
+    }
+
     fn take_lost(&mut self) -> Vec<(u64, u64)> {
         std::mem::take(&mut self.lost)
     }
