@@ -144,6 +144,8 @@ pub struct Render {
     pub segment_pixels: u64,
     /// x264's sliced threads for each segment; 0: by the frame size.
     pub encoder_threads: u8,
+    /// Long audio is mixed, and AAC encoded, in chunks on several slots.
+    pub parallel_audio: bool,
     /// Files of uploads and imports looked at, at once: beside `slots`.
     #[serde(alias = "transfer_slots")]
     pub probe_slots: u32,
@@ -430,6 +432,7 @@ impl Default for Render {
             segment_frames: 0,
             segment_pixels: 375_000_000,
             encoder_threads: 0,
+            parallel_audio: false,
             probe_slots: 2,
             overflow_slot: true,
             stall_timeout: Duration::from_secs(60),

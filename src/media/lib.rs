@@ -1,6 +1,12 @@
 //! Reading and writing media, behind traits: no `GStreamer` type appears in a signature.
 
 pub mod bitstream;
+#[doc(hidden)]
+#[cfg_attr(
+    not(feature = "gst"),
+    expect(dead_code, reason = "there is no encoder")
+)]
+pub mod chunks;
 pub mod container;
 pub mod cpu_time;
 #[cfg_attr(
@@ -350,6 +356,15 @@ pub trait MediaEngine: Send + Sync {
             damaged: self.mix(plan, files, out, progress)?,
             ..MixReport::default()
         })
+    }
+
+    /// The steps of [`MediaEngine::mix`], for audio in chunks.
+    ///
+    /// # Errors
+    /// When this engine mixes only as a whole.
+    #[doc(hidden)]
+    fn audio_chunks(&self) -> Result<&dyn chunks::ChunkEngine, MediaError> {
+        Err(unavailable("render.parallel_audio"))
     }
 
     /// Fills `out` with the 48 kHz samples of audio track `track`, from sample `from` on.

@@ -307,6 +307,7 @@ fn host_settings(settings: &Settings) -> HostSettings {
             segment_frames: settings.render.segment_frames,
             segment_pixels: settings.render.segment_pixels,
             encoder_threads: settings.render.encoder_threads.into(),
+            parallel_audio: settings.render.parallel_audio,
         },
         source_bytes: settings.limits.source_bytes.as_u64(),
     }

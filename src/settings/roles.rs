@@ -39,7 +39,18 @@ struct Later {
         skip_serializing_if = "is_default",
         deserialize_with = "empty_if_absent"
     )]
+    render: LaterRender,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+struct LaterRender {
     encoder_threads: u8,
+    #[serde(
+        default,
+        skip_serializing_if = "is_default",
+        deserialize_with = "empty_if_absent"
+    )]
+    parallel_audio: bool,
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -85,7 +96,10 @@ impl Settings {
             destinations,
             later: Later {
                 access,
-                encoder_threads: self.render.encoder_threads,
+                render: LaterRender {
+                    encoder_threads: self.render.encoder_threads,
+                    parallel_audio: self.render.parallel_audio,
+                },
             },
             segment_frames: self.render.segment_frames,
             segment_pixels: self.render.segment_pixels,
@@ -123,7 +137,8 @@ impl Settings {
         }
         self.render.segment_frames = shared.segment_frames;
         self.render.segment_pixels = shared.segment_pixels;
-        self.render.encoder_threads = shared.later.encoder_threads;
+        self.render.encoder_threads = shared.later.render.encoder_threads;
+        self.render.parallel_audio = shared.later.render.parallel_audio;
         self.quota = shared.quota;
         self.retention.artifacts = shared.artifacts;
     }

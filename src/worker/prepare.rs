@@ -171,6 +171,7 @@ pub(super) fn prepare(tools: &mut Tools, order: PrepareOrder, run: &Run) -> Resu
         segments: Vec::new(),
         encoder_threads: order.cuts.encoder_threads,
         reuse: Reuse::default(),
+        parallel_audio: false,
     };
     warnings.extend(plan_segments(
         tools,

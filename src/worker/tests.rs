@@ -95,6 +95,7 @@ impl Bench {
                 segment_frames,
                 segment_pixels: u64::MAX,
                 encoder_threads: 0,
+                parallel_audio: false,
             },
             max_duration: Limits::default().duration,
             max_render_pixels: Limits::default().render_pixels,

@@ -142,12 +142,11 @@ pub(super) fn audio(
     let is_supported = track.used_descriptions().all(|one| {
         one.codec == Codec::Aac && (one.config == AAC_CONFIG || one.config == AAC_CONFIG[..2])
     });
-    let (true, &[piece], Ok(start), Ok(length), Some(rate)) = (
+    let (true, &[piece], Ok(start), Ok(length)) = (
         is_supported,
         &sound::pieces(track, opened.origin)[..],
         i64::try_from(clip.source_start),
         i64::try_from(samples),
-        FrameRate::new(SOUND_RATE, 1024),
     ) else {
         return Ok(false);
     };
@@ -185,13 +184,7 @@ pub(super) fn audio(
     }) {
         return Ok(false);
     }
-    let caps = gst::Caps::builder("audio/mpeg")
-        .field("mpegversion", 4_i32)
-        .field("stream-format", "raw")
-        .field("rate", 48_000_i32)
-        .field("channels", 2_i32)
-        .field("codec_data", gst::Buffer::from_slice(AAC_CONFIG));
-    let mut writer = PacketWriter::start(&caps.build(), rate, out, stall)?;
+    let mut writer = aac_writer(out, stall)?;
     let mut packets = Packets::new(Input::open(file)?);
     for (_, packet) in wanted {
         let mut bytes = AAC_SILENCE.to_vec();
@@ -211,4 +204,16 @@ pub(super) fn audio(
         out,
     )?;
     Ok(true)
+}
+
+/// A writer of 48 kHz stereo AAC-LC packets.
+pub(super) fn aac_writer(out: &Path, stall: Duration) -> Result<PacketWriter, MediaError> {
+    let caps = gst::Caps::builder("audio/mpeg")
+        .field("mpegversion", 4_i32)
+        .field("stream-format", "raw")
+        .field("rate", 48_000_i32)
+        .field("channels", 2_i32)
+        .field("codec_data", gst::Buffer::from_slice(AAC_CONFIG));
+    let rate = FrameRate::new(SOUND_RATE, 1024).expect("neither number is zero");
+    PacketWriter::start(&caps.build(), rate, out, stall)
 }

@@ -1,4 +1,4 @@
-//! The timeline's sound before it is encoded: decode, place, fade, duck, sum, limit.
+//! The timeline's sound before it is encoded: decode, place, fade, duck, sum.
 
 use std::ops::Range;
 use std::path::PathBuf;
@@ -8,66 +8,51 @@ use framelane_model::timeline::SAMPLE_RATE;
 use num_rational::Ratio;
 
 use super::super::sound::automation::{Ducker, WINDOW, apply_volume, levels};
-use super::super::sound::{Limiter, Part, SoundStream, Spliced, Stereo, Stretch, amplitude};
-use super::super::{Course, DamagedClip, MediaError, MixClip, MixPlan, MixReport};
+use super::super::sound::{Part, SoundStream, Spliced, Stereo, Stretch, amplitude};
+use super::super::{Course, MediaError, MixClip};
 use super::audio_decode::AudioReader;
 use super::resample::Resampled;
+use crate::chunks::summary::ClipFindings;
+use crate::sound::loudness::BLOCK;
 
-/// Samples mixed at a time: 100 ms.
-pub(super) const BLOCK: u64 = 4_800;
 /// Damaged stretches of a clip that are reported.
 const MOST_DAMAGED: usize = 1_000;
 
-/// Mixes a plan from its first sample to its last.
+/// Mixes a range of the output.
 pub(super) struct Mixer<'a> {
-    plan: &'a MixPlan,
+    clips: &'a [MixClip],
     files: &'a [PathBuf],
     stall: Duration,
     voices: Vec<Voice<'a>>,
-    /// `None`: it has given back all that it held.
-    limiter: Option<Limiter>,
-    /// Samples that have been mixed.
+    /// The next sample.
     at: u64,
+    end: u64,
 }
 
 impl<'a> Mixer<'a> {
-    /// A mix of `plan`, whose source `n` is in `files[n]`.
+    /// A mix of `clips`, whose source `n` is in `files[n]`. `range` starts with a block.
     pub(super) fn new(
-        plan: &'a MixPlan,
+        clips: &'a [MixClip],
+        range: Range<u64>,
         files: &'a [PathBuf],
         stall: Duration,
     ) -> Result<Self, MediaError> {
-        if plan.samples == 0 {
+        if range.is_empty() {
             return Err(MediaError::Engine("the audio mix has zero duration".into()));
         }
         Ok(Self {
-            plan,
+            clips,
             files,
             stall,
-            voices: plan.clips.iter().map(Voice::new).collect(),
-            limiter: Some(Limiter::default()),
-            at: 0,
+            voices: clips.iter().map(Voice::new).collect(),
+            at: range.start,
+            end: range.end,
         })
     }
 
-    /// The next samples, about a tenth of a second of them; `None` at the end.
+    /// The next block; `None` at the end.
     pub(super) fn next(&mut self) -> Result<Option<Vec<Stereo>>, MediaError> {
-        let mut limited = Vec::new();
-        let Some(block) = self.next_unlimited()? else {
-            return Ok(self.limiter.take().map(|limiter| {
-                limiter.finish(&mut limited);
-                limited
-            }));
-        };
-        if let Some(limiter) = &mut self.limiter {
-            limiter.process(&block, &mut limited);
-        }
-        Ok(Some(limited))
-    }
-
-    /// The next block, bypassing the limiter; `None` at the end.
-    pub(super) fn next_unlimited(&mut self) -> Result<Option<Vec<Stereo>>, MediaError> {
-        let length = usize::try_from(BLOCK.min(self.plan.samples - self.at)).unwrap_or(0);
+        let length = usize::try_from(BLOCK.min(self.end - self.at)).unwrap_or(0);
         if length == 0 {
             return Ok(None);
         }
@@ -75,9 +60,9 @@ impl<'a> Mixer<'a> {
         for voice in &mut self.voices {
             inputs.push(voice.read(length, self.at, self.files, self.stall)?);
         }
-        if self.plan.clips.iter().any(|clip| clip.duck.is_some()) {
+        if self.clips.iter().any(|clip| clip.duck.is_some()) {
             // Triggers are measured before any ducking, so neither order nor cycles matter.
-            let playing = self.plan.clips.iter().zip(&inputs).enumerate();
+            let playing = self.clips.iter().zip(&inputs).enumerate();
             let playing = playing.filter(|(_, (_, input))| !input.is_empty()).map(
                 |(index, (clip, input))| {
                     let mut levels = levels(input);
@@ -109,32 +94,13 @@ impl<'a> Mixer<'a> {
         Ok(Some(block))
     }
 
-    /// Samples that have been mixed.
-    pub(super) fn done(&self) -> u64 {
-        self.at
-    }
-
-    /// Where audio could not be decoded, and which ducking is stuck.
-    pub(super) fn report(self) -> MixReport {
-        let stuck = self
-            .voices
-            .iter()
-            .enumerate()
-            .filter_map(|(clip, voice)| voice.ducker.stuck(clip, voice.clip.duck.as_ref()?))
-            .collect();
-        let damaged = self
-            .voices
-            .into_iter()
-            .enumerate()
-            .flat_map(|(clip, voice)| {
-                let spans = voice.damaged.into_iter();
-                spans.map(move |(from, to)| DamagedClip { clip, from, to })
-            });
-        MixReport {
-            damaged: damaged.collect(),
-            loudness: None,
-            stuck,
-        }
+    /// What was found about each clip since the last call.
+    pub(super) fn take_findings(&mut self) -> Vec<ClipFindings> {
+        let take = |voice: &mut Voice<'_>| ClipFindings {
+            damaged: std::mem::take(&mut voice.damaged),
+            triggers: std::mem::take(&mut voice.ducker.levels),
+        };
+        self.voices.iter_mut().map(take).collect()
     }
 }
 
@@ -177,7 +143,12 @@ impl<'a> Voice<'a> {
         }
         let mut source = match self.source.take() {
             Some(source) => source,
-            None => open(clip, files, stall)?,
+            None => {
+                let mut source = open(clip, files, stall)?;
+                self.done = from - clip.start;
+                source.skip(self.done)?;
+                source
+            }
         };
         let first = usize::try_from(from - at).unwrap_or(0);
         let last = usize::try_from(to - at).unwrap_or(0);

@@ -1,5 +1,6 @@
 //! The media engine that drives `GStreamer`. No type of the library leaves this module.
 
+mod audio_chunks;
 mod audio_decode;
 mod bus;
 mod coded;
@@ -18,7 +19,6 @@ mod link;
 mod mix;
 mod mixer;
 mod moov;
-mod normalize;
 mod nv12;
 mod opened;
 mod packets;
@@ -129,11 +129,17 @@ impl GstEngine {
         files: &[PathBuf],
         take: &mut dyn FnMut(&[[f32; 2]]),
     ) -> Result<Vec<DamagedClip>, MediaError> {
-        let mut mixer = mixer::Mixer::new(plan, files, self.stall)?;
-        while let Some(samples) = mixer.next()? {
-            take(&samples);
-        }
-        Ok(mixer.report().damaged)
+        let mut mixer = mixer::Mixer::new(&plan.clips, 0..plan.samples, files, self.stall)?;
+        audio_chunks::limit(
+            None,
+            0,
+            || mixer.next(),
+            |samples| {
+                take(samples);
+                Ok(())
+            },
+        )?;
+        Ok(crate::chunks::summary::report(plan, mixer.take_findings()).damaged)
     }
 
     fn selected(&self, settings: &EncodeSettings) -> Option<&SelectedEncoder> {
@@ -293,7 +299,11 @@ impl MediaEngine for GstEngine {
         out: &Path,
         progress: &mut dyn FnMut(u64),
     ) -> Result<MixReport, MediaError> {
-        mix::mix(plan, files, out, self.stall, progress)
+        mix::mix(self, plan, files, out, progress)
+    }
+
+    fn audio_chunks(&self) -> Result<&dyn crate::chunks::ChunkEngine, MediaError> {
+        Ok(self)
     }
 
     fn open_audio<'a>(

@@ -8,13 +8,14 @@ use gstreamer::prelude::*;
 use gstreamer_app as gst_app;
 
 use super::super::sound::Stereo;
-use super::super::{MediaError, MixPlan, wave};
+use super::super::{MediaError, wave};
 use super::feed::Feed;
 use super::init::element;
 use super::link::{add, link, location};
 use super::moov::{self, Intended, Priming, SOUND_RATE};
 use super::property::{set, set_any};
 use super::scratch::Scratch;
+use crate::chunks::Encode;
 use framelane_model::output::{Container, SoundCodec};
 
 /// Buffers that may wait for the encoder.
@@ -42,11 +43,12 @@ pub(super) enum SoundWriter {
 
 impl SoundWriter {
     /// Begins the file at `out`.
-    pub(super) fn create(plan: &MixPlan, out: &Path, stall: Duration) -> Result<Self, MediaError> {
-        if plan.codec == SoundCodec::Pcm {
-            return wave::Writer::create(plan.samples, out).map(Self::Plain);
+    pub(super) fn create(encode: &Encode, out: &Path, stall: Duration) -> Result<Self, MediaError> {
+        let samples = encode.encoded().end - encode.encoded().start;
+        if encode.codec == SoundCodec::Pcm {
+            return wave::Writer::create(samples, out).map(Self::Plain);
         }
-        Stream::start(plan, out, stall).map(Self::Coded)
+        Stream::start(encode, samples, out, stall).map(Self::Coded)
     }
 
     pub(super) fn push(&mut self, samples: &[Stereo]) -> Result<(), MediaError> {
@@ -122,7 +124,12 @@ pub(super) struct Stream {
 }
 
 impl Stream {
-    fn start(plan: &MixPlan, out: &Path, stall: Duration) -> Result<Self, MediaError> {
+    fn start(
+        encode: &Encode,
+        samples: u64,
+        out: &Path,
+        stall: Duration,
+    ) -> Result<Self, MediaError> {
         let muxed = Scratch::beside(out);
         let rate = i32::try_from(SOUND_RATE).unwrap_or(i32::MAX);
         let caps = gst::Caps::builder("audio/x-raw")
@@ -138,7 +145,7 @@ impl Stream {
             .max_bytes(0)
             .build();
         let convert = element("audioconvert")?;
-        let coders = coders(plan.codec, plan.kbps)?;
+        let coders = coders(encode.codec, encode.kbps)?;
         let muxer = element("mp4mux")?;
         let sink = element("filesink")?;
         set(&sink, "location", location(muxed.path())?)?;
@@ -153,7 +160,7 @@ impl Stream {
             pushed: 0,
             muxed,
             out: out.to_owned(),
-            sound: (plan.codec, plan.samples),
+            sound: (encode.codec, samples),
         })
     }
 

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use framelane_model::composition::Keyframe;
 use framelane_model::timeline::{MixDuck, SAMPLE_RATE};
+use serde::{Deserialize, Serialize};
 
 use super::Stereo;
 use crate::StuckDuck;
 
 /// Samples in a millisecond.
-pub(super) const MILLISECOND: usize = 48;
+pub(crate) const MILLISECOND: usize = 48;
 /// Samples over which a trigger's level is measured.
 pub(crate) const WINDOW: usize = 10 * MILLISECOND;
 /// The lowest level that is told apart, in dBFS.
@@ -82,13 +83,19 @@ pub(crate) struct Ducker {
     hold: u32,
     /// For each clip, whether it is a trigger. Filled on first use.
     triggers: Vec<bool>,
+    /// Consecutive windows near the threshold.
+    steady: u32,
+    pub(crate) levels: TriggerLevels,
+}
+
+/// Statistics of a ducked clip's triggers.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct TriggerLevels {
     /// The windows in which a trigger played, counted by their level in dB below full scale.
     histogram: BTreeMap<u8, u64>,
     /// Those of them above the threshold.
     audible: u64,
-    /// Consecutive windows near the threshold.
-    steady: u32,
-    /// The windows in which such a steady level delayed the release.
+    /// The windows in which a steady level near the threshold delayed the release.
     noisy: u64,
 }
 
@@ -128,8 +135,8 @@ impl Ducker {
                     reason = "the cast saturates"
                 )]
                 let below = (-level).round() as u8;
-                *self.histogram.entry(below.min(FLOOR)).or_default() += 1;
-                self.audible += u64::from(is_audible);
+                *self.levels.histogram.entry(below.min(FLOOR)).or_default() += 1;
+                self.levels.audible += u64::from(is_audible);
             }
             self.hold = if is_audible {
                 HOLD + 1
@@ -141,7 +148,7 @@ impl Ducker {
             } else {
                 0
             };
-            self.noisy += u64::from(self.steady > STEADY && self.hold > 0);
+            self.levels.noisy += u64::from(self.steady > STEADY && self.hold > 0);
             let previous = self.depth;
             self.depth = if self.hold > 0 {
                 (previous + seconds / duck.attack.max(seconds)).min(1.0)
@@ -156,6 +163,17 @@ impl Ducker {
                 );
             }
         }
+    }
+}
+
+impl TriggerLevels {
+    /// Adds those of another part of the mix.
+    pub(crate) fn merge(&mut self, other: Self) {
+        for (level, windows) in other.histogram {
+            *self.histogram.entry(level).or_default() += windows;
+        }
+        self.audible += other.audible;
+        self.noisy += other.noisy;
     }
 
     /// Whether the triggers were never audible, or for a second and more all but always, or their noise was.
@@ -214,6 +232,7 @@ mod tests {
         (
             block[block.len() - 1][0],
             ducker
+                .levels
                 .stuck(0, &duck)
                 .map(|stuck| (stuck.is_always, stuck.level)),
         )

@@ -1,13 +1,13 @@
 //! Arithmetic on 48 kHz stereo samples: gains, folding of channels, parts that repeat, other speeds,
 //! the limiter. Pure; decoding and encoding are the engine's.
 
-#[cfg(feature = "gst")]
+#[cfg_attr(not(feature = "gst"), expect(dead_code, reason = "there is no mixer"))]
 pub(crate) mod automation;
 mod envelope;
 mod fold;
 pub(crate) mod joint;
 mod limiter;
-#[cfg(feature = "gst")]
+#[cfg_attr(not(feature = "gst"), expect(dead_code, reason = "there is no mixer"))]
 pub(crate) mod loudness;
 mod mono;
 mod part;

@@ -10,6 +10,7 @@ use serde::Serialize;
 use sha2::{Digest as _, Sha256};
 use shaders::catalogue::{Mixing, Moment};
 
+use super::MixChunk;
 use super::Plan;
 use crate::composition::{ElementKind, TextStyle};
 use crate::scene::{Change, Content, Node};
@@ -131,6 +132,27 @@ impl ContentHasher {
         })
     }
 
+    /// The identity of a chunk of the audio mix.
+    #[doc(hidden)]
+    pub fn mix_chunk(&self, mut chunk: MixChunk, settings: &impl Serialize) -> Option<Digest> {
+        let clips = self.by_content(std::mem::take(&mut chunk.clips))?;
+        digest(&("audio_mix", settings, chunk, clips))
+    }
+
+    /// Clips with the digests of their sources instead of the indices.
+    fn by_content(&self, clips: Vec<MixClip>) -> Option<Vec<(Digest, MixClip)>> {
+        let sources = &self.plan.timeline.sources;
+        clips
+            .into_iter()
+            .map(|clip| {
+                Some((
+                    sources.get(clip.source)?.digest,
+                    MixClip { source: 0, ..clip },
+                ))
+            })
+            .collect()
+    }
+
     /// The identity of the audio mix.
     pub fn audio(&self, settings: &impl Serialize) -> Option<ContentDigest> {
         let MixPlan {
@@ -140,14 +162,12 @@ impl ContentHasher {
             kbps,
             loudness,
         } = self.plan.timeline.mix()?;
-        let clips = clips.into_iter().map(|clip| {
-            Some((
-                self.plan.timeline.sources.get(clip.source)?.digest,
-                MixClip { source: 0, ..clip },
-            ))
-        });
-        let clips: Vec<_> = clips.collect::<Option<_>>()?;
-        let settings = (settings, self.plan.copied_audio().is_some());
+        let clips = self.by_content(clips)?;
+        let settings = (
+            settings,
+            self.plan.copied_audio().is_some(),
+            self.plan.parallel_audio,
+        );
         Some(ContentDigest {
             content: digest(&("audio", settings, samples, clips, codec, kbps, loudness))?,
             context: digest(&self.plan.timeline.heard_elements())?,
@@ -216,6 +236,7 @@ mod tests {
             fonts: Vec::new(),
             segments: Vec::new(),
             encoder_threads: 0,
+            parallel_audio: false,
             reuse: Reuse::default(),
         }
     }

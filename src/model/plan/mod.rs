@@ -2,6 +2,7 @@
 
 mod anchors;
 mod assets;
+mod audio_chunks;
 mod content;
 mod excerpts;
 mod findings;
@@ -18,6 +19,8 @@ use serde::{Deserialize, Serialize};
 
 pub use anchors::Boundaries;
 pub use assets::{asset_of, asset_url, assets_used, has_remote_sources};
+#[doc(hidden)]
+pub use audio_chunks::MixChunk;
 pub use content::{ContentDigest, ContentHasher};
 #[doc(hidden)]
 pub use excerpts::{Spans, excerpt, render_excerpt};
@@ -48,6 +51,8 @@ pub struct Plan {
     pub encoder_threads: u32,
     /// The segments that are not encoded.
     pub reuse: Reuse,
+    /// The audio is mixed and encoded in chunks.
+    pub parallel_audio: bool,
 }
 
 /// A font file of the composition.

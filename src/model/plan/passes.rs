@@ -155,6 +155,7 @@ mod tests {
         segment_frames: 0,
         segment_pixels: 375_000_000,
         encoder_threads: 0,
+        parallel_audio: false,
     };
 
     /// The segment lengths of 24 s of 1080p video, with `element` on top from 8 s to 12 s.

@@ -37,6 +37,9 @@ pub struct CutSettings {
     /// `render.encoder_threads`; 0: by the frame size.
     #[serde(default)]
     pub encoder_threads: u32,
+    /// `render.parallel_audio`.
+    #[serde(default)]
+    pub parallel_audio: bool,
 }
 
 /// What each frame of `timeline` counts for in a segment, in pixels of the canvas: the canvas, or
@@ -205,6 +208,7 @@ mod tests {
             segment_frames,
             segment_pixels: u64::MAX,
             encoder_threads: 0,
+            parallel_audio: false,
         };
         super::cut(frames, 100, rate, interval, settings)
     }
@@ -214,6 +218,7 @@ mod tests {
             segment_frames: 0,
             segment_pixels,
             encoder_threads: 0,
+            parallel_audio: false,
         };
         super::cut(frames, 100, rate(30, 1), interval, settings)
     }
@@ -303,6 +308,7 @@ mod tests {
                 segment_frames,
                 segment_pixels,
                 encoder_threads: 0,
+                parallel_audio: false,
             };
             let made = super::cut(frames, 100, rate, None, settings);
             assert!(made.len() as u64 <= MAX_SEGMENTS, "{}", made.len());
@@ -316,6 +322,7 @@ mod tests {
             segment_frames: 0,
             segment_pixels: 375_000_000,
             encoder_threads: 0,
+            parallel_audio: false,
         };
         let pixels = [230_400, 921_600, 1920 * 1080, 1920 * 1200, 8_294_400];
         for (per_second, pixels) in [24, 60, 120, 240]
@@ -362,6 +369,7 @@ mod tests {
             segment_frames: 0,
             segment_pixels: 375_000_000,
             encoder_threads: 0,
+            parallel_audio: false,
         };
         let pixels = frame_pixels(&timeline);
         let made = super::cut(timeline.frames, pixels, rate(per_second, 1), None, settings);

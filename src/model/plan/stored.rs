@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 14;
+pub const VERSION: u32 = 15;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -107,6 +107,7 @@ mod tests {
             }],
             segments: FrameRange::new(0, 30).into_iter().collect(),
             encoder_threads: 0,
+            parallel_audio: false,
             reuse: Reuse::default(),
         }
     }
@@ -119,7 +120,7 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                14,
+                15,
                 "b1168de44d109b21e129b64de902b3cd873eebdb6f1949b6d5273fb8e1355898"
             ),
             "the format has changed: raise VERSION, and keep this digest"
@@ -147,6 +148,7 @@ mod tests {
                 fonts: Vec::new(),
                 segments: Vec::new(),
                 encoder_threads: 0,
+                parallel_audio: false,
                 reuse: Reuse::default(),
             };
             let bytes = plan.to_bytes().expect("written").len();

@@ -147,6 +147,7 @@ impl Golden<'_> {
                 segment_frames: SEGMENT_FRAMES,
                 segment_pixels: u64::MAX,
                 encoder_threads: 0,
+                parallel_audio: false,
             },
             max_duration: limits.duration,
             max_render_pixels: limits.render_pixels,

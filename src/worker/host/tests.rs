@@ -31,6 +31,7 @@ fn by_length() -> CutSettings {
         segment_frames: 0,
         segment_pixels: u64::MAX,
         encoder_threads: 0,
+        parallel_audio: false,
     }
 }
 
@@ -71,6 +72,7 @@ impl Made {
             fonts: Vec::new(),
             segments,
             encoder_threads: 0,
+            parallel_audio: false,
             reuse: plan::Reuse::default(),
         };
         let findings = Findings {

@@ -12,6 +12,7 @@ const SETTINGS: CutSettings = CutSettings {
     segment_frames: 0,
     segment_pixels: 375_000_000,
     encoder_threads: 0,
+    parallel_audio: false,
 };
 
 /// Clips of one ten-minute source, one after another, each as its first source frame and its length.
@@ -41,6 +42,7 @@ fn plan(body: &Value, gop: usize, settings: CutSettings) -> Plan {
         fonts: Vec::new(),
         segments,
         encoder_threads: 0,
+        parallel_audio: false,
         reuse: Reuse::default(),
     }
 }

@@ -40,6 +40,7 @@ fn every(segment_frames: u32) -> CutSettings {
         segment_frames,
         segment_pixels: u64::MAX,
         encoder_threads: 0,
+        parallel_audio: false,
     }
 }
 

@@ -97,6 +97,7 @@ async fn race(store: &Arc<dyn ObjectStore>, dir: &Path, check: usize, delete: us
             segment_frames: 0,
             segment_pixels: 1,
             encoder_threads: 0,
+            parallel_audio: false,
         },
         source_bytes: u64::MAX,
     };
