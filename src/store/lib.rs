@@ -1,5 +1,7 @@
 //! The object store: where everything big lives. Keys are server-made.
 
+#[doc(hidden)]
+pub mod blocks;
 mod bulk;
 pub mod fetch;
 pub mod keys;

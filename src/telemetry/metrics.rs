@@ -309,7 +309,7 @@ pub fn stage_cpu(stage: &'static str, time: Duration) {
     histogram!(STAGE_CPU, "stage" => stage).record(time);
 }
 
-/// `cache` is `source`, `segment`, `audio` or `transcribe`.
+/// `cache` is `source`, `segment`, `audio`, `audio_mix`, `audio_encode` or `transcribe`.
 #[doc(hidden)]
 pub fn cache_hit(cache: &'static str, bytes: u64) {
     counter!(CACHE_HITS, "cache" => cache).increment(1);

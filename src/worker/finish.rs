@@ -1,4 +1,4 @@
-//! The tasks round the segments: the sound, and the join.
+//! The join task.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,13 +14,12 @@ use super::ducking;
 use super::failure;
 use super::frames::FrameDigests;
 use super::loudness;
-use super::order::{AudioOrder, JoinOrder, Made};
+use super::order::{JoinOrder, Made};
 use super::scratch::bytes_in;
 use super::tools::Tools;
-use crate::media::{DamagedClip, JoinSettings, MediaEngine, MediaError};
+use crate::media::{JoinSettings, MediaEngine};
 use crate::output::{Container, Holds};
 use crate::plan::Plan;
-use crate::timeline::SAMPLE_RATE;
 
 /// Time between two looks at how far a library has written.
 const MEASURE_EVERY: Duration = Duration::from_millis(500);
@@ -29,72 +28,6 @@ const MEASURE_EVERY: Duration = Duration::from_millis(500);
 pub(super) fn read_plan(file: &Path) -> Result<Plan, Failure> {
     let bytes = fs::read(file).map_err(|error| failure::of_io(&error))?;
     Plan::from_bytes(&bytes).map_err(|error| failure::of_plan(&error))
-}
-
-/// Mixes and encodes the whole timeline's sound.
-pub(super) fn audio(tools: &Tools, order: &AudioOrder, run: &Run) -> Result<(), Failure> {
-    if !run.begin(0) {
-        return Ok(());
-    }
-    let plan = read_plan(&order.plan)?;
-    let Some(mix) = plan.timeline.mix() else {
-        return Err(failure::engine("the timeline has no audio to mix"));
-    };
-    let file = order.out.join("audio.mp4");
-    if let Some(clip) = plan.copied_audio()
-        && let Some(source) = order.sources.get(clip.source)
-    {
-        let engine = tools.engine()?;
-        let copied = while_measured(&order.out, run, || {
-            engine.copy_audio(source, &clip, mix.samples, &file)
-        });
-        if copied.map_err(|error| of_mix(&error, &plan))? {
-            return run.made(&Made::Audio { file });
-        }
-    }
-    let mut progress = |samples| run.reach(samples);
-    let report = tools
-        .engine()?
-        .mix_with_report(&mix, &order.sources, &file, &mut progress)
-        .map_err(|error| of_mix(&error, &plan))?;
-    let audible = plan.timeline.heard_elements();
-    let mut damage = Damage::default();
-    for DamagedClip { clip, from, to } in report.damaged {
-        if let Some(element) = audible.get(clip) {
-            damage.add(*element, nanos(from), nanos(to));
-        }
-    }
-    damage
-        .append_to(&file)
-        .map_err(|error| failure::of_io(&error))?;
-    ducking::record(&file, &report.stuck).map_err(|error| failure::of_io(&error))?;
-    if let (Some(target), Some(measured)) = (mix.loudness, report.loudness) {
-        loudness::record(&file, target, measured).map_err(|error| failure::of_io(&error))?;
-    }
-    run.made(&Made::Audio { file })
-}
-
-/// Samples of a mix as nanoseconds of the output.
-fn nanos(samples: u64) -> i64 {
-    let scaled = u128::from(samples) * 1_000_000_000 / u128::from(SAMPLE_RATE);
-    i64::try_from(scaled).unwrap_or(i64::MAX)
-}
-
-/// The mix does not report which clip was at fault: it is named where there is only one.
-fn of_mix(error: &MediaError, plan: &Plan) -> Failure {
-    let mut audible = plan.timeline.composition.elements.iter().filter(|element| {
-        element.gain() > 0.0
-            && plan
-                .timeline
-                .source_of(element.index)
-                .is_some_and(|(_, info)| info.audio().is_some())
-    });
-    let first = audible.next();
-    let path = match (first, audible.next()) {
-        (Some(only), None) => format!("{}.source_url", only.path()),
-        _ => "elements".to_owned(),
-    };
-    failure::of_media(error, Some(&path))
 }
 
 /// Joins segments and sound into the published file, and looks at what came of it.
@@ -196,7 +129,7 @@ fn thumbnail(
 
 /// Does `work`, which reports no progress, while the bytes in the directory it writes to are
 /// counted as units.
-fn while_measured<T>(directory: &Path, run: &Run, work: impl FnOnce() -> T) -> T {
+pub(super) fn while_measured<T>(directory: &Path, run: &Run, work: impl FnOnce() -> T) -> T {
     let meter = run.meter();
     let (done, watched) = mpsc::channel::<()>();
     thread::scope(|scope| {

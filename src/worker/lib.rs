@@ -5,11 +5,12 @@
 //! - [`host`]: the node's side; implements `actors::ports::TaskHost`.
 //! - [`order`]: messages between the two.
 //! - [`child`]: the process: its pipe, its threads, its end.
-//! - `tools`, `prepare`, `segment`, `finish`, `ingest`: what it does, one file or directory a task kind.
+//! - `tools`, `prepare`, `segment`, `audio`, `finish`, `ingest`: what it does, one file or directory a task kind.
 //! - [`sandbox`]: what that process takes away from itself first.
 //! - [`program`]: which file worker processes are started from.
 //! - [`fingerprint`]: what the output of a node depends on; `golden`: the render that shows it.
 
+mod audio;
 #[doc(hidden)]
 pub mod bench;
 mod carried;

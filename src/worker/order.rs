@@ -13,6 +13,7 @@ use framelane_model::speech::{Chunk, Speech};
 use crate::composition::time::MediaTime;
 use crate::composition::{Composition, SourceKind, Warning};
 use crate::media::Report;
+use crate::media::chunks::Encode;
 use crate::plan::{CutSettings, Placeholder, Probe, Spans};
 use crate::render::path::PathCounts;
 
@@ -38,8 +39,28 @@ pub enum Order {
         /// What is to be decoded.
         spans: Spans,
     },
-    /// Only confirm: staging has done the work, by the speech engine.
+    /// Only confirm: the node does the work.
     Confirm,
+    /// One step of audio in chunks.
+    #[doc(hidden)]
+    AudioStep(AudioOrder, AudioStep),
+}
+
+/// [`Order::AudioStep`].
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum AudioStep {
+    /// Mix the chunk with this index.
+    Mix(usize),
+    /// Encode a chunk from files of PCM, each with the position of its first sample.
+    Encode(Encode, Vec<(u64, PathBuf)>),
+    /// Ask for the encodes that are missing, or concatenate them.
+    Assemble {
+        /// That of each mixed chunk.
+        summaries: Vec<PathBuf>,
+        /// All encodes so far.
+        encoded: Vec<(Encode, PathBuf)>,
+    },
 }
 
 /// [`Order::Ingest`].
@@ -241,6 +262,9 @@ pub enum Made {
         /// Beyond those that validation gave.
         warnings: Vec<Warning>,
     },
+    /// The audio needs these chunks encoded first.
+    #[doc(hidden)]
+    EncodesNeeded(Vec<Encode>),
     /// The answer to [`Order::Confirm`].
     Confirmed,
     /// What an upload or import is.

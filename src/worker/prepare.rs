@@ -20,6 +20,7 @@ use crate::plan::{self, Boundaries, CutSettings, Findings, Placeholder, Plan, Pl
 use crate::render::lut;
 use crate::render::occlusion::is_opaque_source;
 use crate::render::text::TextEngine;
+use crate::timeline::MixPlan;
 use crate::timeline::{Source, TextBlock, TextMeasure, Timeline, speech_tracks, subtitles};
 use framelane_model::speech::Speech;
 
@@ -180,11 +181,15 @@ pub(super) fn prepare(tools: &mut Tools, order: PrepareOrder, run: &Run) -> Resu
         (order.cuts, &order.out),
         run,
     )?);
+    let mix = plan.timeline.mix();
+    plan.parallel_audio = order.cuts.parallel_audio
+        && plan.copied_audio().is_none()
+        && mix.as_ref().is_some_and(MixPlan::is_long);
     let facts = PlanFacts {
         frames: plan.timeline.frames,
         rate: plan.timeline.composition.frame_rate,
         segments: plan.segments.clone(),
-        has_audio: plan.timeline.mix().is_some(),
+        has_audio: mix.is_some(),
     };
     let (width, height) = plan.output_size();
     let findings = Findings {

@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use cluster::model::{Digest, Failure};
 
+use super::audio;
 use super::child::Run;
 use super::memory::Budget;
 use super::order::{self, Order};
@@ -82,7 +83,8 @@ impl Tools {
         match order {
             Order::Prepare(order) => prepare::prepare(self, order, run),
             Order::Segments(order) => segment::segments(self, &order, run),
-            Order::Audio(order) => finish::audio(self, &order, run),
+            Order::Audio(order) => audio::audio(self, &order, run),
+            Order::AudioStep(order, step) => audio::step(self, &order, step, run),
             Order::Join(order) => finish::join(self, &order, run),
             Order::Ingest(order) => ingest::ingest(self, &order, run),
             Order::Preview(order) => preview::preview(self, order, run),

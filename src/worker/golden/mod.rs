@@ -179,6 +179,7 @@ impl Golden<'_> {
                     | Made::Ranges(_)
                     | Made::SpeechNeeded { .. }
                     | Made::Transcript { .. }
+                    | Made::EncodesNeeded(_)
                     | Made::Confirmed => None,
                 })
             })

@@ -5,11 +5,14 @@
 //! and nothing else of the store, and what it made is taken away from it before it is looked at.
 
 mod accept;
+mod audio;
 mod deliver;
 mod engine_memory;
 mod excerpts;
+mod files;
 mod ingest;
 mod metering;
+mod mixed;
 mod previews;
 mod publish;
 mod segment_cache;

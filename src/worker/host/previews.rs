@@ -12,8 +12,9 @@ use cluster::model::Failure;
 use framelane_model::preview::{Preview, PreviewError, PreviewRequest};
 
 use super::excerpts::UsedSpans;
+use super::files::Files;
 use super::single::SingleWorker;
-use super::stage::{Files, Unfinished, asset_object, stored};
+use super::stage::{Unfinished, asset_object, stored};
 use super::take::take;
 use super::transfer::Fetched;
 use super::turns::{Ticket, Turns};

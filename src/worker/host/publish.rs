@@ -15,6 +15,7 @@ use super::ingest::Taken;
 use super::stages;
 use super::take::{TakeError, take};
 use super::{Shared, accept, segment_cache, speech, stage};
+use super::{audio, mixed};
 use crate::composition::Warning;
 use crate::composition::time::MediaTime;
 use crate::failure;
@@ -79,6 +80,18 @@ pub(super) async fn publish(
             object: output.store(&file).await?,
             from_cache: false,
         },
+        (TaskKind::Audio, Made::Confirmed) => audio::mix_stage(shared, assignment).await?,
+        (TaskKind::Audio, Made::EncodesNeeded(encodes)) => {
+            let tasks = audio::encode_tasks(shared, assignment, &output.dirs, encodes).await?;
+            audio::deferred(
+                audio::ENCODE,
+                output.put_json(output.key("json"), &tasks).await?,
+                tasks.len(),
+            )
+        }
+        (_, Made::Audio { file }) if matches!(label, Some(audio::MIX | audio::ENCODE)) => {
+            output.audio_chunk(&file).await?
+        }
         (TaskKind::Ingest, Made::Probed { probe, report }) => {
             let taken: Taken = accept::read_json(&stage::kept_order(&output.dirs)).await?;
             TaskOutput::Ingested(taken.probed(probe, report))
@@ -353,6 +366,24 @@ impl Output<'_> {
         let object = self.put(self.key("mp4"), &taken, None).await?;
         segment_cache::save(self.shared, self.assignment, &object, has_warnings).await;
         Ok(object)
+    }
+
+    async fn audio_chunk(&self, file: &Path) -> Result<TaskOutput, Failure> {
+        let taken = self.take(file).await?;
+        if let Some((audio::MIX, index)) = stages::work(self.assignment) {
+            let chunk = audio::chunk(self.shared, self.assignment, index).await?;
+            mixed::seal(&taken, chunk.stored())
+                .await
+                .map_err(|error| failure::of_io(&error))?;
+        }
+        let object = self.put(self.key("bin"), &taken, None).await?;
+        let has_warnings = false;
+        segment_cache::save(self.shared, self.assignment, &object, has_warnings).await;
+        Ok(TaskOutput::Auxiliary {
+            object,
+            from_cache: false,
+            usage: Vec::new(),
+        })
     }
 
     async fn take(&self, file: &Path) -> Result<PathBuf, Failure> {

@@ -9,6 +9,7 @@ use cluster::model::{Digest, Fingerprint, ObjectRef, TaskKind, TaskOutput};
 use quick_cache::sync::Cache;
 
 use super::Shared;
+use super::{audio, stages};
 use crate::damage::Damage;
 use crate::plan::{ContentDigest, ContentHasher, Plan};
 use crate::segment::encode_settings;
@@ -103,6 +104,15 @@ async fn entry<'a>(shared: &Shared, assignment: &'a Assignment) -> Option<Entry<
         .as_ref()
         .filter(|_| shared.libraries.replaced().is_none())?
         .salt;
+    if stages::work(assignment).is_some() {
+        let key = audio::cache_key(shared, assignment, &salt).await?;
+        return Some(Entry {
+            workspace: &assignment.workspace,
+            job: assignment.granted.task.job,
+            key,
+            context: key,
+        });
+    }
     let (known, task) = (
         plan(shared, assignment.plan.as_ref()?).await?,
         assignment.granted.task,
@@ -146,9 +156,19 @@ async fn entry<'a>(shared: &Shared, assignment: &'a Assignment) -> Option<Entry<
     })
 }
 
+/// The `cache` label of a task's metrics.
+fn cache_name(assignment: &Assignment) -> &'static str {
+    match stages::work(assignment) {
+        Some((audio::MIX, _)) => "audio_mix",
+        Some((audio::ENCODE, _)) => "audio_encode",
+        _ => assignment.granted.task.kind.name(),
+    }
+}
+
 /// The task's output from the cache. Any failure is a miss.
 pub(super) async fn restore(shared: &Shared, assignment: &Assignment) -> Option<TaskOutput> {
-    if assignment.no_cache {
+    // A task that resumes after its stages has missed already.
+    if assignment.no_cache || !assignment.extension.finished.is_empty() {
         return None;
     }
     let (task, epoch) = (assignment.granted.task, assignment.granted.epoch);
@@ -158,14 +178,19 @@ pub(super) async fn restore(shared: &Shared, assignment: &Assignment) -> Option<
         .restore(&*shared.store, to)
         .await;
     let Ok(Some(object)) = restored.inspect_err(|_| metrics::store_error("segment_cache")) else {
-        metrics::cache_miss(task.kind.name());
+        metrics::cache_miss(cache_name(assignment));
         return None;
     };
-    metrics::cache_hit(task.kind.name(), object.size);
+    metrics::cache_hit(cache_name(assignment), object.size);
     Some(match task.kind {
         TaskKind::Audio => TaskOutput::Audio {
             object,
             from_cache: true,
+        },
+        TaskKind::Auxiliary(_) => TaskOutput::Auxiliary {
+            object,
+            from_cache: true,
+            usage: Vec::new(),
         },
         _ => TaskOutput::Segment {
             object,
@@ -193,7 +218,7 @@ pub(super) async fn save(
         && let Some(entry) = entry(shared, assignment).await
     {
         match entry.save(&*shared.store, output, has_warnings).await {
-            Ok(()) => metrics::cache_filled(assignment.granted.task.kind.name(), output.size),
+            Ok(()) => metrics::cache_filled(cache_name(assignment), output.size),
             Err(error) => tracing::debug!(%error, job = %entry.job, "failed to cache an output"),
         }
     }

@@ -1,36 +1,31 @@
 //! Inputs of a run to files that its worker may read, and the order that names them.
-//!
-//! The worker gets a second name for each file of the store that it needs, in its slot's
-//! directory: demuxers want to seek in files they open themselves. Where the store is on another
-//! file system, or without hard links, it gets a copy.
 
-use std::fs::{self, File};
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::AtomicU64;
 
 use actors::ports::{Assignment, Staged};
 use cluster::model::Label;
 use cluster::model::{AssetId, AssetKind, Failure, ObjectRef, TaskKind};
 use futures::{StreamExt, TryStreamExt};
 
+use super::audio;
 use super::excerpts::UsedSpans;
+use super::files::Files;
 use super::ingest::Taken;
 use super::stages;
 use super::transfer::{self, FetchedSources, SOURCES_AT_ONCE};
 use super::{Shared, sources, speech};
 use crate::composition::{Composition, Json, Limits, SourceUse, validate};
 use crate::failure;
+use crate::order::AudioStep;
 use crate::order::{
     self, AudioOrder, FetchedSource, IngestOrder, JoinOrder, Order, PrepareOrder, SegmentsOrder,
 };
+use crate::plan::CutSettings;
 use crate::plan::{Plan, RequestObject, asset_of};
 use crate::scratch::RunDirs;
 use crate::store::{ObjectStore, Purpose, StoreError};
-
-/// Bytes copied between two signs of progress.
-const COPY: u64 = 64 << 20;
 
 /// How often a join writes the bytes of its inputs: the muxer's file is there until it is copied
 /// with its index in front.
@@ -93,7 +88,7 @@ pub(super) async fn stage(
 }
 
 /// Keeps the node's own record of a run, where the worker cannot reach it.
-async fn keep<T: serde::Serialize>(dirs: &RunDirs, known: &T) -> Result<(), Failure> {
+pub(super) async fn keep<T: serde::Serialize>(dirs: &RunDirs, known: &T) -> Result<(), Failure> {
     let kept = order::encode(known).map_err(|error| unwritten(&error))?;
     tokio::fs::write(kept_order(dirs), kept)
         .await
@@ -143,18 +138,14 @@ async fn order(
         let prepare = prepare(&mut files, first, out).await?;
         return Ok(Order::Prepare(prepare));
     }
-    if let Some((label, index)) = stages::work(first) {
-        return match label {
-            Label::TRANSCRIBE => {
-                keep(
-                    dirs,
-                    &speech::transcribe(shared, first, index, progress).await?,
-                )
-                .await?;
-                Ok(Order::Confirm)
-            }
-            _ => Err(stages::unknown(label)),
-        };
+    let work = stages::work(first);
+    if let Some((Label::TRANSCRIBE, index)) = work {
+        keep(
+            dirs,
+            &speech::transcribe(shared, first, index, progress).await?,
+        )
+        .await?;
+        return Ok(Order::Confirm);
     }
     if let Some(asset) = &first.ingest {
         let bytes = to_probe.ok_or_else(|| failure::engine("the ingest task has no file"))?;
@@ -187,14 +178,32 @@ async fn order(
                 out,
             })
         }
-        TaskKind::Audio => {
+        TaskKind::Audio | TaskKind::Auxiliary(_) => {
             let plan = read_plan(&plan_file).await?;
+            let step = match work {
+                Some((audio::MIX, index)) => Some(AudioStep::Mix(index as usize)),
+                Some((audio::ENCODE, index)) => {
+                    Some(audio::stage_encode(shared, &files, first, index).await?)
+                }
+                Some((label, _)) => return Err(stages::unknown(label)),
+                None if !plan.parallel_audio => None,
+                None if first.extension.finished.is_empty() => return Ok(Order::Confirm),
+                None => Some(audio::stage_assembly(shared, &files, first, dirs).await?),
+            };
             files.spans = UsedSpans::of_plan(&plan);
-            Order::Audio(AudioOrder {
+            let sources = match step {
+                None | Some(AudioStep::Mix(_)) => files.all(&plan.sources).await?,
+                Some(_) => Vec::new(),
+            };
+            let order = AudioOrder {
                 plan: plan_file,
-                sources: files.all(&plan.sources).await?,
+                sources,
                 out,
-            })
+            };
+            match step {
+                Some(step) => Order::AudioStep(order, step),
+                None => Order::Audio(order),
+            }
         }
         _ => {
             let plan = read_plan(&plan_file).await?;
@@ -250,7 +259,11 @@ async fn prepare(
         is_transcription,
         composition,
         sources,
-        cuts: shared.settings.cuts,
+        cuts: CutSettings {
+            parallel_audio: shared.settings.cuts.parallel_audio
+                && assignment.extension.supports_stages,
+            ..shared.settings.cuts
+        },
         max_duration: shared.settings.limits.duration,
         max_render_pixels: shared.settings.limits.render_pixels,
         out,
@@ -369,104 +382,4 @@ async fn read_plan(file: &Path) -> Result<Plan, Failure> {
         .await
         .map_err(|error| failure::of_io(&error))?;
     Plan::from_bytes(&bytes).map_err(|error| failure::of_plan(&error))
-}
-
-/// Objects of the store as files for the worker, checked against their digests.
-pub(super) struct Files<'a> {
-    shared: &'a Shared,
-    dirs: &'a RunDirs,
-    progress: &'a Arc<AtomicU64>,
-    /// How many there are, to name the next.
-    given: AtomicUsize,
-    /// The sources of which an excerpt is enough.
-    pub(super) spans: UsedSpans,
-}
-
-impl<'a> Files<'a> {
-    /// For the run with the directories `dirs`; `progress` counts bytes.
-    pub(super) fn new(shared: &'a Shared, dirs: &'a RunDirs, progress: &'a Arc<AtomicU64>) -> Self {
-        Self {
-            shared,
-            dirs,
-            progress,
-            given: AtomicUsize::new(0),
-            spans: UsedSpans::default(),
-        }
-    }
-
-    async fn local(&self, object: &ObjectRef) -> Result<PathBuf, StoreError> {
-        let (file, _pinned) = sources::local_file(
-            self.shared,
-            (object, self.spans.get(object)),
-            &self.dirs.own,
-            self.progress,
-        )
-        .await?;
-        self.progress.fetch_add(object.size, Ordering::Relaxed);
-        let number = self.given.fetch_add(1, Ordering::Relaxed);
-        let given = self.dirs.input.join(number.to_string());
-        let (to, progress) = (given.clone(), Arc::clone(self.progress));
-        tokio::task::spawn_blocking(move || give(&file, &to, &progress))
-            .await
-            .unwrap_or_else(|error| Err(io::Error::other(error)))
-            .map_err(|error| match error.kind() {
-                io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => StoreError::Full,
-                _ => StoreError::Io(error),
-            })?;
-        Ok(given)
-    }
-
-    pub(super) async fn one(&self, object: &ObjectRef) -> Result<PathBuf, Failure> {
-        self.local(object)
-            .await
-            .map_err(|error| failure::of_store(&error))
-    }
-
-    async fn all(&self, objects: &[ObjectRef]) -> Result<Vec<PathBuf>, Failure> {
-        let mut files = Vec::with_capacity(objects.len());
-        for object in objects {
-            files.push(self.one(object).await?);
-        }
-        Ok(files)
-    }
-
-    /// A join's inputs. All that are gone or damaged are named by their places, so that their
-    /// tasks are opened again together: each join that fails counts as a try.
-    async fn inputs(&self, objects: &[ObjectRef]) -> Result<Vec<PathBuf>, Failure> {
-        let mut files = Vec::with_capacity(objects.len());
-        let (mut damaged, mut first) = (Vec::new(), None);
-        for (index, object) in objects.iter().enumerate() {
-            match self.local(object).await {
-                Ok(file) => files.push(file),
-                Err(error @ (StoreError::NotFound(_) | StoreError::Damaged(_))) => {
-                    damaged.push(index);
-                    first.get_or_insert(error);
-                }
-                Err(error @ (StoreError::Full | StoreError::Io(_))) => {
-                    return Err(failure::of_store(&error));
-                }
-            }
-        }
-        match first {
-            None => Ok(files),
-            Some(first) => Err(failure::damaged_inputs(&damaged, &first)),
-        }
-    }
-}
-
-/// Makes `file` readable at `to`, where it may be removed again at any time.
-fn give(file: &Path, to: &Path, progress: &AtomicU64) -> io::Result<()> {
-    if fs::hard_link(file, to).is_ok() {
-        return Ok(());
-    }
-    let mut source = File::open(file)?;
-    let mut copy = File::create_new(to)?;
-    loop {
-        // The kernel copies, by sharing blocks where the file system can.
-        let copied = io::copy(&mut io::Read::take(&mut source, COPY), &mut copy)?;
-        progress.fetch_add(copied, Ordering::Relaxed);
-        if copied < COPY {
-            return Ok(());
-        }
-    }
 }

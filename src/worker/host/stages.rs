@@ -1,9 +1,12 @@
 //! What the kinds of auxiliary work share on a node. A task's label selects the module that stages and publishes it.
 
 use actors::ports::Assignment;
-use cluster::model::{Failure, Label, ObjectRef, TaskKind};
+use cluster::model::{Failure, Label, ObjectRef, Stage, TaskKind};
+use serde::de::DeserializeOwned;
 
+use super::Shared;
 use crate::failure;
+use crate::store::{StoreError, digest};
 
 /// The label of an auxiliary task, and its position in its stage.
 pub(super) fn work(assignment: &Assignment) -> Option<(Label, u32)> {
@@ -24,4 +27,30 @@ pub(super) fn outputs(parent: &Assignment, label: Label) -> impl Iterator<Item =
 
 pub(super) fn unknown(label: Label) -> Failure {
     failure::engine(format!("this node cannot run `{label}` tasks; upgrade it"))
+}
+
+/// The JSON payload of a stage.
+pub(super) async fn payload<T: DeserializeOwned>(
+    shared: &Shared,
+    stage: &Stage,
+) -> Result<T, Failure> {
+    let object = &stage.payload;
+    let bytes = shared
+        .store
+        .get(&object.key)
+        .await
+        .map_err(|error| lost(&error))?;
+    let parsed = serde_json::from_slice(&bytes)
+        .ok()
+        .filter(|_| digest(&bytes) == object.sha256);
+    parsed.ok_or_else(|| lost(&StoreError::Damaged(object.key.clone())))
+}
+
+/// A payload or output of a stage cannot be read. If it is missing or damaged, the stages run again.
+pub(super) fn lost(error: &StoreError) -> Failure {
+    let mut failure = failure::of_store(error);
+    if matches!(error, StoreError::NotFound(_) | StoreError::Damaged(_)) {
+        failure.path = Some(Failure::STAGES.to_owned());
+    }
+    failure
 }

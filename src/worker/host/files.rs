@@ -1,0 +1,163 @@
+//! Objects of the store as files that a worker may read.
+//!
+//! The worker gets a second name for each file of the store that it needs, in its slot's
+//! directory: demuxers want to seek in files they open themselves. Where the store is on another
+//! file system, or without hard links, it gets a copy.
+
+use std::fs::{self, File};
+use std::io;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+
+use cluster::model::{Failure, ObjectKey, ObjectRef};
+use futures::stream::{self, BoxStream};
+use futures::{StreamExt as _, TryStreamExt as _};
+use tokio::io::{AsyncWriteExt as _, BufWriter};
+
+use super::excerpts::UsedSpans;
+use super::{Shared, sources};
+use crate::failure;
+use crate::scratch::RunDirs;
+use crate::store::{Purpose, StoreError};
+
+/// Bytes copied between two signs of progress.
+const COPY: u64 = 64 << 20;
+
+/// Objects that one task reads concurrently.
+pub(super) const CONCURRENT_READS: usize = 16;
+
+/// Objects of the store as files for the worker, checked against their digests.
+pub(super) struct Files<'a> {
+    pub(super) shared: &'a Shared,
+    pub(super) dirs: &'a RunDirs,
+    pub(super) progress: &'a Arc<AtomicU64>,
+    /// How many there are, to name the next.
+    given: AtomicUsize,
+    /// The sources of which an excerpt is enough.
+    pub(super) spans: UsedSpans,
+}
+
+impl<'a> Files<'a> {
+    /// For the run with the directories `dirs`; `progress` counts bytes.
+    pub(super) fn new(shared: &'a Shared, dirs: &'a RunDirs, progress: &'a Arc<AtomicU64>) -> Self {
+        Self {
+            shared,
+            dirs,
+            progress,
+            given: AtomicUsize::new(0),
+            spans: UsedSpans::default(),
+        }
+    }
+
+    pub(super) async fn local(&self, object: &ObjectRef) -> Result<PathBuf, StoreError> {
+        let (file, _pinned) = sources::local_file(
+            self.shared,
+            (object, self.spans.get(object)),
+            &self.dirs.own,
+            self.progress,
+        )
+        .await?;
+        self.progress.fetch_add(object.size, Ordering::Relaxed);
+        let given = self.next_path();
+        let (to, progress) = (given.clone(), Arc::clone(self.progress));
+        tokio::task::spawn_blocking(move || give(&file, &to, &progress))
+            .await
+            .unwrap_or_else(|error| Err(io::Error::other(error)))
+            .map_err(|error| match error.kind() {
+                io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => StoreError::Full,
+                _ => StoreError::Io(error),
+            })?;
+        Ok(given)
+    }
+
+    pub(super) async fn one(&self, object: &ObjectRef) -> Result<PathBuf, Failure> {
+        self.local(object)
+            .await
+            .map_err(|error| failure::of_store(&error))
+    }
+
+    fn next_path(&self) -> PathBuf {
+        let number = self.given.fetch_add(1, Ordering::Relaxed);
+        self.dirs.input.join(number.to_string())
+    }
+
+    /// A file with these bytes of an object. The caller verifies them.
+    pub(super) async fn range(
+        &self,
+        key: &ObjectKey,
+        range: Range<u64>,
+    ) -> Result<PathBuf, StoreError> {
+        self.shared
+            .scratch
+            .admit(Purpose::Render, range.end.saturating_sub(range.start))?;
+        let path = self.next_path();
+        let mut bytes = self.shared.store.read(key, Some(range)).await?;
+        let mut file = BufWriter::with_capacity(256 << 10, tokio::fs::File::create(&path).await?);
+        while let Some(chunk) = bytes.try_next().await? {
+            file.write_all(&chunk).await?;
+            self.progress
+                .fetch_add(chunk.len() as u64, Ordering::Relaxed);
+        }
+        file.flush().await?;
+        Ok(path)
+    }
+
+    /// The file of each object, in order. They are read concurrently.
+    pub(super) fn each<'s>(
+        &'s self,
+        objects: &'s [ObjectRef],
+    ) -> BoxStream<'s, Result<PathBuf, StoreError>> {
+        let reads = stream::iter(0..objects.len()).map(move |index| self.local(&objects[index]));
+        reads.buffered(CONCURRENT_READS).boxed()
+    }
+
+    pub(super) async fn all(&self, objects: &[ObjectRef]) -> Result<Vec<PathBuf>, Failure> {
+        self.each(objects)
+            .try_collect()
+            .await
+            .map_err(|error| failure::of_store(&error))
+    }
+
+    /// A join's inputs. All that are gone or damaged are named by their places, so that their
+    /// tasks are opened again together: each join that fails counts as a try.
+    pub(super) async fn inputs(&self, objects: &[ObjectRef]) -> Result<Vec<PathBuf>, Failure> {
+        let mut files = Vec::with_capacity(objects.len());
+        let (mut damaged, mut first) = (Vec::new(), None);
+        let mut reads = self.each(objects).enumerate();
+        while let Some((index, read)) = reads.next().await {
+            match read {
+                Ok(file) => files.push(file),
+                Err(error @ (StoreError::NotFound(_) | StoreError::Damaged(_))) => {
+                    damaged.push(index);
+                    first.get_or_insert(error);
+                }
+                Err(error @ (StoreError::Full | StoreError::Io(_))) => {
+                    return Err(failure::of_store(&error));
+                }
+            }
+        }
+        match first {
+            None => Ok(files),
+            Some(first) => Err(failure::damaged_inputs(&damaged, &first)),
+        }
+    }
+}
+
+/// Makes `file` readable at `to`, where it may be removed again at any time.
+fn give(file: &Path, to: &Path, progress: &AtomicU64) -> io::Result<()> {
+    if fs::hard_link(file, to).is_ok() {
+        return Ok(());
+    }
+    let mut source = File::open(file)?;
+    let mut copy = File::create_new(to)?;
+    loop {
+        // The kernel copies, by sharing blocks where the file system can.
+        let copied = io::copy(&mut io::Read::take(&mut source, COPY), &mut copy)?;
+        progress.fetch_add(copied, Ordering::Relaxed);
+        if copied < COPY {
+            return Ok(());
+        }
+    }
+}
