@@ -127,6 +127,7 @@ impl From<Second> for State {
             key_roots: OrdMap::new(),
             library: crate::state::Library::default(),
             task_counts: OrdMap::new(),
+            counters: OrdMap::new(),
             journal: Journal::default(),
             side_effects: Vec::new(),
             queues: Queues::default(),
