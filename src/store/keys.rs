@@ -215,6 +215,28 @@ pub fn ingest_of(key: &ObjectKey) -> Option<(AssetId, ObjectRef)> {
 /// Where sources are, whatever is in them.
 pub const SOURCES: &str = "sources/";
 
+/// Where the block indexes of sources are, in format 1.
+pub(crate) const BLOCKS: &str = "blocks-v1/";
+
+/// The prefix of the block indexes of all sources with this content.
+pub(crate) fn block_indexes(content: Digest) -> String {
+    format!("{BLOCKS}{content}/")
+}
+
+/// The block index of a source.
+pub(crate) fn block_index(source: &ObjectRef) -> ObjectKey {
+    ObjectKey(block_indexes(source.sha256) + source.key.0.trim_start_matches(SOURCES))
+}
+
+/// The content digest and the key of the source that a [`block_index`] describes.
+pub(crate) fn indexed_source(index: &ObjectKey) -> Option<(Digest, ObjectKey)> {
+    let (content, name) = index.0.strip_prefix(BLOCKS)?.split_once('/')?;
+    Some((
+        parse_digest(content)?,
+        ObjectKey(format!("{SOURCES}{name}")),
+    ))
+}
+
 /// Where the segment cache is.
 pub const SEGMENTS: &str = "segments/";
 

@@ -82,6 +82,11 @@ pub struct Pinned {
 }
 
 impl Pinned {
+    /// The SHA-256 of the file.
+    pub fn digest(&self) -> Digest {
+        self.digest
+    }
+
     /// The file.
     pub fn path(&self) -> PathBuf {
         self.cache.path(self.digest)

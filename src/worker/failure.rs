@@ -147,6 +147,17 @@ pub(super) fn damaged_inputs(inputs: &[usize], first: &StoreError) -> Failure {
     }
 }
 
+/// A failure of a task that had only parts of its sources.
+pub(super) fn of_partial_sources(failure: Failure) -> Failure {
+    let is_of_node =
+        failure.is_of_device() || failure.is_of_plan() || failure.is_for_want_of_space();
+    if is_of_node || failure.permanent && failure.code != "invalid_source" {
+        return failure;
+    }
+    let message = format!("retrying with whole sources: {}", failure.message);
+    passing(&failure.code, message, Some(Failure::SHORTCUT))
+}
+
 /// There is no room for what was to be written.
 fn no_space() -> Failure {
     let path = Some(Failure::NO_SPACE);

@@ -44,6 +44,9 @@ pub enum Order {
     /// One step of audio in chunks.
     #[doc(hidden)]
     AudioStep(AudioOrder, AudioStep),
+    /// An order whose sources are incomplete. A failure that they may have caused asks for the whole ones.
+    #[doc(hidden)]
+    Partial(Box<Self>),
 }
 
 /// [`Order::AudioStep`].

@@ -35,6 +35,8 @@ pub(super) struct Tools {
     compositor: Option<Box<dyn Compositor>>,
     /// What sources are, those that were asked for last at the end: clients ask for many previews of one.
     probed: VecDeque<(Digest, SourceKind, MediaInfo)>,
+    /// The current order is an [`Order::Partial`].
+    pub(super) has_partial_sources: bool,
 }
 
 impl std::fmt::Debug for Tools {
@@ -63,6 +65,7 @@ impl Tools {
             text: None,
             compositor: None,
             probed: VecDeque::new(),
+            has_partial_sources: false,
         }
     }
 
@@ -80,7 +83,17 @@ impl Tools {
         let order: Order = order::decode(order).map_err(|error| {
             failure::engine(format!("failed to parse the worker request: {error}"))
         })?;
+        self.dispatch(order, run)
+    }
+
+    fn dispatch(&mut self, order: Order, run: &Run) -> Result<(), Failure> {
         match order {
+            Order::Partial(order) => {
+                self.has_partial_sources = true;
+                let result = self.dispatch(*order, run);
+                self.has_partial_sources = false;
+                result.map_err(failure::of_partial_sources)
+            }
             Order::Prepare(order) => prepare::prepare(self, order, run),
             Order::Segments(order) => segment::segments(self, &order, run),
             Order::Audio(order) => audio::audio(self, &order, run),

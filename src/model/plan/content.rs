@@ -18,7 +18,7 @@ use crate::timeline::{MixClip, MixPlan};
 
 /// Most character poses that are evaluated for one segment's digest, about 0.4 s of CPU time. Servers compute digests, so
 /// a costlier segment is not cached.
-const MAX_CHARACTER_POSES: u64 = 250_000;
+pub(super) const MAX_CHARACTER_POSES: u64 = 250_000;
 
 /// The identity of a segment or a mix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -9,6 +9,7 @@ mod findings;
 mod passes;
 mod preview;
 mod probe;
+mod reads;
 mod request;
 mod reuse;
 mod segments;
@@ -28,6 +29,8 @@ pub use findings::Findings;
 pub use passes::split_by_passes;
 pub use preview::{Placeholder, placeholders};
 pub use probe::{Probe, ProbeAudio, ProbeColor};
+#[doc(hidden)]
+pub use reads::Reads;
 pub use request::{RequestObject, RequestObjectError};
 pub use reuse::{Copied, Reuse};
 pub use segments::{CutSettings, MAX_SEGMENTS, cut, frame_pixels};

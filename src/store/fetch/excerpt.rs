@@ -8,15 +8,17 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use framelane_types::{Digest, EXCERPT_MAGIC, ObjectRef};
-use futures::TryStreamExt as _;
+use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use tokio::sync::oneshot;
+use tokio_util::io::ReaderStream;
 use url::Url;
 
 use super::answer::Answer;
 use super::download::Downloaded;
 use super::progress::Meter;
 use super::{FetchError, Fetcher, Scratch, share};
+use crate::blocks::BlockIndex;
 use crate::sha256::Sha256;
 use crate::source_cache::Pinned;
 use crate::{BulkFile, Purpose, digest, keys};
@@ -35,6 +37,8 @@ const MAX_BOXES: usize = 16;
 /// The first keyframe, the spans, and the check that nothing is missing.
 const ROUNDS: usize = 3;
 const MAX_RANGES: usize = 4096;
+/// Concurrent requests to the store for one range.
+const CONCURRENT_CHUNKS: usize = 3;
 
 /// What is wanted of a source.
 pub trait Wanted: Sync {
@@ -42,6 +46,11 @@ pub trait Wanted: Sync {
     fn digest(&self) -> Digest;
     /// The byte ranges that an excerpt lacks. `None`: the whole file is needed.
     fn missing<'a>(&'a self, excerpt: &'a Path) -> BoxFuture<'a, Option<Vec<Range<u64>>>>;
+
+    /// Whether a finished excerpt has to be checked, which parses its index again. If not, its reader falls back by itself.
+    fn needs_check(&self) -> bool {
+        true
+    }
 }
 
 /// A download that waits after its first bytes, until this is dropped.
@@ -89,7 +98,7 @@ impl Paused {
 enum Origin<'a> {
     /// The response to the first request.
     Url(&'a Answer),
-    Object(&'a ObjectRef),
+    Object(&'a ObjectRef, &'a BlockIndex),
 }
 
 /// Writes one excerpt.
@@ -239,17 +248,38 @@ impl Fetcher {
         scratch: &Path,
         progress: &AtomicU64,
     ) -> Option<(ObjectRef, Pinned)> {
-        let (cache, file) = (self.cache.as_ref()?, Scratch::within(scratch));
+        let index = BlockIndex::load(&*self.store, object).await?;
+        self.extend_excerpt(object, &index, None, wanted, scratch, progress)
+            .await
+    }
+
+    /// The same, starting from the excerpt `base` if there is one.
+    #[doc(hidden)]
+    pub async fn extend_excerpt(
+        &self,
+        object: &ObjectRef,
+        index: &BlockIndex,
+        base: Option<&Path>,
+        wanted: &dyn Wanted,
+        scratch: &Path,
+        progress: &AtomicU64,
+    ) -> Option<(ObjectRef, Pinned)> {
+        let cache = self.cache.as_ref()?;
+        let file = Scratch::within(scratch);
         let mut builder = Builder {
             fetcher: self,
-            origin: Origin::Object(object),
-            length: object.size,
+            origin: Origin::Object(object, index),
+            length: index.length,
             head: Vec::new(),
             scratch,
             meter: progress,
         };
-        builder.head = builder.read(&(0..HEAD.min(object.size))).await?;
-        let ((sha256, size), _) = builder.build(wanted, &file.0).await?;
+        let (sha256, size) = if let Some(base) = base {
+            builder.extend(base, wanted, &file.0).await?
+        } else {
+            builder.head = builder.read(&(0..HEAD.min(index.length))).await?;
+            builder.build(wanted, &file.0).await?.0
+        };
         let (excerpt, pinned) = (
             ObjectRef {
                 key: keys::source(sha256),
@@ -293,17 +323,48 @@ impl Builder<'_> {
             if ranges.is_empty() {
                 return Some((written, index));
             }
-            let total = ranges.iter().try_fold(written.1, |total, range| {
-                total.checked_add(range.end.checked_sub(range.start)?)
-            })?;
-            if ranges.len() > MAX_RANGES || total > self.length / 2 {
-                return None;
-            }
-            for range in ranges {
-                self.add(&mut file, range, None).await?;
-            }
+            self.add_all(&mut file, ranges).await?;
         }
         None
+    }
+
+    /// Writes `base` and what it lacks. Returns the digest and length.
+    async fn extend(&self, base: &Path, wanted: &dyn Wanted, path: &Path) -> Option<(Digest, u64)> {
+        let ranges = wanted.missing(base).await?;
+        let mut file = BulkFile::create(path).ok()?;
+        let mut known =
+            ReaderStream::with_capacity(tokio::fs::File::open(base).await.ok()?, 1 << 20);
+        while let Some(bytes) = known.next().await {
+            file.append(&bytes.ok()?).await.ok()?;
+        }
+        self.add_all(&mut file, ranges).await?;
+        let written = file.finish().await.ok()?;
+        (!wanted.needs_check() || wanted.missing(path).await?.is_empty()).then_some(written)
+    }
+
+    /// Appends ranges, unless the excerpt would exceed half of the source.
+    async fn add_all(&self, file: &mut BulkFile, mut ranges: Vec<Range<u64>>) -> Option<()> {
+        if ranges.len() > MAX_RANGES {
+            return None;
+        }
+        let mut size = self.length;
+        if let Origin::Object(object, index) = self.origin {
+            size = object.size;
+            let parts = ranges
+                .into_iter()
+                .flat_map(|range| index.stored_parts(range));
+            ranges = parts.map(|(part, _)| part).take(2 * MAX_RANGES).collect();
+        }
+        let total = ranges.iter().try_fold(file.length(), |total, range| {
+            total.checked_add(range.end.checked_sub(range.start)?)
+        })?;
+        if total > size / 2 {
+            return None;
+        }
+        for range in ranges {
+            self.add(file, range, None).await?;
+        }
+        Some(())
     }
 
     /// Adds the headers of the top-level boxes and the `moov` box, whose digest it returns.
@@ -352,10 +413,18 @@ impl Builder<'_> {
         .await
         .ok()?;
         let mut bytes = Vec::new();
-        for start in range.clone().step_by(usize::try_from(CHUNK).ok()?) {
-            bytes = self
-                .read(&(start..range.end.min(start.saturating_add(CHUNK))))
-                .await?;
+        let end = range.end;
+        let starts = futures::stream::iter(range.step_by(usize::try_from(CHUNK).ok()?));
+        let reads = starts.map(|start| async move {
+            self.read(&(start..end.min(start.saturating_add(CHUNK))))
+                .await
+        });
+        let mut chunks = reads.buffered(match self.origin {
+            Origin::Url(_) => 1,
+            Origin::Object(..) => CONCURRENT_CHUNKS,
+        });
+        while let Some(chunk) = chunks.next().await {
+            bytes = chunk?;
             if let Some(marks) = &self.fetcher.marks {
                 marks.admit(Purpose::Source, bytes.len() as u64).ok()?;
             }
@@ -395,19 +464,12 @@ impl Builder<'_> {
                     .filter(|part| is_same && *part == content_range(range, self.length))?;
                 super::read_head(&file.0, CHUNK + 1).await.ok()?
             }
-            Origin::Object(object) => {
-                let chunks = self
-                    .fetcher
-                    .store
-                    .read(&object.key, Some(range.clone()))
-                    .await
-                    .ok()?;
-                chunks
-                    .inspect_ok(|_| self.meter.waiting())
-                    .map_ok(Vec::from)
-                    .try_concat()
-                    .await
-                    .ok()?
+            Origin::Object(object, index) => {
+                self.meter.waiting();
+                let read = index
+                    .read(&*self.fetcher.store, object, range.clone())
+                    .await;
+                read.inspect_err(|error| tracing::warn!(%error, "failed to read a range; reading the whole source")).ok()?
             }
         };
         (bytes.len() as u64 == range.end - range.start).then_some(bytes)

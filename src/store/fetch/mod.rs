@@ -18,6 +18,7 @@ mod partial;
 mod progress;
 pub mod share;
 mod sniff;
+mod storing;
 #[cfg(test)]
 mod tests;
 mod trim;
@@ -30,7 +31,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use framelane_types::{AssetId, Digest, ObjectKey, ObjectRef, SizeLimit};
+use framelane_types::{ObjectKey, ObjectRef, SizeLimit};
 use reqwest::Client;
 use tokio::io::AsyncReadExt;
 use tokio::sync::{Mutex, Semaphore};
@@ -48,7 +49,7 @@ pub use sniff::{LOOK, Sniffed, sniff};
 pub use trim::Needs;
 
 use crate::source_cache::SourceCache;
-use crate::{Marks, ObjectStore, Purpose, StoreError, keys, moving_file};
+use crate::{Marks, ObjectStore, Purpose, StoreError};
 use download::{Body, Download, Downloaded};
 use progress::Meter;
 use share::{Direct, ShareService};
@@ -367,35 +368,6 @@ impl Fetcher {
             .put(None, (body.sha256, body.size), &file.0, meter)
             .await?;
         self.validators.store(url, &body.answer, &object);
-        Ok(object)
-    }
-
-    /// Stores a file under `owner`'s key, or else under its digest, unless the object exists. Concurrent writes of the
-    /// same bytes are idempotent, and a new object is not evicted while its task runs.
-    async fn put(
-        &self,
-        owner: Option<AssetId>,
-        (sha256, size): (Digest, u64),
-        file: &Path,
-        meter: &dyn Meter,
-    ) -> Result<ObjectRef, FetchError> {
-        let key = match owner {
-            Some(asset) => keys::asset_source(asset, sha256),
-            None => keys::source(sha256),
-        };
-        let object = ObjectRef { key, sha256, size };
-        if let Some(cache) = &self.cache {
-            cache.adopt(&object, file);
-        }
-        if !self.holds(&object).await? {
-            let put = async {
-                // It is never closed.
-                let _turn = self.puts.acquire().await;
-                self.store.put_hashed(&object, file).await
-            };
-            moving_file(size, || meter.waiting(), put).await?;
-            self.note_use(&object.key);
-        }
         Ok(object)
     }
 }

@@ -9,14 +9,14 @@ use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
 use cluster::model::{Failure, ObjectKey, ObjectRef};
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt as _, TryStreamExt as _};
 use tokio::io::{AsyncWriteExt as _, BufWriter};
 
-use super::excerpts::UsedSpans;
+use super::needs::Needs;
 use super::{Shared, sources};
 use crate::failure;
 use crate::scratch::RunDirs;
@@ -35,8 +35,9 @@ pub(super) struct Files<'a> {
     pub(super) progress: &'a Arc<AtomicU64>,
     /// How many there are, to name the next.
     given: AtomicUsize,
-    /// The sources of which an excerpt is enough.
-    pub(super) spans: UsedSpans,
+    pub(super) needs: Needs,
+    /// Some source was left out, or given as an excerpt.
+    pub(super) is_partial: AtomicBool,
 }
 
 impl<'a> Files<'a> {
@@ -47,18 +48,29 @@ impl<'a> Files<'a> {
             dirs,
             progress,
             given: AtomicUsize::new(0),
-            spans: UsedSpans::default(),
+            needs: Needs::default(),
+            is_partial: AtomicBool::new(false),
         }
     }
 
     pub(super) async fn local(&self, object: &ObjectRef) -> Result<PathBuf, StoreError> {
-        let (file, _pinned) = sources::local_file(
+        if self.needs.is_unused(object) {
+            self.is_partial.store(true, Ordering::Relaxed);
+            return Ok(PathBuf::new());
+        }
+        let (file, pinned) = sources::local_file(
             self.shared,
-            (object, self.spans.get(object)),
+            (object, self.needs.excerpt(object)),
             &self.dirs.own,
             self.progress,
         )
         .await?;
+        if pinned
+            .as_ref()
+            .is_some_and(|pinned| pinned.digest() != object.sha256)
+        {
+            self.is_partial.store(true, Ordering::Relaxed);
+        }
         self.progress.fetch_add(object.size, Ordering::Relaxed);
         let given = self.next_path();
         let (to, progress) = (given.clone(), Arc::clone(self.progress));

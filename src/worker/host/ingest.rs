@@ -191,6 +191,7 @@ async fn upload(
             }
             if !pieces.contains(&object.key) {
                 let putting = shared.store.put_file(object.key.clone(), &file, None);
+                let putting = shared.fetcher.indexing(&object, &file, putting);
                 let put = moving_file(size, goes_on(progress), putting).await;
                 put.map_err(|error| failure::of_store(&error))?;
             }
@@ -240,13 +241,15 @@ async fn link(
     arrived.check(upload.size)?;
     let bringing = shared.store.local_file(&upload, scratch);
     let file = moving_file(upload.size, goes_on(progress), bringing).await;
-    let content_type = judge(&file.map_err(|error| gone(&error))?, asset).await?;
+    let file = file.map_err(|error| gone(&error))?;
+    let content_type = judge(&file, asset).await?;
     let object = ObjectRef {
         key: key_of(asset, upload.sha256),
         ..upload
     };
     if object.key != upload.key {
         let copying = shared.store.copy(&upload.key, &object.key);
+        let copying = shared.fetcher.indexing(&object, &file, copying);
         let copied = moving_file(upload.size, goes_on(progress), copying).await;
         copied.map_err(|error| gone(&error))?;
         // During an upgrade, an older leader evicts by time of use.

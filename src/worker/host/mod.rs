@@ -13,6 +13,7 @@ mod files;
 mod ingest;
 mod metering;
 mod mixed;
+mod needs;
 mod previews;
 mod publish;
 mod segment_cache;
@@ -231,7 +232,15 @@ impl TaskHost for Host {
         assignment: Assignment,
         progress: Arc<AtomicU64>,
     ) -> BoxFuture<'static, Option<SourceDownload>> {
-        sources::missing(Arc::clone(&self.shared), assignment, progress).boxed()
+        self.missing_sources_of_run(&[assignment], progress)
+    }
+
+    fn missing_sources_of_run(
+        &self,
+        run: &[Assignment],
+        progress: Arc<AtomicU64>,
+    ) -> BoxFuture<'static, Option<SourceDownload>> {
+        sources::missing(Arc::clone(&self.shared), run.to_vec(), progress).boxed()
     }
 
     fn inventory(&self) -> BoxFuture<'static, Inventory> {

@@ -11,8 +11,8 @@ use actors::WorkerCommand;
 use cluster::model::Failure;
 use framelane_model::preview::{Preview, PreviewError, PreviewRequest};
 
-use super::excerpts::UsedSpans;
 use super::files::Files;
+use super::needs::Needs;
 use super::single::SingleWorker;
 use super::stage::{Unfinished, asset_object, stored};
 use super::take::take;
@@ -125,7 +125,7 @@ impl Previews {
         };
         rename(&dirs.input, &parked.input)?;
         let mut files = Files::new(&self.shared, &parked, &progress);
-        files.spans = UsedSpans::of_preview(&request.composition, |url| {
+        files.needs = Needs::of_preview(&request.composition, |url| {
             stored(url, &request.assets, None)
         });
         let mut sources = Vec::new();

@@ -11,6 +11,7 @@ use quick_cache::sync::Cache;
 use super::Shared;
 use super::{audio, stages};
 use crate::damage::Damage;
+use crate::plan::Reads;
 use crate::plan::{ContentDigest, ContentHasher, Plan};
 use crate::segment::encode_settings;
 use crate::settings::WorkerSettings;
@@ -49,6 +50,7 @@ pub(super) struct Plans(Cache<Digest, Arc<KnownPlan>>);
 pub(super) struct KnownPlan {
     pub(super) hasher: ContentHasher,
     segments: Vec<OnceLock<ContentDigest>>,
+    reads: Vec<OnceLock<Option<Reads>>>,
     used: Mutex<Instant>,
 }
 
@@ -66,6 +68,14 @@ impl Plans {
 }
 
 impl KnownPlan {
+    /// [`Plan::segment_reads`], computed once.
+    pub(super) fn segment_reads(&self, index: usize) -> Option<&Reads> {
+        self.reads
+            .get(index)?
+            .get_or_init(|| self.hasher.plan().segment_reads(index))
+            .as_ref()
+    }
+
     fn used(&self) -> MutexGuard<'_, Instant> {
         self.used.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -82,6 +92,7 @@ pub(super) async fn plan(shared: &Shared, object: &ObjectRef) -> Option<Arc<Know
                 .filter(|_| digest(&bytes) == expected)?;
             Some(Arc::new(KnownPlan {
                 segments: vec![OnceLock::new(); plan.segments.len()],
+                reads: vec![OnceLock::new(); plan.segments.len()],
                 hasher: ContentHasher::new(plan)?,
                 used: Mutex::new(Instant::now()),
             }))

@@ -10,11 +10,11 @@ use actors::ports::{Assignment, SourceDownload, SourcePins};
 use cluster::model::{ObjectRef, TaskKind};
 use futures::{StreamExt as _, TryStreamExt as _};
 
-use super::excerpts::{self, UsedSpans};
+use super::excerpts::{self, Excerpt};
+use super::needs::Needs;
 use super::transfer::{self, Fetched, SOURCES_AT_ONCE};
-use super::{Shared, goes_on, segment_cache, stage};
+use super::{Shared, audio, goes_on, segment_cache, stage, stages};
 use crate::failure;
-use crate::plan::Spans;
 use crate::store::fetch::MIN_EXCERPTED;
 use crate::store::source_cache::{Pinned, SourceCache};
 use crate::store::{StoreError, keys, moving_file};
@@ -47,7 +47,7 @@ pub(super) fn follow_purges(shared: &Shared) {
 /// A verified file with the object's bytes, or an excerpt with its `spans`. It lasts as long as the pin and `scratch`.
 pub(super) async fn local_file(
     shared: &Shared,
-    (object, spans): (&ObjectRef, Option<&Spans>),
+    (object, spans): (&ObjectRef, Option<&Excerpt>),
     scratch: &Path,
     progress: &AtomicU64,
 ) -> Result<(PathBuf, Option<Pinned>), StoreError> {
@@ -72,7 +72,7 @@ pub(super) async fn local_file(
 async fn pin(
     shared: &Shared,
     cache: &Arc<SourceCache>,
-    (object, spans): (&ObjectRef, Option<&Spans>),
+    (object, spans): (&ObjectRef, Option<&Excerpt>),
     progress: &AtomicU64,
 ) -> Result<Pinned, StoreError> {
     if let Some(spans) = spans.filter(|_| !cache.has(object))
@@ -83,18 +83,20 @@ async fn pin(
     cache.get(&shared.store, object).await
 }
 
-/// The download of a task's sources, unless all are cached. Staging reports whatever cannot be read here.
+/// The download of what a run needs of its sources, unless that is cached. Staging reports whatever cannot be read here.
 pub(super) async fn missing(
     shared: Arc<Shared>,
-    assignment: Assignment,
+    run: Vec<Assignment>,
     progress: Arc<AtomicU64>,
 ) -> Option<SourceDownload> {
     let cache = Arc::clone(shared.fetcher.cache()?);
-    let (sources, spans) = of_task(&shared, &assignment, &cache).await?;
+    let (mut sources, needs) = of_run(&shared, &run, &cache).await?;
+    let assignment = run.into_iter().next()?;
+    sources.retain(|source| !needs.is_unused(source));
     let has_excerpt = |source| {
-        spans
-            .get(source)
-            .is_some_and(|spans| excerpts::is_cached(&shared, source, spans))
+        needs
+            .excerpt(source)
+            .is_some_and(|wanted| excerpts::find(&shared, source, wanted).is_some())
     };
     if sources
         .iter()
@@ -105,12 +107,12 @@ pub(super) async fn missing(
     let meter = assignment.extension.meter.clone();
     let download = async move {
         let (cache, shared, progress, assignment) = (&cache, &shared, &progress, &assignment);
-        let spans = &spans;
+        let needs = &needs;
         let downloads = futures::stream::iter(sources).map(|source| async move {
             let pinned = moving_file(
                 source.size,
                 goes_on(progress),
-                pin(shared, cache, (&source, spans.get(&source)), progress),
+                pin(shared, cache, (&source, needs.excerpt(&source)), progress),
             )
             .await;
             let is_fetched = assignment.fetched.is_some()
@@ -132,11 +134,12 @@ pub(super) async fn missing(
     Some(super::metering::metered(meter, download))
 }
 
-async fn of_task(
+async fn of_run(
     shared: &Shared,
-    assignment: &Assignment,
+    run: &[Assignment],
     cache: &SourceCache,
-) -> Option<(Vec<ObjectRef>, UsedSpans)> {
+) -> Option<(Vec<ObjectRef>, Needs)> {
+    let assignment = run.first()?;
     let task = assignment.granted.task;
     match task.kind {
         TaskKind::Prepare => {
@@ -158,26 +161,33 @@ async fn of_task(
                 .iter()
                 .all(|source| source.size < MIN_EXCERPTED || cache.has(source))
             {
-                return Some((sources, UsedSpans::default()));
+                return Some((sources, Needs::default()));
             }
             let composition = stage::composition(&*shared.store, &assignment.request)
                 .await
                 .ok()?;
             Some((
                 sources,
-                UsedSpans::of(&composition, |url| {
+                Needs::of_prepare(assignment, &composition, |url| {
                     stage::stored(url, &assignment.assets, fetched.as_ref())
                 }),
             ))
         }
-        TaskKind::Audio | TaskKind::Segment(_) => {
+        TaskKind::Audio | TaskKind::Segment(_) | TaskKind::Auxiliary(_) => {
+            if stages::work(assignment).is_some_and(|(label, _)| label != audio::MIX) {
+                return None;
+            }
             let known = segment_cache::plan(shared, assignment.plan.as_ref()?).await?;
             let plan = known.hasher.plan();
-            let sources = plan
-                .sources
-                .iter()
-                .chain(plan.fonts.iter().map(|font| &font.object));
-            Some((sources.cloned().collect(), UsedSpans::of_plan(plan)))
+            let mut sources = plan.sources.clone();
+            match task.kind {
+                TaskKind::Segment(_) => {
+                    sources.extend(plan.fonts.iter().map(|font| font.object.clone()))
+                }
+                TaskKind::Audio if plan.parallel_audio => return None,
+                _ => {}
+            }
+            Some((sources, Needs::of_run(shared, run).await))
         }
         _ => None,
     }

@@ -10,12 +10,12 @@ use cluster::model::{AssetId, AssetKind, Failure, ObjectRef, TaskKind};
 use futures::{StreamExt, TryStreamExt};
 
 use super::audio;
-use super::excerpts::UsedSpans;
 use super::files::Files;
 use super::ingest::Taken;
+use super::needs::Needs;
 use super::stages;
 use super::transfer::{self, FetchedSources, SOURCES_AT_ONCE};
-use super::{Shared, sources, speech};
+use super::{Shared, speech};
 use crate::composition::{Composition, Json, Limits, SourceUse, validate};
 use crate::failure;
 use crate::order::AudioStep;
@@ -25,7 +25,7 @@ use crate::order::{
 use crate::plan::CutSettings;
 use crate::plan::{Plan, RequestObject, asset_of};
 use crate::scratch::RunDirs;
-use crate::store::{ObjectStore, Purpose, StoreError};
+use crate::store::{ObjectStore, Purpose};
 
 /// How often a join writes the bytes of its inputs: the muxer's file is there until it is copied
 /// with its index in front.
@@ -75,11 +75,15 @@ pub(super) async fn stage(
         let reserved = shared.scratch.reserve(&dirs, bytes);
         reserved.map_err(|error| failure::of_io(&error))?;
     }
-    let order = order(shared, first, run, to_probe, &dirs, progress).await?;
-    let bytes = order::encode(&order).map_err(|error| unwritten(&error))?;
+    let mut files = Files::new(shared, &dirs, progress);
+    let mut order = order(&mut files, first, run, to_probe).await?;
     if let Order::Prepare(order) = &order {
         keep(&dirs, order).await?;
     }
+    if files.is_partial.into_inner() {
+        order = Order::Partial(Box::new(order));
+    }
+    let bytes = order::encode(&order).map_err(|error| unwritten(&error))?;
     unfinished.0 = None;
     Ok(Staged {
         order: bytes,
@@ -125,17 +129,21 @@ impl Drop for Unfinished {
 }
 
 async fn order(
-    shared: &Shared,
+    files: &mut Files<'_>,
     first: &Assignment,
     run: &[Assignment],
     to_probe: Option<&[u8]>,
-    dirs: &RunDirs,
-    progress: &Arc<AtomicU64>,
 ) -> Result<Order, Failure> {
+    let Files {
+        shared,
+        dirs,
+        progress,
+        ..
+    } = *files;
     let out = dirs.output.clone();
-    let mut files = Files::new(shared, dirs, progress);
+
     if first.granted.task.kind == TaskKind::Prepare {
-        let prepare = prepare(&mut files, first, out).await?;
+        let prepare = prepare(files, first, out).await?;
         return Ok(Order::Prepare(prepare));
     }
     let work = stages::work(first);
@@ -183,16 +191,18 @@ async fn order(
             let step = match work {
                 Some((audio::MIX, index)) => Some(AudioStep::Mix(index as usize)),
                 Some((audio::ENCODE, index)) => {
-                    Some(audio::stage_encode(shared, &files, first, index).await?)
+                    Some(audio::stage_encode(shared, files, first, index).await?)
                 }
                 Some((label, _)) => return Err(stages::unknown(label)),
                 None if !plan.parallel_audio => None,
                 None if first.extension.finished.is_empty() => return Ok(Order::Confirm),
-                None => Some(audio::stage_assembly(shared, &files, first, dirs).await?),
+                None => Some(audio::stage_assembly(shared, files, first, dirs).await?),
             };
-            files.spans = UsedSpans::of_plan(&plan);
             let sources = match step {
-                None | Some(AudioStep::Mix(_)) => files.all(&plan.sources).await?,
+                None | Some(AudioStep::Mix(_)) => {
+                    files.needs = Needs::of_run(shared, run).await;
+                    files.all(&plan.sources).await?
+                }
                 Some(_) => Vec::new(),
             };
             let order = AudioOrder {
@@ -207,7 +217,7 @@ async fn order(
         }
         _ => {
             let plan = read_plan(&plan_file).await?;
-            files.spans = UsedSpans::of_plan(&plan);
+            files.needs = Needs::of_run(shared, run).await;
             let fonts: Vec<_> = plan.fonts.into_iter().map(|font| font.object).collect();
             Order::Segments(SegmentsOrder {
                 plan: plan_file,
@@ -243,7 +253,7 @@ async fn prepare(
         }
         None => None,
     };
-    files.spans = UsedSpans::of(&composition, |url| {
+    files.needs = Needs::of_prepare(assignment, &composition, |url| {
         stored(url, &assignment.assets, fetched.as_ref())
     });
     let (files, uses) = (&*files, composition.source_urls());

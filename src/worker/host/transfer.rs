@@ -11,7 +11,7 @@ use framelane_types::SizeLimit;
 use futures::{StreamExt, TryStreamExt};
 use serde::{Deserialize, Serialize};
 
-use super::excerpts::WantedSpans;
+use super::excerpts::{Excerpt, WantedSpans};
 use super::{Shared, deliver, ingest, stage};
 use crate::composition::{SourceKind, SourceUse};
 use crate::plan::{self, Spans, asset_of};
@@ -149,7 +149,15 @@ pub(super) async fn fetch_one(
             .await
             .map(Fetched::Whole)
     } else {
-        let wanted = spans.map(|spans| WantedSpans(shared, spans));
+        let wanted = spans.map(|spans| {
+            WantedSpans(
+                shared,
+                Excerpt {
+                    spans: spans.clone(),
+                    is_checked: true,
+                },
+            )
+        });
         let wanted = wanted.as_ref().map(|wanted| wanted as &dyn Wanted);
         let fetched = fetcher
             .fetch_wanted(workspace, &used.url, wanted, scratch, progress)

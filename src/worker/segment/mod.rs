@@ -42,6 +42,7 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
     let plan = read_plan(&order.plan)?;
     let engine = tools.engine()?;
     let stage = stage(tools, &plan, order)?;
+    let has_partial_sources = tools.has_partial_sources;
     let keeps_digests = tools.settings().frame_digests;
     let pixels = tools.settings().pixels;
     let decoders = Decoders::new(engine.clone(), order.sources.clone(), pixels);
@@ -102,6 +103,10 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
             )));
         }
         let damage = painter.take_damage();
+        // With the whole file, the decoder may recover a frame from an earlier keyframe.
+        if has_partial_sources && damage != Damage::default() {
+            return Err(failure::engine("a frame of a source is damaged"));
+        }
         let carried = damage.append_to(&file);
         let carried = carried.and_then(|()| digests.unwrap_or_default().append_to(&file));
         carried.map_err(|error| failure::of_io(&error))?;

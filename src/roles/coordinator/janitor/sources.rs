@@ -63,7 +63,8 @@ impl Sources {
         let deleted = self.finish_deletions(&state, mark).await;
         let markers: Vec<_> = ingests?.into_iter().map(|marker| marker.key).collect();
         let finished = self.finish_ingests(&markers, &state, mark).await;
-        finished.and(deleted).and(unowned).and(trimmed)
+        let indexes = crate::store::blocks::delete_orphans(&*self.store).await;
+        finished.and(deleted).and(unowned).and(trimmed).and(indexes)
     }
 
     /// The fetched sources that a render under way uses, as far as they are known.
