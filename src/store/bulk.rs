@@ -60,6 +60,8 @@ pub(super) struct Written {
     hasher: Sha256,
     size: u64,
     unsynced: u64,
+    /// The file is deleted within seconds, so it is never synced.
+    pub(super) is_transient: bool,
 }
 
 impl Written {
@@ -69,7 +71,7 @@ impl Written {
         self.hasher.update(bytes);
         self.size += bytes.len() as u64;
         self.unsynced += bytes.len() as u64;
-        if self.unsynced >= SYNCED_BYTES {
+        if self.unsynced >= SYNCED_BYTES && !self.is_transient {
             file.sync_data()?;
             self.unsynced = 0;
         }

@@ -51,6 +51,11 @@ impl Landing {
         }
     }
 
+    /// It is the input of a task that holds a slot: written at normal priority, and not synced.
+    pub(super) fn mark_transient(&mut self) {
+        self.written.is_transient = true;
+    }
+
     pub(super) fn write(&mut self, bytes: &[u8]) -> Result<(), StoreError> {
         let written = self.written.append(self.file.as_file_mut(), bytes);
         written.map_err(from_io)
@@ -73,11 +78,16 @@ impl Landing {
             if is_last || length >= GATHERED {
                 let write = std::mem::take(&mut gathered);
                 length = 0;
-                self = bulk::run(move || {
+                let is_transient = self.written.is_transient;
+                let work = move || {
                     write.iter().try_for_each(|chunk| self.write(chunk))?;
                     Ok::<_, StoreError>(self)
-                })
-                .await?;
+                };
+                self = if is_transient {
+                    blocking(work).await?
+                } else {
+                    bulk::run(work).await?
+                };
             }
             if is_last {
                 return Ok(self);

@@ -10,6 +10,7 @@ mod local;
 mod marks;
 mod moving;
 mod open;
+mod parts;
 mod prompt;
 pub mod purge;
 pub mod s3;
@@ -37,6 +38,7 @@ pub use local::{LocalStore, hash_file};
 pub use marks::{Marks, Purpose};
 pub use moving::moving_file;
 pub use open::{Location, open, probe, probe_once};
+pub use parts::read_verified;
 pub use prompt::PromptStore;
 
 /// Bytes as they come.

@@ -145,9 +145,12 @@ impl S3Store {
         scratch: &FilePath,
     ) -> Result<PathBuf, StoreError> {
         let directory = scratch.to_owned();
-        let landing = blocking(move || Landing::within(&directory)).await?;
+        let mut landing = blocking(move || Landing::within(&directory)).await?;
+        if object.key.0.starts_with(crate::keys::JOBS) {
+            landing.mark_transient();
+        }
         let size = object.size;
-        let bytes = self.open_range(&object.key, None).await?;
+        let bytes = crate::parts::read(Arc::new(self.clone()), object).await?;
         // One byte more than promised shows that there is too much: the rest is not wanted.
         let mut left = size.saturating_add(1);
         let bytes = bytes.try_take_while(move |chunk| {

@@ -15,6 +15,7 @@ use object_store::{
     Attribute, Attributes, Error, ObjectStore as _, ObjectStoreExt as _, PutMultipartOptions,
     PutOptions, PutPayload,
 };
+use tokio::sync::SemaphorePermit;
 use tokio::task::JoinSet;
 
 use super::bucket::Bucket;
@@ -23,8 +24,10 @@ use crate::landing::blocking;
 use crate::sha256::Sha256;
 use crate::{ObjectAbout, StoreError};
 
-/// Parts being sent at a time.
+/// Parts that any upload may send concurrently.
 const IN_FLIGHT: usize = 2;
+/// The same while the process has memory to spare.
+const MAX_IN_FLIGHT: usize = 16;
 
 /// How many parts an upload may have.
 const MOST_PARTS: u64 = 10_000;
@@ -85,6 +88,9 @@ impl Bucket {
             begun: 0,
             done: Vec::new(),
             sending: JoinSet::new(),
+            spare: Vec::new(),
+            // A client's upload is slowed down instead.
+            may_widen: upload.size.is_some() || upload.key.0.starts_with(crate::keys::SOURCES),
         };
         let sent = self.send(&upload, &mut parts, [first, second], cutter);
         match sent.await {
@@ -144,13 +150,28 @@ struct Parts {
     begun: usize,
     done: Vec<(usize, PartId)>,
     sending: JoinSet<(usize, Result<PartId, Error>)>,
+    /// One for each part beyond [`IN_FLIGHT`].
+    spare: Vec<SemaphorePermit<'static>>,
+    may_widen: bool,
 }
 
 impl Parts {
     /// Begins to send a part, once few enough others are being sent.
     async fn send(&mut self, part: PutPayload) -> Result<(), Error> {
-        while self.sending.len() >= IN_FLIGHT {
-            self.wait().await?;
+        while let Some(sent) = self.sending.try_join_next() {
+            let (index, part) = sent?;
+            self.done.push((index, part?));
+            self.spare.pop();
+        }
+        while self.sending.len() >= IN_FLIGHT + self.spare.len() {
+            if self.may_widen
+                && self.sending.len() < MAX_IN_FLIGHT
+                && let Some(permit) = crate::parts::spare()
+            {
+                self.spare.push(permit);
+            } else {
+                self.wait().await?;
+            }
         }
         let (client, path, id) = (Arc::clone(&self.client), self.path.clone(), self.id());
         let index = self.begun;
