@@ -8,11 +8,13 @@ use std::time::Duration;
 use anyhow::Context;
 use bytes::Bytes;
 use cluster::Coordinator;
+use cluster::model::ObjectRef;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 
 use crate::roles::coordinator::leads;
 use crate::settings::{DestinationSettings, Settings};
+use crate::store::ByteStream;
 use crate::store::s3::{Credentials, Destination, S3Limits, S3Options};
 use crate::store::{self, LocalStore, Location, Marks, ObjectAbout, ObjectStore, StoreError, keys};
 use crate::worker::Bucket;
@@ -241,6 +243,16 @@ pub fn buckets(settings: &Settings) -> anyhow::Result<BTreeMap<String, Arc<dyn B
 struct Delivery(Destination);
 
 impl Bucket for Delivery {
+    fn put_stream<'a>(
+        &'a self,
+        key: &'a str,
+        object: &'a ObjectRef,
+        bytes: ByteStream,
+        about: &'a ObjectAbout,
+    ) -> Option<BoxFuture<'a, Result<(), StoreError>>> {
+        Some(self.0.put_stream_at(key, object, bytes, about).boxed())
+    }
+
     fn put<'a>(
         &'a self,
         key: &'a str,

@@ -12,6 +12,8 @@ use object_store::path::Path;
 
 use super::bucket::{Bucket, S3Options};
 use super::error;
+use super::upload::Upload;
+use crate::ByteStream;
 use crate::open::within;
 use crate::{ObjectAbout, StoreError};
 
@@ -70,6 +72,29 @@ impl Destination {
         let key = ObjectKey(key.to_owned());
         let path = self.bucket.path(&key)?;
         self.bucket.put_file(key, path, file, about, None).await
+    }
+
+    /// Like [`Self::put_file_at`] for the bytes of `object`. Nothing becomes visible unless the stream ends without error.
+    ///
+    /// # Errors
+    /// Also that of the stream.
+    #[doc(hidden)]
+    pub async fn put_stream_at(
+        &self,
+        key: &str,
+        object: &ObjectRef,
+        bytes: ByteStream,
+        about: &ObjectAbout,
+    ) -> Result<(), StoreError> {
+        let key = &ObjectKey(key.to_owned());
+        let upload = Upload {
+            key,
+            path: self.bucket.path(key)?,
+            about: Some(about),
+            size: Some(object.size),
+            sha256: Some(object.sha256),
+        };
+        self.bucket.upload(upload, bytes).await.map(drop)
     }
 
     /// Puts a small object, and deletes it if that is allowed.

@@ -2,16 +2,17 @@
 //! To do it twice is to do it once.
 
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, OnceLock};
 
 use cluster::model::{Artifact, Failure, JobId, ObjectRef};
 use futures::future::BoxFuture;
+use futures::{StreamExt as _, TryFutureExt as _, TryStreamExt as _};
 
 use super::{Shared, goes_on};
 use crate::failure;
 use crate::plan::RequestObject;
-use crate::store::{ObjectAbout, StoreError, moving_file};
+use crate::store::{ByteStream, ObjectAbout, StoreError, moving_file, read_verified};
 
 /// A bucket that renders may be delivered to.
 pub trait Bucket: Send + Sync + 'static {
@@ -22,6 +23,18 @@ pub trait Bucket: Send + Sync + 'static {
         file: &'a Path,
         about: &'a ObjectAbout,
     ) -> BoxFuture<'a, Result<(), StoreError>>;
+
+    /// Puts the bytes of `object` as they come. They must not become visible if the stream fails. `None`: this bucket
+    /// takes only files.
+    fn put_stream<'a>(
+        &'a self,
+        _key: &'a str,
+        _object: &'a ObjectRef,
+        _bytes: ByteStream,
+        _about: &'a ObjectAbout,
+    ) -> Option<BoxFuture<'a, Result<(), StoreError>>> {
+        None
+    }
 }
 
 /// Copies `artifact` of `render` to the destination of `request`.
@@ -47,13 +60,29 @@ pub(super) async fn deliver(
         return Err(failure::passing("storage_unavailable", message, None));
     };
     let size = artifact.object.size;
-    let bringing = shared.store.local_file(&artifact.object, scratch);
-    let file = moving_file(size, goes_on(progress), bringing).await;
-    let file = file.map_err(|error| failure::of_store(&error))?;
     let about = ObjectAbout {
         content_type: artifact.content_type.clone(),
         filename: Some(artifact.filename.clone()),
     };
+    let read_failure = Arc::new(OnceLock::new());
+    let failed = Arc::clone(&read_failure);
+    let bytes = read_verified(Arc::clone(&shared.store), artifact.object.clone())
+        .try_flatten_stream()
+        .inspect_err(move |error| {
+            failed.get_or_init(|| failure::of_store(error));
+        });
+    if let Some(putting) = bucket.put_stream(key, &artifact.object, bytes.fuse().boxed(), &about) {
+        let put = moving_file(size, goes_on(progress), putting).await;
+        return put.map_err(|error| {
+            read_failure
+                .get()
+                .cloned()
+                .unwrap_or_else(|| refused(name, &error))
+        });
+    }
+    let bringing = shared.store.local_file(&artifact.object, scratch);
+    let file = moving_file(size, goes_on(progress), bringing).await;
+    let file = file.map_err(|error| failure::of_store(&error))?;
     let put = moving_file(size, goes_on(progress), bucket.put(key, &file, &about)).await;
     put.map_err(|error| refused(name, &error))
 }
