@@ -157,8 +157,10 @@ pub fn owner_of(key: &ObjectKey) -> Option<AssetId> {
     key.0.strip_prefix(SOURCES)?.split_once('.')?.1.parse().ok()
 }
 
-/// The content digest in the key of a [`source`] or an [`asset_source`].
-pub(crate) fn digest_of(key: &ObjectKey) -> Option<Digest> {
+/// The digest in the key of a [`source`] or an [`asset_source`]: that of its content, or a random one if it was stored
+/// while it arrived.
+#[doc(hidden)]
+pub fn digest_of(key: &ObjectKey) -> Option<Digest> {
     parse_digest(key.0.strip_prefix(SOURCES)?.split('.').next()?)
 }
 

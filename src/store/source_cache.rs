@@ -258,8 +258,17 @@ impl SourceCache {
         if *seen() == purges {
             return Ok(());
         }
+        let indexes = store.list(keys::BLOCKS).await?;
+        let indexed = indexes
+            .iter()
+            .filter_map(|index| keys::indexed_source(&index.key));
+        let contents: HashMap<_, _> = indexed.map(|(content, source)| (source, content)).collect();
         for source in store.list(keys::SOURCES).await? {
-            if let Some(digest) = keys::digest_of(&source.key) {
+            if let Some(digest) = contents
+                .get(&source.key)
+                .copied()
+                .or_else(|| keys::digest_of(&source.key))
+            {
                 unwanted.remove(&digest);
             }
         }

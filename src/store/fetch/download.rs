@@ -6,6 +6,7 @@ use std::path::Path;
 use std::sync::Mutex;
 
 use bytes::Bytes;
+use framelane_types::ObjectRef;
 use framelane_types::{Digest, SizeLimit};
 use reqwest::header;
 use reqwest::{Client, RequestBuilder, Response, StatusCode};
@@ -64,6 +65,8 @@ pub(super) struct Body {
     pub(super) answer: Answer,
     /// The `Content-Range`, if the body is only the requested range.
     pub(super) part: Option<String>,
+    /// Its object, if it is in the store already.
+    pub(super) stored: Option<ObjectRef>,
 }
 
 impl Download<'_> {
@@ -319,6 +322,7 @@ impl Download<'_> {
             size,
             answer,
             part,
+            stored: None,
         })))
     }
 }

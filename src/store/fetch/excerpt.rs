@@ -189,8 +189,9 @@ impl Fetcher {
             self.store_excerpt(url, &paused.await.ok()?, wanted, scratch, meter)
                 .await
         };
+        let whole = Box::pin(download.run(&file.0, known.as_ref()));
         let downloaded = tokio::select! {
-            downloaded = Box::pin(download.run(&file.0, known.as_ref())) => downloaded?,
+            downloaded = self.relaying(None, &file.0, meter, whole) => downloaded?,
             Some((object, identity)) = Box::pin(excerpt) => return Ok(Some((object, Some(identity)))),
         };
         Ok(match (downloaded, known) {

@@ -59,7 +59,9 @@ impl Fetcher {
         let _turn = self.turn(workspace, &given, progress).await?;
         {
             let file = Scratch::within(scratch);
-            let Downloaded::Body(body) = self.obtain(&given, None, &file.0, None, progress).await?
+            let Downloaded::Body(body) = self
+                .obtain(owner, &given, None, &file.0, None, progress)
+                .await?
             else {
                 return Err(UNASKED);
             };
@@ -69,9 +71,7 @@ impl Fetcher {
             match sniff(&head, declared, filename.as_deref().unwrap_or_default()) {
                 Sniffed::Media(content_type) => {
                     return Ok(Imported {
-                        object: self
-                            .put(owner, (body.sha256, body.size), &file.0, progress)
-                            .await?,
+                        object: self.put_body(owner, &body, &file.0, progress).await?,
                         content_type: content_type.to_owned(),
                         filename,
                     });

@@ -16,6 +16,7 @@ mod pace;
 mod pages;
 mod partial;
 mod progress;
+mod relay;
 pub mod share;
 mod sniff;
 mod storing;
@@ -31,7 +32,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use framelane_types::{ObjectKey, ObjectRef, SizeLimit};
+use framelane_types::{AssetId, ObjectKey, ObjectRef, SizeLimit};
 use reqwest::Client;
 use tokio::io::AsyncReadExt;
 use tokio::sync::{Mutex, Semaphore};
@@ -87,6 +88,8 @@ pub struct Fetcher {
     storing: Mutex<()>,
     /// Files that are put at one time: each takes memory and a share of the way to the store.
     puts: Semaphore,
+    /// The same for files that are put while they arrive.
+    relays: Semaphore,
 }
 
 impl std::fmt::Debug for Fetcher {
@@ -131,6 +134,7 @@ impl Fetcher {
             uses: std::sync::Mutex::default(),
             storing: Mutex::new(()),
             puts: Semaphore::new(PUTS),
+            relays: Semaphore::new(PUTS),
         })
     }
 
@@ -181,7 +185,7 @@ impl Fetcher {
         let file = Scratch::within(scratch);
         if let Some(known) = self.validators.get(url) {
             if self.store.head(&known.object.key).await? == Some(known.object.size) {
-                let obtained = self.obtain(&admitted, limit, &file.0, Some(&known), progress);
+                let obtained = self.obtain(None, &admitted, limit, &file.0, Some(&known), progress);
                 match obtained.await? {
                     Downloaded::Unchanged if self.holds(&known.object).await? => {
                         return Ok(known.object);
@@ -195,7 +199,7 @@ impl Fetcher {
             self.validators.forget(url);
         }
         match self
-            .obtain(&admitted, limit, &file.0, None, progress)
+            .obtain(None, &admitted, limit, &file.0, None, progress)
             .await?
         {
             Downloaded::Body(body) => self.keep(url, &body, &file, progress).await,
@@ -238,20 +242,24 @@ impl Fetcher {
     /// Downloads what a URL means: itself, or the file behind a share link.
     async fn obtain(
         &self,
+        owner: Option<AssetId>,
         url: &Url,
         limit: Option<SizeLimit>,
         file: &Path,
         known: Option<&Known>,
         meter: &dyn Meter,
     ) -> Result<Downloaded, FetchError> {
-        match share::direct(url) {
-            Some(shared) => self.obtain_shared(shared, limit, file, known, meter).await,
-            None => {
-                self.download(url.clone(), limit, meter)
-                    .run(file, known)
-                    .await
+        let download = async {
+            match share::direct(url) {
+                Some(shared) => self.obtain_shared(shared, limit, file, known, meter).await,
+                None => {
+                    self.download(url.clone(), limit, meter)
+                        .run(file, known)
+                        .await
+                }
             }
-        }
+        };
+        self.relaying(owner, file, meter, Box::pin(download)).await
     }
 
     async fn obtain_shared(
@@ -364,9 +372,7 @@ impl Fetcher {
         file: &Scratch,
         meter: &dyn Meter,
     ) -> Result<ObjectRef, FetchError> {
-        let object = self
-            .put(None, (body.sha256, body.size), &file.0, meter)
-            .await?;
+        let object = self.put_body(None, body, &file.0, meter).await?;
         self.validators.store(url, &body.answer, &object);
         Ok(object)
     }

@@ -5,13 +5,14 @@ use std::path::Path;
 
 use framelane_types::{AssetId, Digest, ObjectKey, ObjectRef};
 
+use super::download::Body;
 use super::progress::Meter;
 use super::{FetchError, Fetcher, MIN_EXCERPTED};
 use crate::blocks::BlockIndex;
 use crate::landing::blocking;
 use crate::{StoreError, keys, moving_file};
 
-fn key_of(owner: Option<AssetId>, name: Digest) -> ObjectKey {
+pub(super) fn key_of(owner: Option<AssetId>, name: Digest) -> ObjectKey {
     match owner {
         Some(asset) => keys::asset_source(asset, name),
         None => keys::source(name),
@@ -19,6 +20,20 @@ fn key_of(owner: Option<AssetId>, name: Digest) -> ObjectKey {
 }
 
 impl Fetcher {
+    /// [`Self::put`] for a download, unless it was stored while it arrived.
+    pub(super) async fn put_body(
+        &self,
+        owner: Option<AssetId>,
+        body: &Body,
+        file: &Path,
+        meter: &dyn Meter,
+    ) -> Result<ObjectRef, FetchError> {
+        match &body.stored {
+            Some(object) => Ok(object.clone()),
+            None => self.put(owner, (body.sha256, body.size), file, meter).await,
+        }
+    }
+
     /// Stores a file under `owner`'s key, or else under its digest, unless the object exists. Concurrent writes of the
     /// same bytes are idempotent, and a new object is not evicted while its task runs.
     pub(super) async fn put(

@@ -113,7 +113,9 @@ async fn fetch(
                 progress,
             )
             .await?;
-            let marker = keys::source_use(assignment.granted.task.job, fetched.object().sha256);
+            let object = fetched.object();
+            let name = keys::digest_of(&object.key).unwrap_or(object.sha256);
+            let marker = keys::source_use(assignment.granted.task.job, name);
             let recorded = shared.store.put(marker, bytes::Bytes::new()).await;
             recorded.map_err(|error| failure::of_store(&error))?;
             Ok::<_, Failure>((used.url, fetched))
