@@ -27,8 +27,7 @@ use crate::plan::{Plan, RequestObject, asset_of};
 use crate::scratch::RunDirs;
 use crate::store::{ObjectStore, Purpose};
 
-/// How often a join writes the bytes of its inputs: the muxer's file is there until it is copied
-/// with its index in front.
+/// How often a join writes the bytes of its inputs: once as its output, and once as downloads or as the muxer's file.
 const JOINED: u64 = 2;
 
 /// Brings a run's inputs here.

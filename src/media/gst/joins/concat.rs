@@ -8,6 +8,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use gstreamer as gst;
+use gstreamer::FormattedSegment;
+use gstreamer::format::Bytes;
 use gstreamer::prelude::*;
 
 use super::super::bus::{Moved, Running};
@@ -28,6 +30,8 @@ pub(super) struct Concatenation<'a> {
     pub(super) segments: &'a [PathBuf],
     pub(super) audio: Option<&'a Path>,
     pub(super) splicer: Splicer,
+    /// Bytes that stay unused before the muxer's output.
+    pub(super) reserved: u64,
 }
 
 impl Concatenation<'_> {
@@ -54,6 +58,7 @@ impl Concatenation<'_> {
             let target = request_pad(&muxer, "audio_%u")?;
             Input::add(&pipeline, file, &element("aacparse")?, target)?;
         }
+        shift_writes(&static_pad(&sink, "sink")?, self.reserved);
         let moved = Moved::default();
         moved.watch(&static_pad(&sink, "sink")?);
 
@@ -89,6 +94,24 @@ impl Concatenation<'_> {
         }
         running.wait_end(&moved)
     }
+}
+
+/// Moves all that a `filesink` writes by `bytes`. The muxer positions it with segment events.
+fn shift_writes(sink: &gst::Pad, bytes: u64) {
+    sink.add_probe(gst::PadProbeType::EVENT_DOWNSTREAM, move |_, info| {
+        if let Some(gst::PadProbeData::Event(event)) = &mut info.data
+            && let gst::EventView::Segment(segment) = event.view()
+            && let Some(position) = segment
+                .segment()
+                .downcast_ref::<Bytes>()
+                .and_then(FormattedSegment::start)
+        {
+            let mut shifted = FormattedSegment::<Bytes>::new();
+            shifted.set_start(position + Bytes::from_u64(bytes));
+            *event = gst::event::Segment::new(&shifted);
+        }
+        gst::PadProbeReturn::Ok
+    });
 }
 
 /// Source, demuxer and parser of a file with one track.

@@ -31,12 +31,14 @@ pub(super) fn join(
         }
     };
     let muxed = Scratch::beside(out);
+    let reserved = index_reserve(segments, settings)?;
     let concatenation = Concatenation {
         codec: encoders::of(settings.coding)?,
         container: settings.container,
         segments,
         audio,
         splicer: Splicer::new(order, settings.rate),
+        reserved,
     };
     concatenation.write(muxed.path(), stall)?;
     let intended = Intended {
@@ -47,7 +49,7 @@ pub(super) fn join(
             moov::priming(file, samples)
         })?,
     };
-    let track = moov::rewrite(muxed.path(), out, &intended)?
+    let track = moov::rewrite_after(reserved, muxed.path(), out, &intended)?
         .ok_or_else(|| MediaError::Engine("the joined file has no video track".into()))?;
     if let Some(start) = starts.iter().find(|start| !track.keyframes.contains(start)) {
         return Err(MediaError::Invalid(format!(
@@ -55,6 +57,29 @@ pub(super) fn join(
         )));
     }
     Ok(())
+}
+
+/// Space for the index before the samples, so that they are written once. 0 if it would be a noticeable part of the file,
+/// which is then cheap to copy.
+fn index_reserve(segments: &[PathBuf], settings: &JoinSettings) -> Result<u64, MediaError> {
+    const HEADERS: u64 = 16 << 10;
+    /// Its size, composition offset and keyframe entry.
+    const PER_FRAME: u64 = 16;
+    /// The sizes of AAC packets, and the chunks of both tracks.
+    const PER_SECOND: u64 = 400;
+    const MIN_RATIO: u64 = 500;
+    let seconds = settings.frames * u64::from(settings.rate.denominator())
+        / u64::from(settings.rate.numerator());
+    let reserve = HEADERS + settings.frames * PER_FRAME + seconds * PER_SECOND;
+    let mut payload = 0;
+    for segment in segments {
+        payload += segment.metadata()?.len();
+    }
+    Ok(if payload >= reserve * MIN_RATIO {
+        reserve
+    } else {
+        0
+    })
 }
 
 /// The frames of all segments.

@@ -1,13 +1,13 @@
 //! The index of our own MP4 files, made exact after `GStreamer` has muxed them: timestamps from
 //! 0 with a constant step, right durations and edit lists, colour tags, no clock time, and the
-//! index before the samples. Sample data is copied, never changed. Not a general MP4 editor: it
+//! index before the samples. Sample data is never changed. Not a general MP4 editor: it
 //! reads only what our own muxer wrote.
 
 mod entries;
 mod times;
 
 use std::collections::BTreeSet;
-use std::fs::File;
+use std::fs::{File, OpenOptions};
 use std::io::{BufReader, BufWriter, Read, Seek, SeekFrom, Write};
 use std::ops::Range;
 use std::path::Path;
@@ -73,7 +73,7 @@ pub(super) fn video_track(
     rate: FrameRate,
 ) -> Result<(VideoTrack, Vec<u64>), MediaError> {
     let mut file = BufReader::new(File::open(path)?);
-    let layout = layout(&mut file)?;
+    let layout = layout(&mut file, 0)?;
     let index = read_index(&mut file, &layout)?;
     let media = &index.video()?.0.mdia;
     let order = times::presentation_order(&media.minf.stbl, media.mdhd.timescale, rate)?;
@@ -83,7 +83,7 @@ pub(super) fn video_track(
 /// How to hide the priming of an AAC file of `samples` audible samples, in which it was kept.
 pub(super) fn priming(path: &Path, samples: u64) -> Result<Priming, MediaError> {
     let mut file = BufReader::new(File::open(path)?);
-    let layout = layout(&mut file)?;
+    let layout = layout(&mut file, 0)?;
     let total = read_index(&mut file, &layout)?.moov.mvhd.duration;
     Ok(Priming::Hidden(total.saturating_sub(
         samples + times::framing(SoundCodec::Aac).1,
@@ -96,9 +96,21 @@ pub(super) fn rewrite(
     to: &Path,
     intended: &Intended,
 ) -> Result<Option<VideoTrack>, MediaError> {
+    rewrite_after(0, from, to, intended)
+}
+
+/// [`rewrite`] for a file that the muxer wrote after `reserved` unused bytes. If the index fits there, followed by a
+/// `free` box, the samples stay where they are and the file is moved.
+pub(super) fn rewrite_after(
+    reserved: u64,
+    from: &Path,
+    to: &Path,
+    intended: &Intended,
+) -> Result<Option<VideoTrack>, MediaError> {
     let mut input = BufReader::new(File::open(from)?);
-    let layout = layout(&mut input)?;
+    let layout = layout(&mut input, reserved)?;
     let mut index = read_index(&mut input, &layout)?;
+    place(&mut index.moov, true, |offset| offset.checked_add(reserved))?;
     retime(&mut index.moov, intended)?;
     for (track, entries) in index.moov.trak.iter().zip(&mut index.entries) {
         if track.mdia.hdlr.handler == (*b"vide").into() {
@@ -120,6 +132,33 @@ pub(super) fn rewrite(
     let index_len = index.encoded()?.len() as u64;
     index.moov = unplaced;
     let start = ftyp.len() as u64 + index_len + 16;
+    let mdat_header = [
+        &1_u32.to_be_bytes()[..],
+        b"mdat",
+        &(payload + 16).to_be_bytes(),
+    ]
+    .concat();
+    if let [samples] = &layout.mdat[..]
+        && reserved > 0
+        && let Some(free @ 8..) = samples.start.checked_sub(start)
+    {
+        place(&mut index.moov, wide, Some)?;
+        let mut output = OpenOptions::new().write(true).open(from)?;
+        output.write_all(
+            &[
+                &ftyp[..],
+                &index.encoded()?,
+                &narrow(free)?.to_be_bytes(),
+                b"free",
+            ]
+            .concat(),
+        )?;
+        std::io::copy(&mut std::io::repeat(0).take(free - 8), &mut output)?;
+        output.write_all(&mdat_header)?;
+        output.set_len(samples.end)?;
+        std::fs::rename(from, to)?;
+        return intended.video.map(|_| facts(&index)).transpose();
+    }
     place(&mut index.moov, wide, |offset| {
         relocated(&layout.mdat, start, offset)
     })?;
@@ -127,9 +166,7 @@ pub(super) fn rewrite(
     let mut output = BufWriter::new(File::create(to)?);
     output.write_all(&ftyp)?;
     output.write_all(&index.encoded()?)?;
-    output.write_all(&1_u32.to_be_bytes())?;
-    output.write_all(b"mdat")?;
-    output.write_all(&(payload + 16).to_be_bytes())?;
+    output.write_all(&mdat_header)?;
     for range in &layout.mdat {
         input.seek(SeekFrom::Start(range.start))?;
         let wanted = range.end - range.start;
@@ -192,10 +229,10 @@ impl Index {
     }
 }
 
-fn layout<R: Read + Seek>(file: &mut R) -> Result<Layout, MediaError> {
+fn layout<R: Read + Seek>(file: &mut R, start: u64) -> Result<Layout, MediaError> {
     let length = file.seek(SeekFrom::End(0))?;
     let (mut moov, mut mdat) = (None, Vec::new());
-    let mut at = 0;
+    let mut at = start;
     while at + 8 <= length {
         file.seek(SeekFrom::Start(at))?;
         let mut head = [0_u8; 8];
