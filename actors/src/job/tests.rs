@@ -114,6 +114,7 @@ fn progress_goes_on_from_what_was_last_shown_and_stays_when_the_plan_goes() {
 fn an_ended_or_unknown_job_stops_its_actor() {
     let mut driver = JobDriver::new(JOB, Timings::default());
     let gone = JobEvent::Seen(Sight {
+        unmet: None,
         job: None,
         ran: RanTime(0),
         units: BTreeMap::new(),
@@ -186,6 +187,7 @@ fn a_job_that_no_node_takes_ends_with_the_reason() {
     let timings = Timings::default();
     let mut driver = JobDriver::new(JOB, timings);
     let look = JobEvent::Seen(Sight {
+        unmet: None,
         job: state.jobs.get(&JOB).cloned(),
         ran: RanTime(0),
         units: BTreeMap::new(),
