@@ -1,6 +1,6 @@
 //! Placement of auxiliary tasks.
 
-use cluster::model::{Label, Requirement, Stage};
+use cluster::model::{Label, Requirement, Stage, TaskOutput};
 
 use super::*;
 use crate::Inventory;
