@@ -182,7 +182,7 @@ async fn of_run(
             let mut sources = plan.sources.clone();
             match task.kind {
                 TaskKind::Segment(_) => {
-                    sources.extend(plan.fonts.iter().map(|font| font.object.clone()))
+                    sources.extend(plan.fonts.iter().map(|font| font.object.clone()));
                 }
                 TaskKind::Audio if plan.parallel_audio => return None,
                 _ => {}
