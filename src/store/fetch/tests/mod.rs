@@ -22,6 +22,7 @@ use futures::StreamExt;
 
 use super::*;
 use crate::LocalStore;
+use crate::keys;
 
 /// The workspace that fetches.
 const OWN: &str = "default";
