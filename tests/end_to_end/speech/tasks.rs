@@ -107,7 +107,12 @@ async fn a_transcript_is_accurate_reused_and_purged() -> Result<()> {
         .await?;
     assert!(vtt.starts_with(b"WEBVTT\n\n00:00:0"));
     assert_eq!(api.get(&format!("{path}/download")).await?.status, 302);
-    assert_eq!(api.get("/v1/workspace/usage").await?.body["task_count"], 1);
+    let usage = api.get("/v1/workspace/usage").await?.body;
+    assert_eq!(usage["task_count"], 1);
+    assert!(
+        usage["counters"]["transcribed_ms"].as_u64() > Some(0),
+        "{usage}"
+    );
     for (collection, count) in [
         ("renders", 2),
         ("tasks", 1),

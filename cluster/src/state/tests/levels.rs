@@ -97,7 +97,8 @@ fn a_state_is_written_in_the_shape_of_its_level() {
         (&World::of_level(Level(8)).state, 4),
         (&World::of_level(Level(9)).state, 5),
         (&World::of_level(Level(10)).state, 6),
-        (&new.state, 7),
+        (&World::of_level(Level(12)).state, 7),
+        (&new.state, 8),
     ] {
         let bytes = encode(state).unwrap();
         assert_eq!(bytes[1], version);
