@@ -55,7 +55,7 @@ pub(crate) struct Meter(EbuR128);
 
 impl Meter {
     pub(crate) fn new() -> Result<Self, MediaError> {
-        EbuR128::new(2, SAMPLE_RATE, Mode::TRUE_PEAK)
+        EbuR128::new(2, SAMPLE_RATE, Mode::M | Mode::TRUE_PEAK)
             .map(Self)
             .map_err(meter_error)
     }
