@@ -260,3 +260,35 @@ async fn what_the_server_will_not_copy_goes_through_us() {
     store.copy(&key("a/b"), &key("a/c")).await.unwrap();
     assert!(store.get(&key("a/c")).await.unwrap() == whole);
 }
+
+#[tokio::test]
+async fn a_streamed_delivery_is_visible_only_if_its_digest_matches() {
+    let bench = Bench::s3().await;
+    let destination = Destination::open(options(bench.server())).unwrap();
+    let about = framelane::store::ObjectAbout {
+        content_type: "video/mp4".to_owned(),
+        filename: None,
+    };
+    for size in [10, 2 * PART + 1] {
+        let intact = bench
+            .store
+            .put(key("jobs/output"), bytes(size).into())
+            .await
+            .unwrap();
+        let mut damaged = intact.clone();
+        damaged.sha256.0[0] ^= 1;
+        let deliver = async |name, object: &cluster::model::ObjectRef| {
+            let read = framelane::store::read_verified(bench.store.clone(), object.clone());
+            destination
+                .put_stream_at(name, object, read.await?, &about)
+                .await
+        };
+        assert!(matches!(
+            deliver("bad/out", &damaged).await,
+            Err(StoreError::Damaged(_))
+        ));
+        bench.assert_nothing_is_left("bad/").await;
+        deliver("good/out", &intact).await.unwrap();
+        assert!(bench.store.get(&key("good/out")).await.unwrap() == bytes(size));
+    }
+}
