@@ -1,6 +1,7 @@
 //! The source and segment caches, and the placement of renders and previews on nodes.
 #![expect(clippy::print_stdout, reason = "--nocapture shows the figures")]
 
+mod audio_chunks;
 mod edits;
 mod faults;
 mod fields;
@@ -9,6 +10,8 @@ mod placement;
 mod ranges;
 mod sequences;
 mod sources;
+mod spans;
+mod transfers;
 
 use std::path::{Path, PathBuf};
 
@@ -133,4 +136,27 @@ fn cached_bytes(node: &Node) -> u64 {
         .iter()
         .filter_map(|file| Some(file.metadata().ok()?.len()))
         .sum()
+}
+
+/// A render's tasks of one kind, as the admin API shows them.
+async fn tasks(client: &Client, id: &str, kind: &str) -> Result<Vec<Value>> {
+    let job = client.api().job(id).await?.0;
+    let all = job["tasks"].as_array().context("no tasks")?;
+    Ok(all
+        .iter()
+        .filter(|task| task["kind"] == kind)
+        .cloned()
+        .collect())
+}
+
+async fn ffmpeg(arguments: &str, out: &Path) -> Result<()> {
+    run(
+        "ffmpeg",
+        ["-v", "error", "-y"]
+            .into_iter()
+            .chain(arguments.split_whitespace())
+            .chain(out.to_str()),
+    )
+    .await?;
+    Ok(())
 }

@@ -12,7 +12,12 @@ use super::{CACHE_BYTES, media, preview, render, roles, upload};
 use crate::support::server::{node, shared_turn};
 
 /// Writes four minutes, of about 14 MB, and returns the length of the file.
-async fn long(bench: &Bench, name: &str, seed: u32, [encoding, muxing]: [&str; 2]) -> Result<u64> {
+pub(super) async fn long(
+    bench: &Bench,
+    name: &str,
+    seed: u32,
+    [encoding, muxing]: [&str; 2],
+) -> Result<u64> {
     let (part, file) = (bench.file("part.mp4"), bench.file(name));
     media(&part, seed, &format!("-b:v 400k -ar 48000 {encoding}")).await?;
     let arguments = format!(
