@@ -88,7 +88,7 @@ test-long: ## the large forms of the simulation, the corpus and the property tes
 	$(MAKE) --no-print-directory acceptance CLAIMS=corpus
 	FRAMELANE_CASES=500 $(TEST) --test main -- random:: media::splicing::
 	FRAMELANE_CASES=all FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::edits:: --nocapture
-	FRAMELANE_CASES=500 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::sequences:: --nocapture
+	FRAMELANE_CASES=500 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::sequences:: caches::audio_chunks:: --nocapture
 	@echo "make test-long: ok"
 
 lint: $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, tsc, ESLint, layers, file sizes, links, stale mutants and unreachable tests
@@ -139,9 +139,9 @@ pictures: setup-test ## regenerate the contact sheets in docs/pictures
 golden-diff: setup-test ## render the previous version of changed goldens (NAMES="text_bold")
 	@.ci/golden-diff $(NAMES)
 
-bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=batch, cache, copy, cuts, graphics, play, ranges, ripple, speech, static or threads; FIELDS=1: the cost of single fields)
+bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=audio, batch, cache, copy, cuts, graphics, play, ranges, ripple, scale, scale-short, speech, static or threads; FIELDS=1: the cost of single fields)
 	@.ci/setup bench
-	$(RELEASE) $(if $(findstring speech,$(ONLY)),--bin framelane-speech)
+	$(RELEASE) $(if $(findstring speech,$(ONLY)),--bin framelane-speech) $(if $(findstring scale,$(ONLY)),--bin s3)
 ifeq ($(ONLY),play)
 	@$(MAKE) --no-print-directory $(CONSOLE_TOOLS)
 	@BENCH=1 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) npm --prefix src/console test

@@ -11,6 +11,7 @@ import graphics
 import peers
 import report
 import reuse
+import scale
 import sources
 import speech
 from rows import EXTRA_ROWS, ROWS, Row
@@ -60,7 +61,7 @@ def main() -> None:
     only = arguments.only.replace(",", " ").split()
     if only == ["cache"]:
         raise SystemExit(0 if cache.measure(arguments.binary, arguments.media, arguments.seconds) else 1)
-    groups = {"batch": batch.measure, "graphics": graphics.measure, **reuse.GROUPS, **speech.GROUPS}
+    groups = {"batch": batch.measure, "graphics": graphics.measure, **reuse.GROUPS, **scale.GROUPS, **speech.GROUPS}
     if only and set(only) <= set(groups):
         within_bounds = [groups[name](arguments.binary, arguments.media) for name in only]
         raise SystemExit(0 if all(within_bounds) else 1)

@@ -129,7 +129,7 @@ class Server:
 
 
 @contextmanager
-def serve(binary: Path, media: Path, cache_size: str = "0 B", slots: int = 0) -> Iterator[Server]:
+def serve(binary: Path, media: Path, cache_size: str = "0 B", slots: int = 0, **variables: str) -> Iterator[Server]:
     """Starts a server, by default without caches. FRAMELANE__* variables apply to it."""
     settings = {
         "FRAMELANE__MEDIA__ALLOW_PRIVATE_NETWORKS": "true",
@@ -142,7 +142,7 @@ def serve(binary: Path, media: Path, cache_size: str = "0 B", slots: int = 0) ->
         ThreadingHTTPServer(("127.0.0.1", 0), partial(Origin, directory=str(media))) as origin,
         subprocess.Popen(
             [binary, "serve", "--listen", "127.0.0.1:0", "--data-dir", f"{data}/data"],
-            env={**settings, **os.environ},
+            env={**settings, **variables, **os.environ},
             stdout=subprocess.PIPE,
         ) as process,
     ):
