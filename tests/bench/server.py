@@ -16,6 +16,7 @@ from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
+from urllib.parse import urljoin
 
 from rows import Json, canvas, text, video
 
@@ -74,7 +75,7 @@ class Server:
     origin: str
 
     def request(self, path: str, body: bytes | None = None) -> bytes:
-        request = urllib.request.Request(self.url + path, body, {"content-type": "application/json"})
+        request = urllib.request.Request(urljoin(self.url, path), body, {"content-type": "application/json"})
         try:
             with urllib.request.urlopen(request, timeout=120) as response:
                 return bytes(response.read())
@@ -110,7 +111,7 @@ class Server:
             render = json.loads(self.request(f"/v1/renders/{render_id}?wait=30"))
         if render["status"] != "completed":
             raise RuntimeError(f"the render failed: {render['error']}")
-        output.write_bytes(self.request(render["output"]["url"].removeprefix(self.url)))
+        output.write_bytes(self.request(render["output"]["url"]))
         return int(render["timing"]["segments_from_cache"])
 
     def render(self, composition: Json, output: Path) -> Run:
