@@ -32,6 +32,8 @@ pub(super) struct Concatenation<'a> {
     pub(super) splicer: Splicer,
     /// Bytes that stay unused before the muxer's output.
     pub(super) reserved: u64,
+    /// How much of each track may wait for the muxer. With none, every packet costs two thread switches.
+    pub(super) queued: Duration,
 }
 
 impl Concatenation<'_> {
@@ -44,6 +46,7 @@ impl Concatenation<'_> {
             Container::Mov => "qtmux",
             _ => "mp4mux",
         })?;
+        set(&muxer, "latency", self.queued.as_nanos())?;
         let sink = element("filesink")?;
         set(&sink, "location", location(out)?)?;
         // Without preroll, no other thread changes the pipeline's state while inputs are attached.

@@ -4,6 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use super::super::encode::time_of;
 use super::super::encoders;
 use super::super::moov::{self, Intended, Priming};
 use super::super::scratch::Scratch;
@@ -11,6 +12,10 @@ use super::concat::Concatenation;
 use super::splice::Splicer;
 use crate::{JoinSettings, MediaError};
 use framelane_model::output::SoundCodec;
+
+/// Limits of the muxer's video queue.
+const QUEUED_BYTES: u64 = 8 << 20;
+const QUEUED_FRAMES: u64 = 30;
 
 /// Joins `segments` and `audio` into `out`.
 pub(super) fn join(
@@ -20,7 +25,11 @@ pub(super) fn join(
     out: &Path,
     stall: Duration,
 ) -> Result<(), MediaError> {
-    let Frames { starts, order } = checked_frames(segments, settings)?;
+    let Frames {
+        starts,
+        order,
+        frame_bytes,
+    } = checked_frames(segments, settings)?;
     let sound = match (audio, settings.samples) {
         (Some(file), Some(samples)) => Some((file, samples)),
         (None, None) => None,
@@ -39,6 +48,11 @@ pub(super) fn join(
         audio,
         splicer: Splicer::new(order, settings.rate),
         reserved,
+        queued: time_of(
+            (QUEUED_BYTES / frame_bytes).min(QUEUED_FRAMES),
+            settings.rate,
+        )
+        .into(),
     };
     concatenation.write(muxed.path(), stall)?;
     let intended = Intended {
@@ -88,6 +102,8 @@ struct Frames {
     starts: Vec<u64>,
     /// Each packet's position in presentation order.
     order: Vec<u64>,
+    /// The highest mean frame size of a segment; at least 1.
+    frame_bytes: u64,
 }
 
 /// Reads the segments' indexes, and checks that they fit together.
@@ -96,6 +112,7 @@ fn checked_frames(segments: &[PathBuf], settings: &JoinSettings) -> Result<Frame
     let mut starts = Vec::with_capacity(segments.len());
     let mut order = Vec::new();
     let mut frames = 0;
+    let mut frame_bytes = 1;
     for (number, segment) in segments.iter().enumerate() {
         let (track, positions) = moov::video_track(segment, settings.rate)?;
         // Other settings would mux without complaint and decode to garbage.
@@ -107,6 +124,7 @@ fn checked_frames(segments: &[PathBuf], settings: &JoinSettings) -> Result<Frame
         starts.push(frames);
         order.extend(positions.iter().map(|position| frames + position));
         frames += track.frames;
+        frame_bytes = frame_bytes.max(segment.metadata()?.len() / track.frames.max(1));
     }
     if frames != settings.frames || frames == 0 {
         return Err(MediaError::Invalid(format!(
@@ -114,5 +132,9 @@ fn checked_frames(segments: &[PathBuf], settings: &JoinSettings) -> Result<Frame
             settings.frames
         )));
     }
-    Ok(Frames { starts, order })
+    Ok(Frames {
+        starts,
+        order,
+        frame_bytes,
+    })
 }
