@@ -13,7 +13,7 @@ use crate::sha256::Sha256;
 use crate::{ByteStream, ObjectStore, StoreError, traffic};
 
 /// Bytes in one range request.
-const PART: u64 = 8 << 20;
+pub(crate) const PART: u64 = 8 << 20;
 /// Concurrent range requests of one download.
 const MAX_READS: usize = 8;
 

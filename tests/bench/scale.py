@@ -133,7 +133,7 @@ def long_video(media: Path, seconds: int) -> Json:
         sources.derive(media)
         sources.encode(media, f"-stream_loop -1 -i 1080.mp4 -an -c copy -t {seconds}", name)
     counter = {"to_value": seconds * 100, "length": seconds, "easing": "linear"}
-    composition["elements"] += [video(name), {"type": "text", "counter": counter, "duration": seconds}]
+    composition["elements"] += [video(f"{name}?etag"), {"type": "text", "counter": counter, "duration": seconds}]
     return {**composition, "output_format": "mp4"}
 
 

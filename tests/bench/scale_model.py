@@ -60,9 +60,10 @@ class Model:
         (join,) = done(job, "join")
         segments = done(job, "segment")
         reading = transfer(SOURCE_READS * fetch["bytes_in"] / len(segments), 1)
+        origin_streams = 4 if fetch["bytes_in"] >= 64 << 20 else 1
         return cls(
-            # One response from the origin, which is hashed and uploaded as it arrives.
-            fetch=OVERHEAD + max(fetch["bytes_in"] / BYTES_PER_SECOND, fetch["cpu_ms"] / 1000),
+            # The source is hashed and uploaded as it arrives.
+            fetch=OVERHEAD + max(transfer(fetch["bytes_in"], origin_streams), fetch["cpu_ms"] / 1000),
             prepare=duration(prepare, transfer(prepare["bytes_in"], 1)),
             segments=[duration(segment, reading) for segment in segments],
             audio=audio_steps(job),

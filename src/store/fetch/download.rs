@@ -5,16 +5,16 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::Mutex;
 
-use bytes::Bytes;
+use bytes::{Buf, Bytes};
 use framelane_types::ObjectRef;
 use framelane_types::{Digest, SizeLimit};
+use futures::StreamExt;
 use reqwest::header;
 use reqwest::{Client, RequestBuilder, Response, StatusCode};
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout, timeout_at};
 use url::Url;
 
-use super::FetchLimits;
 use super::answer::{Answer, text};
 use super::error::FetchError;
 use super::excerpt::Paused;
@@ -24,6 +24,7 @@ use super::pace::Pace;
 use super::partial::{Partial, is_whole};
 use super::progress::Meter;
 use super::validators::Known;
+use super::{FetchLimits, ahead};
 use crate::{Marks, Purpose};
 
 /// A try that brings this much is not held against the server: a long download over a line
@@ -207,7 +208,7 @@ impl Download<'_> {
             .map_err(|error| connection(&error))
     }
 
-    fn request(&self, url: &Url, partial: &Partial, known: Option<&Known>) -> RequestBuilder {
+    fn plain_request(&self, url: &Url) -> RequestBuilder {
         // A compressed download cannot be resumed.
         let mut request = self
             .client
@@ -218,6 +219,11 @@ impl Download<'_> {
         {
             request = request.header(header::COOKIE, cookies);
         }
+        request
+    }
+
+    fn request(&self, url: &Url, partial: &Partial, known: Option<&Known>) -> RequestBuilder {
+        let mut request = self.plain_request(url);
         if partial.length() > 0 {
             return partial.ask_for_rest(url, request);
         }
@@ -283,10 +289,12 @@ impl Download<'_> {
         let mut excerptable =
             decoded_length.filter(|length| got == 0 && Paused::suits(&answer, *length));
         let mut head = Vec::new();
+        // Bytes that are still to come in this response, but were read ahead.
+        let mut ahead = 0;
         let mut pace = Pace::begin(self.limits, partial.length());
         loop {
             let chunk = self
-                .chunk(&mut response, &mut pace, partial.length())
+                .chunk(&mut response, &mut pace, partial.length() - ahead)
                 .await?;
             let mut chunk = match (chunk, declared) {
                 (Ok(Some(chunk)), _) => chunk,
@@ -300,11 +308,26 @@ impl Download<'_> {
             let come = Instant::now();
             got += chunk.len() as u64;
             crate::traffic::received(&chunk);
+            if ahead > 0 {
+                let repeated = chunk
+                    .len()
+                    .min(usize::try_from(ahead).unwrap_or(usize::MAX));
+                chunk.advance(repeated);
+                ahead -= repeated as u64;
+                self.meter.waiting();
+            }
             if let Some(length) = excerptable {
                 head.extend_from_slice(&chunk);
                 if head.len() >= Paused::HEAD {
                     excerptable = None;
-                    self.pause(&answer, length, std::mem::take(&mut head)).await;
+                    self.pause(&answer, length, head.clone()).await;
+                    self.append(partial, &std::mem::take(&mut chunk), decoded_length)
+                        .await?;
+                    self.read_ahead(partial, &answer, &head, length).await?;
+                    ahead = partial.length() - got;
+                    if partial.length() == length {
+                        break;
+                    }
                 }
             }
             while !chunk.is_empty() {
@@ -340,6 +363,26 @@ impl Download<'_> {
             drop(receiver.send(paused));
             let _ = resumed.await;
         }
+    }
+
+    /// Appends as much of the file after `head` as concurrent range requests deliver.
+    async fn read_ahead(
+        &self,
+        partial: &mut Partial,
+        answer: &Answer,
+        head: &[u8],
+        length: u64,
+    ) -> Result<(), FetchError> {
+        self.check_size(partial, length)?;
+        let etag = answer.etag.clone().unwrap_or_default();
+        let mut parts = ahead::read(self.plain_request(&answer.url), etag, head, length);
+        while let Some(part) = parts.next().await {
+            // The file is synced between pieces.
+            for piece in part.chunks(1 << 20) {
+                self.append(partial, piece, Some(length)).await?;
+            }
+        }
+        Ok(())
     }
 
     async fn append(

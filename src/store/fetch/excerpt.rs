@@ -29,7 +29,7 @@ const HEAD: u64 = Paused::HEAD as u64;
 /// The first range request. These bytes are known, so it also exposes a server that sends other ones.
 const TRIAL: Range<u64> = 1000..5000;
 /// A server that handles one request at a time never responds while the download is open.
-const TRIAL_TIMEOUT: Duration = Duration::from_secs(3);
+pub(super) const TRIAL_TIMEOUT: Duration = Duration::from_secs(3);
 /// The most bytes in one request.
 const CHUNK: u64 = 8 << 20;
 /// A file with more top-level boxes is fragmented.
@@ -294,7 +294,7 @@ impl Fetcher {
     }
 }
 
-fn content_range(range: &Range<u64>, length: u64) -> String {
+pub(super) fn content_range(range: &Range<u64>, length: u64) -> String {
     format!(
         "bytes {}-{}/{length}",
         range.start,

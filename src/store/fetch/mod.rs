@@ -4,6 +4,7 @@
 //! to which. For compositions any bytes are fine here, and probing checks them; the kind
 //! of an import is found from its first bytes, because a web page is searched for its video.
 
+mod ahead;
 mod answer;
 mod download;
 mod error;

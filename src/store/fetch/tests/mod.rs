@@ -1,5 +1,6 @@
 //! The fetcher against a real server on loopback that misbehaves on demand.
 
+mod ahead;
 mod import;
 mod pace;
 mod resume;
