@@ -10,6 +10,9 @@ export type Actor = {
 export type AssetError = { code: string; message: string };
 export type Attempt = {
   attempt: number;
+  bytes_in?: number | null;
+  bytes_out?: number | null;
+  cpu_ms?: number | null;
   error?: AttemptFailure | null;
   finished_at?: string | null;
   node: number;
@@ -271,6 +274,8 @@ export type Task = {
   from_cache: boolean;
   index: number;
   kind: string;
+  parent?: string | null;
+  stage?: number | null;
   state: string;
 };
 export type ThroughputMinute = { completed: number; failed: number; frames: number; start: string };
