@@ -3,8 +3,7 @@
 use std::time::Instant;
 
 use cluster::State;
-use cluster::model::NodeId;
-use cluster::model::{Fingerprint, NodeInfo, NodeState};
+use cluster::model::{Fingerprint, NodeId, NodeInfo, NodeState};
 
 use crate::config::Timings;
 use crate::live::LiveFacts;

@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use cluster::State;
-use cluster::model::Requirement;
-use cluster::model::{Digest, NodeId, ObjectRef};
+use cluster::model::{Digest, NodeId, ObjectRef, Requirement};
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 

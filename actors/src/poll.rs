@@ -1,7 +1,6 @@
 //! Messages between a node and the leader. They cross machines.
 
-use cluster::command::AttemptCost;
-use cluster::command::{Rejection, Report};
+use cluster::command::{AttemptCost, Rejection, Report};
 use cluster::model::{Epoch, Incarnation, NodeId, NodeState, Registration, RunNumber, TaskRef};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;

@@ -8,10 +8,9 @@ use std::time::Instant;
 use cluster::State;
 use cluster::command::{Command, Granted, Outcome};
 use cluster::model::{
-    Artifact, Asset, AssetId, Delivery, Endpoint, Epoch, Failure, JobId, LogIndex, LogTime,
-    ObjectRef, RanTime, TaskOutput,
+    Artifact, Asset, AssetId, CostMeter, Delivery, Endpoint, Epoch, Failure, JobId, LogIndex,
+    LogTime, ObjectRef, RanTime, Stage, TaskOutput,
 };
-use cluster::model::{CostMeter, Stage};
 use cluster::state::Job;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;

@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::TaskId;
-use cluster::model::{Asset, AssetId, Level, Subject};
+use cluster::model::{Asset, AssetId, Level, Subject, TaskId};
 
 use super::assets::kind_name;
 use super::context::Edge;

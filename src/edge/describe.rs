@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::model::Label;
 use cluster::model::{
-    Artifact, DestinationStatus, Failure, FrameIndex, FrameRate, JobError, JobStatus, LogTime,
+    Artifact, DestinationStatus, Failure, FrameIndex, FrameRate, JobError, JobStatus, Label,
+    LogTime,
 };
 use cluster::state::Job;
 

@@ -14,9 +14,10 @@ use futures::future::BoxFuture;
 
 use crate::roles::coordinator::leads;
 use crate::settings::{DestinationSettings, Settings};
-use crate::store::ByteStream;
 use crate::store::s3::{Credentials, Destination, S3Limits, S3Options};
-use crate::store::{self, LocalStore, Location, Marks, ObjectAbout, ObjectStore, StoreError, keys};
+use crate::store::{
+    self, ByteStream, LocalStore, Location, Marks, ObjectAbout, ObjectStore, StoreError, keys,
+};
 use crate::worker::Bucket;
 
 /// How long a store may take to show that it works.

@@ -2,8 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Label;
-use super::{AssetId, AssetUse, Digest, FrameRate, JobId, LogTime, ObjectRef, Seq};
+use super::{AssetId, AssetUse, Digest, FrameRate, JobId, Label, LogTime, ObjectRef, Seq};
 
 /// Where a job is in its life. The last three never change again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

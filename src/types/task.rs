@@ -3,10 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Epoch, Fingerprint, FrameRange, FrameRate, Generation, Incarnation, JobId, LogTime, NodeId,
-    ObjectRef, RunNumber,
+    Epoch, Fingerprint, FrameRange, FrameRate, Generation, Incarnation, JobId, Label, LogTime,
+    NodeId, ObjectRef, RunNumber, Stage, StageTask,
 };
-use super::{Label, Stage, StageTask};
 
 /// Which piece of a job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -20,8 +20,9 @@ use crate::plan::{self, Boundaries, CutSettings, Findings, Placeholder, Plan, Pl
 use crate::render::lut;
 use crate::render::occlusion::is_opaque_source;
 use crate::render::text::TextEngine;
-use crate::timeline::MixPlan;
-use crate::timeline::{Source, TextBlock, TextMeasure, Timeline, speech_tracks, subtitles};
+use crate::timeline::{
+    MixPlan, Source, TextBlock, TextMeasure, Timeline, speech_tracks, subtitles,
+};
 use framelane_model::speech::Speech;
 
 /// A composition whose sources are known.

@@ -10,12 +10,11 @@ use std::sync::Arc;
 
 use cluster::model::{Digest, Failure};
 
-use super::audio;
 use super::child::Run;
 use super::memory::Budget;
 use super::order::{self, Order};
 use super::settings::WorkerSettings;
-use super::{failure, finish, ingest, prepare, preview, segment};
+use super::{audio, failure, finish, ingest, prepare, preview, segment};
 use crate::composition::{ElementKind, SourceKind, Warning};
 use crate::media::{CodecSelection, MediaEngine, MediaError, MediaInfo};
 use crate::render::text::{FontFiles, LARGEST_FONT, TextEngine, TextNotice};

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use cluster::command::{Command, Outcome};
-use cluster::model::Requirement;
-use cluster::model::{AttemptOutcome, Epoch, JobId, RanTime, TaskKind};
+use cluster::model::{AttemptOutcome, Epoch, JobId, RanTime, Requirement, TaskKind};
 use cluster::state::{Job, TaskPhase};
 
 use super::limits;

@@ -6,15 +6,13 @@ use std::time::{Duration, Instant};
 
 use cluster::State;
 use cluster::command::Granted;
-use cluster::model::Level;
-use cluster::model::{Epoch, JobKind, NodeId, TaskKind, TaskRef};
+use cluster::model::{Epoch, JobKind, Level, NodeId, TaskKind, TaskRef};
 use cluster::state::TaskPhase;
 
 use super::core::SchedulerCore;
 use super::facts::Ticket;
 use crate::poll::PollReply;
-use crate::ports::Assignment;
-use crate::ports::Extension;
+use crate::ports::{Assignment, Extension};
 
 /// Between two looks whether a poll that waits has an answer, for each node.
 const LOOK_EACH: Duration = Duration::from_micros(250);

@@ -14,10 +14,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use cluster::State;
-use cluster::command::Command;
-use cluster::command::{Granted, Release, ReleaseCause, Report, Round, RoundOutcome};
-use cluster::model::Level;
-use cluster::model::{NodeId, RunNumber};
+use cluster::command::{Command, Granted, Release, ReleaseCause, Report, Round, RoundOutcome};
+use cluster::model::{Level, NodeId, RunNumber};
 
 use super::facts::{Lease, NodeFacts, Ticket};
 use super::leases::Leases;

@@ -3,8 +3,7 @@
 
 use std::time::Instant;
 
-use cluster::command::AttemptCost;
-use cluster::command::{Granted, Rejection, Report};
+use cluster::command::{AttemptCost, Granted, Rejection, Report};
 use cluster::model::{Epoch, Incarnation, NodeId, RunNumber, TaskRef};
 
 use crate::config::Timings;

@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::State;
-use cluster::model::TaskKind;
-use cluster::model::{Fingerprint, JobId, NodeId, ObjectRef, RunNumber};
+use cluster::model::{Fingerprint, JobId, NodeId, ObjectRef, RunNumber, TaskKind};
 use cluster::state::Job;
 
 use super::capacity::FreeSlots;

@@ -24,12 +24,11 @@ pub use stamped::Stamped;
 pub(crate) use stamped::WithoutRan;
 pub use webhooks::{DeliveryResult, DeliveryRound, DeliveryVerdict, Resealed};
 
-use crate::model::Label;
 use crate::model::{
     Admission, ApiKey, Arrival, AssetId, BatchId, DeliveryId, Endpoint, EndpointId, EventKind,
-    Generation, Incarnation, JobError, JobId, KeyId, Level, LogIndex, LogTime, NewAsset, NewBatch,
-    NewRender, NodeId, NodeInfo, NodeState, Origin, ProjectId, ProjectVersion, Registration,
-    Sealed, Seq, Submission, TaskKind,
+    Generation, Incarnation, JobError, JobId, KeyId, Label, Level, LogIndex, LogTime, NewAsset,
+    NewBatch, NewRender, NodeId, NodeInfo, NodeState, Origin, ProjectId, ProjectVersion,
+    Registration, Sealed, Seq, Submission, TaskKind,
 };
 
 /// A change of the replicated state.

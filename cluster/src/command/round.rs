@@ -2,10 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::Cost;
 use crate::model::{
-    Epoch, Failure, Fingerprint, Generation, Incarnation, JobId, NodeId, TaskKind, TaskOutput,
-    TaskRef,
+    Cost, Epoch, Failure, Fingerprint, Generation, Incarnation, JobId, NodeId, TaskKind,
+    TaskOutput, TaskRef,
 };
 
 /// What one scheduling round changes; applied in the order of its fields.

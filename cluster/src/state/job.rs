@@ -5,13 +5,11 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
-use super::JobStage;
-use super::Tally;
-use crate::model::Cost;
+use super::{JobStage, Tally};
 use crate::model::{
-    Artifact, AssetUse, Attempt, AttemptOutcome, DestinationStatus, Epoch, Fingerprint, Generation,
-    JobError, JobId, JobKind, JobStatus, LogIndex, LogTime, NodeId, ObjectRef, PlanFacts, RanTime,
-    SegmentMark, Seq, TaskKind,
+    Artifact, AssetUse, Attempt, AttemptOutcome, Cost, DestinationStatus, Epoch, Fingerprint,
+    Generation, JobError, JobId, JobKind, JobStatus, LogIndex, LogTime, NodeId, ObjectRef,
+    PlanFacts, RanTime, SegmentMark, Seq, TaskKind,
 };
 
 /// Tasks by kind. Each is shared until it changes: a job that waits is small, and a change of

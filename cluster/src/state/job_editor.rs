@@ -7,9 +7,8 @@ use imbl::OrdMap;
 
 use super::side_effects::SideEffect;
 use super::{AttemptEnd, Job, JobEvent, Journal, State};
-use crate::model::Label;
 use crate::model::{
-    Artifact, Attempt, JobError, JobId, JobStatus, Level, LogIndex, LogTime, TaskRef,
+    Artifact, Attempt, JobError, JobId, JobStatus, Label, Level, LogIndex, LogTime, TaskRef,
 };
 
 /// Longest code, message and path of a job's error that are kept, in bytes: a finished job

@@ -9,8 +9,7 @@ use std::sync::Arc;
 use imbl::Vector;
 
 use super::{Job, State};
-use crate::model::Label;
-use crate::model::{Attempt, Failure, JobId, LogIndex, LogTime, TaskKind, TaskRef};
+use crate::model::{Attempt, Failure, JobId, Label, LogIndex, LogTime, TaskKind, TaskRef};
 
 /// Readers wake on every applied entry, so they are never far behind.
 const MAX_AGE_MILLIS: u64 = 10_000;

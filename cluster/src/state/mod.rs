@@ -73,11 +73,10 @@ use queues::Place;
 use side_effects::SideEffect;
 
 use crate::command::{Command, Outcome, Rejection, Stamped};
-use crate::model::Label;
 use crate::model::{
     Admission, ApiKey, Asset, AssetId, Boot, Day, DayUsage, Delivery, DeliveryId, Digest, Endpoint,
-    EndpointId, Epoch, JobId, JobKind, KeyId, Level, LogIndex, LogTime, NodeId, NodeInfo, RanTime,
-    Secret,
+    EndpointId, Epoch, JobId, JobKind, KeyId, Label, Level, LogIndex, LogTime, NodeId, NodeInfo,
+    RanTime, Secret,
 };
 
 /// Applied state. Fields are readable so that the scheduler's pure core and the edge can

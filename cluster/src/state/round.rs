@@ -3,9 +3,9 @@
 
 use super::State;
 use super::job::task_mut;
-use crate::command::AttemptCost;
 use crate::command::{
-    Batch, BatchOutcome, Grant, Outcome, Release, ReleaseCause, Report, Round, RoundOutcome,
+    AttemptCost, Batch, BatchOutcome, Grant, Outcome, Release, ReleaseCause, Report, Round,
+    RoundOutcome,
 };
 use crate::model::RanTime;
 

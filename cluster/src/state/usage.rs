@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::State;
-use crate::model::Label;
-use crate::model::{Day, DayUsage, JobId};
+use crate::model::{Day, DayUsage, JobId, Label};
 
 impl State {
     pub(super) fn count_render(&mut self, job: JobId, day: Day) {

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use actors::ports::ProposeError;
 use axum::body::Bytes;
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::Label;
 use cluster::model::{
-    Admission, AssetUse, IdempotencyRow, JobId, Level, NewRender, ObjectKey, Origin, Submission,
+    Admission, AssetUse, IdempotencyRow, JobId, Label, Level, NewRender, ObjectKey, Origin,
+    Submission,
 };
 use cluster::state::Job;
 

@@ -10,8 +10,7 @@ use serde::Serialize;
 use sha2::{Digest as _, Sha256};
 use shaders::catalogue::{Mixing, Moment};
 
-use super::MixChunk;
-use super::Plan;
+use super::{MixChunk, Plan};
 use crate::composition::{ElementKind, TextStyle};
 use crate::scene::{Change, Content, Node};
 use crate::timeline::{MixClip, MixPlan};

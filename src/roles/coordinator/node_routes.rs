@@ -4,8 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use actors::poll::{ExtendedAnswer, ExtendedPoll};
-use actors::poll::{Leader, Poll, StandingQuery};
+use actors::poll::{ExtendedAnswer, ExtendedPoll, Leader, Poll, StandingQuery};
 use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, State};
 use axum::http::StatusCode;

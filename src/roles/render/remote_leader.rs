@@ -5,8 +5,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use actors::poll::ExtendedAnswer;
-use actors::poll::{Leader, LeaderRank, Poll, PollAnswer, PollError, RegisterError, StandingQuery};
+use actors::poll::{
+    ExtendedAnswer, Leader, LeaderRank, Poll, PollAnswer, PollError, RegisterError, StandingQuery,
+};
 use axum::http::StatusCode;
 use cluster::model::{NodeId, NodeState, Registration};
 use cluster::{Coordinator, codec};
@@ -16,8 +17,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::watch;
 
-use crate::internal::CallError;
-use crate::internal::Client;
+use crate::internal::{CallError, Client};
 use crate::roles::coordinator::{
     CLUSTER, COORDINATORS, CoordinatorFacts, Drawn, EXTENDED_POLL, INVENTORY, POLL, PREVIEW_DRAWN,
     PREVIEW_TAKE, REGISTER, STANDING, Taken, Welcome,

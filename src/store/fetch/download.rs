@@ -6,8 +6,7 @@ use std::path::Path;
 use std::sync::Mutex;
 
 use bytes::{Buf, Bytes};
-use framelane_types::ObjectRef;
-use framelane_types::{Digest, SizeLimit};
+use framelane_types::{Digest, ObjectRef, SizeLimit};
 use futures::StreamExt;
 use reqwest::header;
 use reqwest::{Client, RequestBuilder, Response, StatusCode};

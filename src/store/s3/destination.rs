@@ -13,9 +13,8 @@ use object_store::path::Path;
 use super::bucket::{Bucket, S3Options};
 use super::error;
 use super::upload::Upload;
-use crate::ByteStream;
 use crate::open::within;
-use crate::{ObjectAbout, StoreError};
+use crate::{ByteStream, ObjectAbout, StoreError};
 
 /// What a probe puts, and takes away where it may.
 const PROBE: &str = ".framelane-probe";

@@ -4,18 +4,14 @@ use std::path::{Path, PathBuf};
 
 use actors::ports::Assignment;
 use cluster::model::{
-    Artifact, Digest, Failure, FrameRate, ObjectKey, ObjectRef, PlanFacts, TaskId, TaskKind,
-    TaskOutput,
+    Artifact, Digest, Failure, FrameRate, Label, ObjectKey, ObjectRef, PlanFacts, Stage, TaskId,
+    TaskKind, TaskOutput,
 };
-use cluster::model::{Label, Stage};
-use framelane_model::speech::Transcribed;
-use framelane_model::speech::{Chunk, Transcript};
+use framelane_model::speech::{Chunk, Transcribed, Transcript};
 
 use super::ingest::Taken;
-use super::stages;
 use super::take::{TakeError, take};
-use super::{Shared, accept, segment_cache, speech, stage};
-use super::{audio, mixed};
+use super::{Shared, accept, audio, mixed, segment_cache, speech, stage, stages};
 use crate::composition::Warning;
 use crate::composition::time::MediaTime;
 use crate::failure;

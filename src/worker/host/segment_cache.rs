@@ -8,11 +8,9 @@ use actors::ports::Assignment;
 use cluster::model::{Digest, Fingerprint, ObjectRef, TaskKind, TaskOutput};
 use quick_cache::sync::Cache;
 
-use super::Shared;
-use super::{audio, stages};
+use super::{Shared, audio, stages};
 use crate::damage::Damage;
-use crate::plan::Reads;
-use crate::plan::{ContentDigest, ContentHasher, Plan};
+use crate::plan::{ContentDigest, ContentHasher, Plan, Reads};
 use crate::segment::encode_settings;
 use crate::settings::WorkerSettings;
 use crate::store::segment_cache::Entry;

@@ -5,16 +5,14 @@ use std::time::Duration;
 
 use actors::ports::Assignment;
 use bytes::Bytes;
-use cluster::model::{Digest, Failure, JobId, ObjectKey, ObjectRef};
-use cluster::model::{Label, TaskOutput};
+use cluster::model::{Digest, Failure, JobId, Label, ObjectKey, ObjectRef, TaskOutput};
 use framelane_model::speech::{Chunk, SAMPLE_RATE, Speech, Transcribed};
 use futures::{StreamExt as _, TryStreamExt as _};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::stages;
 use super::take::take;
-use super::{Shared, accept, goes_on};
+use super::{Shared, accept, goes_on, stages};
 use crate::composition::Composition;
 use crate::failure;
 use crate::order::FetchedSource;

@@ -4,8 +4,7 @@ use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;
 
-use cluster::model::Digest;
-use cluster::model::process_cpu_time;
+use cluster::model::{Digest, process_cpu_time};
 use framelane_model::speech::Recognized;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::OnceCell;

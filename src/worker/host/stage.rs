@@ -5,25 +5,21 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use actors::ports::{Assignment, Staged};
-use cluster::model::Label;
-use cluster::model::{AssetId, AssetKind, Failure, ObjectRef, TaskKind};
+use cluster::model::{AssetId, AssetKind, Failure, Label, ObjectRef, TaskKind};
 use futures::{StreamExt, TryStreamExt};
 
-use super::audio;
 use super::files::Files;
 use super::ingest::Taken;
 use super::needs::Needs;
-use super::stages;
 use super::transfer::{self, FetchedSources, SOURCES_AT_ONCE};
-use super::{Shared, speech};
+use super::{Shared, audio, speech, stages};
 use crate::composition::{Composition, Json, Limits, SourceUse, validate};
 use crate::failure;
-use crate::order::AudioStep;
 use crate::order::{
-    self, AudioOrder, FetchedSource, IngestOrder, JoinOrder, Order, PrepareOrder, SegmentsOrder,
+    self, AudioOrder, AudioStep, FetchedSource, IngestOrder, JoinOrder, Order, PrepareOrder,
+    SegmentsOrder,
 };
-use crate::plan::CutSettings;
-use crate::plan::{Plan, RequestObject, asset_of};
+use crate::plan::{CutSettings, Plan, RequestObject, asset_of};
 use crate::scratch::RunDirs;
 use crate::store::{ObjectStore, Purpose};
 

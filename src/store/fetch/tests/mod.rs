@@ -22,8 +22,7 @@ use axum::routing::get;
 use futures::StreamExt;
 
 use super::*;
-use crate::LocalStore;
-use crate::keys;
+use crate::{LocalStore, keys};
 
 /// The workspace that fetches.
 const OWN: &str = "default";
