@@ -172,7 +172,7 @@ impl<'a> Normalizer<'a> {
     }
 
     /// Adds cuts where a chunk that starts at block `first` overshoots, and returns its true peak. AAC does so by up to
-    /// 3 dB at isolated onsets, and that much headroom everywhere would put loud targets out of reach.
+    /// 6 dB at isolated onsets, and that much headroom everywhere would put loud targets out of reach.
     fn cut_overshoots(&mut self, chunk: usize, first: u64, levels: &[Level]) -> f64 {
         let mut true_peak = f64::NEG_INFINITY;
         let mut previous_cut = 0;
