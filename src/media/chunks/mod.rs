@@ -22,8 +22,8 @@ use crate::{MediaError, MixPlan, MixReport};
 pub const SAMPLE_BYTES: u64 = 8;
 /// Samples in an AAC frame.
 pub(crate) const FRAME: u64 = 1_024;
-/// What the encoder gets of the previous chunk. With less, its rate control has not settled.
-const PREROLL: u64 = 47 * FRAME;
+/// What the encoder gets of the previous chunk: 2 s. After 1 s its rate control has often not settled.
+const PREROLL: u64 = 94 * FRAME;
 /// What it gets of the next chunk, to choose the same windows as that one's encoder.
 const POSTROLL: u64 = 2 * FRAME;
 /// Samples by which an encoder delays the audio, at most.
@@ -96,7 +96,7 @@ impl Encode {
 
     /// The samples that it reads, from a whole second on. The limiter settles before the encoder starts.
     pub fn input(&self) -> Range<u64> {
-        self.widened(2 * u64::from(SAMPLE_RATE), SAMPLE_RATE.into())
+        self.widened(3 * u64::from(SAMPLE_RATE), SAMPLE_RATE.into())
     }
 
     /// The samples that the encoder gets.
