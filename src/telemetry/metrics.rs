@@ -34,6 +34,8 @@ const COMMIT_SECONDS: &str = "framelane_commit_seconds";
 const STORE_ERRORS: &str = "framelane_store_errors_total";
 const FRAMES: &str = "framelane_frames_total";
 const STAGE_CPU: &str = "framelane_segment_cpu_seconds";
+const GPU_SUBMITS: &str = "framelane_gpu_submits_total";
+const GPU_TRANSFER_BYTES: &str = "framelane_gpu_transfer_bytes_total";
 const CACHE_HITS: &str = "framelane_cache_hits_total";
 const CACHE_MISSES: &str = "framelane_cache_misses_total";
 const CACHE_HIT_BYTES: &str = "framelane_cache_hit_bytes_total";
@@ -125,6 +127,11 @@ fn describe() {
     describe_counter!(STORE_ERRORS, "Failed object store operations, by caller");
     describe_counter!(FRAMES, "Rendered frames, by rendering path");
     describe_histogram!(STAGE_CPU, Unit::Seconds, "CPU time of a segment, by stage");
+    describe_counter!(GPU_SUBMITS, "Submissions to the GPU's queue");
+    describe_counter!(
+        GPU_TRANSFER_BYTES,
+        "Bytes uploaded to and read back from the GPU, by direction"
+    );
     describe_counter!(CACHE_HITS, "Cache hits, by cache");
     describe_counter!(CACHE_MISSES, "Cache misses, by cache");
     describe_counter!(CACHE_HIT_BYTES, "Bytes served from a cache");
@@ -307,6 +314,14 @@ pub fn frames_made(path: &'static str, count: u64) {
 #[doc(hidden)]
 pub fn stage_cpu(stage: &'static str, time: Duration) {
     histogram!(STAGE_CPU, "stage" => stage).record(time);
+}
+
+/// GPU queue submissions, and the bytes uploaded and read back.
+#[doc(hidden)]
+pub fn gpu_traffic(submits: u64, bytes_up: u64, bytes_down: u64) {
+    counter!(GPU_SUBMITS).increment(submits);
+    counter!(GPU_TRANSFER_BYTES, "direction" => "up").increment(bytes_up);
+    counter!(GPU_TRANSFER_BYTES, "direction" => "down").increment(bytes_down);
 }
 
 /// `cache` is `source`, `segment`, `audio`, `audio_mix`, `audio_encode` or `transcribe`.
