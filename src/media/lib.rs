@@ -22,6 +22,7 @@ mod gif;
 pub mod gst;
 #[cfg(feature = "gst")]
 mod mp3;
+mod nv12;
 pub mod pixels;
 mod pool;
 pub mod presentation;
@@ -69,6 +70,15 @@ pub trait FrameSource: Send {
     /// # Errors
     /// [`MediaError`] when the file cannot be decoded up to there.
     fn frame(&mut self, index: u64) -> Result<Frame, MediaError>;
+
+    /// [`FrameSource::frame`], in NV12 if the decoder outputs that.
+    ///
+    /// # Errors
+    /// As [`FrameSource::frame`].
+    #[doc(hidden)]
+    fn frame_or_nv12(&mut self, index: u64) -> Result<Frame, MediaError> {
+        self.frame(index)
+    }
 
     /// Whether the picture given last was decoded from damaged data, or stands for one that could
     /// not be decoded.
@@ -132,6 +142,12 @@ pub trait FrameSink: Send {
     /// # Errors
     /// [`MediaError`] when the encoder refuses or the disk is full.
     fn push(&mut self, frame: &Frame) -> Result<(), MediaError>;
+
+    /// Whether the encoder's input is NV12, so that such frames need no conversion.
+    #[doc(hidden)]
+    fn takes_nv12(&self) -> bool {
+        false
+    }
 
     /// Ends the file and waits until it is complete.
     ///

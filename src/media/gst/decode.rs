@@ -388,6 +388,10 @@ impl VideoReader {
 
 impl FrameSource for VideoReader {
     fn frame(&mut self, index: u64) -> Result<Frame, MediaError> {
+        self.frame_or_nv12(index)?.deinterleaved()
+    }
+
+    fn frame_or_nv12(&mut self, index: u64) -> Result<Frame, MediaError> {
         if let Some((given, frame)) = &self.given
             && *given == index
         {

@@ -54,6 +54,8 @@ impl Development {
         match picture.layout {
             Layout::I444 if is_rgb => Layout::Gbr(8),
             Layout::I444Deep(bits) if is_rgb => Layout::Gbr(bits),
+            // It is deinterleaved before any conversion.
+            Layout::Nv12 => Layout::I420,
             layout => layout,
         }
     }
@@ -78,7 +80,7 @@ impl Development {
     }
 
     fn is_untouched(&self, picture: &Decoded) -> bool {
-        picture.layout == Layout::I420
+        matches!(picture.layout, Layout::I420 | Layout::Nv12)
             && picture.alpha.is_none()
             && !picture.is_interlaced
             && self.format.crop == Crop::default()
@@ -90,13 +92,14 @@ impl Development {
         self.decision(picture).yuv()
     }
 
-    /// The picture as the renderer takes it.
+    /// The picture as the renderer takes it. NV12 that needs no processing stays NV12.
     pub(super) fn frame(&mut self, picture: &Decoded) -> Result<Frame, MediaError> {
         if self.is_untouched(picture)
             && let Some(color) = self.yuv(picture)
         {
             return Ok(picture.as_it_is(color));
         }
+        let picture = &picture.deinterleaved()?;
         let is_interlaced = picture.is_interlaced;
         let (crop, orientation) = (self.format.crop, self.orientation);
         let native = Native {

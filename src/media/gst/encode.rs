@@ -18,7 +18,6 @@ use super::feed::Feed;
 use super::init::element;
 use super::link::{add, link, location};
 use super::moov::{self, Intended, Priming};
-use super::nv12;
 use super::property::set;
 use super::scratch::Scratch;
 use super::selected::SelectedEncoder;
@@ -192,6 +191,10 @@ impl FrameSink for SegmentWriter {
         Ok(())
     }
 
+    fn takes_nv12(&self) -> bool {
+        (self.encoder.format)(self.settings.coding.alpha) == "NV12"
+    }
+
     fn finish(self: Box<Self>) -> Result<EncodedSegment, MediaError> {
         if self.pushed == 0 {
             return Err(MediaError::Engine("the segment has no frames".into()));
@@ -282,9 +285,8 @@ impl SegmentWriter {
             _ if frame.format != PixelFormat::I420(YuvColor::OUTPUT) => {
                 Err(refused("does not match the output pixel format"))
             }
-            _ if (self.encoder.format)(alpha) == "NV12" => {
-                let planes = nv12::from_i420(&frame.planes, columns, rows)
-                    .ok_or_else(|| refused("is truncated"))?;
+            _ if self.takes_nv12() => {
+                let planes = frame.to_nv12()?.planes;
                 let format = gst_video::VideoFormat::Nv12;
                 let sides = [(columns, rows), (across * 2, down)];
                 wrapped(&planes, &sides, format, (width, height))
@@ -292,7 +294,12 @@ impl SegmentWriter {
             _ => {
                 let format = gst_video::VideoFormat::I420;
                 let sides = [(columns, rows), (across, down), (across, down)];
-                wrapped(&frame.planes, &sides, format, (width, height))
+                wrapped(
+                    &frame.deinterleaved()?.planes,
+                    &sides,
+                    format,
+                    (width, height),
+                )
             }
         }
     }

@@ -19,7 +19,6 @@ mod link;
 mod mix;
 mod mixer;
 mod moov;
-mod nv12;
 mod opened;
 mod packets;
 mod pictures;

@@ -13,12 +13,11 @@ use gstreamer_video as gst_video;
 
 use super::super::container::{Description, Detail};
 use super::super::pixels::{Layout, Native, NativePlane};
-use super::super::{Frame, MediaError, PixelFormat, Plane, YuvColor};
+use super::super::{Frame, MediaError, PixelFormat, Plane, PlaneBuffer, YuvColor};
 use super::bus::Running;
 use super::coded::{Decoder, decoder};
 use super::errors::DecodeErrors;
 use super::link::{add, link};
-use super::nv12;
 use super::packets::{Fault, Feeding, rank_of, source};
 
 /// Decoded pictures that may wait, so that decoding overlaps with what the caller does. Those that still wait at
@@ -205,7 +204,7 @@ impl Decoded {
         let info = gst_video::VideoInfo::from_caps(caps)
             .map_err(|_| MediaError::Unsupported(format!("video caps {caps}")))?;
         let name = info.format().to_str();
-        let mut layout = Layout::from_name(name)
+        let layout = Layout::from_name(name)
             .ok_or_else(|| MediaError::Unsupported(format!("pixel format {name}")))?;
         let rank = buffer.pts().map_or(0, rank_of);
         let is_damaged = buffer.flags().contains(gst::BufferFlags::CORRUPTED);
@@ -245,6 +244,16 @@ impl Decoded {
             if stride < row || start + stride * (rows.max(1) - 1) + row > end {
                 return Err(broken("too few bytes"));
             }
+            if layout == Layout::Nv12 {
+                // A copy, so that a hardware decoder gets its surface back.
+                let mut copy = PlaneBuffer::new(row, rows);
+                for y in 0..rows {
+                    copy.row(y)
+                        .copy_from_slice(&mapped[start + y * stride..][..row]);
+                }
+                planes.push(copy.freeze());
+                continue;
+            }
             let owner = Mapped {
                 buffer: Arc::clone(&mapped),
                 start,
@@ -254,11 +263,6 @@ impl Decoded {
                 data: Bytes::from_owner(owner),
                 stride,
             });
-        }
-        if layout == Layout::Nv12 {
-            planes = nv12::to_i420(&planes, width as usize, height as usize)
-                .ok_or_else(|| broken("too few bytes"))?;
-            layout = Layout::I420;
         }
         Ok(Self {
             rank,
@@ -318,6 +322,16 @@ impl Decoded {
         }];
         self.layout = Layout::Gray8;
         self
+    }
+
+    /// NV12 as I420. Any other layout is unchanged.
+    pub(super) fn deinterleaved(&self) -> Result<Self, MediaError> {
+        let mut planar = self.clone();
+        if self.layout == Layout::Nv12 {
+            planar.planes = self.as_it_is(YuvColor::OUTPUT).deinterleaved()?.planes;
+            planar.layout = Layout::I420;
+        }
+        Ok(planar)
     }
 
     /// As the conversion takes it.

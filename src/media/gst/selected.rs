@@ -265,6 +265,38 @@ mod tests {
     }
 
     #[test]
+    fn i420_and_nv12_encode_to_the_same_bytes_whichever_the_encoder_takes() {
+        use crate::gst::encode::SegmentWriter;
+        use crate::{Frame, FrameSink as _};
+
+        let stand_in = hardware();
+        let settings = stand_in.row.trial_settings().unwrap();
+        let mut row = encoders::of(settings.coding).unwrap().clone();
+        row.format = |_| "NV12";
+        let nv12_x264 = SelectedEncoder {
+            row: Box::leak(Box::new(row)),
+            factory: gst::ElementFactory::find("x264enc").unwrap(),
+            ..stand_in
+        };
+        let mut i420 = Frame::grey(settings.width, settings.height);
+        i420.planes[1].data = (16..201).cycle().take(i420.planes[1].data.len()).collect();
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("segment.mp4");
+        let mut outputs = std::collections::BTreeSet::new();
+        for selected in [None, Some(&nv12_x264)] {
+            for frame in [&i420, &i420.to_nv12().unwrap()] {
+                let timeout = std::time::Duration::from_secs(60);
+                let mut sink = SegmentWriter::create(&settings, selected, &file, timeout).unwrap();
+                assert_eq!(sink.takes_nv12(), selected.is_some());
+                sink.push(frame).unwrap();
+                Box::new(sink).finish().unwrap();
+                outputs.insert(std::fs::read(&file).unwrap());
+            }
+        }
+        assert_eq!(outputs.len(), 1);
+    }
+
+    #[test]
     fn nvenc_without_the_current_presets_names_them_as_the_cause() {
         let legacy = SelectedEncoder {
             plugin: Plugin::Nvcodec,

@@ -19,7 +19,7 @@ use framelane_model::composition::time::FrameRate;
 use framelane_model::output::{Coding, VideoCodec};
 
 /// The encoder of a codec.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Encoder {
     pub(super) codec: VideoCodec,
     pub(super) element: &'static str,

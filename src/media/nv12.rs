@@ -1,9 +1,58 @@
 //! Lossless conversion between I420 and NV12, the format of hardware codecs.
 
-use crate::{Plane, PlaneBuffer};
+use crate::{Frame, MediaError, PixelFormat, Plane, PlaneBuffer};
+
+impl Frame {
+    /// Whether U and V alternate in one plane. Only methods that name NV12 return such frames.
+    #[doc(hidden)]
+    pub fn is_nv12(&self) -> bool {
+        matches!(self.format, PixelFormat::I420(_)) && self.planes.len() == 2
+    }
+
+    /// NV12 as I420. Any other frame is unchanged.
+    ///
+    /// # Errors
+    /// When a plane is truncated.
+    #[doc(hidden)]
+    pub fn deinterleaved(&self) -> Result<Self, MediaError> {
+        if !self.is_nv12() {
+            return Ok(self.clone());
+        }
+        self.with_planes(to_i420(
+            &self.planes,
+            self.width as usize,
+            self.height as usize,
+        ))
+    }
+
+    /// I420 or NV12 as NV12.
+    ///
+    /// # Errors
+    /// When a plane is missing or truncated.
+    #[doc(hidden)]
+    pub fn to_nv12(&self) -> Result<Self, MediaError> {
+        if self.is_nv12() {
+            return Ok(self.clone());
+        }
+        self.with_planes(from_i420(
+            &self.planes,
+            self.width as usize,
+            self.height as usize,
+        ))
+    }
+
+    fn with_planes(&self, planes: Option<Vec<Plane>>) -> Result<Self, MediaError> {
+        let planes = planes.ok_or_else(|| {
+            MediaError::Engine(
+                "failed to convert between I420 and NV12: the frame is truncated".into(),
+            )
+        })?;
+        Ok(Self { planes, ..*self })
+    }
+}
 
 /// The NV12 planes of an I420 frame; `None` if a plane is missing or truncated.
-pub(super) fn from_i420(planes: &[Plane], width: usize, height: usize) -> Option<Vec<Plane>> {
+fn from_i420(planes: &[Plane], width: usize, height: usize) -> Option<Vec<Plane>> {
     let [luma, u, v] = planes else { return None };
     let (columns, rows) = (width.div_ceil(2), height.div_ceil(2));
     let mut chroma = PlaneBuffer::new(columns * 2, rows);
@@ -16,13 +65,9 @@ pub(super) fn from_i420(planes: &[Plane], width: usize, height: usize) -> Option
     Some(vec![luma.clone(), chroma.freeze()])
 }
 
-/// The reverse of [`from_i420`]. Luma is copied too, so that the decoder gets its surface back.
-pub(super) fn to_i420(planes: &[Plane], width: usize, height: usize) -> Option<Vec<Plane>> {
+/// The reverse of [`from_i420`].
+fn to_i420(planes: &[Plane], width: usize, height: usize) -> Option<Vec<Plane>> {
     let [luma, chroma] = planes else { return None };
-    let mut copy = PlaneBuffer::new(width, height);
-    for y in 0..height {
-        copy.row(y).copy_from_slice(row(luma, y, width)?);
-    }
     let (columns, rows) = (width.div_ceil(2), height.div_ceil(2));
     let (mut u, mut v) = (
         PlaneBuffer::new(columns, rows),
@@ -34,7 +79,7 @@ pub(super) fn to_i420(planes: &[Plane], width: usize, height: usize) -> Option<V
             [*u, *v] = *pair;
         }
     }
-    Some(vec![copy.freeze(), u.freeze(), v.freeze()])
+    Some(vec![luma.clone(), u.freeze(), v.freeze()])
 }
 
 fn row(plane: &Plane, y: usize, length: usize) -> Option<&[u8]> {
@@ -65,7 +110,7 @@ mod tests {
         let samples: Vec<Vec<u8>> = restored.iter().map(|plane| plane.data.to_vec()).collect();
         assert_eq!(
             samples,
-            [vec![9_u8; 16], vec![1, 2, 3, 4], vec![5, 6, 7, 8]]
+            [vec![9_u8; 20], vec![1, 2, 3, 4], vec![5, 6, 7, 8]]
         );
         assert!(from_i420(&i420, 4, 6).is_none());
     }
