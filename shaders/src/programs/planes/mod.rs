@@ -52,7 +52,7 @@ uniform! {
         luma_words: u32,
         /// Word at which U begins.
         u_start: u32,
-        /// Word at which V begins.
+        /// Word at which V begins. Equal to `u_start` for NV12.
         v_start: u32,
         /// Unused.
         padding: u32,

@@ -1,4 +1,4 @@
-// Conversion: the finished canvas to packed I420, BT.709 limited, chroma on the left columns.
+// Conversion: the finished canvas to packed I420 or NV12, BT.709 limited, chroma on the left columns.
 //
 // in         premultiplied RGBA; over black, so alpha is not read
 // out        a buffer of Y, U, V planes, four samples a word
@@ -16,7 +16,7 @@ struct RgbToYuv {
     luma_words: u32,
     // Word at which U begins.
     u_start: u32,
-    // Word at which V begins.
+    // Word at which V begins. Equal to `u_start` for NV12.
     v_start: u32,
     // Keeps the size a multiple of 16.
     padding: u32,
@@ -36,6 +36,11 @@ fn luma_of(color: vec3<f32>) -> f32 {
 
 fn code(value: f32) -> u32 {
     return u32(clamp(floor(value + 0.5), 0.0, 255.0));
+}
+
+// The two low bytes of `u` and of `v`, alternating.
+fn interleave(u: u32, v: u32) -> u32 {
+    return (u & 0xffu) | ((v & 0xffu) << 8u) | ((u & 0xff00u) << 8u) | ((v & 0xff00u) << 16u);
 }
 
 @compute @workgroup_size(8, 8)
@@ -82,6 +87,11 @@ fn cs_rgb_to_yuv(@builtin(global_invocation_id) id: vec3<u32>) {
     planes[bottom_row] = bottom_words.x;
     planes[bottom_row + 1u] = bottom_words.y;
     let chroma = id.y * (params.luma_words / 2u) + id.x;
-    planes[params.u_start + chroma] = u_word;
-    planes[params.v_start + chroma] = v_word;
+    if params.v_start == params.u_start {
+        planes[params.u_start + chroma * 2u] = interleave(u_word, v_word);
+        planes[params.u_start + chroma * 2u + 1u] = interleave(u_word >> 16u, v_word >> 16u);
+    } else {
+        planes[params.u_start + chroma] = u_word;
+        planes[params.v_start + chroma] = v_word;
+    }
 }

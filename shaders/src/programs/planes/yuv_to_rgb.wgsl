@@ -18,6 +18,9 @@ struct YuvToRgb {
     last: vec2<i32>,
 }
 
+// 1 for NV12, whose chroma texture is bound as both U and V.
+override V_CHANNEL: i32 = 0;
+
 @group(0) @binding(0) var<uniform> params: YuvToRgb;
 @group(0) @binding(1) var luma: texture_2d<f32>;
 @group(0) @binding(2) var chroma_u: texture_2d<f32>;
@@ -27,7 +30,7 @@ fn chroma_at(at: vec2<i32>) -> vec2<f32> {
     let inside = clamp(at, vec2<i32>(0, 0), params.last);
     return vec2<f32>(
         textureLoad(chroma_u, inside, 0).r,
-        textureLoad(chroma_v, inside, 0).r,
+        textureLoad(chroma_v, inside, 0)[V_CHANNEL],
     );
 }
 

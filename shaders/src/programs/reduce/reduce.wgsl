@@ -19,6 +19,8 @@ struct Reduce {
 // The radius rounded up, 1 to 4: texel pairs along each axis.
 override PAIRS_X: i32 = 1;
 override PAIRS_Y: i32 = 1;
+// 1 for NV12, whose chroma texture is bound as both U and V.
+override V_CHANNEL: i32 = 0;
 
 @group(0) @binding(0) var<uniform> params: Reduce;
 @group(0) @binding(1) var picture: texture_2d<f32>;
@@ -90,6 +92,6 @@ fn fs_planes(@builtin(position) position: vec4<f32>) -> @location(0) vec4<f32> {
     let limits = floor(params.texels * 0.5);
     let x = taps((PAIRS_X + 1) / 2, chroma.x, params.texel_u.w * 0.5, limits.xz, params.texel_size.z);
     let y = taps((PAIRS_Y + 1) / 2, chroma.y, params.texel_v.w * 0.5, limits.yw, params.texel_size.w);
-    let yuv = vec4<f32>(first_plane(point).r, filter_plane(chroma_u, x, y).r, filter_plane(chroma_v, x, y).r, 1.0);
+    let yuv = vec4<f32>(first_plane(point).r, filter_plane(chroma_u, x, y).r, filter_plane(chroma_v, x, y)[V_CHANNEL], 1.0);
     return vec4<f32>(dot(params.matrix[0], yuv), dot(params.matrix[1], yuv), dot(params.matrix[2], yuv), 1.0);
 }
