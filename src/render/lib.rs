@@ -17,6 +17,7 @@ pub mod image;
 mod jpeg;
 pub mod lut;
 mod need;
+mod nested;
 pub mod occlusion;
 pub mod offscreen;
 pub mod overlay;
@@ -37,11 +38,14 @@ pub mod yuv;
 pub use adapter::{Adapter, AdapterKind};
 pub use backend::Backend;
 pub use graph::Graph;
+#[doc(hidden)]
+pub use nested::NestedScene;
 pub use pixels::{i420_frame, rgba_frame};
 pub use stage::Stage;
 
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
 use shaders::programs::table::Table;
 
 use framelane_media::{Frame, MediaError};
@@ -63,6 +67,9 @@ pub struct Picture {
     pub earlier: Vec<Self>,
     /// The table that its colours are looked up in.
     pub table: Option<Arc<Table>>,
+    /// The scene that it shows, if that is not drawn yet. `frame` then has no planes.
+    #[doc(hidden)]
+    pub nested: Option<Arc<NestedScene>>,
 }
 
 /// A part of a picture that can move by itself.
@@ -91,6 +98,7 @@ impl Picture {
             parts: Vec::new(),
             earlier: Vec::new(),
             table: None,
+            nested: None,
         }
     }
 
@@ -205,6 +213,19 @@ pub trait Compositor: Send {
         pictures: &[Picture],
     ) -> Result<Unfinished, RenderError>;
 
+    /// [`Compositor::begin_i420`], in NV12 if that costs no more.
+    ///
+    /// # Errors
+    /// As [`Compositor::draw`].
+    #[doc(hidden)]
+    fn begin_nv12(
+        &mut self,
+        graph: &Graph,
+        pictures: &[Picture],
+    ) -> Result<Unfinished, RenderError> {
+        self.begin_i420(graph, pictures)
+    }
+
     /// Begins to draw premultiplied RGBA. Others can be begun before it is finished.
     ///
     /// # Errors
@@ -225,6 +246,25 @@ pub trait Compositor: Send {
 
     /// What of it can change pixels: adapter, driver, backend.
     fn fingerprint(&self) -> String;
+
+    /// The GPU traffic since the previous call.
+    #[doc(hidden)]
+    fn take_traffic(&mut self) -> GpuTraffic {
+        GpuTraffic::default()
+    }
+}
+
+/// The traffic between the host and a GPU.
+#[doc(hidden)]
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct GpuTraffic {
+    /// Queue submissions.
+    pub submits: u64,
+    /// Texels and uniforms that were uploaded.
+    pub bytes_up: u64,
+    /// Frames that were read back.
+    pub bytes_down: u64,
 }
 
 /// Why nothing was drawn.

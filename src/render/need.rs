@@ -61,6 +61,16 @@ impl Draw {
         own + mixed
     }
 
+    /// Those of `pictures` that it shows.
+    pub(crate) fn pictures<'a>(
+        &self,
+        pictures: &'a [Picture],
+    ) -> impl Iterator<Item = &'a Picture> + use<'a> {
+        self.layers()
+            .into_iter()
+            .filter_map(|layer| pictures.get(layer))
+    }
+
     /// The layers whose pictures it shows, by index.
     #[must_use]
     pub fn layers(&self) -> Vec<usize> {
@@ -93,9 +103,9 @@ fn textures_of(passes: &[Pass]) -> u64 {
 fn texture(picture: &Picture) -> u64 {
     let pixels = u64::from(picture.frame.width) * u64::from(picture.frame.height);
     match picture.frame.format {
-        PixelFormat::Rgba => pixels * CANVAS,
         // Its planes are converted.
-        PixelFormat::I420(_) => pixels * CANVAS + pixels / 2 * 3,
+        PixelFormat::I420(_) if picture.nested.is_none() => pixels * CANVAS + pixels / 2 * 3,
+        PixelFormat::I420(_) | PixelFormat::Rgba => pixels * CANVAS,
     }
 }
 

@@ -62,14 +62,18 @@ pub(super) fn plane_size(frame: &Frame, n: usize) -> (u32, u32) {
 /// Whether the planes hold what the sizes promise; frames come from decoders.
 #[must_use]
 pub(super) fn is_whole(frame: &Frame) -> bool {
-    let (planes, samples) = match frame.format {
-        PixelFormat::I420(_) => (3, 1),
-        PixelFormat::Rgba => (1, 4),
-    };
-    frame.planes.len() == planes
+    match frame.format {
+        PixelFormat::I420(_) => has_planes(frame, &[1, 1, 1]),
+        PixelFormat::Rgba => has_planes(frame, &[4]),
+    }
+}
+
+/// Whether the frame has a complete plane for each of these sample sizes, in bytes.
+pub(super) fn has_planes(frame: &Frame, samples: &[usize]) -> bool {
+    frame.planes.len() == samples.len()
         && frame.planes.iter().enumerate().all(|(n, plane)| {
             let (width, height) = plane_size(frame, n);
-            let row = index(width) * samples;
+            let row = index(width) * samples[n];
             height == 0
                 || (plane.stride >= row
                     && plane.data.len() >= plane.stride * index(height - 1) + row)

@@ -116,12 +116,12 @@ fn blend(canvas: &mut PlaneBuffer, (left, top): (usize, usize), layer: Rows, mod
     }
 }
 
-/// Verifies what the kernels rely on: every layer has a picture, and its frames are complete.
+/// Verifies what the kernels rely on: every visible layer has a picture, and its frames are complete.
 pub(crate) fn check(graph: &Graph, pictures: &[Picture]) -> Result<(), RenderError> {
     let is_complete = |picture: &Picture| {
         is_whole(&picture.frame) && picture.frame.width > 0 && picture.frame.height > 0
     };
-    for layer in graph.draws.iter().flat_map(Draw::layers) {
+    for layer in graph.visible(pictures).flat_map(Draw::layers) {
         if !pictures
             .get(layer)
             .is_some_and(|picture| is_complete(picture) && picture.earlier.iter().all(is_complete))

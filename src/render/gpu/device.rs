@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use super::pool::{Image, Origin, Pool, Uniforms};
-use crate::RenderError;
+use crate::{GpuTraffic, RenderError};
 
 /// A frame takes milliseconds, on a processor a second; a device silent for longer is gone.
 const DEADLINE: Duration = Duration::from_secs(30);
@@ -21,6 +21,7 @@ pub(super) struct Gpu {
     max_side: u32,
     trouble: Arc<Mutex<Option<Trouble>>>,
     pool: RefCell<Pool>,
+    pub(super) traffic: RefCell<GpuTraffic>,
     /// Bytes that textures may take before those that are not used go.
     pub(super) memory: u64,
 }
@@ -87,6 +88,7 @@ impl Gpu {
             max_side,
             trouble,
             pool: RefCell::default(),
+            traffic: RefCell::default(),
             memory: u64::MAX,
         })
     }
@@ -135,6 +137,7 @@ impl Gpu {
             },
             image.texture().size(),
         );
+        self.traffic.borrow_mut().bytes_up += image.bytes();
         self.hold(&image);
         Ok(image)
     }
@@ -213,9 +216,8 @@ impl Gpu {
         buffer: Arc<wgpu::Buffer>,
         read: impl FnOnce(&[u8]) -> T + Send + 'static,
     ) -> Result<impl FnOnce() -> Result<T, RenderError> + Send + 'static, RenderError> {
-        self.pool.borrow_mut().write_uniforms(&self.queue);
-        let submission = self.queue.submit([encoder.finish()]);
-        self.pool.borrow_mut().end_frame();
+        let submission = self.enqueue(encoder);
+        self.traffic.borrow_mut().bytes_down += buffer.size();
         self.check()?;
         let mapped = Arc::new(Mutex::new(None));
         let answer = Arc::clone(&mapped);
@@ -234,10 +236,17 @@ impl Gpu {
 
     /// Carries out what `encoder` holds and waits for it: what it read is not needed any more.
     pub(super) fn flush(&self, encoder: wgpu::CommandEncoder) -> Result<(), RenderError> {
-        self.pool.borrow_mut().write_uniforms(&self.queue);
+        wait(&self.device, self.enqueue(encoder), &self.trouble)
+    }
+
+    fn enqueue(&self, encoder: wgpu::CommandEncoder) -> wgpu::SubmissionIndex {
+        let mut pool = self.pool.borrow_mut();
+        let mut traffic = self.traffic.borrow_mut();
+        traffic.bytes_up += pool.write_uniforms(&self.queue);
+        traffic.submits += 1;
         let submission = self.queue.submit([encoder.finish()]);
-        self.pool.borrow_mut().end_frame();
-        wait(&self.device, submission, &self.trouble)
+        pool.end_frame();
+        submission
     }
 
     /// Fails once the device has reported an error.

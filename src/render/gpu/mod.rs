@@ -7,6 +7,7 @@ mod change;
 mod device;
 mod draw;
 mod filter;
+mod frame;
 mod fullscreen;
 mod offscreen;
 mod passes;
@@ -21,16 +22,18 @@ use std::sync::Arc;
 pub(crate) use adapters::enumerate;
 use device::Gpu;
 use draw::Prepared;
+use frame::Output;
 use offscreen::Beside;
-use pipelines::{CANVAS, Pipelines};
+use pipelines::Pipelines;
 use pool::Image;
+use readback::Chroma;
 use shaders::programs::table::Table;
 use textures::Textures;
 
 use super::cache::PictureKey;
 use super::graph::{Draw, Source};
 use super::offscreen::Offscreen;
-use super::{Adapter, Compositor, Graph, Picture, PixelRect, RenderError, Unfinished, need};
+use super::{Adapter, Compositor, GpuTraffic, Graph, Picture, PixelRect, RenderError, Unfinished};
 
 /// Draws through `wgpu`.
 #[derive(Debug)]
@@ -49,9 +52,6 @@ type ColorTable = (Arc<Table>, Image);
 
 /// Tables that are kept as textures; one layer has one.
 const TABLES_KEPT: usize = 8;
-
-/// Bytes of the canvas that a processor draws over before it is waited for: a few seconds' work, where a wait has a limit.
-const DRAWN_AT_ONCE: u64 = 1 << 30;
 
 /// A picture that something was done to.
 #[derive(Debug)]
@@ -127,64 +127,6 @@ impl GpuCompositor {
     #[must_use]
     pub fn is_software(&self) -> bool {
         self.gpu.is_software()
-    }
-
-    /// Draws `graph` into the target, which it answers, without waiting for it.
-    fn compose(
-        &mut self,
-        graph: &Graph,
-        pictures: &[Picture],
-        encoder: &mut wgpu::CommandEncoder,
-    ) -> Result<Image, RenderError> {
-        // Bytes of textures, and of the canvas that was drawn over, since something was last waited for.
-        let (mut held, mut drawn) = (0_u64, 0_u64);
-        let region = graph.region;
-        let usage = wgpu::TextureUsages::RENDER_ATTACHMENT
-            | wgpu::TextureUsages::COPY_SRC
-            | wgpu::TextureUsages::COPY_DST
-            | wgpu::TextureUsages::TEXTURE_BINDING;
-        let size = (region.width, region.height);
-        let target = self.gpu.texture("target", size, CANVAS, usage)?;
-        self.textures.begin();
-        let [r, g, b, a] = graph.background.map(|channel| f64::from(channel) / 255.0);
-        let mut load = wgpu::LoadOp::Clear(wgpu::Color { r, g, b, a });
-        // Drawn in one pass, until a layer has to read what lies under it.
-        let mut calls = Vec::with_capacity(graph.draws.len());
-        let mut before = std::mem::take(&mut self.worked_on);
-        for draw in graph.visible(pictures) {
-            let draw = &mut draw.clone();
-            let bytes = draw.bytes(pictures);
-            let is_full = held > 0 && held.saturating_add(bytes) > self.gpu.memory;
-            if is_full || drawn > DRAWN_AT_ONCE {
-                draw::record(&self.gpu, &self.pipelines, encoder, &target, load, &calls);
-                calls.clear();
-                load = wgpu::LoadOp::Load;
-                if is_full {
-                    before.clear();
-                    self.let_go();
-                    held = 0;
-                }
-                drawn = 0;
-                let recorded = std::mem::replace(encoder, self.gpu.encoder());
-                self.gpu.flush(recorded)?;
-            }
-            held += bytes;
-            if self.gpu.is_software() {
-                drawn += need::canvas(draw.bounds);
-            }
-            let image = self.finished(draw, region, pictures, &mut before, encoder)?;
-            let (gpu, pipelines) = (&self.gpu, &self.pipelines);
-            if !draw.reads_canvas() {
-                calls.push((Prepared::new(draw, region), image));
-                continue;
-            }
-            draw::record(gpu, pipelines, encoder, &target, load, &calls);
-            calls.clear();
-            load = wgpu::LoadOp::Load;
-            blend::record(gpu, pipelines, encoder, (&target, region), draw, image)?;
-        }
-        draw::record(&self.gpu, &self.pipelines, encoder, &target, load, &calls);
-        Ok(target)
     }
 
     /// The texture that `draw` places in `region`. A shortcut changes its placement to match.
@@ -286,21 +228,6 @@ impl GpuCompositor {
         self.tables.push(kept.clone());
         Ok(kept)
     }
-
-    /// `drawn`. After a failure no kept texture is used again: what should have filled it may never have been submitted.
-    fn checked<T>(&mut self, drawn: Result<T, RenderError>) -> Result<T, RenderError> {
-        if drawn.is_err() {
-            self.let_go();
-        }
-        drawn
-    }
-
-    /// Keeps no texture of any picture.
-    fn let_go(&mut self) {
-        self.textures = Textures::default();
-        self.worked_on.clear();
-        self.tables.clear();
-    }
 }
 
 impl Compositor for GpuCompositor {
@@ -309,10 +236,7 @@ impl Compositor for GpuCompositor {
         graph: &Graph,
         pictures: &[Picture],
     ) -> Result<Unfinished, RenderError> {
-        let mut encoder = self.gpu.encoder();
-        let target = self.compose(graph, pictures, &mut encoder);
-        let drawn = target.and_then(|target| readback::rgba(&self.gpu, encoder, &target));
-        self.checked(drawn)
+        self.begin(graph, pictures, Output::Rgba)
     }
 
     fn begin_i420(
@@ -320,11 +244,19 @@ impl Compositor for GpuCompositor {
         graph: &Graph,
         pictures: &[Picture],
     ) -> Result<Unfinished, RenderError> {
-        let mut encoder = self.gpu.encoder();
-        let target = self.compose(graph, pictures, &mut encoder);
-        let drawn =
-            target.and_then(|target| readback::i420(&self.gpu, &self.pipelines, encoder, &target));
-        self.checked(drawn)
+        self.begin(graph, pictures, Output::Yuv(Chroma::Planar))
+    }
+
+    fn begin_nv12(
+        &mut self,
+        graph: &Graph,
+        pictures: &[Picture],
+    ) -> Result<Unfinished, RenderError> {
+        self.begin(graph, pictures, Output::Yuv(Chroma::Interleaved))
+    }
+
+    fn take_traffic(&mut self) -> GpuTraffic {
+        self.gpu.traffic.take()
     }
 
     fn fingerprint(&self) -> String {

@@ -46,8 +46,6 @@ pub(super) struct Pipelines {
     mix: OnceCell<Fullscreen>,
     passes: OnceCell<Passes>,
     pub(super) variants: Variants,
-    /// Planes to RGBA.
-    pub(super) yuv_to_rgb: Fullscreen,
     /// Canvas to planes.
     pub(super) rgb_to_yuv: wgpu::ComputePipeline,
     /// Its group 0.
@@ -86,9 +84,7 @@ impl Pipelines {
         let drawing = module(gpu, &composite::SHADER);
         let groups = [Some(&layer_uniform), Some(&layer_picture)];
         let canvas = Filters::new(gpu, &drawing, &groups, CANVAS);
-        let (blend, convert) = (&blend::SHADER, &planes::YUV_TO_RGB);
-        let blend = Fullscreen::new(gpu, blend, "fs_blend", 2, CANVAS);
-        let yuv_to_rgb = Fullscreen::new(gpu, convert, "fs_yuv_to_rgb", 3, CANVAS);
+        let blend = Fullscreen::new(gpu, &blend::SHADER, "fs_blend", 2, CANVAS);
         let rgb_to_yuv = gpu
             .device
             .create_compute_pipeline(&wgpu::ComputePipelineDescriptor {
@@ -110,7 +106,6 @@ impl Pipelines {
             mix: OnceCell::new(),
             passes: OnceCell::new(),
             variants: Variants::default(),
-            yuv_to_rgb,
             rgb_to_yuv,
             canvas_planes,
         }

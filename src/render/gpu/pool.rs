@@ -43,7 +43,7 @@ impl Image {
     }
 
     /// Bytes of its pixels.
-    fn bytes(&self) -> u64 {
+    pub(super) fn bytes(&self) -> u64 {
         let texel = self.texture().format().block_copy_size(None).unwrap_or(16);
         let (width, height) = self.size();
         u64::from(width) * u64::from(height) * u64::from(texel)
@@ -183,16 +183,19 @@ impl Pool {
         }
     }
 
-    /// Writes the uniforms, just before the frame is submitted.
-    pub(super) fn write_uniforms(&mut self, queue: &wgpu::Queue) {
+    /// Writes the uniforms, just before the frame is submitted, and returns their size in bytes.
+    pub(super) fn write_uniforms(&mut self, queue: &wgpu::Queue) -> u64 {
+        let mut bytes = 0;
         for (buffer, held) in self
             .uniforms
             .iter_mut()
             .filter(|(_, held)| !held.is_empty())
         {
             queue.write_buffer(buffer, 0, held);
+            bytes += held.len() as u64;
             held.clear();
         }
+        bytes
     }
 
     /// Lets go of what was written for the frame that has been submitted, and of what no frame has used for a while.

@@ -17,6 +17,15 @@ const BLOCK: u32 = 8;
 /// Invocations across and down in a workgroup.
 const GROUP: u32 = 8;
 
+/// The layout of U and V.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Chroma {
+    /// I420.
+    Planar,
+    /// NV12.
+    Interleaved,
+}
+
 /// Copies `target` out as premultiplied RGBA.
 pub(super) fn rgba(
     gpu: &Gpu,
@@ -51,12 +60,13 @@ pub(super) fn rgba(
     Ok(Box::new(read))
 }
 
-/// Converts `target` to I420 of even size and copies the planes out.
-pub(super) fn i420(
+/// Converts `target` to 4:2:0 of even size and copies the planes out.
+pub(super) fn yuv(
     gpu: &Gpu,
     pipelines: &Pipelines,
     mut encoder: wgpu::CommandEncoder,
     target: &Image,
+    layout: Chroma,
 ) -> Result<Unfinished, RenderError> {
     let (columns, rows) = target.size();
     let (width, height) = (even(columns), even(rows));
@@ -71,7 +81,10 @@ pub(super) fn i420(
         blocks,
         luma_words: luma_stride / 4,
         u_start: luma / 4,
-        v_start: (luma + chroma) / 4,
+        v_start: match layout {
+            Chroma::Planar => (luma + chroma) / 4,
+            Chroma::Interleaved => luma / 4,
+        },
         padding: 0,
     };
     let params = bytemuck::bytes_of(&params);
@@ -119,11 +132,17 @@ pub(super) fn i420(
             width,
             height,
             format: PixelFormat::I420(YuvColor::OUTPUT),
-            planes: vec![
-                plane(0, luma, luma_stride),
-                plane(luma, chroma, luma_stride / 2),
-                plane(luma + chroma, chroma, luma_stride / 2),
-            ],
+            planes: match layout {
+                Chroma::Interleaved => vec![
+                    plane(0, luma, luma_stride),
+                    plane(luma, 2 * chroma, luma_stride),
+                ],
+                Chroma::Planar => vec![
+                    plane(0, luma, luma_stride),
+                    plane(luma, chroma, luma_stride / 2),
+                    plane(luma + chroma, chroma, luma_stride / 2),
+                ],
+            },
         }
     })?;
     Ok(Box::new(read))

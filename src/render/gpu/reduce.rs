@@ -11,7 +11,7 @@ use super::draw::{moved, narrow};
 use super::fullscreen::Variant;
 use super::pipelines::CANVAS;
 use super::pool::Image;
-use super::textures::{conversion, planes};
+use super::textures::{conversion, v_channel};
 use crate::geometry::Placement;
 use crate::occlusion::is_opaque;
 use crate::pixels::whole;
@@ -30,21 +30,13 @@ impl GpuCompositor {
         rect: PixelRect,
         encoder: &mut wgpu::CommandEncoder,
     ) -> Result<Option<Image>, RenderError> {
-        let is_worthwhile =
-            is_opaque(&picture.frame) || placement.radius().0.max(placement.radius().1) >= 1.5;
+        let is_yuv = is_opaque(&picture.frame) && picture.nested.is_none();
+        let is_worthwhile = is_yuv || placement.radius().0.max(placement.radius().1) >= 1.5;
         if !self.shortcuts || !is_worthwhile || placement.is_tilted() || !picture.earlier.is_empty()
         {
             return Ok(None);
         }
-        let mut level = match picture.frame.format {
-            PixelFormat::I420(_) => planes(&self.gpu, &picture.frame)?,
-            PixelFormat::Rgba => {
-                vec![
-                    self.textures
-                        .image(&self.gpu, &self.pipelines, encoder, picture)?,
-                ]
-            }
-        };
+        let mut level = self.textures.planes(&self.gpu, picture)?;
         let mut sampling = Placement {
             to_texel: moved(placement.to_texel, rect),
             ..placement.clone()
@@ -100,7 +92,8 @@ impl GpuCompositor {
         } else {
             ("fs_planes", 3)
         };
-        let constants = vec![("PAIRS_X", pairs(radius.0)), ("PAIRS_Y", pairs(radius.1))];
+        let mut constants = vec![("PAIRS_X", pairs(radius.0)), ("PAIRS_Y", pairs(radius.1))];
+        constants.extend(level.get(2).map(v_channel));
         let variant = Variant {
             entry,
             textures,

@@ -4,7 +4,11 @@
 //! there without leaving YUV; other layers are drawn in RGB, in their own rectangle only. Every choice depends on
 //! the frame's graph alone, so any segmentation gives the same bytes.
 
+mod flatten;
+mod routing;
 mod video;
+
+use std::collections::BTreeMap;
 
 use framelane_media::{Frame, Plane};
 use framelane_model::timeline::YuvColor;
@@ -16,12 +20,13 @@ use crate::change::Mixed;
 use crate::cpu::frames::Bitmap;
 use crate::cpu::{self, CpuCompositor};
 use crate::graph::{Draw, Source};
-use crate::occlusion::is_opaque;
 use crate::overlay::{Canvas, PreparedOverlay};
 use crate::path::Path;
 use crate::{Graph, Picture, PixelRect, RenderError, damage};
+#[doc(hidden)]
+pub use routing::is_faster_on_cpu;
 
-/// Draws a part of the frame as RGBA on the GPU.
+/// The sign that the caller has a GPU. It is not called: the GPU draws whole frames only.
 pub type DrawOnGpu<'a> = &'a mut dyn FnMut(&Graph) -> Result<Frame, RenderError>;
 
 /// Draws frames for encoders that take I420.
@@ -29,6 +34,8 @@ pub type DrawOnGpu<'a> = &'a mut dyn FnMut(&Graph) -> Result<Frame, RenderError>
 pub struct PlanarCompositor {
     cpu: CpuCompositor,
     overlays: FrameCache<(Vec<PictureKey>, Graph), PreparedOverlay>,
+    /// Nested scenes, and NV12 frames as I420, by picture ID.
+    flattened: BTreeMap<u64, Frame>,
 }
 
 impl PlanarCompositor {
@@ -38,14 +45,15 @@ impl PlanarCompositor {
         Self {
             cpu: CpuCompositor::new(memory / 2).with_shortcuts(),
             overlays: FrameCache::new(memory / 2),
+            flattened: BTreeMap::new(),
         }
     }
 
-    /// Draws the graph of a whole canvas over black. With `gpu`, expensive layers are drawn there. Returns `None` if
-    /// the backend should draw the whole frame: the canvas has an odd size, or the GPU would do all the work anyway.
+    /// Draws the graph of a whole canvas over black. Returns `None` if the backend should draw the frame: the canvas
+    /// has an odd size, or there is a `gpu` and the frame is worth the transfers.
     ///
     /// # Errors
-    /// [`RenderError::Picture`] for a missing or truncated frame, and the errors of `gpu`.
+    /// [`RenderError::Picture`] for a missing or truncated frame.
     pub fn draw(
         &mut self,
         graph: &Graph,
@@ -53,9 +61,17 @@ impl PlanarCompositor {
         gpu: Option<DrawOnGpu<'_>>,
     ) -> Result<Option<(Path, Frame)>, RenderError> {
         let drawn = self.draw_nested(graph, pictures, gpu);
+        self.end_frame(pictures);
+        drawn
+    }
+
+    /// Evicts what the frame of `pictures` did not use.
+    #[doc(hidden)]
+    pub fn end_frame(&mut self, pictures: &[Picture]) {
         self.overlays.end_frame();
         self.cpu.end_frame();
-        drawn
+        let ids = crate::nested::all_ids(pictures);
+        self.flattened.retain(|id, _| ids.contains(id));
     }
 
     /// Draws a nested scene as RGBA on the CPU, sharing the caches of [`Self::draw`].
@@ -67,6 +83,7 @@ impl PlanarCompositor {
         graph: &Graph,
         pictures: &[Picture],
     ) -> Result<Frame, RenderError> {
+        let pictures = &*self.flatten(graph, pictures)?;
         cpu::check(graph, pictures)?;
         Ok(self.cpu.compose(graph, pictures))
     }
@@ -75,17 +92,23 @@ impl PlanarCompositor {
     ///
     /// # Errors
     /// As [`Self::draw`].
+    #[expect(clippy::needless_pass_by_value, reason = "a released signature")]
     pub fn draw_nested(
         &mut self,
         graph: &Graph,
         pictures: &[Picture],
         gpu: Option<DrawOnGpu<'_>>,
     ) -> Result<Option<(Path, Frame)>, RenderError> {
+        if graph.region != graph.region.even()
+            || gpu.is_some() && !is_faster_on_cpu(graph, pictures)
+        {
+            return Ok(None);
+        }
+        let pictures = &*self.flatten(graph, pictures)?;
         cpu::check(graph, pictures)?;
         let draws: Vec<&Draw> = graph.visible(pictures).collect();
         // The draws from the first to the last of these are drawn together, in RGB.
-        let needs_rgb =
-            |draw: &&Draw| draw.reads_canvas() || gpu.is_some() && !is_cheap(draw, pictures);
+        let needs_rgb = |draw: &&Draw| draw.reads_canvas();
         let first = draws.iter().position(needs_rgb).unwrap_or(draws.len());
         let end = draws
             .iter()
@@ -94,9 +117,6 @@ impl PlanarCompositor {
         let has_planes = draws[..first]
             .iter()
             .any(|draw| stays_in_yuv(draw, pictures));
-        if graph.region != graph.region.even() || gpu.is_some() && !has_planes {
-            return Ok(None);
-        }
         let mut canvas = Canvas::new(graph.region, graph.background);
         for draw in &draws[..first] {
             self.paint(&mut canvas, draw, pictures);
@@ -107,22 +127,12 @@ impl PlanarCompositor {
             .reduce(PixelRect::union)
         {
             // Blend modes and backdrop filters read the canvas, so it is drawn again with them.
-            let has_backdrop = draws[first..end].iter().any(|draw| draw.reads_canvas());
-            let (start, background) = if has_backdrop {
-                (0, graph.background)
-            } else {
-                (first, [0; 4])
-            };
-            let region = damage::grown(bounds, graph.region.width, graph.region.height);
             let group = Graph {
-                region,
-                background,
-                draws: draws[start..end].iter().copied().cloned().collect(),
+                region: damage::grown(bounds, graph.region.width, graph.region.height),
+                background: graph.background,
+                draws: draws[..end].iter().copied().cloned().collect(),
             };
-            canvas.blend(
-                &self.group_overlay(group, has_backdrop, pictures, gpu)?,
-                1.0,
-            );
+            canvas.blend(&self.group_overlay(group, pictures), 1.0);
         }
         for draw in &draws[end..] {
             self.paint(&mut canvas, draw, pictures);
@@ -229,28 +239,13 @@ impl PlanarCompositor {
         Some(converted?.color)
     }
 
-    fn group_overlay(
-        &mut self,
-        group: Graph,
-        has_backdrop: bool,
-        pictures: &[Picture],
-        gpu: Option<DrawOnGpu<'_>>,
-    ) -> Result<PreparedOverlay, RenderError> {
+    fn group_overlay(&mut self, group: Graph, pictures: &[Picture]) -> PreparedOverlay {
         let key = key(group, pictures);
-        if let Some(overlay) = self.overlays.get(&key) {
-            return Ok(overlay);
-        }
-        let frame = match gpu {
-            Some(draw) => draw(&key.1)?,
-            None => self.cpu.compose(&key.1, pictures),
-        };
-        let bitmap = if has_backdrop {
-            Bitmap::opaque(frame)
-        } else {
-            Bitmap::new(frame)
-        };
-        let overlay = PreparedOverlay::from_rows(bitmap.all_rows(), key.1.region);
-        Ok(self.overlays.insert(key, overlay.bytes(), overlay))
+        self.overlays.get(&key).unwrap_or_else(|| {
+            let bitmap = Bitmap::opaque(self.cpu.compose(&key.1, pictures));
+            let overlay = PreparedOverlay::from_rows(bitmap.all_rows(), key.1.region);
+            self.overlays.insert(key, overlay.bytes(), overlay)
+        })
     }
 }
 
@@ -332,11 +327,4 @@ fn stays_in_yuv(draw: &Draw, pictures: &[Picture]) -> bool {
             .all(|side| stays_in_yuv(side, pictures)),
         None => video::source(draw, pictures).is_some(),
     }
-}
-
-/// Whether it is not worth a GPU upload and readback: planar video, or plain text or a plain still.
-fn is_cheap(draw: &Draw, pictures: &[Picture]) -> bool {
-    let is_rgba =
-        matches!(draw.source, Source::Picture(index) if !is_opaque(&pictures[index].frame));
-    stays_in_yuv(draw, pictures) || is_rgba && draw.stages.is_empty()
 }

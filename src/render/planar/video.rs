@@ -21,7 +21,7 @@ pub(super) fn source<'a>(draw: &Draw, pictures: &'a [Picture]) -> Option<(&'a Fr
     let Source::Picture(index) = draw.source else {
         return None;
     };
-    let frame = &pictures[index].frame;
+    let frame = &pictures.get(index)?.frame;
     let PixelFormat::I420(color) = frame.format else {
         return None;
     };
