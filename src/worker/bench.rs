@@ -13,7 +13,7 @@ use super::tools::Tools;
 use super::{golden, trial};
 use crate::media::cpu_time;
 use crate::output::VideoCodec;
-use crate::render::planar::{DrawOnGpu, PlanarCompositor};
+use crate::render::planar::PlanarCompositor;
 use crate::render::{Backend, Graph, RenderError, Stage};
 
 const TIMEOUT: Duration = Duration::from_secs(300);
@@ -107,11 +107,7 @@ fn stages(
             .map(|layer| stage.picture(&scene, layer, |_| Ok(decoded.clone())));
         let layers = layers.collect::<Result<Vec<_>, RenderError>>()?;
         let graph = Graph::whole(&scene, &layers);
-        let gpu: DrawOnGpu<'_> = &mut |part| tools.compositor()?.draw(part, &layers);
-        if planar
-            .draw(&graph, &layers, has_gpu.then_some(gpu))?
-            .is_none()
-        {
+        if has_gpu || planar.draw(&graph, &layers, None)?.is_none() {
             tools.compositor()?.draw_i420(&graph, &layers)?;
         }
         Ok(())

@@ -219,6 +219,10 @@ pub enum Made {
         /// The CPU time that they took.
         #[serde(default)]
         cpu: super::StageTimes,
+        /// Their GPU traffic.
+        #[doc(hidden)]
+        #[serde(default)]
+        gpu: crate::render::GpuTraffic,
     },
     /// The sound.
     Audio {

@@ -18,7 +18,7 @@ use super::{audio, failure, finish, ingest, prepare, preview, segment};
 use crate::composition::{ElementKind, SourceKind, Warning};
 use crate::media::{CodecSelection, MediaEngine, MediaError, MediaInfo};
 use crate::render::text::{FontFiles, LARGEST_FONT, TextEngine, TextNotice};
-use crate::render::{Backend, Compositor, RenderError};
+use crate::render::{Backend, Compositor, GpuTraffic, RenderError};
 use crate::timeline::Timeline;
 
 /// Sources whose probes are remembered.
@@ -91,6 +91,10 @@ impl Tools {
                 self.has_partial_sources = true;
                 let result = self.dispatch(*order, run);
                 self.has_partial_sources = false;
+                if result.is_err() {
+                    // It may have cached a damaged frame, which the retry decodes from the whole file.
+                    self.drop_compositor();
+                }
                 result.map_err(failure::of_partial_sources)
             }
             Order::Prepare(order) => prepare::prepare(self, order, run),
@@ -166,6 +170,14 @@ impl Tools {
             (None, None) => self.backend().open(&self.settings.adapter, memory)?,
         };
         Ok(self.compositor.insert(compositor).as_mut())
+    }
+
+    /// The GPU traffic since the previous call.
+    pub(super) fn take_gpu_traffic(&mut self) -> GpuTraffic {
+        self.compositor
+            .as_deref_mut()
+            .map(Compositor::take_traffic)
+            .unwrap_or_default()
     }
 
     /// Lets go of a compositor whose device is lost; the next one is made anew.

@@ -59,8 +59,17 @@ pub(super) async fn publish(
             output.transcript(&file, warnings).await?
         }
         (_, Made::Confirmed) if label == Some(Label::TRANSCRIBE) => output.words().await?,
-        (TaskKind::Segment(_), Made::Segment { file, paths, cpu }) => {
+        (
+            TaskKind::Segment(_),
+            Made::Segment {
+                file,
+                paths,
+                cpu,
+                gpu,
+            },
+        ) => {
             let object = output.store(&file).await?;
+            metrics::gpu_traffic(gpu.submits, gpu.bytes_up, gpu.bytes_down);
             for (stage, time) in cpu.iter() {
                 metrics::stage_cpu(stage, time);
             }

@@ -116,16 +116,16 @@ impl Decoders {
         let Some(oldest) = oldest else {
             open.read = Some(index);
             open.recent.clear();
-            return open.source.frame(index);
+            return open.source.frame_or_nv12(index);
         };
         open.recent.retain(|at, _| *at >= oldest);
         // None between may be left out: later frames look back to them.
         let next = open.read.map_or(index, |read| read + 1).max(oldest);
         for at in next.min(index)..index {
-            let frame = open.source.frame(at)?;
+            let frame = open.source.frame_or_nv12(at)?;
             open.recent.insert(at, frame);
         }
-        let frame = open.source.frame(index)?;
+        let frame = open.source.frame_or_nv12(index)?;
         open.read = Some(index);
         open.recent.insert(index, frame.clone());
         Ok(frame)

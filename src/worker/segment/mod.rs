@@ -25,9 +25,9 @@ use super::tools::{Font, Tools};
 use crate::composition::Named;
 use crate::media::{Conformance, EncodeSettings, Frame, MediaError};
 use crate::plan::Plan;
-use crate::render::Stage;
 use crate::render::path::PathCounts;
 use crate::render::text::TextEngine;
+use crate::render::{GpuTraffic, Stage};
 use crate::timeline::Timeline;
 use decoders::Decoders;
 use painter::Painter;
@@ -65,6 +65,7 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
                 file,
                 paths: PathCounts::default(),
                 cpu: StageTimes::default(),
+                gpu: GpuTraffic::default(),
             })?;
             continue;
         }
@@ -89,6 +90,7 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
             let mut sink = engine
                 .encode_conformed(&settings, &conformance, &file)
                 .map_err(|error| of_encoder(&error))?;
+            painter.prefers_nv12 = sink.takes_nv12();
             paint(&mut painter, range, (run, &mut digests), |frame| {
                 sink.push(frame)
             })?;
@@ -117,7 +119,13 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
         }
         let paths = painter.take_paths();
         let cpu = painter.stage_times().since(start);
-        run.made(&Made::Segment { file, paths, cpu })?;
+        let gpu = painter.take_traffic();
+        run.made(&Made::Segment {
+            file,
+            paths,
+            cpu,
+            gpu,
+        })?;
     }
     Ok(())
 }
@@ -136,7 +144,11 @@ fn paint(
     let mut push = |painter: &mut Painter<'_>, begun| {
         let picture = painter.finish(begun)?;
         if let Some(digests) = digests {
-            digests.add(&picture);
+            digests.add(
+                &picture
+                    .deinterleaved()
+                    .map_err(|error| of_encoder(&error))?,
+            );
         }
         take(&picture).map_err(|error| of_encoder(&error))?;
         run.advance(1);

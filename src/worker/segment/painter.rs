@@ -4,6 +4,7 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::model::{Failure, FrameIndex};
@@ -15,8 +16,11 @@ use crate::failure;
 use crate::media::{Frame, MediaError, cpu_time};
 use crate::memory::Budget;
 use crate::render::path::{Path, PathCounts};
-use crate::render::planar::{DrawOnGpu, PlanarCompositor};
-use crate::render::{Backend, Graph, Picture, RenderError, Stage, Unfinished, occlusion, waveform};
+use crate::render::planar::{PlanarCompositor, is_faster_on_cpu};
+use crate::render::{
+    Backend, GpuTraffic, Graph, NestedScene, Picture, RenderError, Stage, Unfinished, occlusion,
+    waveform,
+};
 use crate::scene::{Content, Graphic, Layer, Node, Scene};
 use crate::stages::StageTimes;
 use crate::timeline::{Evaluated, Timeline};
@@ -37,8 +41,10 @@ pub(super) struct Painter<'a> {
     decoded: BTreeMap<Content, (Frame, bool)>,
     /// This thread's CPU time in decoders.
     reading: Duration,
-    /// The nested scenes of the current and the previous frame, each with its damaged elements.
-    nested: [BTreeMap<Content, (Frame, BTreeSet<usize>)>; 2],
+    /// The nested scenes of the current frame, each with its damaged elements.
+    nested: BTreeMap<Content, (Arc<NestedScene>, BTreeSet<usize>)>,
+    /// Whether the encoder takes NV12.
+    pub(super) prefers_nv12: bool,
     /// Elements of the last scene whose pictures are damaged.
     damaged: BTreeSet<usize>,
     damage: Damage,
@@ -84,7 +90,8 @@ impl<'a> Painter<'a> {
             finished: None,
             decoded: BTreeMap::new(),
             reading: Duration::ZERO,
-            nested: Default::default(),
+            nested: BTreeMap::new(),
+            prefers_nv12: false,
             damaged: BTreeSet::new(),
             damage: Damage::default(),
             paths: PathCounts::default(),
@@ -99,6 +106,11 @@ impl<'a> Painter<'a> {
     /// How the frames since this was asked last were made.
     pub(super) fn take_paths(&mut self) -> PathCounts {
         std::mem::take(&mut self.paths)
+    }
+
+    /// The GPU traffic since the previous call.
+    pub(super) fn take_traffic(&mut self) -> GpuTraffic {
+        self.tools.take_gpu_traffic()
     }
 
     /// The CPU time of each stage so far.
@@ -138,10 +150,11 @@ impl<'a> Painter<'a> {
         self.stage.begin_frame();
         self.decoded.clear();
         self.damaged.clear();
-        self.nested = [BTreeMap::new(), std::mem::take(&mut self.nested[0])];
         let visible = self.unoccluded(shown)?;
         let layers = visible.all_layers();
         Budget(self.tools.settings().memory).check_layers(self.timeline, &layers)?;
+        let contents: BTreeSet<Content> = layers.iter().map(|(layer, _)| layer.content).collect();
+        self.nested.retain(|content, _| contents.contains(content));
         let videos: Vec<_> = layers
             .iter()
             .filter_map(|(layer, element)| Some((video(layer)?, *element)))
@@ -153,8 +166,9 @@ impl<'a> Painter<'a> {
             })
         });
         let (graph, pictures) = self.compile(&visible)?;
-        self.composite(&graph, &pictures)
-            .map_err(|error| self.undrawn(&error))
+        let begun = self.composite(&graph, &pictures);
+        self.planar.end_frame(&pictures);
+        begun.map_err(|error| self.undrawn(&error))
     }
 
     fn compile(&mut self, shown: &Evaluated) -> Result<(Graph, Vec<Picture>), Failure> {
@@ -171,50 +185,23 @@ impl<'a> Painter<'a> {
         Ok((graph, pictures))
     }
 
-    /// The frame of a layer's nested scene.
-    fn draw_nested(&mut self, content: Content, nested: &Evaluated) -> Result<Frame, Failure> {
-        let cached = self
-            .nested
-            .iter()
-            .find_map(|frames| frames.get(&content))
-            .cloned();
-        let (frame, damaged) = if let Some(cached) = cached {
-            cached
-        } else {
+    /// A layer's nested scene, which is compiled once while it does not change.
+    fn compile_nested(
+        &mut self,
+        content: Content,
+        nested: &Evaluated,
+    ) -> Result<Arc<NestedScene>, Failure> {
+        if !self.nested.contains_key(&content) {
             let outer = std::mem::take(&mut self.damaged);
             let visible = self.unoccluded(nested)?;
             let (graph, pictures) = self.compile(&visible)?;
-            let frame = self
-                .composite_nested(&graph, &pictures)
-                .map_err(|error| self.undrawn(&error))?;
-            (frame, std::mem::replace(&mut self.damaged, outer))
-        };
-        self.damaged.extend(&damaged);
-        self.nested[0].insert(content, (frame.clone(), damaged));
-        Ok(frame)
-    }
-
-    /// I420 if it is opaque and the encoder takes that, otherwise RGBA.
-    fn composite_nested(
-        &mut self,
-        graph: &Graph,
-        pictures: &[Picture],
-    ) -> Result<Frame, RenderError> {
-        let has_gpu = self.tools.backend() == Backend::Gpu;
-        if self.timeline.composition.coding().takes_planes() {
-            let gpu: DrawOnGpu<'_> = &mut |part| self.tools.compositor()?.draw(part, pictures);
-            if graph.is_opaque(pictures)
-                && let Some((_, frame)) =
-                    self.planar
-                        .draw_nested(graph, pictures, has_gpu.then_some(gpu))?
-            {
-                return Ok(frame);
-            }
-            if !has_gpu {
-                return self.planar.draw_nested_rgba(graph, pictures);
-            }
+            let scene = Arc::new(NestedScene::new(graph, pictures));
+            let damaged = std::mem::replace(&mut self.damaged, outer);
+            self.nested.insert(content, (scene, damaged));
         }
-        self.tools.compositor()?.draw(graph, pictures)
+        let (scene, damaged) = &self.nested[&content];
+        self.damaged.extend(damaged);
+        Ok(Arc::clone(scene))
     }
 
     fn composite(
@@ -222,17 +209,37 @@ impl<'a> Painter<'a> {
         graph: &Graph,
         pictures: &[Picture],
     ) -> Result<(Path, Begun), RenderError> {
-        let drawing = if self.timeline.composition.coding().takes_planes() {
-            let has_gpu = self.tools.backend() == Backend::Gpu;
-            let gpu: DrawOnGpu<'_> = &mut |part| self.tools.compositor()?.draw(part, pictures);
-            if let Some((path, frame)) =
-                self.planar.draw(graph, pictures, has_gpu.then_some(gpu))?
-            {
-                return Ok((path, Begun::Finished(frame)));
+        let takes_planes = self.timeline.composition.coding().takes_planes();
+        if self.tools.backend() == Backend::Gpu
+            && !(takes_planes && is_faster_on_cpu(graph, pictures))
+        {
+            match self.composite_in_rgb(graph, pictures) {
+                // An image exceeds the GPU's texture size. The CPU has no such limit.
+                Err(RenderError::Limit(_)) => {}
+                begun => return begun,
             }
-            self.tools.compositor()?.begin_i420(graph, pictures)?
+        }
+        if takes_planes
+            && let Some((path, frame)) = self.planar.draw_nested(graph, pictures, None)?
+        {
+            return Ok((path, Begun::Finished(frame)));
+        }
+        let pictures = self.planar.flatten(graph, pictures)?;
+        self.composite_in_rgb(graph, &pictures)
+    }
+
+    fn composite_in_rgb(
+        &mut self,
+        graph: &Graph,
+        pictures: &[Picture],
+    ) -> Result<(Path, Begun), RenderError> {
+        let compositor = self.tools.compositor()?;
+        let drawing = if !self.timeline.composition.coding().takes_planes() {
+            compositor.begin_rgba(graph, pictures)?
+        } else if self.prefers_nv12 {
+            compositor.begin_nv12(graph, pictures)?
         } else {
-            self.tools.compositor()?.begin_rgba(graph, pictures)?
+            compositor.begin_i420(graph, pictures)?
         };
         Ok((Path::Composite, Begun::Drawing(drawing)))
     }
@@ -338,7 +345,7 @@ impl<'a> Painter<'a> {
         let nested = layer
             .nested
             .as_ref()
-            .map(|nested| self.draw_nested(layer.content, nested))
+            .map(|nested| self.compile_nested(layer.content, nested))
             .transpose()?;
         let (decoders, timeline) = (&mut self.decoders, self.timeline);
         let (now, mut frames) = video(layer).unwrap_or_default();
@@ -352,7 +359,10 @@ impl<'a> Painter<'a> {
             .filter(|_| frames.is_empty())
             .cloned();
         let decode = |frame| {
-            if let Some(frame) = nested.as_ref().or(shared.as_ref().map(|(frame, _)| frame)) {
+            if let Some(scene) = &nested {
+                return Ok(scene.placeholder(composition.coding()));
+            }
+            if let Some((frame, _)) = &shared {
                 return Ok(frame.clone());
             }
             let is_round_before = frame > now;
@@ -375,7 +385,10 @@ impl<'a> Painter<'a> {
             self.reading += cpu_time::thread().saturating_sub(start);
             decoded.map_err(Unseen::Media)
         };
-        let picture = self.stage.picture(scene, layer, decode);
+        let picture = self
+            .stage
+            .picture(scene, layer, decode)
+            .map(|picture| Picture { nested, ..picture });
         let is_damaged = match layer.content {
             Content::Video { .. } => shared.map_or_else(
                 || self.decoders.is_damaged(element),
