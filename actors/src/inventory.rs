@@ -9,6 +9,10 @@ use cluster::model::{Digest, NodeId, ObjectRef, Requirement};
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 
+/// The advice for work that needs a transcript, whether it is rejected or fails after waiting for a node.
+#[doc(hidden)]
+pub const SPEECH_ADVICE: &str = "no render node can transcribe speech; on one, run `framelane models pull base` and restart it (`framelane doctor` checks the engine)";
+
 /// What one node has. It travels as JSON, so that fields can be added.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]

@@ -52,7 +52,7 @@ mod webhook_queue;
 
 pub use config::{Config, NodeConfig, Timings, WorkerCommand};
 pub use handle::{Observer, Ports, RootHandle, StartError, start, start_node};
-pub use inventory::{FontReader, Inventories, Inventory};
+pub use inventory::{FontReader, Inventories, Inventory, SPEECH_ADVICE};
 pub use live::{Health, NodeView};
 pub use progress::{JobProgress, ProgressBoard};
 pub use tree::ActorNode;

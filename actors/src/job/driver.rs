@@ -203,9 +203,9 @@ impl JobDriver {
         limits::past_deadline(job, sight.ran, &self.timings)
             .or_else(|| limits::without_node(job, since, now, &sight.nodes, &self.timings))
             .or_else(|| {
-                let advice = &sight.unmet.as_ref()?.advice;
+                let requirement = sight.unmet.as_ref()?;
                 limits::is_over(self.without_capability_since, now, self.timings.no_node)
-                    .then(|| limits::fail(self.id, "engine_error", advice.clone()))
+                    .then(|| limits::without_capability(self.id, requirement))
             })
             .or_else(replan)
     }

@@ -3,11 +3,12 @@
 use std::time::{Duration, Instant};
 
 use cluster::command::Command;
-use cluster::model::{JobError, JobId, RanTime};
+use cluster::model::{JobError, JobId, Label, RanTime, Requirement};
 use cluster::state::Job;
 
 use crate::availability::Availability;
 use crate::config::Timings;
+use crate::inventory::SPEECH_ADVICE;
 
 /// Ends a job that is older than a job may get.
 pub(crate) fn past_deadline(job: &Job, ran: RanTime, timings: &Timings) -> Option<Command> {
@@ -33,16 +34,32 @@ pub(crate) fn without_node(
     timings: &Timings,
 ) -> Option<Command> {
     is_over(since, now, timings.no_node).then(|| {
-        let minutes = timings.no_node.as_secs() / 60;
+        let wait = match timings.no_node.as_secs() {
+            seconds if seconds > 60 && seconds % 60 == 0 => format!("{} minutes", seconds / 60),
+            seconds => format!("{seconds} s"),
+        };
         let reason = nodes.reason();
-        let mut message = format!("no render node accepted work for {minutes} minutes: {reason}");
+        let mut message = format!("no render node accepted work for {wait}: {reason}");
         if let Some(fingerprint) = job.fingerprint {
             // Its beginning is enough to find it among the nodes' own.
             let fingerprint = fingerprint.0.to_string();
             message += &format!("; render fingerprint {fingerprint:.12}");
         }
+        if job.kind.task_type() == Some(Label::TRANSCRIBE) {
+            message += &format!("; {SPEECH_ADVICE}");
+        }
         fail(job.id, "engine_error", message)
     })
+}
+
+/// Fails a job with a requirement that no node has met in time.
+pub(crate) fn without_capability(job: JobId, requirement: &Requirement) -> Command {
+    // The advice of a speech stage is replicated state, which all builds must agree on, and lacks the remedy.
+    let advice = match requirement.capability.as_str() {
+        Requirement::SPEECH => SPEECH_ADVICE,
+        _ => &requirement.advice,
+    };
+    fail(job, "engine_error", advice.to_owned())
 }
 
 /// The start of a condition that holds now, forgotten when it does not.

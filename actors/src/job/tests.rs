@@ -210,6 +210,26 @@ fn a_job_that_no_node_takes_ends_with_the_reason() {
 }
 
 #[test]
+fn a_job_whose_requirement_no_node_meets_fails_with_advice() {
+    let (state, _) = planned(JOB, 1, 30);
+    let timings = Timings::default();
+    for (capability, advice) in [("speech", crate::SPEECH_ADVICE), ("other", "install it")] {
+        let mut look = sight(&state.jobs[&JOB], 0, &[], &[OWN]);
+        if let JobEvent::Seen(sight) = &mut look {
+            sight.unmet = Some(cluster::model::Requirement::new(capability, "install it"));
+        }
+        let mut driver = JobDriver::new(JOB, timings);
+        let start = Instant::now();
+        assert!(proposals(&driver.on(look.clone(), start)).is_empty());
+        let effects = driver.on(look, start + timings.no_node);
+        let Some(Command::FailJob { error, .. }) = proposals(&effects).pop() else {
+            panic!("{effects:?}");
+        };
+        assert_eq!(error.message, advice);
+    }
+}
+
+#[test]
 fn a_node_that_comes_back_starts_the_wait_anew() {
     let (state, _) = planned(JOB, 1, 30);
     let job = &state.jobs[&JOB];

@@ -2,7 +2,7 @@
 //! many wait: only the oldest are looked at.
 
 use std::collections::BTreeSet;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use cluster::State;
 use cluster::command::Command;
@@ -45,7 +45,11 @@ impl QueuedLimits {
             .filter_map(|job| {
                 let starved = || {
                     let is_ready = job.waits_on.is_empty();
-                    let since = self.without_node_since.filter(|_| is_ready);
+                    // Each job gets the whole wait, however long the cluster has been without nodes.
+                    let age = Duration::from_millis(ran.millis_since(job.submitted_ran));
+                    let since = self
+                        .without_node_since
+                        .filter(|_| is_ready && age >= timings.no_node);
                     limits::without_node(job, since, now, nodes, timings)
                 };
                 let command = limits::past_deadline(job, ran, timings).or_else(starved)?;
@@ -64,8 +68,6 @@ impl QueuedLimits {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use cluster::command::Stamped;
     use cluster::model::{LogIndex, LogTime};
 
@@ -96,6 +98,11 @@ mod tests {
             ready: ready.into_iter().collect(),
             ..Availability::default()
         }
+    }
+
+    /// The running time at which the jobs have this age.
+    fn ran_after(age: Duration) -> RanTime {
+        RanTime(1_000 + u64::try_from(age.as_millis()).unwrap())
     }
 
     fn ended(due: &[(JobId, Command)]) -> Vec<u128> {
@@ -129,11 +136,27 @@ mod tests {
     }
 
     #[test]
+    fn a_job_gets_the_whole_wait_in_a_cluster_that_has_long_had_no_node() {
+        let timings = Timings::default();
+        let none = Availability::default();
+        let start = Instant::now();
+        let mut limits = QueuedLimits::default();
+        limits.look(&queued(0), &none, (RanTime(0), start), &timings);
+        let submitted = start + timings.no_node * 3;
+        let mut failed_at = |age| {
+            let times = (ran_after(age), submitted + age);
+            limits.look(&queued(1), &none, times, &timings).len()
+        };
+        assert_eq!(failed_at(timings.no_node - Duration::from_millis(1)), 0);
+        assert_eq!(failed_at(timings.no_node), 1);
+    }
+
+    #[test]
     fn renders_end_when_no_node_takes_work_for_long_and_a_few_at_a_time() {
         let timings = Timings::default();
         let (state, now) = (queued(100), Instant::now());
         let mut limits = QueuedLimits::default();
-        let at = |later: Duration| (RanTime(2_000), now + later);
+        let at = |later: Duration| (ran_after(later), now + later);
         let mut look = |has_node, later| {
             let due = limits.look(&state, &nodes(has_node), at(later), &timings);
             due.len()
