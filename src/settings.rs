@@ -154,6 +154,9 @@ pub struct Render {
     /// A segment without a new frame for this long is killed.
     #[serde(with = "humantime_serde")]
     pub stall_timeout: Duration,
+    /// How long running tasks may continue after SIGTERM before they are requeued; at most 24 h.
+    #[serde(with = "humantime_serde")]
+    pub drain_timeout: Duration,
     /// How much of a sandbox workers must have.
     pub sandbox: Sandbox,
     /// `auto`, or the most private memory a worker may have.
@@ -436,6 +439,7 @@ impl Default for Render {
             probe_slots: 2,
             overflow_slot: true,
             stall_timeout: Duration::from_secs(60),
+            drain_timeout: Duration::from_secs(10),
             sandbox: Sandbox::Auto,
             worker_memory: "auto".into(),
             frame_digests: false,

@@ -1,7 +1,6 @@
 //! `framelane serve`: the roles of the settings, until a signal to stop.
 
 use std::process::ExitCode;
-use std::time::Duration;
 
 use anyhow::Context;
 use tokio::signal::unix::{Signal, SignalKind, signal};
@@ -9,13 +8,11 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use super::{LAST_CALLS, ServerFlags, heap};
 use crate::app::App;
 
-/// How long running work may take to end after a signal.
-const GRACE: Duration = Duration::from_secs(10);
-
 pub(super) fn run(flags: &ServerFlags, accept_clock: bool) -> anyhow::Result<ExitCode> {
     heap::limit_arenas();
     let mut settings = flags.load()?;
     settings.accept_clock = accept_clock;
+    let drain_timeout = settings.render.drain_timeout;
     super::start_logging(&settings.log)?;
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
@@ -43,7 +40,7 @@ pub(super) fn run(flags: &ServerFlags, accept_clock: bool) -> anyhow::Result<Exi
             () = either(&mut terminate, &mut interrupt) => None,
             reason = app.failed() => Some(reason),
         };
-        app.stop(GRACE).await;
+        app.stop(drain_timeout).await;
         match reason {
             None => Ok(ExitCode::SUCCESS),
             Some(reason) => Err(anyhow::anyhow!(reason)),

@@ -41,6 +41,11 @@ pub struct Cluster {
     /// Raft heartbeat interval and append timeout. Other cluster timeouts are proportional to it.
     #[serde(with = "humantime_serde")]
     pub heartbeat_interval: Duration,
+    /// Whether servers stay ready, and accept all work, while no render node is up.
+    pub scale_to_zero: bool,
+    /// How long a job waits for a capable render node before it fails; 1 s to 24 h.
+    #[serde(with = "humantime_serde")]
+    pub node_wait_timeout: Duration,
 }
 
 impl Default for Cluster {
@@ -54,6 +59,8 @@ impl Default for Cluster {
             peers: Vec::new(),
             bootstrap_expect: 0,
             heartbeat_interval: cluster::coordinator::Timing::MIN_HEARTBEAT,
+            scale_to_zero: false,
+            node_wait_timeout: Duration::from_secs(600),
         }
     }
 }

@@ -317,6 +317,7 @@ fn host_settings(settings: &Settings) -> HostSettings {
 pub(crate) fn timings(settings: &Settings) -> Timings {
     Timings {
         stall: settings.render.stall_timeout,
+        no_node: settings.cluster.node_wait_timeout,
         ..Timings::default()
     }
 }

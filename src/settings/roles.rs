@@ -9,6 +9,9 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use super::{DestinationSettings, Limits, Quota, Role, Settings, SettingsError};
 
+/// A job's deadline: no wait for a node or for a task can be longer.
+const MAX_TIMEOUT: Duration = Duration::from_secs(24 * 3600);
+
 /// Settings that decide how a render comes out, or whether it does. Edges and render nodes use those of
 /// the coordinators, so that it does not matter on which machine a request or a task is dealt with.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -195,6 +198,20 @@ impl Settings {
                 &format!("must be between {min:?} and {max:?}, not {heartbeat:?}"),
             );
         }
+        let wait = cluster.node_wait_timeout;
+        if !(Duration::from_secs(1)..=MAX_TIMEOUT).contains(&wait) {
+            return refuse(
+                "cluster.node_wait_timeout",
+                &format!("must be between 1s and 24h, not {wait:?}"),
+            );
+        }
+        let drain = self.render.drain_timeout;
+        if drain > MAX_TIMEOUT {
+            return refuse(
+                "render.drain_timeout",
+                &format!("must be at most 24h, not {drain:?}"),
+            );
+        }
         let expected = usize::try_from(cluster.bootstrap_expect).unwrap_or(usize::MAX);
         if expected > cluster.peers.len().max(1) {
             return refuse(
@@ -265,6 +282,16 @@ mod tests {
             }),
             ("cluster.heartbeat_interval", |s| {
                 s.cluster.heartbeat_interval = Duration::from_millis(1001);
+            }),
+            ("cluster.node_wait_timeout", |s| {
+                s.cluster.node_wait_timeout = Duration::ZERO;
+            }),
+            ("cluster.node_wait_timeout", |s| {
+                s.cluster.node_wait_timeout = Duration::MAX;
+            }),
+            ("", |s| s.render.drain_timeout = Duration::ZERO),
+            ("render.drain_timeout", |s| {
+                s.render.drain_timeout = Duration::MAX;
             }),
             ("cluster.bootstrap_expect", |s| {
                 s.cluster.bootstrap_expect = 2;
