@@ -8,7 +8,7 @@ pub mod keys;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use actors::ports::Clock;
 use actors::{ProgressBoard, RootHandle};
@@ -50,6 +50,8 @@ pub struct App {
     stopped: CancellationToken,
     servers: Vec<JoinHandle<()>>,
     background: Vec<JoinHandle<()>>,
+    /// The task that draws the previews of other servers.
+    relayed_previews: Option<JoinHandle<()>>,
 }
 
 impl App {
@@ -142,10 +144,14 @@ impl App {
         let inventories = actors
             .as_ref()
             .map(|actors| actors.observer().inventories().clone());
-        let relay = PreviewRelay::new(inventories.unwrap_or_default());
+        let relay = PreviewRelay::new(
+            inventories.unwrap_or_default(),
+            settings.cluster.node_wait_timeout,
+        );
+        let mut relayed_previews = None;
         if let (Some(own), Some(source)) = (&previews, access.preview_source(&relay)) {
             let drawing = draw_for_others(own.clone(), source, draining.clone());
-            background.push(tokio::spawn(drawing));
+            relayed_previews = Some(tokio::spawn(drawing));
         }
         let progress = actors.as_ref().map(RootHandle::progress);
         let progress = progress.unwrap_or_else(ProgressBoard::new);
@@ -252,6 +258,7 @@ impl App {
             stopped,
             servers,
             background,
+            relayed_previews,
         };
         app.wait_for_registration().await?;
         is_ready.store(true, Ordering::Relaxed);
@@ -376,8 +383,15 @@ impl App {
     /// Stops admitting, lets running work end within `grace`, and stops.
     pub async fn stop(self, grace: Duration) {
         self.draining.cancel();
+        let began = Instant::now();
         if let Some(actors) = &self.actors {
             actors.drain(grace).await;
+        }
+        if let Some(mut previews) = self.relayed_previews {
+            let left = grace.saturating_sub(began.elapsed());
+            if tokio::time::timeout(left, &mut previews).await.is_err() {
+                previews.abort();
+            }
         }
         self.stopped.cancel();
         for server in self.servers {

@@ -44,6 +44,8 @@ pub struct EdgeConfig {
     pub dialect: composition::Dialect,
     /// Access rules by destination name. One without an entry is open to all workspaces.
     pub destinations: std::collections::BTreeMap<String, super::DestinationAccess>,
+    /// Whether an autoscaler starts render nodes on demand, so that having none is no fault.
+    pub scale_to_zero: bool,
 }
 
 impl EdgeConfig {

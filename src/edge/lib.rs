@@ -20,6 +20,7 @@ mod cors;
 mod creation;
 mod cursor;
 mod deleting;
+mod demand;
 mod describe;
 mod destinations;
 mod details;

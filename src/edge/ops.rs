@@ -16,6 +16,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::context::Edge;
+use super::demand::slots_wanted;
 use super::envelope;
 use super::error::{ApiError, Code, ErrorBody};
 use super::ports::NodeHealth;
@@ -65,7 +66,7 @@ pub(crate) async fn health(State(edge): State<Edge>) -> Json<HealthBody> {
 /// Check readiness.
 ///
 /// Ready means that the cluster has a leader, a render node and the object store are reachable, and
-/// the data directory is writable.
+/// the data directory is writable. With `cluster.scale_to_zero`, no render node is needed.
 #[utoipa::path(get, path = "/readyz", tag = "operations",
     operation_id = "get_readiness",
     responses(
@@ -84,7 +85,7 @@ pub(crate) async fn ready(State(edge): State<Edge>) -> Result<Json<ReadyBody>, A
     if !is_led || edge.parts.coordinator.catch_up().await.is_err() {
         missing.push(("leader", "the cluster has no leader"));
     }
-    if !has_render_node(&edge) {
+    if !edge.config().scale_to_zero && !has_render_node(&edge) {
         missing.push(("render", "no render node is reachable"));
     }
     if !store_answers(&edge).await {
@@ -151,6 +152,7 @@ async fn store_answers(edge: &Edge) -> bool {
     operation_id = "get_metrics",
     responses((status = 200, body = String, content_type = "text/plain", description = "Prometheus text format")))]
 pub(crate) async fn scrape(State(edge): State<Edge>) -> Response {
+    metrics::demand(slots_wanted(&edge).await, edge.config().scale_to_zero);
     gauge(&edge);
     shown(&edge.parts.exposition)
 }

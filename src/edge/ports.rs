@@ -58,6 +58,11 @@ pub trait Observer: Send + Sync + 'static {
 pub trait Previewer: Send + Sync + 'static {
     /// Draws what is asked for.
     fn draw(&self, request: PreviewRequest) -> BoxFuture<'static, Result<Preview, PreviewError>>;
+
+    /// Whether a preview of any server is in progress on a render node, or has recently found none.
+    fn wants_node(&self) -> BoxFuture<'static, bool> {
+        Box::pin(async { false })
+    }
 }
 
 /// How far an active job has got.

@@ -7,7 +7,7 @@ use axum::extract::{FromRequestParts, Path, Request, State};
 use axum::http::header;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
-use cluster::model::{JobId, Label, Level, TaskId};
+use cluster::model::{JobId, Label, Level, NodeState, TaskId};
 use cluster::state::Job;
 use framelane_model::speech::Transcript;
 
@@ -169,6 +169,9 @@ impl Edge {
         const ATTEMPTS: u32 = 80;
         self.require_level("transcribe speech", Level(11))?;
         for _ in 0..ATTEMPTS {
+            if self.is_scaled_to_zero() {
+                return Ok(None);
+            }
             let details = self.parts.observer.node_details().await;
             if details.values().any(|node| !node.speech_model.is_empty()) {
                 return Ok(None);
@@ -185,12 +188,22 @@ impl Edge {
         }
         // Without a leader, nothing is known.
         self.catch_up().await?;
-        let message = "no render node can transcribe speech; on one, run `framelane models pull base` and restart it (`framelane doctor` checks the engine)";
         Ok(Some(crate::admin::violation(
             &format!("{path}.transcript_source"),
             ViolationCode::UnsupportedFeature,
-            message,
+            actors::SPEECH_ADVICE,
         )))
+    }
+
+    /// Whether the pool is empty by design, so that the capabilities of its next node are unknown.
+    fn is_scaled_to_zero(&self) -> bool {
+        let state = self.state();
+        self.config().scale_to_zero
+            && !self.parts.observer.nodes().iter().any(|(id, sight)| {
+                let node = state.nodes.get(id);
+                sight.health == NodeHealth::Live
+                    && node.is_some_and(|node| node.state == NodeState::Ready)
+            })
     }
 }
 

@@ -45,8 +45,9 @@ pub(crate) use node_routes::{
     STANDING, Welcome,
 };
 pub(crate) use preview_relay::{
-    DRAW as PREVIEW_DRAW, DRAWN as PREVIEW_DRAWN, Drawn, LIMIT as PREVIEW_LIMIT, PreviewRelay,
-    RelayPlace, Relayed, TAKE as PREVIEW_TAKE, Taken, takes_work,
+    DEMAND as PREVIEW_DEMAND, DRAW as PREVIEW_DRAW, DRAWN as PREVIEW_DRAWN, Drawn,
+    LIMIT as PREVIEW_LIMIT, PreviewRelay, RelayPlace, Relayed, TAKE as PREVIEW_TAKE, Taken,
+    takes_work,
 };
 pub(crate) use rounds::{Rounds, leads};
 

@@ -182,6 +182,7 @@ pub(crate) fn config(
         access: addresses.access(settings),
         connections: listener::limits(&settings.edge).connections,
         admin_on_edge: addresses.edge == Some(addresses.admin),
+        scale_to_zero: settings.cluster.scale_to_zero,
         dialect: settings.api.dialect,
         destinations: settings
             .destinations

@@ -8,11 +8,12 @@ use cluster::model::{Failure, NodeId};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
+use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use super::ClusterLog;
 use super::coordinator::{
-    Drawn, PREVIEW_DRAW, PREVIEW_LIMIT, PreviewRelay, Relayed, Taken, takes_work,
+    Drawn, PREVIEW_DEMAND, PREVIEW_DRAW, PREVIEW_LIMIT, PreviewRelay, Relayed, Taken, takes_work,
 };
 use super::render::RemoteLeader;
 use crate::composition::Warning;
@@ -25,6 +26,8 @@ use crate::worker::order;
 
 /// Pause before a leader that did not answer is asked again for requests.
 const PAUSE: Duration = Duration::from_secs(1);
+/// Longest delay of a scrape by an unreachable leader.
+const DEMAND_TIMEOUT: Duration = Duration::from_secs(1);
 /// Largest picture that is passed on, in bytes: one message has at most 64 MiB.
 const LARGEST: usize = 60 << 20;
 
@@ -61,9 +64,25 @@ impl Previewer for RelayedPreviews {
         }
         .boxed()
     }
+
+    fn wants_node(&self) -> BoxFuture<'static, bool> {
+        let previews = self.clone();
+        async move { previews.leader_wants_node().await.unwrap_or_default() }.boxed()
+    }
 }
 
 impl RelayedPreviews {
+    /// `None`: the leader is unreachable, or of a build without this route.
+    async fn leader_wants_node(&self) -> Option<bool> {
+        if self.log.leads() {
+            return Some(self.relay.wants_node());
+        }
+        let client = self.client.as_ref()?.only(Role::Coordinator);
+        let leader = self.log.leader_elsewhere()?;
+        let response = client.call(&leader, PREVIEW_DEMAND, bytes::Bytes::new(), DEMAND_TIMEOUT);
+        codec::decode(&response.await.ok()?).ok()
+    }
+
     async fn relayed(&self, request: Vec<u8>) -> Relayed {
         if self.log.leads() {
             return self.relay.draw(request.into()).await;
@@ -182,17 +201,19 @@ impl PreviewSource {
     }
 }
 
-/// Draws the previews of servers that do not render until `stop` is cancelled.
+/// Draws the previews of servers that do not render until `stop` is cancelled, and then finishes those in progress.
 pub(crate) async fn draw_for_others(
     own: OwnPreviews,
     source: PreviewSource,
     stop: CancellationToken,
 ) {
+    let mut drawing = JoinSet::new();
     while let Some(taken) = stop.run_until_cancelled(source.take()).await {
+        while drawing.try_join_next().is_some() {}
         match taken {
             Taken::Request(number, request) => {
                 let (own, source) = (own.clone(), source.clone());
-                tokio::spawn(async move {
+                drawing.spawn(async move {
                     let drawn = match order::decode(&request) {
                         Ok(request) => own.0.draw(request).await,
                         Err(error) => Err(engine(&error).into()),
@@ -204,9 +225,12 @@ pub(crate) async fn draw_for_others(
                 });
             }
             Taken::Nothing => {}
-            Taken::NotLeading => tokio::time::sleep(PAUSE).await,
+            Taken::NotLeading => {
+                stop.run_until_cancelled(tokio::time::sleep(PAUSE)).await;
+            }
         }
     }
+    while drawing.join_next().await.is_some() {}
 }
 
 #[cfg(test)]

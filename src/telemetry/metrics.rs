@@ -50,6 +50,8 @@ const NODES: &str = "framelane_nodes_ready";
 const SLOTS: &str = "framelane_slots";
 const SLOTS_DEPRECATED: &str = "framelane_slots_total";
 const SLOTS_BUSY: &str = "framelane_slots_busy";
+const SLOTS_WANTED: &str = "framelane_slots_wanted";
+const SCALE_TO_ZERO: &str = "framelane_scale_to_zero";
 const EVENT_STREAMS: &str = "framelane_event_streams_open";
 const CONNECTIONS: &str = "framelane_http_connections_open";
 const CONNECTIONS_REFUSED: &str = "framelane_http_connections_refused_total";
@@ -149,6 +151,11 @@ fn describe() {
     describe_gauge!(SLOTS, "Render slots on live nodes");
     describe_gauge!(SLOTS_DEPRECATED, "Deprecated: use framelane_slots");
     describe_gauge!(SLOTS_BUSY, "Busy render slots");
+    describe_gauge!(
+        SLOTS_WANTED,
+        "Slots that running and runnable work could use"
+    );
+    describe_gauge!(SCALE_TO_ZERO, "Whether cluster.scale_to_zero is set");
     describe_gauge!(EVENT_STREAMS, "Open render event streams (SSE)");
     describe_gauge!(CONNECTIONS, "Open client connections");
     describe_counter!(
@@ -372,6 +379,14 @@ pub fn nodes(ready: u32, slots: u32, busy: u32) {
     gauge!(SLOTS).set(slots);
     gauge!(SLOTS_DEPRECATED).set(slots);
     gauge!(SLOTS_BUSY).set(busy);
+}
+
+/// The demand for render slots, and whether the pool may be empty without it.
+#[expect(clippy::cast_precision_loss, reason = "gauges are doubles")]
+#[doc(hidden)]
+pub fn demand(slots_wanted: usize, scale_to_zero: bool) {
+    gauge!(SLOTS_WANTED).set(slots_wanted as f64);
+    gauge!(SCALE_TO_ZERO).set(f64::from(scale_to_zero));
 }
 
 /// A waiting request, counted for as long as this lives.

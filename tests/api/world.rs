@@ -117,6 +117,7 @@ impl World {
             },
             connections: 2048,
             admin_on_edge: true,
+            scale_to_zero: false,
             cors_origins: Vec::new(),
             limits: EdgeLimits {
                 body_bytes: 64 * 1024,

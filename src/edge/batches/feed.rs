@@ -22,6 +22,8 @@ use crate::telemetry::metrics;
 const MIN_WINDOW: usize = 16;
 /// The pause after a row was not admitted, and the longest wait for a change.
 const RETRY: Duration = Duration::from_secs(1);
+/// The only reason for a [`hold`] that more slots do not shorten.
+const FIRST_ROW: &str = "first_row";
 
 /// Feeds batches whenever this process leads, until `stop` is cancelled.
 pub async fn feed_batches(edge: Edge, stop: CancellationToken) {
@@ -37,9 +39,7 @@ pub async fn feed_batches(edge: Edge, stop: CancellationToken) {
                 .get(id)
                 .is_some_and(|batch| !batch.is_purged)
         });
-        let waiting = library
-            .unfinished()
-            .map(|batch| (batch.new.rows as usize).saturating_sub(batch.rows.len()));
+        let waiting = library.unfinished().map(|batch| waiting_rows(batch));
         metrics::operations::library(
             library.projects.len(),
             library.open_batches.len(),
@@ -79,11 +79,24 @@ pub async fn feed_batches(edge: Edge, stop: CancellationToken) {
     }
 }
 
+/// The rows that have no render yet.
+fn waiting_rows(batch: &RenderBatch) -> usize {
+    (batch.new.rows as usize).saturating_sub(batch.rows.len())
+}
+
+/// The rows that more slots would admit sooner.
+pub(crate) fn rows_awaiting_capacity(edge: &Edge, state: &State, batch: &RenderBatch) -> usize {
+    match hold(edge, state, batch) {
+        None | Some(FIRST_ROW) => 0,
+        Some(_) => waiting_rows(batch),
+    }
+}
+
 /// Why the batch's next row has to wait for other rows.
 pub(super) fn hold(edge: &Edge, state: &State, batch: &RenderBatch) -> Option<&'static str> {
     // Concurrent cache misses would each render the segments that all rows share.
     if batch.completed == 0 && !batch.running.is_empty() {
-        return Some("first_row");
+        return Some(FIRST_ROW);
     }
     let own = || {
         state

@@ -16,6 +16,7 @@ use cluster::state::RenderBatch;
 use serde::{Deserialize, Serialize};
 
 pub use feed::feed_batches;
+pub(super) use feed::rows_awaiting_capacity;
 pub(super) use inputs::Inputs;
 
 use crate::composition::Warning;

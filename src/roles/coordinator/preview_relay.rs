@@ -32,6 +32,8 @@ pub(crate) const DRAW: &str = "/preview/draw";
 pub(crate) const TAKE: &str = "/preview/take";
 /// Takes a [`Drawn`], answers whether anyone waited for it.
 pub(crate) const DRAWN: &str = "/preview/drawn";
+/// Returns [`PreviewRelay::wants_node`].
+pub(crate) const DEMAND: &str = "/preview/demand";
 
 /// Most requests that wait for a render node.
 const WAITING: usize = 256;
@@ -84,6 +86,8 @@ pub(crate) struct PreviewRelay {
     requests: Arc<Mutex<Requests>>,
     added: Arc<Notify>,
     inventories: Inventories,
+    /// How long a request that found no render node counts as demand for one.
+    node_wait: Duration,
 }
 
 #[derive(Debug, Default)]
@@ -97,6 +101,8 @@ struct Requests {
     asked: Option<Instant>,
     /// The same for each node that takes work.
     nodes: BTreeMap<NodeId, Instant>,
+    /// The arrival of the last request, until a render node asks for one.
+    unserved: Option<Instant>,
 }
 
 #[derive(Debug)]
@@ -121,11 +127,21 @@ impl Drop for Waiting<'_> {
 }
 
 impl PreviewRelay {
-    pub(crate) fn new(inventories: Inventories) -> Self {
+    pub(crate) fn new(inventories: Inventories, node_wait: Duration) -> Self {
         Self {
             inventories,
+            node_wait,
             ..Self::default()
         }
+    }
+
+    /// Whether a request is in progress, or has found no render node and none has arrived since.
+    pub(crate) fn wants_node(&self) -> bool {
+        let requests = self.lock();
+        !requests.open.is_empty()
+            || requests
+                .unserved
+                .is_some_and(|at| at.elapsed() < self.node_wait)
     }
 
     /// Has a render node draw what `request` describes.
@@ -138,6 +154,7 @@ impl PreviewRelay {
             if requests.queued.len() >= WAITING {
                 return Relayed::Busy;
             }
+            requests.unserved = Some(Instant::now());
             requests.last += 1;
             let number = requests.last;
             requests.queued.push_back((number, request));
@@ -204,8 +221,10 @@ impl PreviewRelay {
             open,
             asked,
             nodes,
+            unserved,
             ..
         } = &mut *self.lock();
+        *unserved = None;
         *asked = Some(Instant::now());
         nodes.extend(node.zip(*asked));
         let is_available = |open: &Open| {
@@ -272,6 +291,7 @@ pub(crate) fn routes(place: Arc<OnceLock<RelayPlace>>) -> Router {
         .merge(
             Router::new()
                 .route(DRAW, post(draw))
+                .route(DEMAND, post(demand))
                 .route_layer(require(&[Role::Edge, Role::Coordinator])),
         )
         .layer(DefaultBodyLimit::max(BODY))
@@ -288,6 +308,10 @@ async fn draw(State(place): State<Arc<OnceLock<RelayPlace>>>, body: Bytes) -> An
         Some(relay) => relay.draw(body).await,
         None => Relayed::Unavailable,
     })
+}
+
+async fn demand(State(place): State<Arc<OnceLock<RelayPlace>>>) -> Answer {
+    encoded(&leading(&place).is_some_and(PreviewRelay::wants_node))
 }
 
 async fn take(State(place): State<Arc<OnceLock<RelayPlace>>>, body: Bytes) -> Answer {
@@ -337,6 +361,24 @@ mod tests {
         assert_eq!(other, Relayed::Answer(b"drawn other".to_vec()));
         assert!(node.await.unwrap());
         assert_eq!(relay.take_while(None, || true).await, Taken::Nothing);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_unserved_request_wants_a_node_until_one_arrives_or_the_wait_ends() {
+        let wait = Duration::from_secs(600);
+        let relay = PreviewRelay::new(Inventories::default(), wait);
+        assert!(!relay.wants_node());
+        relay.draw(Bytes::new()).await;
+        tokio::time::advance(wait / 2).await;
+        assert!(relay.wants_node());
+        tokio::time::advance(wait / 2).await;
+        assert!(!relay.wants_node());
+
+        relay.draw(Bytes::new()).await;
+        relay.take_while(Some(NodeId(1)), || false).await;
+        assert!(relay.wants_node(), "the node is drained");
+        relay.take_while(Some(NodeId(2)), || true).await;
+        assert!(!relay.wants_node());
     }
 
     #[tokio::test(start_paused = true)]

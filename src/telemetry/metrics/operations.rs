@@ -88,7 +88,7 @@ pub(super) fn register() {
     for cause in ["task", "idle", "revoked"] {
         counter!(WORKER_DEATHS, "cause" => cause).increment(0);
     }
-    for name in [LEASE_EXPIRIES, LEADER_CHANGES] {
+    for name in [LEASE_EXPIRIES, LEADER_CHANGES, super::PREVIEW_FRAMES] {
         counter!(name).increment(0);
     }
     counter!(super::STORE_ERRORS, "caller" => "edge").increment(0);
