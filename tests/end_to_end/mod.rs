@@ -3,6 +3,7 @@
 //! bear. At full size: `make acceptance`.
 
 mod api_live;
+mod autoscaling;
 mod av_sync;
 mod backups;
 mod batch_cli;
