@@ -146,7 +146,7 @@ def check_kubernetes():
                 expect(has_port, where, f"{policy['metadata']['name']}: no port {port['port']}")
             for peer in rule.get("from", []):
                 selected(where, peer.get("podSelector", {}))
-    metrics = (ROOT / "src/telemetry/metrics.rs").read_text()
+    metrics = "".join(file.read_text() for file in (ROOT / "src/telemetry").rglob("*.rs"))
     for where, scaled in all_of("ScaledObject"):
         target = scaled["spec"]["scaleTargetRef"]["name"]
         expect(target in names("Deployment"), where, f"no Deployment {target}")

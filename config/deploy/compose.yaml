@@ -8,7 +8,7 @@ x-node: &node
   restart: unless-stopped
   read_only: true
   tmpfs: [/tmp]
-  # Graceful shutdown: 10 s to finish tasks, plus time to requeue the rest.
+  # Graceful shutdown: render.drain_timeout to finish tasks, plus 20 s to requeue the rest.
   stop_grace_period: 30s
   depends_on:
     certificates: { condition: service_completed_successfully }

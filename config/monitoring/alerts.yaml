@@ -29,13 +29,36 @@ groups:
           description: "Check the coordinators' disk latency, CPU and network."
 
       - alert: FramelaneNoRenderNodes
-        expr: max by (job) (framelane_nodes_ready) == 0 and max by (job) (framelane_queue_depth + framelane_renders_processing) > 0
+        expr: >-
+          max by (job) (framelane_nodes_ready) == 0 and max by (job) (framelane_queue_depth + framelane_renders_processing) > 0
+          unless max by (job) (framelane_scale_to_zero) == 1
         for: 2m
         labels:
           severity: critical
         annotations:
           summary: "Renders are waiting, and no render node is live"
           description: "All render nodes are down, drained or quarantined. See `framelane nodes list`."
+
+      - alert: FramelaneScaleUpStalled
+        expr: >-
+          max by (job) (framelane_nodes_ready) == 0 and max by (job) (framelane_slots_wanted) > 0
+          and max by (job) (framelane_scale_to_zero) == 1
+        # Longer than a node's boot, and shorter than cluster.node_wait_timeout.
+        for: 7m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Work is waiting, and the autoscaler has provided no render node"
+          description: "Jobs fail after cluster.node_wait_timeout. Check the autoscaler, and see `framelane nodes list`."
+
+      - alert: FramelaneSlotsShort
+        expr: max by (job) (framelane_slots_wanted) > 2 * max by (job) (framelane_slots)
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Work could use {{ $value }} slots, more than twice the cluster's"
+          description: "Add render nodes, or raise the autoscaler's maximum."
 
       - alert: FramelaneQueueSlow
         expr: max by (job) (framelane_queue_oldest_seconds) > 600

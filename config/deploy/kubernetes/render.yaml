@@ -12,7 +12,8 @@ spec:
       annotations: { prometheus.io/scrape: "true", prometheus.io/port: "8081" }
     spec:
       automountServiceAccountToken: false
-      # Unfinished tasks are requeued 10 s after SIGTERM, within the default 30 s grace period.
+      # The drain timeout below, plus 20 s to requeue unfinished tasks and exit.
+      terminationGracePeriodSeconds: 110
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -30,6 +31,7 @@ spec:
           env:
             - { name: FRAMELANE__ROLES, value: '["render"]' }
             - { name: FRAMELANE__ADMIN__LISTEN, value: "0.0.0.0:8081" }
+            - { name: FRAMELANE__RENDER__DRAIN_TIMEOUT, value: 90s }
           ports:
             - { name: admin, containerPort: 8081 }
           startupProbe:
