@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use rand::rngs::StdRng;
 use serde::{Deserialize, Serialize};
 
 use super::busy_cluster::{BusyCluster, Intensity};
 use super::surroundings::Surroundings;
 use super::{
-    bad_nodes, batches, connections, coordinators, members, partitions, processes, render_nodes,
-    store,
+    autoscaling, bad_nodes, batches, connections, coordinators, members, partitions, processes,
+    render_nodes, store,
 };
 
 /// What is done in each run.
@@ -66,6 +66,8 @@ pub enum Experiment {
     MembersReplaced,
     /// The leader is killed during a batch of 500 rows, with a queue limit of 20.
     BatchFailover,
+    /// A scaler that reads `/metrics` takes the pool from no render node to three and back; one gets SIGTERM midway.
+    Autoscaling,
 }
 
 /// What a run measured, by what it is.
@@ -120,6 +122,7 @@ impl Experiment {
             Self::Upgrade => Surroundings::FormerBuild,
             Self::NodeKilled => Surroundings::CacheLookups,
             Self::BatchFailover => Surroundings::SmallQueue,
+            Self::Autoscaling => Surroundings::ScaleToZero,
             _ => Surroundings::Plain,
         }
     }
@@ -156,6 +159,7 @@ impl Experiment {
             | Self::DiskFilled
             | Self::EdgeCutOff => 3,
             Self::LeaderSuspended | Self::NodeKilled | Self::NodeSuspended | Self::OneKey => 20,
+            Self::Autoscaling => autoscaling::DRAIN_TIMEOUTS.len(),
             Self::StoreFails => store::WAYS,
             Self::BadConnections => connections::WAYS,
             _ => 10,
@@ -252,6 +256,7 @@ impl Experiment {
             Self::RedisLost => store::redis_lost(busy).await,
             Self::MembersReplaced => members::replaced(busy).await,
             Self::BatchFailover => batches::failover(busy, random).await,
+            Self::Autoscaling => bail!("{self} needs an idle cluster"),
         }
     }
 }

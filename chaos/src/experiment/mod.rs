@@ -1,6 +1,7 @@
 //! Experiments: something is done to a cluster at work, again and again, and what clients saw is judged.
 //! Each run is one line of a file, so that an experiment can go on where it was ended.
 
+mod autoscaling;
 mod bad_nodes;
 mod batches;
 mod busy_cluster;
@@ -64,6 +65,10 @@ pub async fn run(
     results.ensure_none_failed()?;
     // A run without effect is made up for by another one, if there are not too many.
     while results.held() < runs && results.count() < 2 * runs {
+        if experiment == Experiment::Autoscaling {
+            autoscaling::run(bench, &mut results).await?;
+            continue;
+        }
         let count = experiment.runs_per_cluster().min(runs - results.held());
         let surroundings = experiment.surroundings();
         let mut busy = BusyCluster::start(bench, intensity, surroundings).await?;

@@ -47,6 +47,8 @@ pub(super) enum Surroundings {
     FormerBuild,
     /// A queue limit of 20 renders for each workspace.
     SmallQueue,
+    /// Servers that are ready without render nodes.
+    ScaleToZero,
 }
 
 /// What there is of it.
@@ -82,6 +84,7 @@ impl Surroundings {
             }
             Self::CacheLookups => bench.node().segment_cache(1),
             Self::SmallQueue => bench.node().with("LIMITS__QUEUED_PER_WORKSPACE", &20),
+            Self::ScaleToZero => bench.node().with("CLUSTER__SCALE_TO_ZERO", &true),
             _ => bench.node(),
         };
         let mut common = common
