@@ -88,7 +88,7 @@ test-long: ## the large forms of the simulation, the corpus and the property tes
 	$(MAKE) --no-print-directory acceptance CLAIMS=corpus
 	FRAMELANE_CASES=500 $(TEST) --test main -- random:: media::splicing::
 	FRAMELANE_CASES=all FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::edits:: --nocapture
-	FRAMELANE_CASES=500 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::sequences:: caches::audio_chunks:: --nocapture
+	FRAMELANE_CASES=500 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::sequences:: caches::audio_chunks:: gpu_traffic:: --nocapture
 	@echo "make test-long: ok"
 
 lint: $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, tsc, ESLint, layers, file sizes, links, stale mutants and unreachable tests

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::process::Command;
 use std::sync::Mutex;
 
-use framelane::media::{Frame, Matrix, YuvColor};
+use framelane::media::{Frame, Matrix, Plane, YuvColor};
 use framelane::render::path::Path;
 use framelane::render::planar::PlanarCompositor;
 use framelane::render::{Graph, i420_frame, reference};
@@ -18,9 +18,9 @@ use shaders::cpu::simd::with_baseline;
 use crate::support::backends::on_gpu;
 use crate::support::golden::staged_at;
 
-const MIN_PSNR: [f64; 3] = [45.0, 40.0, 40.0];
+pub(crate) const MIN_PSNR: [f64; 3] = [45.0, 40.0, 40.0];
 /// Codes by which the mean of 16×16 samples may move.
-const MAX_BLOCK_SHIFT: f64 = 2.0;
+pub(crate) const MAX_BLOCK_SHIFT: f64 = 2.0;
 
 /// A 720p frame of the vendored clip. `footage-jpeg.mp4` is full-range BT.601 with centred chroma.
 pub(crate) fn footage(name: &str) -> Frame {
@@ -79,7 +79,7 @@ pub(crate) fn samples(frame: &Frame) -> [Vec<u8>; 3] {
 }
 
 /// PSNR, the largest shift of a block's mean, and the largest error of a sample.
-fn errors(actual: &[u8], expected: &[u8], width: usize) -> (f64, f64, f64) {
+pub(crate) fn errors(actual: &[u8], expected: &[u8], width: usize) -> (f64, f64, f64) {
     let columns = width.div_ceil(16);
     let mut blocks = vec![0.0; columns * (actual.len() / width).div_ceil(16)];
     let (mut squares, mut largest) = (0.0, 0.0_f64);
@@ -127,7 +127,11 @@ fn check(path: Path, elements: &[Value], transitions: &[Value]) -> f64 {
             &pictures,
             Some(&mut |part| gpu.draw(part, &pictures)),
         );
-        frames.extend(mixed.unwrap().map(|(_, frame)| ("planes and GPU", frame)));
+        frames.extend(
+            mixed
+                .unwrap()
+                .map(|(_, frame)| ("planes beside a GPU", frame)),
+        );
     });
     let expected = samples(&reference::draw_i420(&scene, &pictures).unwrap());
     let luma_errors = frames.iter().map(|(backend, frame)| {
@@ -228,4 +232,42 @@ fn text_and_logos_stay_sharp() {
     };
     let largest = check(Path::Composite, &[text, logo(48), logo(23), logo(10)], &[]);
     assert!(largest <= 4.0, "a luma sample is off by {largest}");
+}
+
+#[test]
+fn nv12_gives_the_samples_of_i420_at_odd_sizes_and_with_padded_rows() {
+    let elements = [
+        clip(json!({"y_rotation": 25, "width": "50%"})),
+        clip(json!({"contrast": 20})),
+    ];
+    let composition = json!({"width": 722, "height": 402, "duration": 2, "elements": elements});
+    let (scene, mut i420) = staged_at(&composition, 30);
+    for picture in &mut i420 {
+        picture.id = 1;
+        picture.frame.width = 1001;
+        picture.frame.height = 563;
+    }
+    let mut nv12 = i420.clone();
+    for picture in &mut nv12 {
+        picture.id = 2;
+        picture.frame = picture.frame.to_nv12().unwrap();
+        let chroma = &mut picture.frame.planes[1];
+        let rows = chroma.data.chunks(chroma.stride);
+        *chroma = Plane {
+            data: rows.collect::<Vec<_>>().join(&[0; 6][..]).into(),
+            stride: chroma.stride + 6,
+        };
+    }
+    let graph = Graph::whole(&scene, &i420);
+    let [expected, actual] = [&i420, &nv12].map(|pictures| {
+        let drawn = PlanarCompositor::new(0).draw(&graph, pictures, None);
+        samples(&drawn.unwrap().unwrap().1)
+    });
+    assert!(actual == expected, "on the CPU");
+    on_gpu(true, |gpu| {
+        let expected = gpu.draw_i420(&graph, &i420).unwrap();
+        let actual = gpu.begin_nv12(&graph, &nv12).unwrap()().unwrap();
+        assert!(actual.is_nv12());
+        assert!(samples(&actual.deinterleaved().unwrap()) == samples(&expected));
+    });
 }

@@ -30,6 +30,8 @@ mod faults;
 mod fonts;
 mod formats;
 mod frame_exactness;
+#[cfg(feature = "gpu")]
+mod gpu_traffic;
 mod gpus;
 mod idempotency;
 mod imports;
