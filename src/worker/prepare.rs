@@ -48,6 +48,11 @@ impl TextMeasure for Counted<'_> {
         self.1.advance(1);
         TextMeasure::measure(self.0, style, width)
     }
+
+    fn baseline(&self, style: &TextStyle, width: f64) -> f64 {
+        self.1.advance(1);
+        self.0.baseline(style, width)
+    }
 }
 
 /// Probes the sources of a composition and resolves it. `limits`: of its length, and of frames times pixels. A preview

@@ -78,6 +78,11 @@ pub struct TextBlock {
 pub trait TextMeasure {
     /// The lines of `style` when broken to `width` pixels.
     fn measure(&self, style: &TextStyle, width: f64) -> TextBlock;
+
+    /// Pixels from the top of the first line to its baseline. The default assumes an ascent of 0.8 em and a descent of 0.2 em.
+    fn baseline(&self, style: &TextStyle, _width: f64) -> f64 {
+        style.font_size * (style.leading / 2.0 + 0.3)
+    }
 }
 
 /// Why a composition and its sources don't fit together; a render failure of API.md §4.

@@ -60,6 +60,8 @@ pub(super) struct Block {
     pub(super) words: Vec<SpokenPart>,
     /// Height of all lines in pixels.
     pub(super) height: f64,
+    /// Pixels from the top to the baseline of the first line, which may be blank.
+    pub(super) baseline: f64,
 }
 
 /// The part of a spoken word in one line.
@@ -107,6 +109,7 @@ impl Block {
             units: vec![unit],
             words: Vec::new(),
             height: self.height,
+            baseline: self.baseline,
         })
     }
 
@@ -285,6 +288,7 @@ pub(super) fn lay_out(
         units: units.into_values().collect(),
         words,
         height: f64::from(lines) * f64::from(line_height),
+        baseline: f64::from(baseline),
     }
 }
 

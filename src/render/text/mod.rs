@@ -284,6 +284,11 @@ impl TextMeasure for TextEngine {
             units: block.units.len(),
         }
     }
+
+    fn baseline(&self, style: &TextStyle, width: f64) -> f64 {
+        let State { fonts, plans, .. } = &mut *self.state();
+        layout::lay_out(fonts, plans, style, width).baseline
+    }
 }
 
 /// The ink with a transparent pixel round it, so that turned text fades out evenly.

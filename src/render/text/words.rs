@@ -189,6 +189,7 @@ impl Block {
             units: Vec::new(),
             words: Vec::new(),
             height: self.height,
+            baseline: self.baseline,
         }
     }
 
