@@ -4,6 +4,8 @@
 //! changes. `make fuzz` searches with libFuzzer, guided by coverage.
 #![forbid(unsafe_code)]
 
+mod expressions;
+
 use std::sync::LazyLock;
 
 use framelane_media::bitstream;
@@ -22,6 +24,8 @@ use framelane_model::template::{Missing, Table, Template};
 use framelane_model::timeline::{Source, TextBlock, TextMeasure, Timeline, subtitles};
 use framelane_render::text::{Drawing, TextEngine};
 use framelane_types::{Digest, FrameRate};
+
+pub use expressions::expansions;
 
 /// Packets of a track that are looked into.
 const PACKETS: usize = 64;
@@ -401,6 +405,7 @@ mod tests {
         fonts: font_files;
         requests: compositions;
         rows: batch_rows;
+        expressions: expansions;
         captions: captions_of_files;
     }
 }

@@ -48,15 +48,19 @@ fn add_templates(schema: &mut Map<String, Value>, definitions: &mut Map<String, 
     schema["properties"]["variables"] = field(
         object(),
         "Makes the composition a template. Declarations by name, each with a `type`: `text`, `number`, `boolean`, \
-         `color`, `url`, `enum` or `list`. Strings then refer to them as `{{name}}`.",
+         `color`, `url`, `enum` or `list`. Strings then refer to them as `{{name}}`, or in Jinja expressions.",
     );
     schema["properties"]["values"] =
         field(object(), "Values of the template's variables, by name.");
+    schema["properties"]["locale"] = field(
+        json!(["string", "null"]),
+        "In a template: the BCP 47 locale of the formats in expressions. Default `en-US`.",
+    );
     for table in Elements::TABLES {
         let fields = &mut definitions[table.name]["properties"];
         fields["if"] = field(
             condition(),
-            "In a template: keeps the element only if this variable is set, or these variables have these values.",
+            "In a template: keeps the element only if this variable is set, this expression is true, or these variables have these values.",
         );
         fields["unless"] = field(condition(), "In a template: the opposite of `if`.");
         fields["repeat"] = field(

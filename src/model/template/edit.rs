@@ -159,11 +159,14 @@ impl Document {
                 let element = Value::Object(op.required("element"));
                 let container = if op.raw("scene_id").is_some() {
                     let scene = find(request, op, path, "scene_id");
-                    if scene.as_ref().is_some_and(|scene| scene["type"] != "scene") {
+                    if scene
+                        .as_ref()
+                        .is_some_and(|scene| scene["type"] != "scene" && scene["type"] != "box")
+                    {
                         op.reject(
                             "scene_id",
                             ViolationCode::Conflict,
-                            "the element is not a scene",
+                            "the element is not a scene or a box",
                         );
                     }
                     scene
@@ -249,8 +252,8 @@ fn find<'a>(
 /// Applies an op that changes one element.
 fn edit(name: &str, element: &mut Value, is_top_level: bool, op: &mut Fields<'_>) {
     let kinds: &[&str] = match name {
-        "swap_source" => &["video", "audio", "image"],
-        "trim_element" => &["video", "audio"],
+        "swap_source" => &["video", "audio", "image", "media"],
+        "trim_element" => &["video", "audio", "media"],
         _ => &[],
     };
     if !kinds.is_empty()
@@ -286,8 +289,11 @@ fn edit(name: &str, element: &mut Value, is_top_level: bool, op: &mut Fields<'_>
                     ViolationCode::Required,
                     "in_point or out_point is required",
                 );
-            } else if element["loop"] != true && element["freeze_at"].is_null() {
-                // It would override the trim.
+            } else if element["type"] != "media"
+                && element["loop"] != true
+                && element["freeze_at"].is_null()
+            {
+                // It would override the trim. A `media` element requires it.
                 fields.insert("duration".to_owned(), Value::Null);
             }
         }

@@ -55,6 +55,8 @@ pub(super) struct Links {
     /// The elements and groups inside repeated scenes.
     pub(super) nested: BTreeSet<String>,
     pub(super) dropped: BTreeSet<String>,
+    /// The elements of repeats over empty lists.
+    pub(super) emptied: Vec<String>,
     /// Dropped elements whose start is referred to.
     anchors: BTreeSet<String>,
     /// Why elements were dropped, by their ID in the template.
@@ -104,8 +106,8 @@ impl Links {
                         .as_array()
                         .is_some_and(|ids| ids.contains(id))
             }) {
-                let message = "the copies have the same time and position; repeat a scene around the element, take time or a \
-                               position from the item, or put it in a group with a layout";
+                let message = "the copies have the same time and position; put the element in a box, repeat a scene around it, or \
+                               take time or a position from the item or loop.index";
                 self.notes.warnings.push(Warning::new(
                     member(path, "repeat"),
                     "copies_overlap",
@@ -128,6 +130,14 @@ impl Links {
         // `if` and `unless` can choose between two elements with one ID.
         self.dropped
             .retain(|id| !live.contains(id) && !self.copies.contains_key(id));
+        // Without items, another repeat's `"say.{{ loop.index }}"` still gives its stub a start.
+        for id in &self.emptied {
+            let first = format!("{id}.1");
+            if self.dropped.contains(id) && !live.contains(&first) && !self.dropped.contains(&first)
+            {
+                self.copies.entry(first).or_insert_with(|| vec![id.clone()]);
+            }
+        }
         walk_mut(composition, &mut |object| self.relink(object));
         let mut origins = Origins::new();
         self.unmark(composition, "", &mut origins);

@@ -3,12 +3,15 @@
 mod cells;
 mod edit;
 mod expand;
+mod expression;
 mod fields;
+mod format;
 mod json_rows;
 mod links;
 mod notation;
 mod placeholders;
 mod row_slips;
+mod scope;
 mod slips;
 mod table;
 #[cfg(test)]
@@ -17,15 +20,19 @@ mod tests;
 mod value_tests;
 mod variables;
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
+use std::panic::AssertUnwindSafe;
 
 use serde_json::{Map, Value};
 
 pub use edit::{Changes, Document, MAX_OPS};
+#[doc(hidden)]
+pub use expression::chosen_literals;
 pub use fields::Fields;
 pub use table::{Row, Table, manifest_line};
 
-use self::expand::{Expansion, Filled};
+use self::expand::{Expansion, Expressions, Filled};
 use self::fields::wrong_type;
 use self::links::{Notes, Origins};
 use self::variables::{Kind, Variables};
@@ -58,6 +65,8 @@ pub struct Template {
     values: Values,
     /// The paths of the values that are drawn as text, without list indices.
     drawn: BTreeSet<String>,
+    /// Immutable, so a panic cannot leave them inconsistent.
+    expressions: AssertUnwindSafe<Expressions>,
     warnings: Vec<Warning>,
 }
 
@@ -69,6 +78,7 @@ pub struct Expanded {
     origins: Origins,
     filled: Vec<Filled>,
     notes: Notes,
+    fuel: u64,
 }
 
 impl Template {
@@ -90,23 +100,36 @@ impl Template {
             Some(Value::Object(values)) => values,
             Some(other) => return Err(vec![wrong_type("values", "an object", &other)]),
         };
+        if let Some(fields) = body.as_object_mut()
+            && fields.get("locale").is_some_and(Value::is_null)
+        {
+            fields.shift_remove("locale");
+        }
         if dialect != Dialect::Native && body.is_object() && body["dialect"].is_null() {
             body["dialect"] = dialect.name().into();
         }
         let mut warnings = Vec::new();
         slips::literal_placeholders(&body, "", variables.as_ref(), &mut warnings);
         let mut drawn = BTreeSet::new();
+        let mut expressions = Expressions::new();
         if let Some(variables) = variables.as_ref().filter(|_| errors.is_empty()) {
             let samples = variables.samples();
-            let mut check = Expansion::new(variables, &samples, None);
+            let mut check = Expansion::new(variables, &samples, Cow::default(), None);
+            check.sampled = variables.names().collect();
             let mut whole = check.composition(&body);
             errors = check.errors;
+            expressions = check.expressions.into_owned();
             let texts = check.filled.iter().filter(|filled| {
-                slips::DRAWN
-                    .iter()
-                    .any(|field| filled.field.ends_with(field))
+                !filled.is_computed
+                    && slips::DRAWN
+                        .iter()
+                        .any(|field| filled.field.ends_with(field))
             });
-            drawn.extend(texts.map(|filled| slips::unindexed(&filled.value)));
+            drawn.extend(
+                texts
+                    .filter_map(|filled| filled.value.as_deref())
+                    .map(slips::unindexed),
+            );
             if errors.is_empty() {
                 // Other violations depend on the values, or on which elements are kept.
                 let (origins, notes) = check.links.finish(&mut whole);
@@ -114,6 +137,7 @@ impl Template {
                     json: Json::new(whole),
                     origins,
                     filled: Vec::new(),
+                    fuel: 0,
                     notes,
                 };
                 let mut found = validate(&whole.json, &Limits::default())
@@ -132,6 +156,7 @@ impl Template {
                 variables,
                 values,
                 drawn,
+                expressions: AssertUnwindSafe(expressions),
                 warnings,
             })
         } else {
@@ -171,13 +196,22 @@ impl Template {
                 json: self.body.clone(),
                 origins: Origins::new(),
                 filled: Vec::new(),
+                fuel: 0,
                 notes: Notes {
                     warnings: self.warnings.clone(),
                     ..Notes::default()
                 },
             });
         };
-        let mut expansion = Expansion::new(variables, &values, Some((max_elements, max_bytes)));
+        let mut expansion = Expansion::new(
+            variables,
+            &values,
+            Cow::Borrowed(&self.expressions.0),
+            Some((max_elements, max_bytes)),
+        );
+        if missing == Missing::Sample {
+            expansion.sampled = variables.unset(&given);
+        }
         let mut composition = expansion.composition(self.body.value());
         if !expansion.errors.is_empty() {
             return Err(expansion.errors);
@@ -189,6 +223,7 @@ impl Template {
             json: Json::new(composition),
             origins,
             filled: expansion.filled,
+            fuel: expansion.fuel,
             notes,
         })
     }
@@ -229,6 +264,12 @@ impl Template {
 }
 
 impl Expanded {
+    /// The fuel that its expressions consumed.
+    #[doc(hidden)]
+    pub fn fuel(&self) -> u64 {
+        self.fuel
+    }
+
     /// The template's path for one of the composition, and which copy of a repeated element it is in.
     pub fn origin(&self, path: &str) -> (String, Option<usize>) {
         let mut ends = path.rmatch_indices(']').map(|(index, _)| index + 1);
@@ -269,8 +310,9 @@ impl Expanded {
                 .filled
                 .iter()
                 .find(|filled| filled.field == field && filled.copy == copy)
+                .and_then(|filled| filled.value.as_ref())
             {
-                Some(filled) => {
+                Some(value) => {
                     let is_null = violation.code == ViolationCode::Required;
                     let remedy = if is_null {
                         "; give the element an `if`, or the variable a default"
@@ -278,7 +320,7 @@ impl Expanded {
                         ""
                     };
                     violation.message = format!("{field}: {}{remedy}", violation.message);
-                    filled.value.clone()
+                    value.clone()
                 }
                 None => field,
             };

@@ -25,7 +25,7 @@ pub(super) fn parts(mut text: &str) -> Option<Vec<Part<'_>>> {
             parts.extend([Part::Literal(before), Part::Literal("{{")]);
             text = after;
         } else {
-            let (name, rest) = after.split_once("}}")?;
+            let (name, rest) = split_at_closing(after)?;
             parts.extend([Part::Literal(before), Part::Placeholder(name.trim())]);
             text = rest;
         }
@@ -33,6 +33,30 @@ pub(super) fn parts(mut text: &str) -> Option<Vec<Part<'_>>> {
     parts.push(Part::Literal(text));
     parts.retain(|part| !matches!(part, Part::Literal("")));
     Some(parts)
+}
+
+/// Splits `text` at the first `}}` outside string literals.
+fn split_at_closing(text: &str) -> Option<(&str, &str)> {
+    let mut quote = None;
+    let mut bytes = text.bytes().enumerate();
+    while let Some((index, byte)) = bytes.next() {
+        match (quote, byte) {
+            (None, b'}') if text[index..].starts_with("}}") => {
+                return Some((&text[..index], &text[index + 2..]));
+            }
+            (None, b'\'' | b'"') => quote = Some(byte),
+            (Some(_), b'\\') => _ = bytes.next(),
+            (Some(open), _) if open == byte => quote = None,
+            _ => {}
+        }
+    }
+    None
+}
+
+/// The content of the placeholder that fills `text`.
+pub(super) fn sole_placeholder(text: &str) -> Option<&str> {
+    let (source, rest) = split_at_closing(text.trim().strip_prefix("{{")?)?;
+    rest.is_empty().then(|| source.trim())
 }
 
 /// What a field is for, as far as substitution depends on it.

@@ -6,17 +6,18 @@ use serde_json::Value;
 
 use super::notation::{self, Mark};
 use super::variables::{Kind, Variables, is_name};
-use super::{MAX_VIOLATIONS, Template, Values};
+use super::{MAX_VIOLATIONS, Template, Values, expression};
 use crate::composition::{Warning, item, member};
 
 pub(super) const SUSPICIOUS: &str = "suspicious_value";
 pub(super) const LITERAL: &str = "placeholder_ignored";
-pub(super) const PADDED: &str = "the number is drawn without its leading or trailing zeros; to keep them, make the variable a text";
+pub(super) const PADDED: &str = "the number is drawn without its leading or trailing zeros; to keep them, format it, as in {{ price|number(2) }}, or make the variable a text";
 /// The fields whose text is drawn.
 pub(super) const DRAWN: [&str; 3] = ["text", "prefix", "suffix"];
 
-/// Whether two of a repeated element's `copies` have the same time and position. Scenes without `time` are in sequence.
-pub(super) fn pile_up(copies: &[Value]) -> bool {
+/// Whether two of a repeated element's `copies` have the same time and position. Scenes without `time` are in sequence,
+/// and a box lays out its children.
+pub(super) fn pile_up(container: &Value, copies: &[Value]) -> bool {
     const PLACEMENT: [&str; 13] = [
         "time",
         "x",
@@ -33,7 +34,11 @@ pub(super) fn pile_up(copies: &[Value]) -> bool {
         "word_animation",
     ];
     let placed = copies.iter().filter(|copy| {
-        copy["visible"] != false && (copy["type"] != "scene" || !copy["time"].is_null())
+        let is_laid_out =
+            container["type"] == "box" && copy["position"] != "absolute" && copy["type"] != "audio";
+        !is_laid_out
+            && copy["visible"] != false
+            && (copy["type"] != "scene" || !copy["time"].is_null())
     });
     let mut seen = HashSet::new();
     placed
@@ -66,12 +71,16 @@ pub(super) fn literal_placeholders(
             .filter_map(|rest| rest.split_once('}'))
             .map(|(name, after)| (name.trim(), after.starts_with('}')));
         let (is_found, message) = match variables {
+            Some(_) if text.contains("{% end") => (
+                true,
+                "a Jinja statement is drawn as it is; write {{ a if condition else b }}, or use repeat",
+            ),
             Some(variables) => (
                 braced.any(|(name, is_double)| !is_double && is_declared(variables, name)),
                 "a variable's name in single braces is drawn as it is; write {{name}}",
             ),
             None => (
-                braced.any(|(name, is_double)| is_double && name.split('.').all(is_name)),
+                braced.any(|(name, is_double)| is_double && is_placeholder(name)),
                 "a placeholder is drawn as it is, because the composition has no variables; declare it there",
             ),
         };
@@ -92,6 +101,12 @@ pub(super) fn literal_placeholders(
             warnings,
         );
     }
+}
+
+/// Whether text in double braces is a name, or an expression with a word in it.
+fn is_placeholder(text: &str) -> bool {
+    text.split('.').all(is_name)
+        || text.contains(char::is_alphabetic) && expression::parse(text).is_ok()
 }
 
 /// Whether `name` is a variable, or has the form `alias.field` for a field of a list.

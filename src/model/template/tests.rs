@@ -52,7 +52,7 @@ pub(super) fn block(fields: &Value) -> Value {
 }
 
 /// The start and end of each element named in `ids`, in seconds.
-fn spans<const N: usize>(composition: &Value, ids: [&str; N]) -> [(f64, f64); N] {
+pub(super) fn spans<const N: usize>(composition: &Value, ids: [&str; N]) -> [(f64, f64); N] {
     let (timeline, _) = try_resolve(composition, Vec::new()).unwrap();
     ids.map(|id| {
         let (start, end) = timeline
@@ -62,7 +62,7 @@ fn spans<const N: usize>(composition: &Value, ids: [&str; N]) -> [(f64, f64); N]
     })
 }
 
-fn hostile_text() -> impl Strategy<Value = String> {
+pub(super) fn hostile_text() -> impl Strategy<Value = String> {
     let parts = [
         "\"",
         "\\",

@@ -134,6 +134,18 @@ impl Variables {
         Value::Object(self.0.iter().map(value_of).collect())
     }
 
+    /// The variables that have no value in `given`, no example, and no default but null.
+    pub(super) fn unset(&self, given: &[&Map<String, Value>]) -> Vec<&str> {
+        let unset = self.0.iter().filter(|variable| {
+            let values = given.iter().filter_map(|values| values.get(&variable.name));
+            values
+                .chain(&variable.example)
+                .chain(&variable.default)
+                .all(|value| variable.kind.is_absent(value))
+        });
+        unset.map(|variable| variable.name.as_str()).collect()
+    }
+
     pub(super) fn samples(&self) -> Value {
         self.0
             .iter()
@@ -335,7 +347,7 @@ impl Kind {
         value.clone()
     }
 
-    fn sample(&self) -> Value {
+    pub(super) fn sample(&self) -> Value {
         match self {
             Self::Text { .. } => json!("A"),
             Self::Number { min, max } => {

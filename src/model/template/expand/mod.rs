@@ -1,32 +1,40 @@
 //! One pass over a template: substitutes values, evaluates conditions and copies repeated elements.
 
+mod evaluate;
+mod substitute;
+
+use std::borrow::Cow;
+
+use icu_locale_core::Locale;
 use serde_json::{Map, Value, json};
 
-use super::fields::{Fields, unknown, violation, wrong_type};
+pub(super) use evaluate::Expressions;
+
+use super::expression::Context;
+use super::fields::{Fields, violation, wrong_type};
+use super::format::DEFAULT_LOCALE;
 use super::links::{self, Links, ORIGIN, STUB};
-use super::placeholders::{Part, Place, parts};
-use super::variables::{Kind, Variable, Variables, is_name};
+use super::placeholders::{Place, sole_placeholder};
+use super::scope::Repeat;
+use super::variables::{Kind, Variable, Variables, is_name, is_word_character};
 use super::{MAX_VIOLATIONS, slips};
 use crate::composition::{Violation, ViolationCode, item, member};
 
 /// Elements that conditions may drop: 500 for each item of the longest list. They take work, but count towards no size.
 const MAX_DROPPED: usize = 500_000;
-
-/// The repeat that is being expanded.
-#[derive(Clone, Copy)]
-struct Repeat<'a> {
-    list: &'a str,
-    alias: &'a str,
-    fields: &'a Variables,
-    index: usize,
-}
+/// For all expressions of one expansion.
+const MAX_FUEL: u64 = 1_000_000;
 
 /// A field of the template that a value went into.
 #[derive(Debug)]
 pub(super) struct Filled {
     pub(super) field: String,
     pub(super) copy: Option<usize>,
-    pub(super) value: String,
+    /// The value's path, unless an expression combined several.
+    pub(super) value: Option<String>,
+    pub(super) is_computed: bool,
+    /// Whether it read `loop` or the item.
+    varies_by_copy: bool,
 }
 
 pub(super) struct Expansion<'a> {
@@ -41,6 +49,16 @@ pub(super) struct Expansion<'a> {
     dropped: usize,
     /// The `time` of the element that was dropped last.
     dropped_time: Option<Value>,
+    /// Whether that `time` is being filled.
+    is_dropping: bool,
+    locale: Locale,
+    /// Built for the first expression.
+    context: Option<Context>,
+    /// Checking the template compiles them all.
+    pub(super) expressions: Cow<'a, Expressions>,
+    /// The variables whose values are stand-ins.
+    pub(super) sampled: Vec<&'a str>,
+    pub(super) fuel: u64,
     pub(super) links: Links,
     pub(super) filled: Vec<Filled>,
     pub(super) errors: Vec<Violation>,
@@ -51,6 +69,7 @@ impl<'a> Expansion<'a> {
     pub(super) fn new(
         variables: &'a Variables,
         values: &'a Value,
+        expressions: Cow<'a, Expressions>,
         limit: Option<(usize, usize)>,
     ) -> Self {
         Self {
@@ -61,6 +80,12 @@ impl<'a> Expansion<'a> {
             size: (0, 0),
             dropped: 0,
             dropped_time: None,
+            is_dropping: false,
+            locale: DEFAULT_LOCALE,
+            context: None,
+            expressions,
+            sampled: Vec::new(),
+            fuel: 0,
             limit: limit.unwrap_or((usize::MAX, usize::MAX)),
             links: Links::default(),
             filled: Vec::new(),
@@ -72,7 +97,12 @@ impl<'a> Expansion<'a> {
         self.size.0 > self.limit.0
             || self.size.1 > self.limit.1
             || self.dropped > MAX_DROPPED
+            || self.fuel > MAX_FUEL
             || self.errors.len() >= MAX_VIOLATIONS
+            || self
+                .errors
+                .last()
+                .is_some_and(|error| error.code == ViolationCode::LimitExceeded)
     }
 
     fn reject(&mut self, path: &str, code: ViolationCode, message: impl Into<String>) {
@@ -80,6 +110,9 @@ impl<'a> Expansion<'a> {
     }
 
     pub(super) fn composition(&mut self, template: &'a Value) -> Value {
+        if let Some(locale) = template.get("locale") {
+            self.read_locale(locale);
+        }
         let expanded = self.container(template, "");
         let (elements, bytes) = self.limit;
         if self.size.0 > elements {
@@ -102,6 +135,11 @@ impl<'a> Expansion<'a> {
                     "conditions drop more than {MAX_DROPPED} copies of elements; shorten the lists"
                 ),
             );
+        } else if self.fuel > MAX_FUEL {
+            let message = format!(
+                "the template's expressions exceed the limit of {MAX_FUEL} fuel; shorten the lists, or pass totals as values"
+            );
+            self.reject("elements", ViolationCode::LimitExceeded, message);
         }
         expanded
     }
@@ -113,7 +151,10 @@ impl<'a> Expansion<'a> {
             let at = member(path, key);
             let expanded = match (key.as_str(), value) {
                 ("if" | "unless" | "repeat", _) if !path.is_empty() => None,
-                ("elements", Value::Array(elements)) => Some(self.elements(elements, &at).into()),
+                ("locale", _) if path.is_empty() => None,
+                ("elements", Value::Array(elements)) => {
+                    Some(self.elements(template, elements, &at).into())
+                }
                 ("transitions" | "groups", Value::Array(items)) => {
                     let expand = |(index, one)| {
                         let path = item(&at, index);
@@ -145,14 +186,14 @@ impl<'a> Expansion<'a> {
     }
 
     /// A list of elements. The scene after a dropped one starts where that would have.
-    fn elements(&mut self, templates: &'a [Value], path: &str) -> Vec<Value> {
+    fn elements(&mut self, container: &Value, templates: &'a [Value], path: &str) -> Vec<Value> {
         let mut list = Vec::new();
         let mut last_kept: Option<&Value> = None;
         let mut vacant = None;
         for (index, template) in templates.iter().enumerate() {
             let start = list.len();
             self.repeated(template, &item(path, index), &mut list);
-            if slips::pile_up(&list[start..]) {
+            if list.len() > start + 1 && slips::pile_up(container, &list[start..]) {
                 self.links
                     .piles
                     .push((item(path, index), template["id"].clone()));
@@ -199,6 +240,9 @@ impl<'a> Expansion<'a> {
             .nested
             .extend(children.flat_map(links::ids).map(str::to_owned));
         if count == 0 {
+            self.links
+                .emptied
+                .extend(links::ids(element).into_iter().map(str::to_owned));
             self.stubs(
                 element,
                 path,
@@ -217,7 +261,7 @@ impl<'a> Expansion<'a> {
             let time = member(path, "time");
             let has_own_time = self.filled[start..]
                 .iter()
-                .any(|filled| filled.field.starts_with(&time) && filled.value.contains('['));
+                .any(|filled| filled.field.starts_with(&time) && filled.varies_by_copy);
             if element["type"] == "scene"
                 && let Some(Value::Object(scene)) = copy.first_mut()
                 && !scene.contains_key(STUB)
@@ -307,9 +351,11 @@ impl<'a> Expansion<'a> {
         reason: impl Fn() -> String,
         list: &mut Vec<Value>,
     ) {
+        self.is_dropping = true;
         let time = self
             .fill(&element["time"], Place::Other, &member(path, "time"))
             .filter(|time| !time.is_null());
+        self.is_dropping = false;
         self.dropped_time.clone_from(&time);
         let time = time.or_else(|| (element["type"] != "scene").then(|| json!(0)));
         for id in links::ids(element) {
@@ -330,12 +376,18 @@ impl<'a> Expansion<'a> {
         let path = || member(path, field);
         match condition {
             Value::Null => None,
-            Value::String(name) => Some(match self.lookup(name, &path())?.1 {
-                Value::Null | Value::Bool(false) => false,
-                Value::String(text) => !text.is_empty(),
-                Value::Array(items) => !items.is_empty(),
-                _ => true,
-            }),
+            Value::String(text) => {
+                let source = sole_placeholder(text).unwrap_or(text.trim());
+                let Some((_, value, _)) = self.declared(source) else {
+                    return self.holds(source, &path());
+                };
+                Some(match value {
+                    Value::Null | Value::Bool(false) => false,
+                    Value::String(text) => !text.is_empty(),
+                    Value::Array(items) => !items.is_empty(),
+                    _ => true,
+                })
+            }
             Value::Object(expected) if !expected.is_empty() => {
                 let mut holds = true;
                 for (name, expected) in expected {
@@ -354,137 +406,12 @@ impl<'a> Expansion<'a> {
             other => {
                 self.errors.push(wrong_type(
                     &path(),
-                    r#"a variable's name or an object such as {"plan": "pro"}"#,
+                    r#"a variable's name, an expression or an object such as {"plan": "pro"}"#,
                     other,
                 ));
                 None
             }
         }
-    }
-
-    /// The declaration, value and value's path of `name` or `alias.field`.
-    fn lookup(&mut self, name: &str, path: &str) -> Option<(&'a Variable, &'a Value, String)> {
-        let found = match (self.repeat, name.split_once('.')) {
-            (Some(repeat), Some((alias, field))) if alias == repeat.alias => {
-                repeat.fields.get(field).map(|variable| {
-                    let path = format!("values.{}[{}].{field}", repeat.list, repeat.index);
-                    (
-                        variable,
-                        &self.values[repeat.list][repeat.index][field],
-                        path,
-                    )
-                })
-            }
-            _ => self
-                .variables
-                .get(name)
-                .map(|variable| (variable, &self.values[name], format!("values.{name}"))),
-        };
-        if found.is_none() {
-            let fields = self.repeat.iter().flat_map(|repeat| {
-                repeat
-                    .fields
-                    .names()
-                    .map(|field| format!("{}.{field}", repeat.alias))
-            });
-            let names: Vec<String> = self
-                .variables
-                .names()
-                .map(str::to_owned)
-                .chain(fields)
-                .collect();
-            self.errors.push(unknown(
-                path,
-                ViolationCode::UnknownReference,
-                "variable",
-                name,
-                names.iter().map(String::as_str),
-            ));
-        }
-        found
-    }
-
-    /// `value` with its placeholders replaced. `None` omits it.
-    fn fill(&mut self, value: &Value, place: Place, path: &str) -> Option<Value> {
-        if self.must_stop() {
-            return None;
-        }
-        self.size.1 += 2;
-        Some(match value {
-            Value::String(text) if text.contains("{{") => self.substitute(text, place, path)?,
-            Value::Array(items) => {
-                let items = items.iter().enumerate();
-                items
-                    .filter_map(|(index, one)| self.fill(one, place, &item(path, index)))
-                    .collect()
-            }
-            Value::Object(fields) => {
-                let field = |(key, value): (&String, _)| {
-                    self.size.1 += key.len();
-                    Some((
-                        key.clone(),
-                        self.fill(value, place.child(key), &member(path, key))?,
-                    ))
-                };
-                Value::Object(fields.iter().filter_map(field).collect())
-            }
-            other => {
-                self.size.1 += other.as_str().map_or(0, str::len);
-                other.clone()
-            }
-        })
-    }
-
-    fn substitute(&mut self, template: &str, place: Place, path: &str) -> Option<Value> {
-        let Some(parts) = parts(template) else {
-            self.reject(
-                path,
-                ViolationCode::Type,
-                r"a placeholder has no closing }}; write \{{ for literal braces",
-            );
-            return None;
-        };
-        let literal = template.split("{{").next().unwrap_or_default();
-        let mut text = String::new();
-        for part in &parts {
-            let length = text.len();
-            match part {
-                Part::Literal(literal) => text.push_str(literal),
-                Part::Placeholder(name) => {
-                    let (Variable { kind, default, .. }, value, source) =
-                        self.lookup(name, path)?;
-                    let value = default
-                        .as_ref()
-                        .filter(|_| matches!(kind, Kind::Url) && value == "")
-                        .unwrap_or(value);
-                    let is_whole = parts.len() == 1;
-                    if let Some(reason) = place.rejects(kind, is_whole, literal) {
-                        self.reject(
-                            path,
-                            ViolationCode::UnsupportedCombination,
-                            format!("{{{{{name}}}}}: {reason}"),
-                        );
-                    } else if let Err(reason) = place.append(&mut text, kind, value) {
-                        self.reject(&source, ViolationCode::Range, format!("{path}: {reason}"));
-                    }
-                    let copy = self.repeat.map(|repeat| repeat.index);
-                    self.filled.push(Filled {
-                        field: path.to_owned(),
-                        copy,
-                        value: source,
-                    });
-                    if is_whole && (value.is_null() || place.takes_type()) {
-                        self.size.1 += text.len();
-                        return Some(value.clone()).filter(|value| !value.is_null());
-                    }
-                }
-            }
-            self.size.1 += text.len() - length;
-            if self.must_stop() {
-                return None;
-            }
-        }
-        Some(text.into())
     }
 }
 
@@ -495,10 +422,19 @@ fn are_alternatives(one: &Value, other: &Value) -> bool {
             .iter()
             .find_map(|field| match &scene[field] {
                 Value::Object(expected) => expected.keys().next().cloned(),
-                name => name.as_str().map(str::to_owned),
+                condition => condition.as_str().map(first_name).map(str::to_owned),
             })
     };
     one["time"] == other["time"] || subject(one).is_some() && subject(one) == subject(other)
+}
+
+/// The first variable or `alias.field` in a condition.
+fn first_name(condition: &str) -> &str {
+    let unquoted = condition.split(['\'', '"']).step_by(2);
+    unquoted
+        .flat_map(|code| code.split(|c| !is_word_character(c) && c != '_' && c != '.'))
+        .find(|word| *word != "not" && word.split('.').all(is_name))
+        .unwrap_or(condition)
 }
 
 /// Gives a `time` to a scene of the list at `path`. Its motions keep counting from its start.

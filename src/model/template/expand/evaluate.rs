@@ -1,0 +1,159 @@
+//! Expressions during an expansion: their cache, locale, stand-ins and violations.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use serde_json::Value;
+
+use super::Expansion;
+use crate::composition::{Violation, ViolationCode};
+use crate::template::expression::{Context, Expression, Input, to_json};
+use crate::template::fields::wrong_type;
+use crate::template::format::parse_locale;
+use crate::template::placeholders::Place;
+use crate::template::scope::Scope;
+use crate::template::variables::Kind;
+
+/// A template's expressions, by the list and alias of their repeat and by their source.
+pub(in crate::template) type Expressions = HashMap<[String; 3], Arc<Expression>>;
+
+/// The result of a placeholder's expression.
+pub(super) struct Computed {
+    pub(super) kind: Kind,
+    pub(super) value: Value,
+    /// The path of the value to blame if the result is invalid.
+    pub(super) source: Option<String>,
+    pub(super) varies_by_copy: bool,
+}
+
+impl<'a> Expansion<'a> {
+    pub(super) fn scope(&self) -> Scope<'a> {
+        Scope {
+            variables: self.variables,
+            repeat: self.repeat,
+        }
+    }
+
+    pub(super) fn read_locale(&mut self, written: &Value) {
+        let Some(tag) = self.fill(written, Place::Other, "locale") else {
+            return;
+        };
+        // An expression in `locale` has built it with the default.
+        self.context = None;
+        match tag.as_str().map(parse_locale) {
+            Some(Some(locale)) => self.locale = locale,
+            _ if self.keeps_all && tag != *written => {}
+            Some(None) => {
+                let message = format!(
+                    "must be a BCP 47 tag such as \"de-DE\", not {:.64}",
+                    tag.to_string()
+                );
+                self.reject("locale", ViolationCode::Range, message);
+            }
+            None => self.errors.push(wrong_type("locale", "a string", &tag)),
+        }
+    }
+
+    pub(super) fn holds(&mut self, source: &str, path: &str) -> Option<bool> {
+        let expression = self.compile(source, path)?;
+        match self.evaluate(&expression) {
+            Ok(value) => Some(value.is_true()),
+            Err(_) if self.sampled_input(&expression).is_some() => None,
+            Err(error) => self.fail(error, source, path),
+        }
+    }
+
+    pub(super) fn compute(&mut self, source: &str, path: &str) -> Option<Computed> {
+        let expression = self.compile(source, path)?;
+        let kind = match expression.kind.clone() {
+            Ok(kind) => kind,
+            Err(error) => return self.fail(error, source, path),
+        };
+        let sampled = self.sampled_input(&expression);
+        let value = match self.evaluate(&expression).map(|value| to_json(&value)) {
+            // Samples are all alike: `end - start` is 0, `rows[1]` is null, and no text is a date.
+            Ok(value) if sampled.is_some() && (value.is_null() || value == 0 || value == "") => {
+                kind.sample()
+            }
+            Ok(value) => value,
+            Err(_) if sampled.is_some() => kind.sample(),
+            // The condition may be what guards this expression.
+            Err(_) if self.is_dropping => 0.into(),
+            Err(error) => return self.fail(error, source, path),
+        };
+        let inputs = &expression.inputs;
+        let blamed = sampled.or(inputs
+            .first()
+            .filter(|input| inputs.len() == 1 && **input != Input::Repeat));
+        Some(Computed {
+            kind,
+            value,
+            source: blamed.and_then(|input| self.path_of(input)),
+            varies_by_copy: inputs
+                .iter()
+                .any(|input| !matches!(input, Input::Variable(_))),
+        })
+    }
+
+    fn compile(&mut self, source: &str, path: &str) -> Option<Arc<Expression>> {
+        let key = self
+            .repeat
+            .map_or(["", "", source], |repeat| {
+                [repeat.list, repeat.alias, source]
+            })
+            .map(str::to_owned);
+        if let Some(expression) = self.expressions.get(&key) {
+            return Some(Arc::clone(expression));
+        }
+        match Expression::compile(source, self.scope()).map(Arc::new) {
+            Ok(expression) => {
+                self.expressions
+                    .to_mut()
+                    .insert(key, Arc::clone(&expression));
+                Some(expression)
+            }
+            Err(error) => self.fail(error, source, path),
+        }
+    }
+
+    fn evaluate(&mut self, expression: &Expression) -> Result<minijinja::Value, Violation> {
+        let context = self
+            .context
+            .get_or_insert_with(|| Context::new(self.variables, self.values, self.locale.clone()));
+        expression.evaluate(context.within(self.repeat), &mut self.fuel)
+    }
+
+    /// An input whose value is only a stand-in.
+    fn sampled_input<'e>(&self, expression: &'e Expression) -> Option<&'e Input> {
+        expression.inputs.iter().find(|input| match input {
+            Input::Variable(name) => self.sampled.contains(&name.as_str()),
+            _ => self
+                .repeat
+                .is_some_and(|repeat| self.sampled.contains(&repeat.list)),
+        })
+    }
+
+    fn path_of(&self, input: &Input) -> Option<String> {
+        let item = || {
+            self.repeat
+                .map(|repeat| format!("values.{}[{}]", repeat.list, repeat.index))
+        };
+        match input {
+            Input::Variable(name) => Some(format!("values.{name}")),
+            Input::Field(name) => Some(format!("{}.{name}", item()?)),
+            Input::Repeat => item(),
+        }
+    }
+
+    fn fail<T>(&mut self, mut error: Violation, source: &str, path: &str) -> Option<T> {
+        // The message of an unknown name quotes it.
+        if error.code != ViolationCode::UnknownReference {
+            let item = self.path_of(&Input::Repeat).filter(|_| !self.keeps_all);
+            let item = item.map_or_else(String::new, |item| format!(" for {item}"));
+            error.message = format!("{{{{ {source:.100} }}}}{item}: {}", error.message);
+        }
+        error.path = path.to_owned();
+        self.errors.push(error);
+        None
+    }
+}

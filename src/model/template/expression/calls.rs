@@ -1,0 +1,292 @@
+//! The signatures and result types of filters and tests.
+
+use minijinja::Value;
+use minijinja::machinery::ast::{self, CallArg, Expr};
+
+use super::check::{Checked, Checker, Typed, apply, constant, node, string_literal};
+use super::filters::{PLURAL_FORMS, decimals, precision};
+use super::type_error;
+use super::types::Type;
+use crate::composition::{Violation, ViolationCode};
+use crate::template::fields::{unknown, violation};
+use crate::template::format;
+
+/// A name, its parameters, and those that are required.
+type Signature = (
+    &'static str,
+    &'static [&'static str],
+    &'static [&'static str],
+);
+
+const FILTERS: &[Signature] = &[
+    ("number", &["decimals"], &[]),
+    ("currency", &["code"], &["code"]),
+    ("percent", &["decimals"], &[]),
+    ("date", &["style"], &[]),
+    ("plural", &PLURAL_FORMS, &["other"]),
+    ("abs", &[], &[]),
+    ("default", &["default_value", "boolean"], &["default_value"]),
+    ("first", &[], &[]),
+    ("int", &[], &[]),
+    ("join", &["d", "attribute"], &[]),
+    ("last", &[], &[]),
+    ("length", &[], &[]),
+    ("lower", &[], &[]),
+    ("map", &["attribute"], &["attribute"]),
+    ("max", &["attribute"], &[]),
+    ("min", &["attribute"], &[]),
+    ("round", &["precision", "method"], &[]),
+    (
+        "selectattr",
+        &["attribute", "test", "value"],
+        &["attribute"],
+    ),
+    ("sum", &["attribute"], &[]),
+    ("upper", &[], &[]),
+    ("trim", &[], &[]),
+    ("list", &[], &[]),
+];
+const TESTS: &[Signature] = &[
+    ("even", &[], &[]),
+    ("odd", &[], &[]),
+    ("none", &[], &[]),
+    ("eq", &["value"], &["value"]),
+];
+
+fn signature(table: &[Signature], what: &str, name: &str) -> Result<Signature, Violation> {
+    let found = table.iter().find(|signature| signature.0 == name).copied();
+    found.ok_or_else(|| {
+        unknown(
+            "",
+            ViolationCode::UnknownReference,
+            what,
+            name,
+            table.iter().map(|signature| signature.0),
+        )
+    })
+}
+
+/// A filter or test with its arguments, in the order of its parameters.
+struct Call<'a> {
+    name: &'static str,
+    arguments: Vec<(&'static str, Option<Typed<'a>>)>,
+}
+
+impl<'a> Call<'a> {
+    fn argument(&self, parameter: &str) -> Option<&Typed<'a>> {
+        self.arguments
+            .iter()
+            .find(|(name, _)| *name == parameter)?
+            .1
+            .as_ref()
+    }
+
+    fn type_of(&self, parameter: &str) -> Type<'a> {
+        self.argument(parameter)
+            .map_or(Type::Null, |argument| argument.ty.clone())
+    }
+
+    fn literal(&self, parameter: &str) -> Option<&str> {
+        string_literal(&self.argument(parameter)?.expr)
+    }
+
+    /// The type of the list's items, or of their field `attribute`.
+    fn selected(&self, list: &Type<'a>) -> Result<Type<'a>, Violation> {
+        let item = list.item(self.name)?;
+        match self.literal("attribute") {
+            Some(field) => item.field(field),
+            None => Ok(item),
+        }
+    }
+
+    fn check_test(&self, test: &str, subject: &Type<'a>) -> Result<(), Violation> {
+        match (signature(TESTS, "test", test)?.0, self.argument("value")) {
+            ("eq", Some(value)) => subject.require_comparable(&value.ty),
+            ("eq", None) => Err(type_error("eq needs a value")),
+            (_, Some(_)) => Err(type_error(format!("{test} takes no value"))),
+            ("none", None) => Ok(()),
+            _ => subject.require_number(test),
+        }
+    }
+
+    fn positional(mut self) -> Vec<CallArg<'static>> {
+        while let Some((_, None)) = self.arguments.last() {
+            self.arguments.pop();
+        }
+        let arguments = self.arguments.into_iter();
+        arguments
+            .map(|(_, argument)| {
+                CallArg::Pos(
+                    argument.map_or_else(|| constant(Value::UNDEFINED), |given| given.expr),
+                )
+            })
+            .collect()
+    }
+
+    fn filter(self, mut input: Typed<'a>) -> Checked<'a> {
+        let name = self.name;
+        let ty = match name {
+            "number" | "currency" | "percent" | "plural" => {
+                input.ty.require_number(name)?;
+                Type::Text
+            }
+            "date" if input.ty.is_string() => Type::Text,
+            "date" => return Err(input.ty.mismatch(name, "a string such as 2026-03-05")),
+            "abs" | "round" => {
+                input.expr = Typed::new(input.expr, input.ty).number(name)?;
+                Type::Number
+            }
+            "int" => {
+                input.ty.printed(name)?;
+                Type::Number
+            }
+            "default" => input.ty.or(self.type_of("default_value")),
+            "first" | "last" | "length" | "list" => {
+                input = input.sequence(name)?;
+                match name {
+                    "length" => Type::Number,
+                    "list" => Type::List(Box::new(input.ty)),
+                    _ => input.ty,
+                }
+            }
+            "join" => self
+                .selected(&input.ty)?
+                .printed(name)?
+                .or(self.type_of("d").printed(name)?),
+            "map" => {
+                let attribute = CallArg::Kwarg(
+                    "attribute",
+                    constant(self.literal("attribute").unwrap_or_default()),
+                );
+                let ty = Type::List(Box::new(self.selected(&input.ty)?));
+                return Ok(Typed::new(apply(name, input.expr, vec![attribute]), ty));
+            }
+            "max" | "min" => {
+                let key = self.selected(&input.ty)?;
+                if !key.is_string() {
+                    key.require_number(name)?;
+                }
+                input.ty.item(name)?
+            }
+            "sum" => {
+                self.selected(&input.ty)?.require_number(name)?;
+                Type::Number
+            }
+            "selectattr" => {
+                let field = self.selected(&input.ty)?;
+                match self.literal("test") {
+                    Some(test) => self.check_test(test, &field)?,
+                    None if self.argument("value").is_some() => {
+                        return Err(type_error("selectattr needs a test for its value"));
+                    }
+                    None => {}
+                }
+                input.ty
+            }
+            // `lower`, `upper` and `trim`.
+            _ => {
+                input = input.string(name)?;
+                input.ty
+            }
+        };
+        Ok(Typed::new(apply(name, input.expr, self.positional()), ty))
+    }
+}
+
+/// Checks an argument's type, and the range of a literal.
+fn check_argument(parameter: &str, argument: &Typed<'_>) -> Result<(), Violation> {
+    let ty = &argument.ty;
+    match parameter {
+        "decimals" | "precision" => ty.require_number(parameter)?,
+        "attribute" | "test" if string_literal(&argument.expr).is_none() => {
+            return Err(type_error(format!("{parameter} must be a name in quotes")));
+        }
+        "code" | "style" | "method" if !ty.is_string() => {
+            return Err(ty.mismatch(parameter, "a string"));
+        }
+        // A `#` in a value must stay text.
+        _ if PLURAL_FORMS.contains(&parameter) && !matches!(ty, Type::Enum(_)) => {
+            return Err(type_error(format!(
+                "the plural form {parameter} must be a string literal or an enum"
+            )));
+        }
+        _ => {}
+    }
+    let Expr::Const(literal) = &argument.expr else {
+        return Ok(());
+    };
+    let text = literal.value.as_str().unwrap_or_default();
+    let problem = match parameter {
+        "decimals" => decimals(&literal.value).err(),
+        "precision" => precision(&literal.value).err(),
+        "code" => format::parse_currency(text).err(),
+        "style" => format::parse_date_style(text).err(),
+        "method" => format::parse_rounding(text).err(),
+        _ => None,
+    };
+    problem.map_or(Ok(()), |message| {
+        Err(violation("", ViolationCode::Range, message))
+    })
+}
+
+impl<'a> Checker<'a> {
+    pub(super) fn filter(&mut self, filter: &ast::Filter<'_>) -> Checked<'a> {
+        let input = filter
+            .expr
+            .as_ref()
+            .ok_or_else(|| type_error("a filter needs a value"))?;
+        let input = self.check(input)?;
+        self.bind(signature(FILTERS, "filter", filter.name)?, &filter.args)?
+            .filter(input)
+    }
+
+    pub(super) fn test(&mut self, test: &ast::Test<'_>) -> Checked<'a> {
+        let subject = self.check(&test.expr)?;
+        let call = self.bind(signature(TESTS, "test", test.name)?, &test.args)?;
+        call.check_test(call.name, &subject.ty)?;
+        let test = ast::Test {
+            name: call.name,
+            expr: subject.expr,
+            args: call.positional(),
+        };
+        Ok(Typed::new(Expr::Test(node(test)), Type::Boolean))
+    }
+
+    fn bind(
+        &mut self,
+        (name, parameters, required): Signature,
+        given: &[CallArg<'_>],
+    ) -> Result<Call<'a>, Violation> {
+        let usage =
+            |problem: &str| type_error(format!("{name}({}): {problem}", parameters.join(", ")));
+        let arguments = parameters
+            .iter()
+            .map(|parameter| (*parameter, None))
+            .collect();
+        let mut call = Call { name, arguments };
+        for (index, argument) in given.iter().enumerate() {
+            let (index, expr) = match argument {
+                CallArg::Pos(expr) => (index, expr),
+                CallArg::Kwarg(keyword, expr) => {
+                    let index = parameters.iter().position(|parameter| parameter == keyword);
+                    (
+                        index.ok_or_else(|| usage(&format!("unknown argument {keyword}")))?,
+                        expr,
+                    )
+                }
+                _ => return Err(usage("arguments cannot be unpacked")),
+            };
+            let Some((parameter, slot @ None)) = call.arguments.get_mut(index) else {
+                return Err(usage("too many arguments"));
+            };
+            check_argument(parameter, slot.insert(self.check(expr)?))?;
+        }
+        match required
+            .iter()
+            .find(|parameter| call.argument(parameter).is_none())
+        {
+            Some(missing) => Err(usage(&format!("{missing} is required"))),
+            None => Ok(call),
+        }
+    }
+}

@@ -1,0 +1,318 @@
+//! The filters and tests that run. Those defined here differ from Jinja's in nulls, printing, rounding, locale or fuel.
+
+use std::cmp::Ordering;
+
+use icu_casemap::CaseMapper;
+use icu_locale_core::Locale;
+use minijinja::value::{Rest, ValueKind};
+use minijinja::{Environment, Error, ErrorKind, State, UndefinedBehavior, Value, filters, tests};
+use serde_json::Value as Json;
+
+use super::context::{locale, to_json};
+use crate::template::format;
+use crate::template::notation::denoised;
+
+// Filters that only the checker inserts.
+pub(super) const CONTAINS: &str = "contains";
+pub(super) const INDEX: &str = "index";
+pub(super) const NEGATE: &str = "negate";
+pub(super) const OPERAND: &str = "operand";
+pub(super) const STRING: &str = "string";
+
+pub(super) const PLURAL_FORMS: [&str; 6] = ["one", "other", "zero", "two", "few", "many"];
+const MAX_DECIMALS: i16 = 20;
+/// The cost of loading a locale's data.
+const FORMAT_FUEL: u64 = 20;
+/// As for the built-in filters.
+const BYTES_PER_FUEL: usize = 64;
+
+type Outcome<T = Value> = Result<T, Error>;
+
+pub(super) fn environment(fuel: u64) -> Environment<'static> {
+    let mut environment = Environment::empty();
+    environment.set_fuel(Some(fuel));
+    environment.set_undefined_behavior(UndefinedBehavior::Chainable);
+    environment.add_filter(CONTAINS, contains);
+    environment.add_filter(INDEX, index);
+    environment.add_filter(NEGATE, negate);
+    environment.add_filter(OPERAND, operand);
+    environment.add_filter(STRING, string);
+    environment.add_filter("abs", filters::abs);
+    environment.add_filter("currency", currency);
+    environment.add_filter("date", date);
+    environment.add_filter("default", filters::default);
+    environment.add_filter("first", filters::first);
+    environment.add_filter("int", int);
+    environment.add_filter("join", join);
+    environment.add_filter("last", filters::last);
+    environment.add_filter("length", filters::length);
+    environment.add_filter("list", filters::list);
+    environment.add_filter("lower", lower);
+    environment.add_filter("map", filters::map);
+    environment.add_filter("max", max);
+    environment.add_filter("min", min);
+    environment.add_filter("number", number);
+    environment.add_filter("percent", percent);
+    environment.add_filter("plural", plural);
+    environment.add_filter("round", round);
+    environment.add_filter("selectattr", filters::selectattr);
+    environment.add_filter("sum", filters::sum);
+    environment.add_filter("trim", trim);
+    environment.add_filter("upper", upper);
+    environment.add_test("eq", tests::is_eq);
+    environment.add_test("even", tests::is_even);
+    environment.add_test("none", tests::is_undefined);
+    environment.add_test("odd", tests::is_odd);
+    environment
+}
+
+fn invalid(message: impl Into<String>) -> Error {
+    Error::new(ErrorKind::InvalidOperation, message.into())
+}
+
+fn charge_bytes(state: &State<'_, '_>, bytes: usize) -> Outcome<()> {
+    state.consume_fuel((bytes / BYTES_PER_FUEL) as u64)
+}
+
+fn present(value: &Value) -> Outcome<&Value> {
+    if value.is_undefined() {
+        return Err(invalid(
+            "an operand is null; test it first, or use `default`",
+        ));
+    }
+    Ok(value)
+}
+
+pub(super) fn finite(value: &Value) -> Outcome<f64> {
+    let number = f64::try_from(present(value)?.clone())?;
+    if !number.is_finite() {
+        return Err(invalid("a result is infinite or not a number"));
+    }
+    Ok(number)
+}
+
+fn operand(value: &Value) -> Outcome {
+    if value.is_number() {
+        finite(value)?;
+    }
+    present(value).cloned()
+}
+
+fn negate(value: &Value) -> Outcome {
+    match value.as_i64().and_then(i64::checked_neg) {
+        Some(integer) => Ok(integer.into()),
+        None => Ok((-finite(value)?).into()),
+    }
+}
+
+fn index(value: &Value) -> Outcome<i32> {
+    let number = denoised(finite(value)?);
+    i32::try_from(Value::from(number))
+        .map_err(|_| invalid(format!("an index must be a 32-bit integer, not {value}")))
+}
+
+/// A result as part of a string. Fractions have up to 12 significant digits.
+pub(in crate::template) fn printed(value: &Json) -> String {
+    match value {
+        Json::Null => String::new(),
+        Json::String(text) => text.clone(),
+        Json::Number(number) if number.is_f64() => {
+            let number = number.as_f64().unwrap_or_default();
+            format!("{number:.11e}")
+                .parse()
+                .unwrap_or(number)
+                .to_string()
+        }
+        other => other.to_string(),
+    }
+}
+
+fn text(value: &Value) -> Outcome<String> {
+    Ok(printed(&to_json(&operand(value)?)))
+}
+
+fn string(value: &Value) -> Outcome {
+    match value.kind() {
+        ValueKind::Undefined | ValueKind::String => Ok(value.clone()),
+        _ => text(value).map(Value::from),
+    }
+}
+
+fn upper(state: &State<'_, '_>, text: Option<&str>) -> Value {
+    text.map_or(Value::UNDEFINED, |text| {
+        Value::from(&*CaseMapper::new().uppercase_to_string(text, &locale(state).id))
+    })
+}
+
+fn lower(state: &State<'_, '_>, text: Option<&str>) -> Value {
+    text.map_or(Value::UNDEFINED, |text| {
+        Value::from(&*CaseMapper::new().lowercase_to_string(text, &locale(state).id))
+    })
+}
+
+fn trim(text: Option<&str>) -> Value {
+    text.map_or(Value::UNDEFINED, |text| text.trim().into())
+}
+
+fn int(value: &Value) -> Outcome {
+    let number = match value.as_str() {
+        Some(text) => {
+            let number = text.trim().parse::<f64>();
+            number
+                .map_err(|_| invalid(format!("'{text:.32}' is not a number")))?
+                .into()
+        }
+        None if value.is_integer() => return Ok(value.clone()),
+        None if value.kind() == ValueKind::Bool => u8::from(value.is_true()).into(),
+        None => value.clone(),
+    };
+    Ok(denoised(finite(&number)?).trunc().into())
+}
+
+/// The items of a list, each after its key: itself or its `attribute`. Null keys are skipped.
+fn keyed(
+    state: &State<'_, '_>,
+    list: &Value,
+    attribute: Option<&str>,
+) -> Outcome<Vec<(Value, Value)>> {
+    let mut pairs = Vec::new();
+    let mut bytes = 0;
+    for item in list.try_iter()? {
+        let key = attribute
+            .map_or_else(|| Ok(item.clone()), |name| item.get_attr(name))
+            .unwrap_or_default();
+        bytes += BYTES_PER_FUEL / 2 + key.as_str().map_or(0, str::len);
+        if !key.is_undefined() {
+            pairs.push((key, item));
+        }
+    }
+    charge_bytes(state, bytes)?;
+    Ok(pairs)
+}
+
+fn contains(state: &State<'_, '_>, container: &Value, wanted: &Value) -> Outcome<bool> {
+    Ok(match container.as_str() {
+        Some(text) => wanted
+            .as_str()
+            .is_some_and(|part| part.len() <= text.len() && text.contains(part)),
+        None => keyed(state, container, None)?
+            .iter()
+            .any(|(key, _)| key == wanted),
+    })
+}
+
+fn join(
+    state: &State<'_, '_>,
+    list: &Value,
+    separator: Option<&Value>,
+    attribute: Option<&str>,
+) -> Outcome<String> {
+    let separator = separator.map(text).transpose()?.unwrap_or_default();
+    let pairs = keyed(state, list, attribute)?;
+    charge_bytes(
+        state,
+        (separator.len() + BYTES_PER_FUEL) * pairs.len().max(1),
+    )?;
+    let parts: Outcome<Vec<_>> = pairs.iter().map(|(key, _)| text(key)).collect();
+    Ok(parts?.join(&separator))
+}
+
+fn extreme(pairs: Vec<(Value, Value)>, wanted: Ordering) -> Value {
+    let best = pairs.into_iter().reduce(|best, next| {
+        if next.0.cmp(&best.0) == wanted {
+            next
+        } else {
+            best
+        }
+    });
+    best.map_or(Value::UNDEFINED, |(_, item)| item)
+}
+
+fn max(state: &State<'_, '_>, list: &Value, attribute: Option<&str>) -> Outcome {
+    Ok(extreme(keyed(state, list, attribute)?, Ordering::Greater))
+}
+
+fn min(state: &State<'_, '_>, list: &Value, attribute: Option<&str>) -> Outcome {
+    Ok(extreme(keyed(state, list, attribute)?, Ordering::Less))
+}
+
+fn digits(value: &Value, name: &str, min: i16) -> Result<i16, String> {
+    let digits = i16::try_from(value.clone())
+        .ok()
+        .filter(|digits| (min..=MAX_DECIMALS).contains(digits));
+    digits.ok_or_else(|| {
+        format!("{name} must be an integer from {min} to {MAX_DECIMALS}, not {value}")
+    })
+}
+
+pub(super) fn decimals(value: &Value) -> Result<i16, String> {
+    digits(value, "decimals", 0)
+}
+
+pub(super) fn precision(value: &Value) -> Result<i16, String> {
+    digits(value, "precision", -MAX_DECIMALS)
+}
+
+fn round(value: &Value, digits: Option<&Value>, method: Option<&str>) -> Outcome<f64> {
+    let digits = digits.map_or(Ok(0), precision).map_err(invalid)?;
+    let mode = method
+        .map_or(Ok(format::HALF_EXPAND), format::parse_rounding)
+        .map_err(invalid)?;
+    let rounded = format::decimal(finite(value)?).rounded_with_mode(-digits, mode);
+    Ok(rounded.to_string().parse().unwrap_or(f64::NAN))
+}
+
+fn localised<T>(
+    state: &State<'_, '_>,
+    format: impl FnOnce(&Locale) -> Result<T, String>,
+) -> Outcome<T> {
+    state.consume_fuel(FORMAT_FUEL)?;
+    format(&locale(state)).map_err(invalid)
+}
+
+fn number(state: &State<'_, '_>, value: &Value, digits: Option<&Value>) -> Outcome<String> {
+    let value = finite(value)?;
+    localised(state, |locale| {
+        format::number(locale, value, digits.map(decimals).transpose()?)
+    })
+}
+
+fn percent(state: &State<'_, '_>, value: &Value, digits: Option<&Value>) -> Outcome<String> {
+    let value = finite(value)?;
+    localised(state, |locale| {
+        format::percent(locale, value, digits.map_or(Ok(0), decimals)?)
+    })
+}
+
+fn currency(state: &State<'_, '_>, value: &Value, code: &Value) -> Outcome<String> {
+    let value = finite(value)?;
+    let code = present(code)?.as_str().unwrap_or_default();
+    localised(state, |locale| format::currency(locale, value, code))
+}
+
+fn date(state: &State<'_, '_>, value: &Value, style: Option<&str>) -> Outcome<String> {
+    let value = text(value)?;
+    localised(state, |locale| {
+        format::date(locale, &value, style.unwrap_or("medium"))
+    })
+}
+
+fn plural(state: &State<'_, '_>, value: &Value, Rest(forms): Rest<Value>) -> Outcome<String> {
+    let count = finite(value)?;
+    let category = localised(state, |locale| format::plural_category(locale, count))?;
+    let form_of = |category: &str| {
+        let index = PLURAL_FORMS.iter().position(|name| *name == category)?;
+        forms
+            .get(index)
+            .filter(|form| !form.is_undefined())
+            .cloned()
+    };
+    let form = text(
+        &form_of(category)
+            .or_else(|| form_of("other"))
+            .unwrap_or_default(),
+    )?;
+    let count = number(state, value, None)?;
+    charge_bytes(state, form.matches('#').count() * count.len())?;
+    Ok(form.replace('#', &count))
+}

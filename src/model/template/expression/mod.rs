@@ -1,0 +1,154 @@
+//! Jinja expressions. `minijinja` parses and runs them; in between, [`check`] infers their types without values.
+
+mod calls;
+mod check;
+mod context;
+mod filters;
+mod literals;
+#[cfg(test)]
+mod tests;
+mod types;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
+
+use minijinja::machinery::{self, CodeGenerator, Instructions, ast::Expr};
+use minijinja::{AutoEscape, Environment, Error, ErrorKind, Value};
+
+pub(super) use context::{Context, to_json};
+pub(super) use filters::printed;
+pub use literals::chosen_literals;
+
+use self::check::Checker;
+use super::fields::violation;
+use super::scope::Scope;
+use super::variables::Kind;
+use crate::composition::{Violation, ViolationCode};
+
+const MAX_BYTES: usize = 500;
+const MAX_FUEL: u64 = 10_000;
+/// The charge for an evaluation that fails within this much fuel.
+const EARLY_FAILURE_FUEL: u64 = 200;
+
+static ENVIRONMENT: LazyLock<Environment<'static>> =
+    LazyLock::new(|| filters::environment(MAX_FUEL));
+static LOW_FUEL: LazyLock<Environment<'static>> =
+    LazyLock::new(|| filters::environment(EARLY_FAILURE_FUEL));
+
+/// What an expression reads.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Input {
+    Variable(String),
+    /// A field of the repeat's item.
+    Field(String),
+    /// `loop`, or the whole item.
+    Repeat,
+}
+
+/// A checked and compiled expression. Its violations have no path yet.
+#[derive(Debug)]
+pub(super) struct Expression {
+    instructions: Instructions<'static>,
+    /// The type of variable that the result counts as, or why it is only a condition.
+    pub(super) kind: Result<Kind, Violation>,
+    pub(super) inputs: BTreeSet<Input>,
+}
+
+fn type_error(message: impl Into<String>) -> Violation {
+    violation("", ViolationCode::Type, message)
+}
+
+fn detail(error: &Error) -> String {
+    error
+        .detail()
+        .map_or_else(|| error.kind().to_string(), str::to_owned)
+}
+
+fn evaluation_error(error: &Error) -> Violation {
+    if error.kind() == ErrorKind::OutOfFuel {
+        let message = format!(
+            "the expression exceeds the limit of {MAX_FUEL} fuel; shorten its lists or texts"
+        );
+        violation("", ViolationCode::LimitExceeded, message)
+    } else {
+        violation("", ViolationCode::Range, detail(error))
+    }
+}
+
+pub(super) fn parse(source: &str) -> Result<Expr<'_>, Violation> {
+    if source.len() > MAX_BYTES {
+        let message = format!(
+            "{} bytes exceed an expression's limit of {MAX_BYTES}",
+            source.len()
+        );
+        return Err(violation("", ViolationCode::LimitExceeded, message));
+    }
+    machinery::parse_expr(source)
+        .map_err(|error| type_error(format!("invalid Jinja expression: {}", detail(&error))))
+}
+
+impl Expression {
+    pub(super) fn compile(source: &str, scope: Scope<'_>) -> Result<Self, Violation> {
+        let mut checker = Checker {
+            scope,
+            inputs: BTreeSet::new(),
+        };
+        let checked = checker.check(&parse(source)?)?;
+        let mut generator = CodeGenerator::new("", "");
+        generator.compile_expr(&checked.expr);
+        Ok(Self {
+            instructions: generator.finish().0,
+            kind: checked.ty.kind(),
+            inputs: checker.inputs,
+        })
+    }
+
+    /// Evaluates it, and adds its cost to `fuel`.
+    pub(super) fn evaluate(&self, context: Context, fuel: &mut u64) -> Result<Value, Violation> {
+        let root = Value::from_object(context);
+        match self.run(&ENVIRONMENT, &root) {
+            Ok((value, consumed)) => {
+                *fuel += consumed;
+                Ok(value)
+            }
+            Err(error) => {
+                // `minijinja` reports no consumption with an error, and a dropped element may fail for every item.
+                let is_early = self
+                    .run(&LOW_FUEL, &root)
+                    .is_err_and(|error| error.kind() != ErrorKind::OutOfFuel);
+                *fuel += if is_early {
+                    EARLY_FAILURE_FUEL
+                } else {
+                    MAX_FUEL
+                };
+                Err(evaluation_error(&error))
+            }
+        }
+    }
+
+    fn run(
+        &self,
+        environment: &'static Environment<'static>,
+        root: &Value,
+    ) -> Result<(Value, u64), Error> {
+        let blocks = BTreeMap::new();
+        let mut unused = String::new();
+        let mut output = machinery::make_string_output(&mut unused);
+        let (value, state) = machinery::eval(
+            environment,
+            &self.instructions,
+            root.clone(),
+            &blocks,
+            &mut output,
+            AutoEscape::None,
+        )?;
+        let value = value.unwrap_or_default();
+        if value.is_number() {
+            filters::finite(&value)?;
+        }
+        Ok((
+            value,
+            state.fuel_levels().map_or(0, |(consumed, _)| consumed),
+        ))
+    }
+}

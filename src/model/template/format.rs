@@ -1,0 +1,150 @@
+//! Numbers, currencies, percentages, dates and plurals in a locale, by ICU4X.
+
+use fixed_decimal::{Decimal, SignedRoundingMode, UnsignedRoundingMode};
+use icu_datetime::FixedCalendarDateTimeFormatter;
+use icu_datetime::fieldsets::YMD;
+use icu_datetime::input::Date;
+use icu_decimal::DecimalFormatter;
+use icu_experimental::dimension::currency::CurrencyType;
+use icu_experimental::dimension::currency::formatter::CurrencyFormatter;
+use icu_experimental::dimension::percent::formatter::PercentFormatter;
+use icu_locale_core::{Locale, locale};
+use icu_plurals::{PluralCategory, PluralRules};
+use isolang::Language;
+
+use super::notation::denoised;
+
+pub(super) const DEFAULT_LOCALE: Locale = locale!("en-US");
+pub(super) const HALF_EXPAND: SignedRoundingMode =
+    SignedRoundingMode::Unsigned(UnsignedRoundingMode::HalfExpand);
+/// `maximumFractionDigits` of `Intl.NumberFormat`.
+const DEFAULT_DECIMALS: i16 = 3;
+const MAX_LOCALE_BYTES: usize = 64;
+
+/// A BCP 47 tag of an ISO 639 language. ICU4X would silently use its root locale for a mistake such as `jp`.
+pub(super) fn parse_locale(tag: &str) -> Option<Locale> {
+    if tag.len() > MAX_LOCALE_BYTES {
+        return None;
+    }
+    let locale: Locale = tag.parse().ok()?;
+    let language = locale.id.language.as_str();
+    Language::from_639_1(language).or_else(|| Language::from_639_3(language))?;
+    Some(locale)
+}
+
+pub(super) fn parse_currency(code: &str) -> Result<CurrencyType, String> {
+    code.parse().map_err(|_| {
+        format!("the currency must be an ISO 4217 code such as 'USD', not '{code:.32}'")
+    })
+}
+
+pub(super) fn parse_date_style(style: &str) -> Result<YMD, String> {
+    match style {
+        "short" => Ok(YMD::short()),
+        "medium" => Ok(YMD::medium()),
+        "long" => Ok(YMD::long()),
+        _ => Err(format!(
+            "the style must be 'short', 'medium' or 'long', not '{style:.32}'"
+        )),
+    }
+}
+
+pub(super) fn parse_rounding(method: &str) -> Result<SignedRoundingMode, String> {
+    match method {
+        "common" => Ok(HALF_EXPAND),
+        "ceil" => Ok(SignedRoundingMode::Ceil),
+        "floor" => Ok(SignedRoundingMode::Floor),
+        _ => Err(format!(
+            "the method must be 'common', 'ceil' or 'floor', not '{method:.32}'"
+        )),
+    }
+}
+
+/// The shortest digits of a finite number, so that 1.005 rounds as it is written.
+pub(super) fn decimal(number: f64) -> Decimal {
+    // Adding zero turns -0 into 0.
+    (denoised(number) + 0.0)
+        .to_string()
+        .parse()
+        .unwrap_or_default()
+}
+
+/// With exactly `decimals`, or else with as many as it needs, up to three.
+fn rounded(mut value: Decimal, decimals: Option<i16>) -> Decimal {
+    value.round_with_mode(-decimals.unwrap_or(DEFAULT_DECIMALS), HALF_EXPAND);
+    value.absolute.trim_start();
+    value.absolute.trim_end();
+    value.absolute.pad_end(-decimals.unwrap_or(0));
+    value
+}
+
+fn no_data(error: impl std::fmt::Display) -> String {
+    format!("failed to load the locale's data: {error}")
+}
+
+fn digits(locale: &Locale, value: &Decimal) -> Result<String, String> {
+    let formatter =
+        DecimalFormatter::try_new(locale.into(), Default::default()).map_err(no_data)?;
+    Ok(formatter.format(value).to_string())
+}
+
+pub(super) fn number(locale: &Locale, value: f64, decimals: Option<i16>) -> Result<String, String> {
+    digits(locale, &rounded(decimal(value), decimals))
+}
+
+pub(super) fn currency(locale: &Locale, value: f64, code: &str) -> Result<String, String> {
+    let formatter =
+        CurrencyFormatter::try_new_symbol(locale.into(), parse_currency(code)?, Default::default())
+            .map_err(no_data)?;
+    Ok(formatter.format_fixed_decimal(&decimal(value)).to_string())
+}
+
+pub(super) fn percent(locale: &Locale, ratio: f64, decimals: i16) -> Result<String, String> {
+    let mut value = decimal(ratio);
+    value.absolute.multiply_pow10(2);
+    let value = rounded(value, Some(decimals));
+    let digits = digits(locale, &value)?;
+    // ICU4X has only the percent sign that goes with Latin digits. These are CLDR's for `arab` and `arabext`.
+    Ok(match digits.chars().next_back() {
+        Some('\u{660}'..='\u{669}') => digits + "\u{66a}\u{61c}",
+        Some('\u{6f0}'..='\u{6f9}') => digits + "\u{66a}",
+        _ => PercentFormatter::try_new(locale.into(), Default::default())
+            .map_err(no_data)?
+            .format(&value)
+            .to_string(),
+    })
+}
+
+/// Formats an ISO 8601 date. A timestamp gives its date as written, in no other time zone.
+pub(super) fn date(locale: &Locale, text: &str, style: &str) -> Result<String, String> {
+    let parse = || {
+        let (year, rest) = text.trim().split_once('-')?;
+        let (month, rest) = rest.split_once('-')?;
+        let (day, time) = rest.split_once(['T', ' ']).unwrap_or((rest, ""));
+        let is_time = time
+            .chars()
+            .all(|c| c.is_ascii_digit() || ":.+-Z".contains(c));
+        if year.len() != 4 || !is_time {
+            return None;
+        }
+        Date::try_new_gregorian(year.parse().ok()?, month.parse().ok()?, day.parse().ok()?).ok()
+    };
+    let date = parse().ok_or_else(|| format!("'{text:.40}' is not a date such as 2026-03-05"))?;
+    let formatter =
+        FixedCalendarDateTimeFormatter::try_new(locale.into(), parse_date_style(style)?)
+            .map_err(no_data)?;
+    Ok(formatter.format(&date).to_string())
+}
+
+/// The CLDR category of a count as [`number`] shows it.
+pub(super) fn plural_category(locale: &Locale, count: f64) -> Result<&'static str, String> {
+    let rules = PluralRules::try_new_cardinal(locale.into()).map_err(no_data)?;
+    Ok(match rules.category_for(&rounded(decimal(count), None)) {
+        PluralCategory::Zero => "zero",
+        PluralCategory::One => "one",
+        PluralCategory::Two => "two",
+        PluralCategory::Few => "few",
+        PluralCategory::Many => "many",
+        PluralCategory::Other => "other",
+    })
+}
