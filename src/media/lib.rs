@@ -439,6 +439,25 @@ pub trait MediaEngine: Send + Sync {
         Ok(None)
     }
 
+    /// As [`Self::thumbnail`], of the output's `frame` if one is given. `None` if the engine cannot select a frame.
+    ///
+    /// # Errors
+    /// When the output cannot be decoded.
+    #[doc(hidden)]
+    fn thumbnail_at(
+        &self,
+        joined: &Path,
+        container: Container,
+        segments: &[std::path::PathBuf],
+        ranges: &[FrameRange],
+        frame: Option<u64>,
+    ) -> Result<Option<Vec<u8>>, MediaError> {
+        match frame {
+            Some(_) => Ok(None),
+            None => self.thumbnail(joined, container, segments, ranges),
+        }
+    }
+
     /// What of the engine can change pixels or bytes: versions, decoders, encoder settings.
     fn fingerprint(&self) -> String;
 

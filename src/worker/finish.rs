@@ -116,7 +116,8 @@ fn thumbnail(
     plan: &Plan,
 ) -> Result<Option<PathBuf>, Failure> {
     let container = plan.timeline.composition.output_format;
-    let jpeg = engine.thumbnail(joined, container, &order.segments, &plan.segments);
+    let frame = plan.timeline.thumbnail_frame();
+    let jpeg = engine.thumbnail_at(joined, container, &order.segments, &plan.segments, frame);
     let Ok(Some(jpeg)) =
         jpeg.inspect_err(|error| tracing::warn!(%error, "failed to make the thumbnail"))
     else {

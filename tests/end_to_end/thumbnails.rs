@@ -58,3 +58,28 @@ async fn every_visual_format_has_a_reproducible_thumbnail_until_it_is_purged() -
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn thumbnail_time_selects_its_frame() -> Result<()> {
+    let turn = shared_turn().await?;
+    let server = node().start().await?;
+    let api = server.api()?;
+    // Only the frame at `red` is red.
+    for (format, time, red) in [
+        ("mp4", 13.5, 13.4),
+        ("gif", 13.4, 13.4),
+        ("webm", 99.0, 19.8),
+    ] {
+        let composition = json!({
+            "output_format": format, "width": 128, "height": 72, "frame_rate": 5, "duration": 20, "thumbnail_time": time,
+            "elements": [{"type": "shape", "shape": "rectangle", "fill": "red", "time": red, "duration": 0.2}],
+        });
+        let render = &turn.bench.rendered(&api, &composition).await?.render;
+        let url = render["output"]["thumbnail_url"].as_str().context(format)?;
+        let image = image::load_from_memory(&api.bytes(url).await?)?.to_rgb8();
+        assert!(image.get_pixel(64, 36).0[0] > 200, "{format}");
+        let is_clamped = render["warnings"].to_string().contains("thumbnail_time");
+        assert_eq!(is_clamped, time > 20.0, "{format}");
+    }
+    Ok(())
+}

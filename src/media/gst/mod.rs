@@ -333,7 +333,18 @@ impl MediaEngine for GstEngine {
         segments: &[PathBuf],
         ranges: &[FrameRange],
     ) -> Result<Option<Vec<u8>>, MediaError> {
-        thumbnail::jpeg(ranges, |segment, offset| match container {
+        self.thumbnail_at(joined, container, segments, ranges, None)
+    }
+
+    fn thumbnail_at(
+        &self,
+        joined: &Path,
+        container: Container,
+        segments: &[PathBuf],
+        ranges: &[FrameRange],
+        frame: Option<u64>,
+    ) -> Result<Option<Vec<u8>>, MediaError> {
+        let decode = |segment: usize, offset: u64| match container {
             Container::Gif | Container::Png | Container::Jpg => {
                 joins::stored_frame(segments.get(segment), offset)
             }
@@ -341,7 +352,11 @@ impl MediaEngine for GstEngine {
                 let index = ranges.get(segment).map_or(0, |range| range.start) + offset;
                 decode::VideoReader::open(joined, index, true, None, self.stall)?.frame(index)
             }
-        })
+        };
+        match frame {
+            Some(index) => thumbnail::jpeg_at(ranges, index, decode).map(Some),
+            None => thumbnail::jpeg(ranges, decode),
+        }
     }
 
     fn software_fallbacks(

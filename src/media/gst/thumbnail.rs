@@ -30,9 +30,24 @@ pub(super) fn jpeg(
             break;
         }
     }
-    let Some((_, image)) = best else {
-        return Ok(None);
-    };
+    best.map(|(_, image)| encoded(image)).transpose()
+}
+
+/// The thumbnail of the output's frame `index`, even if it is blank.
+pub(super) fn jpeg_at(
+    ranges: &[FrameRange],
+    index: u64,
+    decode: impl FnOnce(usize, u64) -> Result<Frame, MediaError>,
+) -> Result<Vec<u8>, MediaError> {
+    let segment = ranges
+        .iter()
+        .position(|range| (range.start..range.end).contains(&index));
+    let segment =
+        segment.ok_or_else(|| MediaError::Invalid(format!("the output has no frame {index}")))?;
+    encoded(scaled(&decode(segment, index - ranges[segment].start)?)?)
+}
+
+fn encoded(image: RgbaImage) -> Result<Vec<u8>, MediaError> {
     let (width, height) = image.dimensions();
     let planes = vec![Plane {
         data: image.into_raw().into(),
@@ -44,7 +59,7 @@ pub(super) fn jpeg(
         format: PixelFormat::Rgba,
         planes,
     };
-    stills::jpeg(&frame, QUALITY).map(Some)
+    stills::jpeg(&frame, QUALITY)
 }
 
 /// The keyframes that start the segments at a half, a quarter and three quarters, then frame 0, where fades and animations

@@ -50,6 +50,7 @@ pub mod subtitles;
 #[cfg(test)]
 pub(crate) mod testing;
 mod text_fit;
+mod thumbnail;
 #[cfg(test)]
 mod timing_tests;
 mod transcripts;

@@ -27,6 +27,7 @@ pub(super) fn check(composition: &CompositionGiven, request: &Value, report: &mu
     size(composition, report);
     output(composition, report);
     destination(composition, report);
+    thumbnail(composition, report);
     let ids = ids(composition, report);
     let mut lists = vec![(None, String::new(), &composition.transitions)];
     for (index, element) in elements(composition) {
@@ -220,6 +221,19 @@ fn still(composition: &CompositionGiven, encoding: &EncodingGiven, report: &mut 
                 container.name()
             ),
         );
+    }
+}
+
+/// An image has only one frame to choose from, and audio has none.
+fn thumbnail(composition: &CompositionGiven, report: &mut Report<'_>) {
+    if let (Some(_), Some(container)) = (composition.thumbnail_time, composition.output_format)
+        && matches!(container.facts().holds, Holds::Still | Holds::Sound)
+    {
+        let message = format!(
+            "thumbnail_time has no effect with output_format {}; remove it",
+            container.name()
+        );
+        report.warning("thumbnail_time", "field_without_effect", message);
     }
 }
 

@@ -80,6 +80,8 @@ object! {
         relative_end ["duration"]: RelativeEnd, optional = Relative(Nested::<RelativeEnd>::NEW);
         /// Factor of the output resolution, 0.1 to 4. The layout stays the same, and the size is rounded to even.
         render_scale: f64, or "1" = Number { min: 0.1, max: 4.0, above: false };
+        /// Time of the thumbnail's frame, in seconds. By default, a frame that is not blank is chosen.
+        thumbnail_time: MediaTime, optional = Seconds::MOMENT;
     }
 
     /// Codec, quality and bitrate settings.
