@@ -80,8 +80,15 @@ pub(crate) fn read(tool: &'static Tool, mut arguments: Values) -> anyhow::Result
     Ok(arguments)
 }
 
+/// An argument that may name local files.
+pub(crate) enum Media<'a> {
+    Url(&'a mut Value),
+    /// A media field of a template. Values are never scanned for placeholders.
+    Placeholders(&'a mut String),
+}
+
 /// Collects the media URLs at any depth of `value`. `variables` gives the types of `values` and `rows`.
-pub(crate) fn media<'a>(value: &'a mut Value, variables: &Value, urls: &mut Vec<&'a mut Value>) {
+pub(crate) fn media<'a>(value: &'a mut Value, variables: &Value, urls: &mut Vec<Media<'a>>) {
     let own = value.get("variables").cloned();
     let variables = own.as_ref().unwrap_or(variables);
     match value {
@@ -94,12 +101,13 @@ pub(crate) fn media<'a>(value: &'a mut Value, variables: &Value, urls: &mut Vec<
                     "metadata" => {}
                     "variables" => declared(value, urls),
                     "values" | "rows" => typed(value, &json!({"fields": variables}), urls),
-                    _ if is_media_field(name) => urls.extend(
-                        value
-                            .as_str()
-                            .is_some_and(|url| !url.contains("{{"))
-                            .then_some(value),
-                    ),
+                    _ if is_media_field(name) => {
+                        if value.as_str().is_some_and(|url| !url.contains("{{")) {
+                            urls.push(Media::Url(value));
+                        } else if let Value::String(text) = value {
+                            urls.push(Media::Placeholders(text));
+                        }
+                    }
                     _ => media(value, variables, urls),
                 }
             }
@@ -109,7 +117,7 @@ pub(crate) fn media<'a>(value: &'a mut Value, variables: &Value, urls: &mut Vec<
 }
 
 /// The URLs among the defaults and examples of declarations.
-fn declared<'a>(variables: &'a mut Value, urls: &mut Vec<&'a mut Value>) {
+fn declared<'a>(variables: &'a mut Value, urls: &mut Vec<Media<'a>>) {
     for (_, variable) in variables.as_object_mut().into_iter().flatten() {
         let declaration = variable.clone();
         for (name, value) in variable.as_object_mut().into_iter().flatten() {
@@ -123,7 +131,7 @@ fn declared<'a>(variables: &'a mut Value, urls: &mut Vec<&'a mut Value>) {
 }
 
 /// The URLs in the value of a variable.
-fn typed<'a>(value: &'a mut Value, declaration: &Value, urls: &mut Vec<&'a mut Value>) {
+fn typed<'a>(value: &'a mut Value, declaration: &Value, urls: &mut Vec<Media<'a>>) {
     if declaration["type"] == "list" {
         crate::clients::unquote(value);
     }
@@ -134,6 +142,6 @@ fn typed<'a>(value: &'a mut Value, declaration: &Value, urls: &mut Vec<&'a mut V
         Value::Object(fields) => fields
             .iter_mut()
             .for_each(|(name, value)| typed(value, &declaration["fields"][name], urls)),
-        _ => urls.extend((declaration["type"] == "url").then_some(value)),
+        _ => urls.extend((declaration["type"] == "url").then_some(Media::Url(value))),
     }
 }

@@ -4,10 +4,12 @@ use std::time::Duration;
 
 use anyhow::ensure;
 use axum::http::Method;
+use framelane_model::template::chosen_literals;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use rmcp::model::ContentBlock;
 use serde_json::{Value, json};
 
+use crate::arguments::Media;
 use crate::{ApiError, Backend, Call, arguments, manual, previews, text};
 
 /// Shorter than the request timeouts of common clients.
@@ -51,7 +53,7 @@ pub(crate) async fn run<B: Backend>(
         let mut urls = Vec::new();
         arguments::media(&mut arguments, &variables, &mut urls);
         for url in urls {
-            api.upload(url).await?;
+            upload(api, url, |_| true).await?;
         }
     }
     Ok(text(match tool {
@@ -139,6 +141,30 @@ pub(crate) async fn run<B: Backend>(
     }))
 }
 
+/// Uploads the files of a media field or value that are allowed: itself, or those that its expression chooses between.
+async fn upload(
+    api: &impl Backend,
+    media: Media<'_>,
+    is_allowed: fn(&str) -> bool,
+) -> anyhow::Result<()> {
+    match media {
+        Media::Url(url) if url.as_str().is_some_and(is_allowed) => api.upload(url).await?,
+        Media::Url(_) => {}
+        Media::Placeholders(text) => {
+            let mut literals = chosen_literals(text);
+            literals.retain(|(_, literal)| is_allowed(literal));
+            for (range, literal) in literals.into_iter().rev() {
+                let mut url = json!(literal);
+                api.upload(&mut url).await?;
+                if url != literal {
+                    text.replace_range(range, &url.to_string());
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
 /// Stores a new version of a project whose local files have changed, unless the `arguments` ask for an earlier one.
 async fn refresh(api: &impl Backend, project: &str, arguments: &mut Value) -> anyhow::Result<()> {
     let path = format!("{project}?view=full");
@@ -154,12 +180,9 @@ async fn refresh(api: &impl Backend, project: &str, arguments: &mut Value) -> an
         let mut urls = Vec::new();
         arguments::media(&mut request, &Value::Null, &mut urls);
         // A path that another client has stored must not make this one upload its files.
-        urls.retain(|url| {
-            url.as_str()
-                .is_some_and(|url| url.starts_with("http://") || url.starts_with("https://"))
-        });
+        let is_remote = |url: &str| url.starts_with("http://") || url.starts_with("https://");
         for url in urls {
-            api.upload(url).await?;
+            upload(api, url, is_remote).await?;
         }
         if request == stored["render_request"] {
             break;
@@ -355,4 +378,37 @@ fn cursor(cursor: &Value) -> String {
     Some(escaped(cursor))
         .filter(|text| !text.is_empty())
         .map_or_else(String::new, |text| format!("&cursor={text}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    struct Files;
+
+    impl Backend for Files {
+        async fn call(&self, _: Call) -> anyhow::Result<Value> {
+            anyhow::bail!("no server")
+        }
+
+        async fn upload(&self, url: &mut Value) -> anyhow::Result<()> {
+            *url = format!("http://a/{}", url.as_str().unwrap()).into();
+            Ok(())
+        }
+    }
+
+    #[tokio::test]
+    async fn the_allowed_files_of_a_choice_are_uploaded() {
+        let mut element =
+            json!({"source_url": "{{ 'a' if plan == 'pro' else ['b', 'denied'][n] }}"});
+        let mut urls = Vec::new();
+        arguments::media(&mut element, &Value::Null, &mut urls);
+        upload(&Files, urls.remove(0), |url| url != "denied")
+            .await
+            .unwrap();
+        assert_eq!(
+            element["source_url"],
+            r#"{{ "http://a/a" if plan == 'pro' else ["http://a/b", 'denied'][n] }}"#
+        );
+    }
 }

@@ -319,3 +319,35 @@ async fn a_code_page_is_declared_or_its_guess_is_reported() {
         );
     }
 }
+
+#[tokio::test]
+async fn errors_and_fuel_of_expressions_name_their_row() {
+    let world = World::new();
+    let variables =
+        json!({"n": {"type": "number"}, "long": {"type": "text", "default": "x".repeat(30_000)}});
+    // Fuel is charged by the byte, so this takes about 950,000 a row in little time.
+    let text = "{{ 1 / n }}".to_owned() + &"{{ long|first }}".repeat(670);
+    let template = json!({"variables": variables, "elements": [{"type": "text", "text": text, "duration": 1}]});
+    let query = project(&world, &template)
+        .await
+        .replace("/v1/projects/", "project_id=");
+    for (rows, status, expected) in [
+        (
+            "1\n0\n".to_owned(),
+            422,
+            "row 3: elements[0].text: {{ 1 / n }}",
+        ),
+        (
+            "1\n".repeat(60),
+            422,
+            "row 54: the expressions up to this row",
+        ),
+        ("1\n".repeat(52), 202, "batch_"),
+    ] {
+        assert_has(
+            &post_csv(&world, &query, format!("n\n{rows}")).await,
+            status,
+            expected,
+        );
+    }
+}

@@ -164,3 +164,21 @@ async fn paths_with_placeholders_render_as_in_a_single_render() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn an_expression_chooses_a_path_only_where_its_condition_holds() -> Result<()> {
+    let items = json!({"type": "list", "fields": {"n": {"type": "number", "default": null}}});
+    let image = json!({"type": "image", "repeat": {"over": "items", "as": "item"}, "if": "item.n is not none", "duration": 1,
+        "source_url": "{{ 'photos/red.png' if 1 / item.n > 0 else 'photos/blue.png' }}"});
+    let directory = Directory::new(json!({"items": items}), json!([image])).await?;
+    let rows = json!([{"name": "0", "items": [{}, {"n": 1}]}, {"name": "2", "items": [{"n": -1}]}]);
+    directory.expect(BATCH, &rows, "2 rendered").await?;
+    for channel in [0, 2] {
+        let frame = image::open(directory.file(&format!("out/{channel}.png")))?.to_rgb8();
+        assert!(frame.get_pixel(8, 8)[channel] > 200);
+    }
+    let zero = json!([{"name": "3", "items": [{"n": 0}]}]);
+    directory
+        .expect(BATCH, &zero, "rows[0]: elements[0].source_url: ")
+        .await
+}

@@ -1,6 +1,7 @@
 //! Local paths with placeholders, such as `photos/{{plan}}.png`. The server expands a batch's rows but has no local files,
 //! so each such field becomes a `url` variable, whose value the CLI computes for every row.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use framelane_model::template::{Missing, Template, Values};
@@ -19,7 +20,9 @@ pub(super) struct ComputedPaths {
 
 struct Field {
     variable: String,
-    /// A template with one element for each of the field's values.
+    /// The field's path in the template.
+    path: String,
+    /// A template with an image for each of the field's values, inside its conditions and its repeat.
     formula: Template,
     /// In a repeat, the variable is a field of this list. It comes with the items that the template itself gives.
     list: Option<(String, Value)>,
@@ -33,15 +36,22 @@ impl ComputedPaths {
         let mut fields = Vec::new();
         for local in local_fields(request, Path::new("")) {
             let text = local.value.as_str().unwrap_or_default();
-            let repeat = enclosing_repeat(&original, &local.name);
+            let enclosing = enclosing(&original, &local.name);
+            let mut repeats = enclosing.iter().map(|element| &element["repeat"]);
+            let repeat = repeats
+                .find(|repeat| !repeat.is_null())
+                .unwrap_or(&Value::Null);
             if variables.is_null()
                 || !text.contains("{{")
                 || is_url_variable(text, variables, repeat)
             {
                 continue;
             }
-            let element = json!({"type": "image", "source_url": text, "repeat": repeat});
-            let formula = json!({"variables": variables, "values": original["values"], "elements": [element]});
+            let mut element = json!({"type": "image", "id": "path", "source_url": text});
+            for outer in enclosing.iter().rev() {
+                element = json!({"type": "scene", "if": outer["if"], "unless": outer["unless"], "repeat": outer["repeat"], "elements": [element]});
+            }
+            let formula = json!({"variables": variables, "values": original["values"], "locale": original["locale"], "elements": [element]});
             let variable = format!("_local_path_{}", fields.len() + 1);
             let alias = repeat["as"]
                 .as_str()
@@ -56,6 +66,7 @@ impl ComputedPaths {
             });
             fields.push(Field {
                 variable,
+                path: local.name.clone(),
                 formula: Template::new(formula, Dialect::Native)?,
                 list,
             });
@@ -90,20 +101,17 @@ impl ComputedPaths {
     pub(super) fn complete(&self, row: &Values, shared: &Values) -> Result<Values, Vec<Violation>> {
         let mut completed = row.clone();
         for field in &self.fields {
-            let mut expanded = expand(&field.formula, &[row, shared], Missing::Reject)?
-                .json
-                .into_value();
-            let mut paths = expanded["elements"]
-                .as_array_mut()
-                .into_iter()
-                .flatten()
-                .map(|element| {
-                    let mut path = element["source_url"].take();
-                    anchor(&mut path, &self.file);
-                    path
-                });
+            let expanded = expand(&field.formula, &[row, shared], Missing::Reject)
+                .map_err(|found| field.locate(found))?;
+            let mut paths = BTreeMap::new();
+            collect_paths(expanded.json.value(), &mut paths);
+            let mut path_of = |id: &str| {
+                let mut path = paths.remove(id).unwrap_or_default();
+                anchor(&mut path, &self.file);
+                path
+            };
             let Some((list, own)) = &field.list else {
-                completed.insert(field.variable.clone(), paths.next().unwrap_or_default());
+                completed.insert(field.variable.clone(), path_of("path"));
                 continue;
             };
             let items = completed.entry(list).or_insert(Value::Null);
@@ -115,27 +123,59 @@ impl ComputedPaths {
                         .unwrap_or(own),
                 );
             }
-            for (item, path) in items.as_array_mut().into_iter().flatten().zip(paths) {
-                item[&field.variable] = path;
+            for (item, number) in items.as_array_mut().into_iter().flatten().zip(1..) {
+                item[&field.variable] = path_of(&format!("path.{number}"));
             }
         }
         Ok(completed)
     }
 }
 
-/// The `repeat` of the element with the field at `path`, or of a scene around it; otherwise null.
-fn enclosing_repeat<'a>(request: &'a Value, path: &str) -> &'a Value {
+impl Field {
+    /// Gives violations of the formula the template's paths.
+    fn locate(&self, mut violations: Vec<Violation>) -> Vec<Violation> {
+        for violation in &mut violations {
+            let depth = violation.path.matches("elements[").count();
+            violation.path = match violation.path.rsplit_once('.') {
+                _ if violation.path.starts_with("values") => continue,
+                Some((_, "source_url")) => self.path.clone(),
+                Some((_, condition)) => self
+                    .path
+                    .split_inclusive('.')
+                    .take(depth)
+                    .chain([condition])
+                    .collect(),
+                None => continue,
+            };
+        }
+        violations
+    }
+}
+
+/// The sources of an expanded formula's images, by ID.
+fn collect_paths<'a>(container: &'a Value, paths: &mut BTreeMap<&'a str, Value>) {
+    for element in container["elements"].as_array().into_iter().flatten() {
+        paths.extend(
+            element["id"]
+                .as_str()
+                .map(|id| (id, element["source_url"].clone())),
+        );
+        collect_paths(element, paths);
+    }
+}
+
+/// The element with the field at `path` and those around it, outermost first.
+fn enclosing<'a>(request: &'a Value, path: &str) -> Vec<&'a Value> {
     let mut element = request;
+    let mut elements = Vec::new();
     for index in path
         .split(['[', ']'])
         .filter_map(|part| part.parse::<usize>().ok())
     {
         element = &element["elements"][index];
-        if !element["repeat"].is_null() {
-            return &element["repeat"];
-        }
+        elements.push(element);
     }
-    &Value::Null
+    elements
 }
 
 /// Whether `text` is just the placeholder of a `url` variable.

@@ -18,6 +18,8 @@ use crate::template::Missing;
 const TURN: Duration = Duration::from_millis(10);
 /// Expanded bytes of a whole batch.
 const MAX_BYTES: usize = 256 << 20;
+/// For the expressions of a whole batch.
+const MAX_FUEL: u64 = 50_000_000;
 const MAX_FINDINGS: usize = 100;
 
 /// What the rows come to.
@@ -35,6 +37,7 @@ pub(super) struct Totals {
     /// Later rows would repeat a violation.
     fails_throughout: bool,
     bytes: usize,
+    fuel: u64,
     /// The first row with each file name and destination.
     names: BTreeMap<(&'static str, String), usize>,
 }
@@ -92,6 +95,7 @@ impl Totals {
         self.rows == loaded.input.table.rows.len()
             || self.violations.len() >= MAX_FINDINGS
             || self.bytes > MAX_BYTES
+            || self.fuel > MAX_FUEL
             || self.fails_throughout
     }
 
@@ -104,6 +108,13 @@ impl Totals {
             &[&rows[index].values, &input.values],
             Missing::Reject,
         )?;
+        self.fuel += expanded.fuel();
+        if self.fuel > MAX_FUEL {
+            let message = format!(
+                "the expressions up to this row exceed a batch's limit of {MAX_FUEL} fuel; split the batch"
+            );
+            return Err(vec![violation("", ViolationCode::LimitExceeded, &message)]);
+        }
         self.bytes += serde_json::to_vec(expanded.json.value()).map_or(0, |bytes| bytes.len());
         let (composition, warnings) = validate(&expanded.json, &edge.limits_of(workspace))
             .map_err(|found| expanded.blame(found))?;

@@ -42,6 +42,10 @@ pub(super) fn unreadable(path: &str) -> Warning {
 /// Adds the uploads and imports that any string in `value` names.
 pub(super) fn named_assets(value: &Value, assets: &mut BTreeSet<AssetId>) {
     match value {
+        // An expression names them in string literals.
+        Value::String(text) if text.contains("{{") => {
+            assets.extend(text.split(['\'', '"']).filter_map(asset_of));
+        }
         Value::String(text) => assets.extend(asset_of(text)),
         Value::Array(items) => items.iter().for_each(|item| named_assets(item, assets)),
         Value::Object(fields) => fields
