@@ -255,7 +255,9 @@ pub(super) fn text_warnings(
     let mut seen = BTreeSet::new();
     for (element, style, written) in texts.chain(captions) {
         run.advance(1);
-        for notice in text.notices(style) {
+        let own = text.notices(style).into_iter().map(|notice| (None, notice));
+        let words = text.word_notices(style).into_iter();
+        for (word, notice) in own.chain(words.map(|(word, notice)| (Some(word), notice))) {
             let (field, code, message) = match notice {
                 TextNotice::FontSubstituted { wanted, used } => (
                     "font_family",
@@ -294,7 +296,11 @@ pub(super) fn text_warnings(
             };
             // What is wrong with all captions of a file is said once.
             if seen.insert((element, message.clone())) {
-                let path = format!("{}.{field}", timeline.composition.path_of(element));
+                let element = timeline.composition.path_of(element);
+                let path = match word {
+                    Some(word) => format!("{element}.words[{word}].style.font_family"),
+                    None => format!("{element}.{field}"),
+                };
                 warnings.push(Warning::new(path, code, message));
             }
         }

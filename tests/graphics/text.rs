@@ -141,3 +141,67 @@ fn an_empty_text_draws_nothing() {
         0.0
     );
 }
+
+#[test]
+fn balanced_text_draws_what_forced_breaks_do() {
+    let spoken = json!({"style": "box", "words": [{"text": "two", "start": 0, "end": 2}]});
+    let cases = [
+        json!({}),
+        json!({"width": "auto", "x": 0, "x_anchor": 0, "background": true, "background_color": "blue"}),
+        json!({"text_fit": "shrink", "height": 56}),
+        json!({"word_animation": spoken, "max_words": 9}),
+    ];
+    let balanced = cases.map(|fields| {
+        let forced = drawn(&with(json!({"text": "One two\nsix seven"}), &fields));
+        let balanced = with(
+            json!({"text": "One two six seven", "text_wrap": "balance", "width": 180}),
+            &fields,
+        );
+        assert!(drawn(&balanced).distance(&forced) < 0.01, "{fields}");
+        title(&balanced)
+    });
+    on_all_backends("graphics_text_balance", &balanced);
+}
+
+#[test]
+fn a_word_font_draws_what_the_element_font_does() {
+    let spoken = |style| json!({"style": style, "words": [{"text": "Hi", "start": 0.9, "end": 2}]});
+    for font in [
+        json!({"font_size": 48}),
+        json!({"font_size": 48, "font_family": "Noto Sans"}),
+        json!({"font_weight": 200}),
+    ] {
+        for fields in [
+            json!({"tracking": 5, "font_weight": 900}),
+            json!({"background": true, "background_color": "blue", "background_style": "line_hard"}),
+            json!({"word_animation": spoken("box"), "x_padding": 4, "y_padding": 4}),
+            json!({"word_animation": spoken("scale_pop")}),
+        ] {
+            let word = with(json!({"words": [{"word": "Hi", "style": font}]}), &fields);
+            let expected = drawn(&with(fields.clone(), &font));
+            let unstyled = drawn(&fields).distance(&expected);
+            assert!(drawn(&word).distance(&expected) < unstyled / 20.0, "{word}");
+        }
+    }
+}
+
+#[test]
+fn mixed_fonts_keep_their_look() {
+    let price = json!({"text": "Only $29 today\nor never", "font_size": 18, "words": [
+        {"word": "$29", "style": {"font_size": 40, "font_weight": 900, "color": "gold", "underline": true}},
+        {"word": "never", "style": {"font_size": 12, "font_family": "Noto Sans"}},
+    ]});
+    let spoken = |style, word| json!({"word_animation": {"style": style, "words": [{"text": word, "start": 0.9, "end": 2}]}});
+    let cases = [
+        json!({"background": true, "background_color": "blue", "background_style": "line_round", "x_padding": 4}),
+        json!({"stroke_color": "red", "stroke_width": 0.1}),
+        json!({"text_fit": "shrink", "width": 100, "text_wrap": "nowrap"}),
+        spoken("box", "$29"),
+        spoken("box", "today"),
+        spoken("glow", "$29"),
+        json!({"motion": [{"type": "fade", "scope": "character", "duration": 2}]}),
+        json!({"text": "خصم كبير اليوم", "words": [{"word": "كبير", "style": {"font_size": 44}}]}),
+    ];
+    let cases = cases.map(|fields| title(&with(price.clone(), &fields)));
+    on_all_backends("graphics_text_word_fonts", &cases);
+}

@@ -13,9 +13,9 @@ impl Counter {
 
     /// As [`Self::text`], with `replace` applied to the number between the affixes.
     pub(crate) fn text_with(&self, progress: f64, replace: impl Fn(String) -> String) -> String {
-        let eased = self.easing.apply(progress);
-        let value = self.from_value * (1.0 - eased) + self.to_value * eased;
-        let (places, units) = (usize::from(self.decimals), rounded(value, self.decimals));
+        let value = self.value(self.easing.apply(progress));
+        let places = usize::from(self.decimals);
+        let units = value.unsigned_abs();
         let one = 10_u128.pow(self.decimals.into());
         let whole = units / one;
         let mut number = match self.format {
@@ -34,21 +34,40 @@ impl Counter {
         if places > 0 {
             number = format!("{number}{}{:0places$}", self.decimal_separator, units % one);
         }
-        let sign = if value < 0.0 && units > 0 { "-" } else { "" };
+        let sign = if value < 0 { "-" } else { "" };
         let [prefix, suffix] =
             [&self.prefix, &self.suffix].map(|text| text.as_deref().unwrap_or_default());
         let (label, currency) = prefix.split_at(currency_start(prefix));
         format!("{label}{sign}{currency}{}{suffix}", replace(number))
     }
+
+    /// The value in units of the last decimal place.
+    fn value(&self, eased: f64) -> i128 {
+        /// In steps: keeps a frame that starts a step from being rounded into the previous one.
+        const SLACK: f64 = 1e-9;
+        if !self.stepped {
+            let value = self.from_value * (1.0 - eased) + self.to_value * eased;
+            return rounded(value, self.decimals);
+        }
+        let from = rounded(self.from_value, self.decimals);
+        let to = rounded(self.to_value, self.decimals);
+        if eased >= 1.0 {
+            return to;
+        }
+        let steps = (to - from).abs();
+        let step = rounded((eased * (steps + 1) as f64 + SLACK).floor(), 0);
+        from + (to - from).signum() * step.clamp(0, steps)
+    }
 }
 
-/// The magnitude in units of the last decimal place. Rounds the decimal that was written: 1.005 is below it in binary.
-fn rounded(value: f64, places: u8) -> u128 {
+/// `value` in units of the last decimal place. Rounds the decimal that was written: 1.005 is below it in binary.
+fn rounded(value: f64, places: u8) -> i128 {
     let shortest = value.abs().to_string();
     let (whole, fraction) = shortest.split_once('.').unwrap_or((&shortest, ""));
     let digits = usize::from(places) + 1;
-    let tenths = format!("{whole}{fraction:0<digits$.digits$}").parse::<u128>();
-    (tenths.unwrap_or(0) + 5) / 10
+    let tenths = format!("{whole}{fraction:0<digits$.digits$}").parse::<i128>();
+    let magnitude = (tenths.unwrap_or(0) + 5) / 10;
+    if value < 0.0 { -magnitude } else { magnitude }
 }
 
 fn grouped(number: u128, separator: &str) -> String {
@@ -90,6 +109,10 @@ mod tests {
             (
                 json!({"to_value": 1e15, "decimals": 10}),
                 "1000000000000000.0000000000",
+            ),
+            (
+                json!({"from_value": 1e15, "to_value": -1e15, "decimals": 10, "stepped": true}),
+                "-1000000000000000.0000000000",
             ),
             (json!({"to_value": -50, "prefix": "$"}), "-$50"),
             (

@@ -56,13 +56,16 @@ impl SourceUse {
 impl Composition {
     /// The installed font families that its visible texts ask for.
     pub fn font_families(&self) -> std::collections::BTreeSet<String> {
-        let family = |element: &Element| match &element.kind {
-            ElementKind::Text(text) if element.is_visible() && text.style.font_url.is_none() => {
-                Some(text.style.font_family.clone())
+        let mut families = std::collections::BTreeSet::new();
+        for element in self.elements.iter().filter(|element| element.is_visible()) {
+            if let ElementKind::Text(text) = &element.kind {
+                let style = &text.style;
+                families.extend(style.font_url.is_none().then(|| style.font_family.clone()));
+                let words = style.words.iter();
+                families.extend(words.filter_map(|word| word.style.font_family.clone()));
             }
-            _ => None,
-        };
-        self.elements.iter().filter_map(family).collect()
+        }
+        families
     }
 
     /// The distinct files: pictures, sound, tables and captions in order of first use, then fonts in order of first use.

@@ -132,8 +132,15 @@ impl Timeline {
         let style = &text.style;
         let number = style.counter.as_ref().and_then(|counter| {
             let (start, end, _) = self.count_span(element, counter)?;
+            let length = if counter.stepped {
+                // The final value's share includes the last frame.
+                let frame = MediaTime::of_frame(FrameIndex(1), self.composition.frame_rate);
+                counter.length.unwrap_or(end + frame - start)
+            } else {
+                end - start
+            };
             let progress = if at < end {
-                (at - start).as_f64() / (end - start).as_f64()
+                (at - start).as_f64() / length.as_f64()
             } else {
                 1.0
             };

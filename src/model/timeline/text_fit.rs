@@ -31,6 +31,9 @@ pub(super) fn adopt(text: &mut Text, fitted: &Text) {
         (style.font_size, style.x_inset, style.y_inset) =
             (fitted.font_size, fitted.x_inset, fitted.y_inset);
         (style.x_padding, style.y_padding) = (fitted.x_padding, fitted.y_padding);
+        for (word, fitted) in style.words.iter_mut().zip(&fitted.words) {
+            word.style.font_size = word.style.font_size.and(fitted.style.font_size);
+        }
     }
     if text.style.counter.is_some() {
         text.style.text.clone_from(&fitted.style.text);
@@ -217,7 +220,12 @@ fn ink_width(lines: &TextBlock) -> f64 {
 fn shrink(style: &mut TextStyle, (width, height): (f64, f64), measure: &dyn TextMeasure) -> bool {
     let (mut low, mut high) = (style.min_font_size.min(style.font_size), style.font_size);
     let padding = (style.x_padding, style.y_padding);
+    let full_size = style.font_size;
+    let words = style.words.clone();
     let mut try_size = |size: f64| {
+        for (word, full) in style.words.iter_mut().zip(&words) {
+            word.style.font_size = full.style.font_size.map(|own| own * (size / full_size));
+        }
         (style.font_size, style.x_padding, style.y_padding) = (size, padding.0, padding.1);
         reserve_margins(style, (width, height), measure);
         let lines = measure.measure(style, width);

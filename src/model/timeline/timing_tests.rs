@@ -209,3 +209,54 @@ fn a_counter_ends_on_its_final_value_or_warns() {
         assert_eq!(is_reported, !last.ends_with("987"), "{body}");
     }
 }
+
+#[test]
+fn a_stepped_counter_shows_each_value_equally_long() {
+    let countdown = vec![("3", 30), ("2", 30), ("1", 30)];
+    for (rate, time, mut counter, expected) in [
+        (
+            30.0,
+            0.0,
+            json!({"from_value": 3, "to_value": 1}),
+            countdown.clone(),
+        ),
+        (
+            30.0,
+            0.71,
+            json!({"from_value": 3, "to_value": 1}),
+            countdown.clone(),
+        ),
+        (
+            29.97,
+            0.0,
+            json!({"from_value": 3, "to_value": 1, "length": 3}),
+            countdown,
+        ),
+        (
+            10.0,
+            0.0,
+            json!({"from_value": -0.1, "to_value": 0.1, "decimals": 1, "start_time": 1, "length": 0.9}),
+            vec![("-0.1", 13), ("0.0", 3), ("0.1", 14)],
+        ),
+        (10.0, 0.0, json!({"to_value": 0}), vec![("0", 30)]),
+        (
+            1.0,
+            0.0,
+            json!({"to_value": 899}),
+            vec![("0", 1), ("300", 1), ("899", 1)],
+        ),
+    ] {
+        counter["stepped"] = json!(true);
+        let text = json!({"type": "text", "time": time, "duration": 3, "counter": counter});
+        let body = json!({"frame_rate": rate, "duration": 4, "elements": [text]});
+        let timeline = timeline(&body, Vec::new());
+        let shown = (0..timeline.frames).filter_map(|frame| {
+            let scene = timeline.evaluate(FrameIndex(frame)).scene;
+            scene.layers().next()?.text_overrides.clone()?.text
+        });
+        let shown: Vec<String> = shown.collect();
+        let runs = shown.chunk_by(|a, b| a == b);
+        let runs: Vec<_> = runs.map(|run| (run[0].as_str(), run.len())).collect();
+        assert_eq!(runs, expected, "{body}");
+    }
+}

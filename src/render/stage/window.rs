@@ -23,6 +23,7 @@ pub(super) fn of_text(
     block: &TextBlock,
 ) -> (Rect, f64) {
     let extent = extent(layer, style, block);
+    let em = style.largest_font_size();
     let is_scattered = layer.distortion.is_some() || !layer.units.is_empty();
     let is_long = extent
         .iter()
@@ -42,13 +43,13 @@ pub(super) fn of_text(
             })
         }
         _ => {
-            let overhang = MAX_OVERHANG * style.font_size;
+            let overhang = MAX_OVERHANG * em;
             extent.map(|(from, to)| (from - overhang, to + overhang))
         }
     };
     let [width, height] = [0, 1].map(|axis| {
         let ((from, to), (first, last)) = (window[axis], extent[axis]);
-        (to.min(last + style.font_size) - from.max(first - style.font_size)).max(1.0)
+        (to.min(last + em) - from.max(first - em)).max(1.0)
     });
     let max_detail = (MAX_SIDE / width.max(height)).min((MAX_PIXELS / (width * height)).sqrt());
     let [(x, right), (y, bottom)] = window;

@@ -1,12 +1,12 @@
 //! Text to positioned glyphs: lines one below the other, aligned, with what a caption marks in them. No pixels.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
-use swash::Metrics;
-
-use super::fonts::{FamilyId, FontId, Fonts, is_ignorable};
+use super::fonts::{FontId, Fonts, is_ignorable};
 use super::lines;
 use super::shape::{Paragraph, Plans, Shaped};
+use super::spans::Spans;
 use framelane_model::composition::{Rgba, TextAlign, TextStyle, TextWrap};
 
 /// One glyph, placed in pixels from the box's left edge and the block's top.
@@ -73,6 +73,8 @@ pub(super) struct SpokenPart {
     pub(super) line: usize,
     /// Left and right end.
     pub(super) extent: (f64, f64),
+    /// The largest ascent and descent of its characters.
+    pub(super) reach: (f64, f64),
     /// Whether its line is read from right to left.
     pub(super) is_leftward: bool,
 }
@@ -82,6 +84,8 @@ pub(super) struct SpokenPart {
 pub(super) struct Unit {
     /// Left and right end.
     pub(super) extent: (f64, f64),
+    /// Ascent and descent of its font.
+    pub(super) reach: (f64, f64),
     /// Index of its line in the block's.
     pub(super) line: usize,
 }
@@ -104,6 +108,7 @@ impl Block {
             lines: vec![Line {
                 left: unit.extent.0,
                 right: next.fold(line.right, f64::min),
+                reach: unit.reach,
                 ..line
             }],
             units: vec![unit],
@@ -134,7 +139,14 @@ impl Block {
         else {
             return [0.0; 4];
         };
-        let (top, bottom) = (first.baseline - first.reach.0, last.baseline + last.reach.1);
+        let mut top = first.baseline - first.reach.0;
+        let mut bottom = last.baseline + last.reach.1;
+        // Styled words may reach further.
+        for unit in &self.units {
+            let baseline = self.lines[unit.line].baseline;
+            top = top.min(baseline - unit.reach.0);
+            bottom = bottom.max(baseline + unit.reach.1);
+        }
         [left, top, right, bottom]
     }
 
@@ -153,6 +165,8 @@ pub(super) struct Line {
     pub(super) baseline: f64,
     /// Ascent above the baseline, and descent below it.
     pub(super) reach: (f64, f64),
+    /// What styled words add to the line's height, above and below.
+    pub(super) growth: (f64, f64),
     /// How far above the baseline the top of an underline lies.
     pub(super) underline: f64,
     /// The same of a line through the text.
@@ -168,44 +182,31 @@ pub(super) fn lay_out(
     style: &TextStyle,
     width: f64,
 ) -> Block {
-    let (family, _) = fonts.resolve(&style.font_family, style.font_url.as_deref());
-    let size = narrow(style.font_size).max(0.01);
-    let line_height = narrow(style.font_size * style.leading).max(0.001);
+    let caption = style.caption();
+    let spans = Spans::new(fonts, style, &caption.text);
+    let strut = &spans.strut;
+    let size = strut.size;
     let (inset, width) = (narrow(style.x_inset), narrow(width - 2.0 * style.x_inset));
-    let metrics = metrics(fonts, family, style, size);
-    // From a line's top to its baseline: ascent and descent, centred in the line's height.
-    let baseline = (line_height - (metrics.ascent + metrics.descent)) / 2.0 + metrics.ascent;
     // Also follows the last letter, where nothing is to be parted.
     let tracking = narrow(style.tracking);
     let (mut glyphs, mut written) = (Vec::new(), Vec::new());
     let mut units: BTreeMap<usize, Unit> = BTreeMap::new();
     let mut clusters = Vec::new();
     let mut lines: u32 = 0;
-    let caption = style.caption();
-    let choices = fonts.choices(family, &caption.text);
+    // Pixels that styled words have added to the lines so far.
+    let mut grown = 0.0_f32;
+    let mut first_baseline = None;
     let mut words: Vec<SpokenPart> = Vec::new();
-    let styled = style.styled_ranges();
-    let emphasis = |at: usize| {
-        let index = styled.partition_point(|range| range.end <= at);
-        styled
-            .get(index)?
-            .contains(&at)
-            .then(|| style.words[index].style.clone())
-    };
     for (start, text) in lines::paragraphs(&caption.text) {
-        let paragraph = Paragraph::new(fonts, plans, text, &choices, style, |at| {
-            emphasis(start + at)
-        });
-        let ranges = if style.text_wrap == TextWrap::Wrap {
-            let (widths, hyphen) = paragraph.widths(fonts);
-            lines::broken(text, &widths, hyphen, width.max(1.0) / size)
-        } else {
-            std::iter::once(0..text.len()).collect()
-        };
-        for range in ranges {
-            let top = line_top(lines, line_height);
-            lines += 1;
+        let span = |at| spans.at(start + at);
+        let paragraph = Paragraph::new(fonts, plans, text, &spans.choices, style, span);
+        for range in wrapped(fonts, plans, &paragraph, style, width.max(1.0) / size) {
             let line = placed(paragraph.line(fonts, plans, &range), size);
+            let (above, below) = spans.growth(line.iter().map(|one| start + one.glyph.start));
+            let baseline = line_top(lines, strut.height) + strut.baseline + grown + above;
+            first_baseline.get_or_insert(baseline);
+            lines += 1;
+            grown += above + below;
             let end = range.start + text[range].trim_end().len();
             let (left, right) = extent(&line, end);
             let right = (right - tracking).max(left);
@@ -219,15 +220,19 @@ pub(super) fn lay_out(
                 written.push(Line {
                     left: f64::from(left + shift),
                     right: f64::from(right + shift),
-                    baseline: f64::from(top + baseline),
-                    reach: (f64::from(metrics.ascent), f64::from(metrics.descent)),
-                    underline: f64::from(metrics.underline_offset),
-                    strikethrough: f64::from(metrics.strikeout_offset),
-                    thickness: f64::from(metrics.stroke_size),
+                    baseline: f64::from(baseline),
+                    reach: strut.reach(),
+                    growth: (above.into(), below.into()),
+                    underline: f64::from(strut.metrics.underline_offset),
+                    strikethrough: f64::from(strut.metrics.strikeout_offset),
+                    thickness: f64::from(strut.metrics.stroke_size),
                 });
             }
             for Placed { glyph, x, width } in line {
                 let at = start + glyph.start;
+                let span = spans.at(at);
+                let inline = span.map_or(strut, |span| &span.inline);
+                let reach = inline.reach();
                 let begun = caption.words.partition_point(|word| word.start <= at);
                 let is_in = |word: &usize| caption.words[*word].contains(&at);
                 let word = begun.checked_sub(1).filter(is_in);
@@ -236,42 +241,50 @@ pub(super) fn lay_out(
                 if let Some(line) = written.len().checked_sub(1).filter(|_| !is_blank) {
                     let (from, to) = (x + shift, x + width - tracking + shift);
                     let own = (f64::from(from), f64::from(to));
-                    let unit = units.entry(at).or_insert(Unit { extent: own, line });
+                    let unit = units.entry(at).or_insert(Unit {
+                        extent: own,
+                        reach,
+                        line,
+                    });
                     unit.extent = both(unit.extent, own);
                     let part = words.iter_mut().rev();
                     let mut part = part.take_while(|part| part.line == line);
                     let part = part.find(|part| Some(part.word) == word);
                     match (part, word) {
-                        (Some(part), _) => part.extent = both(part.extent, own),
+                        (Some(part), _) => {
+                            part.extent = both(part.extent, own);
+                            part.reach = (part.reach.0.max(reach.0), part.reach.1.max(reach.1));
+                        }
                         (None, Some(word)) => words.push(SpokenPart {
                             word,
                             line,
                             extent: own,
+                            reach,
                             is_leftward: paragraph.is_leftward(),
                         }),
                         (None, None) => {}
                     }
                 }
                 clusters.push(at);
-                let (color, is_underlined) =
-                    emphasis(at).map_or((None, false), |word| (word.color, word.underline));
+                let is_underlined = span.is_some_and(|span| span.is_underlined);
+                let scale = inline.size / size;
                 let underline = [
-                    -glyph.offset.0,
-                    glyph.offset.1 - metrics.underline_offset / size,
-                    glyph.advance,
-                    metrics.stroke_size / size,
+                    -glyph.offset.0 / scale,
+                    glyph.offset.1 / scale - inline.metrics.underline_offset / inline.size,
+                    glyph.advance / scale,
+                    inline.metrics.stroke_size / inline.size,
                 ];
                 glyphs.push(Glyph {
                     font: glyph.cut.font,
                     id: glyph.id,
                     x: x + size * glyph.offset.0 + shift,
-                    y: top + baseline - size * glyph.offset.1,
-                    size,
+                    y: baseline - size * glyph.offset.1,
+                    size: inline.size,
                     drop: 0.0,
                     slanted: glyph.cut.slanted,
                     thickened: glyph.cut.thickened,
                     unit: None,
-                    color,
+                    color: span.and_then(|span| span.color),
                     underline: (is_underlined && glyph.start < end).then_some(underline),
                     word,
                 });
@@ -287,9 +300,34 @@ pub(super) fn lay_out(
         lines: written,
         units: units.into_values().collect(),
         words,
-        height: f64::from(lines) * f64::from(line_height),
-        baseline: f64::from(baseline),
+        height: f64::from(lines) * f64::from(strut.height) + f64::from(grown),
+        baseline: first_baseline.unwrap_or(strut.baseline).into(),
     }
+}
+
+/// The lines of a paragraph in a box that is `limit` em wide.
+fn wrapped(
+    fonts: &Fonts,
+    plans: &mut Plans,
+    paragraph: &Paragraph<'_>,
+    style: &TextStyle,
+    limit: f32,
+) -> Vec<Range<usize>> {
+    /// The relative rounding error of a line's width.
+    const ROUNDING: f32 = 1e-5;
+    let text = paragraph.text;
+    if style.text_wrap == TextWrap::Nowrap {
+        return std::iter::once(0..text.len()).collect();
+    }
+    let (widths, hyphen) = paragraph.widths(fonts);
+    if style.text_wrap == TextWrap::Wrap {
+        return lines::broken(text, &widths, hyphen, limit);
+    }
+    lines::balanced(text, &widths, hyphen, limit, |range| {
+        let line = placed(paragraph.line(fonts, plans, range), 1.0);
+        let (left, right) = extent(&line, range.start + text[range.clone()].trim_end().len());
+        right - left <= limit * (1.0 + ROUNDING)
+    })
 }
 
 /// A glyph of a line, in pixels from the line's left end.
@@ -316,34 +354,22 @@ fn both(a: (f64, f64), b: (f64, f64)) -> (f64, f64) {
     (a.0.min(b.0), a.1.max(b.1))
 }
 
-/// Characters of `style` that no font has.
-pub(super) fn missing(fonts: &mut Fonts, plans: &mut Plans, style: &TextStyle) -> Vec<char> {
-    let (family, _) = fonts.resolve(&style.font_family, style.font_url.as_deref());
-    let caption = style.caption();
-    let choices = fonts.choices(family, &caption.text);
+/// Characters of `text`, the caption of `style`, that no font has.
+pub(super) fn missing(
+    fonts: &mut Fonts,
+    plans: &mut Plans,
+    style: &TextStyle,
+    text: &str,
+    spans: &Spans,
+) -> Vec<char> {
     let mut missing = Vec::new();
-    for (_, text) in lines::paragraphs(&caption.text) {
-        missing.extend(Paragraph::new(fonts, plans, text, &choices, style, |_| None).missing);
+    for (start, text) in lines::paragraphs(text) {
+        let span = |at| spans.at(start + at);
+        missing.extend(Paragraph::new(fonts, plans, text, &spans.choices, style, span).missing);
     }
     missing.sort_unstable();
     missing.dedup();
     missing
-}
-
-/// The main font's metrics. Fallback fonts on a line don't move it.
-fn metrics(fonts: &mut Fonts, family: FamilyId, style: &TextStyle, size: f32) -> Metrics {
-    let cut = fonts.cut(family, style.weight(), style.is_italic());
-    cut.map_or_else(
-        || Metrics {
-            ascent: size * 0.8,
-            descent: size * 0.2,
-            underline_offset: size * -0.1,
-            strikeout_offset: size * 0.3,
-            stroke_size: size * 0.05,
-            ..Metrics::default()
-        },
-        |cut| fonts.font(cut.font).metrics(size),
-    )
 }
 
 /// Left and right end of a line's glyphs up to byte `end`: without spaces at its end.

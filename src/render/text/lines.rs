@@ -8,6 +8,9 @@ use unicode_bidi::BidiClass;
 
 use super::shape::SOFT_HYPHEN;
 
+/// Attempts to balance a paragraph in fewer lines. Each shapes it again.
+const MAX_TIGHTENINGS: usize = 4;
+
 /// Lines that a client has asked for, each with the number of its first byte.
 pub(super) fn paragraphs(text: &str) -> Vec<(usize, &str)> {
     let mut paragraphs = Vec::new();
@@ -35,21 +38,92 @@ pub(super) fn paragraphs(text: &str) -> Vec<(usize, &str)> {
 /// byte; `hyphen` is that of a soft hyphen where a line ends. Spaces at a line's end may reach beyond.
 ///
 /// Between words of Thai, Lao, Khmer and Burmese, which are written without spaces, a dictionary finds the breaks.
-pub(super) fn broken(text: &str, widths: &[f32], hyphen: f32, limit: f32) -> Vec<Range<usize>> {
+pub(super) fn broken(
+    text: &str,
+    widths: &[f32],
+    hyphen: impl Fn(usize) -> f32,
+    limit: f32,
+) -> Vec<Range<usize>> {
+    filled(text, &opportunities(text), widths, hyphen, limit)
+}
+
+/// As [`broken`], at the smallest limit that adds no line: <https://www.w3.org/TR/css-text-4/#valdef-text-wrap-style-balance>.
+/// `fits` tells whether a line, shaped by itself, is within `limit`.
+///
+/// The breaks depend only on the number of lines, so a box that shrinks to the widest line keeps them.
+pub(super) fn balanced(
+    text: &str,
+    widths: &[f32],
+    hyphen: impl Fn(usize) -> f32,
+    limit: f32,
+    mut fits: impl FnMut(&Range<usize>) -> bool,
+) -> Vec<Range<usize>> {
+    let breaks = opportunities(text);
+    let fill = |limit: f32| filled(text, &breaks, widths, &hyphen, limit);
+    let narrowest = |count: usize| {
+        // Positive floats are ordered as their bits, so the bisection is exact.
+        let mut low = 0_u32;
+        let mut high = f32::MAX.to_bits();
+        while low < high {
+            let middle = low.midpoint(high);
+            if fill(f32::from_bits(middle)).len() <= count {
+                high = middle;
+            } else {
+                low = middle + 1;
+            }
+        }
+        fill(f32::from_bits(high))
+    };
+    let wrapped = fill(limit);
+    if wrapped.len() == 1 {
+        return wrapped;
+    }
+    let mut lines = narrowest(wrapped.len());
+    // Kerning at a break and rounding can make a line narrower than the sum of its widths.
+    for _ in 0..MAX_TIGHTENINGS {
+        let fewer = narrowest(lines.len() - 1);
+        if fewer.len() >= lines.len() || !fewer.iter().all(&mut fits) {
+            break;
+        }
+        lines = fewer;
+    }
+    // A soft hyphen that does not fit joins two syllables, which may then overflow.
+    let overflows = text.contains(SOFT_HYPHEN) && !lines.iter().all(&mut fits);
+    if overflows && wrapped.iter().all(fits) {
+        return wrapped;
+    }
+    lines
+}
+
+/// The bytes before which a line may break, and the text's end.
+fn opportunities(text: &str) -> Vec<usize> {
     // As in browsers: Japanese lines may begin with a small kana or a mark of length.
     let mut options = LineBreakOptions::default();
     options.strictness = Some(LineBreakStrictness::Normal);
     let segmenter = LineSegmenter::new_dictionary(options);
+    let breaks = segmenter.segment_str(text);
+    breaks
+        .filter(|next| *next > 0 && !is_within_word(text, *next))
+        .collect()
+}
+
+/// Greedy line breaking at `breaks`.
+fn filled(
+    text: &str,
+    breaks: &[usize],
+    widths: &[f32],
+    hyphen: impl Fn(usize) -> f32,
+    limit: f32,
+) -> Vec<Range<usize>> {
     let (mut lines, mut start, mut end) = (Vec::new(), 0, 0);
     // Up to `end`, with the spaces there.
     let mut width = 0.0;
-    let breaks = segmenter.segment_str(text).filter(|next| *next > 0);
-    for next in breaks.filter(|next| !is_within_word(text, *next)) {
+    for &next in breaks {
         let part = &text[end..next];
         let seen = end + part.trim_end().len();
         let own: f32 = widths[end..seen].iter().sum();
         let hyphen = if part.ends_with(SOFT_HYPHEN) && next < text.len() {
-            hyphen
+            hyphen(next)
         } else {
             0.0
         };

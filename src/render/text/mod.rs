@@ -13,6 +13,7 @@ mod parts;
 mod raster;
 mod shape;
 mod soften;
+mod spans;
 mod strike;
 mod words;
 
@@ -32,6 +33,7 @@ use raster::Bounds;
 use sha2::{Digest as _, Sha256};
 use shaders::pose::UnitPose;
 use shape::Plans;
+use spans::Spans;
 
 use super::pixels::rgba_frame;
 use super::{Part, RenderError};
@@ -158,21 +160,29 @@ impl TextEngine {
     pub fn notices(&self, style: &TextStyle) -> Vec<TextNotice> {
         let mut state = self.state();
         let State { fonts, plans, .. } = &mut *state;
-        let (used, found) = fonts.resolve(&style.font_family, style.font_url.as_deref());
-        let substituted = (!found).then(|| TextNotice::FontSubstituted {
-            wanted: style.font_family.clone(),
-            used: fonts.name(used).to_owned(),
-        });
-        let missing = layout::missing(fonts, plans, style);
-        let face = fonts.cut(used, style.weight(), style.is_italic());
-        let is_svg = face.is_some_and(|face| colr::is_svg_only(fonts.font(face.font)));
-        let lacking = fonts.first_lacking(used, &style.caption().text);
-        substituted
-            .into_iter()
-            .chain(is_svg.then_some(TextNotice::SvgGlyphs))
-            .chain(lacking.map(TextNotice::NotInFontUrl))
-            .chain(missing.into_iter().map(TextNotice::MissingGlyph))
-            .collect()
+        let text = style.caption().text;
+        let spans = Spans::new(fonts, style, &text);
+        let missing = layout::missing(fonts, plans, style, &text, &spans);
+        let lacking = fonts.first_lacking(spans.choices.wanted(), &spans.in_main_family(&text));
+        let mut notices = font_notices(fonts, &style.font_family, style.font_url.as_deref(), style);
+        notices.extend(lacking.map(TextNotice::NotInFontUrl));
+        notices.extend(missing.into_iter().map(TextNotice::MissingGlyph));
+        notices
+    }
+
+    /// The notices about the `font_family` of styled words, each with the word's index.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn word_notices(&self, style: &TextStyle) -> Vec<(usize, TextNotice)> {
+        let mut state = self.state();
+        let mut notices = Vec::new();
+        for (index, word) in style.words.iter().enumerate() {
+            if let Some(family) = &word.style.font_family {
+                let own = font_notices(&mut state.fonts, family, None, style);
+                notices.extend(own.into_iter().map(|notice| (index, notice)));
+            }
+        }
+        notices
     }
 
     /// Draws `style`. None: no ink.
@@ -190,14 +200,14 @@ impl TextEngine {
             fraction,
             ..
         } = drawing;
-        if style.font_size > MAX_SIZE {
+        let largest = style.largest_font_size();
+        if largest > MAX_SIZE {
             return Err(RenderError::Limit(format!(
-                "font size is {} pixels per em; the maximum is {MAX_SIZE}",
-                style.font_size
+                "font size is {largest} pixels per em; the maximum is {MAX_SIZE}"
             )));
         }
         // What is larger is enlarged from there: a scale alone must not fail a render.
-        let detail = detail.min(MAX_SIZE / style.font_size);
+        let detail = detail.min(MAX_SIZE / largest);
         let mut state = self.state();
         let State {
             fonts,
@@ -270,11 +280,17 @@ impl TextMeasure for TextEngine {
         let State { fonts, plans, .. } = &mut *self.state();
         // The family that is used is called by what is in its file, if the composition brings it along.
         let (family, _) = fonts.resolve(&style.font_family, style.font_url.as_deref());
-        let meant = TextStyle {
+        let mut meant = TextStyle {
             font_family: fonts.name(family).to_owned(),
             font_url: None,
             ..style.clone()
         };
+        for word in &mut meant.words {
+            if let Some(family) = &mut word.style.font_family {
+                let (used, _) = fonts.resolve(family, None);
+                fonts.name(used).clone_into(family);
+            }
+        }
         let text = serde_json::to_vec(&meant).expect("strings and numbers always serialise");
         let block = layout::lay_out(fonts, plans, style, width);
         TextBlock {
@@ -289,6 +305,26 @@ impl TextMeasure for TextEngine {
         let State { fonts, plans, .. } = &mut *self.state();
         layout::lay_out(fonts, plans, style, width).baseline
     }
+}
+
+/// The notices about one font, in the weight and slant of `style`.
+fn font_notices(
+    fonts: &mut Fonts,
+    family: &str,
+    url: Option<&str>,
+    style: &TextStyle,
+) -> Vec<TextNotice> {
+    let (used, found) = fonts.resolve(family, url);
+    let substituted = (!found).then(|| TextNotice::FontSubstituted {
+        wanted: family.to_owned(),
+        used: fonts.name(used).to_owned(),
+    });
+    let face = fonts.cut(used, style.weight(), style.is_italic());
+    let is_svg = face.is_some_and(|face| colr::is_svg_only(fonts.font(face.font)));
+    substituted
+        .into_iter()
+        .chain(is_svg.then_some(TextNotice::SvgGlyphs))
+        .collect()
 }
 
 /// The ink with a transparent pixel round it, so that turned text fades out evenly.

@@ -92,8 +92,9 @@ impl Paint {
         let padding = style.padding(size);
         let plate = block.extent().filter(|_| style.background);
         let behind_line = |line: &Line| {
-            let centre = line.baseline + (line.reach.1 - line.reach.0) / 2.0;
-            let half = style.font_size * style.leading / 2.0 + padding.1;
+            let (above, below) = line.growth;
+            let centre = line.baseline + (line.reach.1 - line.reach.0 + below - above) / 2.0;
+            let half = (style.font_size * style.leading + above + below) / 2.0 + padding.1;
             let (left, right) = (line.left - padding.0, line.right + padding.0);
             let radius = match style.background_style {
                 BackgroundStyle::LineHard => 0.0,
@@ -137,8 +138,8 @@ impl Paint {
                 let line = block.lines.get(part.line)?;
                 let (across, down) = style.word_padding(size);
                 let (left, right) = (part.extent.0 - across, part.extent.1 + across);
-                let top = line.baseline - line.reach.0 - down;
-                let bottom = line.baseline + line.reach.1 + down;
+                let top = line.baseline - part.reach.0 - down;
+                let bottom = line.baseline + part.reach.1 + down;
                 let (x, y) = ((left + right) / 2.0, (top + bottom) / 2.0);
                 let half = ((right - x) * plate.scale, (bottom - y) * plate.scale);
                 let radius = if corners > 0.0 {

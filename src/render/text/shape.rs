@@ -10,7 +10,8 @@ use unicode_script::UnicodeScript;
 use unicode_segmentation::UnicodeSegmentation;
 
 use super::fonts::{Choices, Cut, FontId, Fonts, is_ignorable};
-use framelane_model::composition::{Emphasis, TextDirection, TextStyle};
+use super::spans::Span;
+use framelane_model::composition::{TextDirection, TextStyle};
 
 /// Stands for a character that no font has.
 const MISSING: char = '\u{25A1}';
@@ -21,10 +22,8 @@ pub(super) const SOFT_HYPHEN: char = '\u{AD}';
 const NOTHING: char = '\u{200B}';
 /// Spaces between two tab stops.
 const TAB: f32 = 8.0;
-/// The font weight of a bold word.
-const BOLD: u16 = 700;
 
-/// A glyph of a shaped piece; lengths in em.
+/// A glyph of a shaped piece; lengths in em of the element's font size.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct Shaped {
     pub(super) cut: Cut,
@@ -43,6 +42,8 @@ struct Piece {
     level: Level,
     script: unicode_script::Script,
     cut: Cut,
+    /// Its font size divided by the element's.
+    scale: f32,
     /// No font has these characters.
     is_missing: bool,
 }
@@ -68,14 +69,14 @@ pub(super) struct Paragraph<'a> {
 }
 
 impl<'a> Paragraph<'a> {
-    /// Splits and shapes `text`, which holds no forced break. `emphasis` gives the word style at a byte of it.
-    pub(super) fn new(
+    /// Splits and shapes `text`, which holds no forced break. `span` gives the styled word at a byte of it.
+    pub(super) fn new<'s>(
         fonts: &mut Fonts,
         plans: &mut Plans,
         text: &'a str,
         choices: &Choices,
         style: &TextStyle,
-        emphasis: impl Fn(usize) -> Option<Emphasis>,
+        span: impl Fn(usize) -> Option<&'s Span>,
     ) -> Self {
         let level = match style.text_direction {
             TextDirection::Auto => None,
@@ -92,7 +93,7 @@ impl<'a> Paragraph<'a> {
             spacing: super::layout::narrow(style.tracking / style.font_size),
             missing: Vec::new(),
         };
-        paragraph.split(fonts, choices, style, emphasis);
+        paragraph.split(fonts, choices, style, span);
         let pieces = paragraph.pieces.iter();
         paragraph.shaped = pieces
             .map(|piece| {
@@ -104,12 +105,12 @@ impl<'a> Paragraph<'a> {
         paragraph
     }
 
-    fn split(
+    fn split<'s>(
         &mut self,
         fonts: &mut Fonts,
         choices: &Choices,
         style: &TextStyle,
-        emphasis: impl Fn(usize) -> Option<Emphasis>,
+        span: impl Fn(usize) -> Option<&'s Span>,
     ) {
         use unicode_script::Script::{Common, Inherited, Unknown};
         let text = self.text;
@@ -128,6 +129,10 @@ impl<'a> Paragraph<'a> {
                 last.range.end = range.end;
                 continue;
             }
+            let word = span(start);
+            let choices = word
+                .and_then(|word| word.choices.as_ref())
+                .unwrap_or(choices);
             let found = fonts.family_with(choices, cluster);
             let is_missing = found.is_none();
             if is_missing {
@@ -141,18 +146,17 @@ impl<'a> Paragraph<'a> {
             }
             let found =
                 found.or_else(|| fonts.family_with(choices, MISSING.encode_utf8(&mut [0; 4])));
-            let (bold, italic) =
-                emphasis(start).map_or((false, false), |word| (word.bold, word.italic));
+            let scale = word.map_or(1.0, |word| word.scale);
             let cut = fonts.cut(
                 found.unwrap_or(choices.wanted()),
-                style.weight().max(if bold { BOLD } else { 0 }),
-                style.is_italic() || italic,
+                word.map_or(style.weight(), |word| word.weight),
+                word.map_or(style.is_italic(), |word| word.is_italic),
             );
             let Some(cut) = cut else {
                 continue;
             };
             if let Some(last) = self.pieces.last_mut()
-                && (last.level, last.cut, last.is_missing) == (level, cut, false)
+                && (last.level, last.cut, last.scale, last.is_missing) == (level, cut, scale, false)
                 && !is_missing
                 && script.is_none_or(|script| script == last.script || last.script == Common)
             {
@@ -166,6 +170,7 @@ impl<'a> Paragraph<'a> {
                 level,
                 script: script.unwrap_or(before),
                 cut,
+                scale,
                 is_missing,
             });
         }
@@ -183,7 +188,7 @@ impl<'a> Paragraph<'a> {
     ) -> Vec<Shaped> {
         let font = fonts.font(piece.cut.font);
         let face = ShaperFont::new(font.shaping());
-        let units = f32::from(font.shaping().units_per_em());
+        let units = f32::from(font.shaping().units_per_em()) / piece.scale;
         let mut buffer = Buffer::new();
         buffer.set_pre_context(&self.text[..range.start]);
         let mut before = range.start;
@@ -285,8 +290,11 @@ impl<'a> Paragraph<'a> {
         }
     }
 
-    /// Width in em of what begins at each byte, and of a hyphen after it.
-    pub(super) fn widths(&self, fonts: &Fonts) -> (Vec<f32>, f32) {
+    /// Width in em of what begins at each byte, and of a hyphen that ends a line before a byte.
+    pub(super) fn widths(
+        &self,
+        fonts: &Fonts,
+    ) -> (Vec<f32>, impl Fn(usize) -> f32 + Copy + use<'_, 'a>) {
         let mut widths = vec![0.0; self.text.len() + 1];
         for glyph in self.shaped.iter().flatten() {
             widths[glyph.start] += glyph.advance;
@@ -302,7 +310,11 @@ impl<'a> Paragraph<'a> {
             let advance = glyph.map_or(0, |glyph| face.glyph_h_advance(glyph));
             length(advance) / f32::from(font.shaping().units_per_em())
         });
-        (widths, hyphen)
+        let scaled = move |end: usize| {
+            let index = self.pieces.partition_point(|piece| piece.range.end < end);
+            hyphen * self.pieces.get(index).map_or(1.0, |piece| piece.scale)
+        };
+        (widths, scaled)
     }
 
     /// Whether it is read from right to left.

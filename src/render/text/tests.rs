@@ -1,9 +1,11 @@
 //! Claims about layout and fonts that need no picture to look at.
 
+mod balance;
 mod chromium;
 mod files;
 mod font_url;
 mod scripts;
+mod word_fonts;
 
 use super::*;
 use framelane_model::composition::{ElementKind, Json, Limits, TextAlign, TextWrap, validate};
@@ -39,6 +41,11 @@ fn drawing(size: (f64, f64)) -> Drawing<'static> {
         light: None,
         marks: &[],
     }
+}
+
+fn laid_out(engine: &TextEngine, style: &TextStyle, width: f64) -> Block {
+    let State { fonts, plans, .. } = &mut *engine.state();
+    layout::lay_out(fonts, plans, style, width)
 }
 
 fn drawn(engine: &TextEngine, style: &TextStyle, width: f64) -> TextPicture {

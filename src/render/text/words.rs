@@ -232,7 +232,7 @@ struct Way {
 
 impl Way {
     fn new(part: &SpokenPart, line: &Line, look: &WordLook) -> Self {
-        let (ascent, descent) = line.reach;
+        let (ascent, descent) = part.reach;
         let (forward, down) = look.shift;
         let side = if part.is_leftward { -forward } else { forward };
         Self {
@@ -269,6 +269,7 @@ impl Way {
             right: self.across(line.right),
             baseline: line.baseline + self.drop(line.baseline),
             reach: (line.reach.0 * self.scale, line.reach.1 * self.scale),
+            growth: (line.growth.0 * self.scale, line.growth.1 * self.scale),
             underline: line.underline * self.scale,
             strikethrough: line.strikethrough * self.scale,
             thickness: line.thickness * self.scale,

@@ -124,6 +124,8 @@ names! {
         Wrap = "wrap";
         /// Never.
         Nowrap = "nowrap";
+        /// Into lines of similar length.
+        Balance = "balance";
     }
 
     /// What spoken words look like.

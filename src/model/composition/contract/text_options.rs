@@ -91,6 +91,8 @@ object! {
         decimal_separator: String, or "\".\"" = NAME;
         /// `mm:ss` and `hh:mm:ss` show the value as a time in seconds.
         format: CounterFormat, or "\"number\"" = Choice::<CounterFormat>::NEW;
+        /// Gives every value, the first and last included, an equal share of the count, as in a 3-2-1 countdown.
+        stepped: bool, or "false" = Bool;
     }
 
     /// A word with its own style.
@@ -115,5 +117,11 @@ object! {
         italic: bool, or "false" = Bool;
         /// Underlines the word.
         underline: bool, or "false" = Bool;
+        /// Font size in pixels per em, greater than 0 and at most 8192.
+        font_size: f64, optional = Number { min: 0.0, max: 8192.0, above: true };
+        /// Font family name. Overrides the element's `font_family` and `font_url`.
+        font_family: String, optional = NAME;
+        /// Font weight, 100 to 900. Overrides the element's `font_weight` and a bold `font_style`.
+        font_weight: u16, optional = Integer { min: 100, max: 900 };
     }
 }

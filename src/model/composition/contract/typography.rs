@@ -68,7 +68,8 @@ object! {
         tracking: f64, or "0" = Number { min: -1000.0, max: 1000.0, above: false };
         /// Line height as a multiple of `font_size`, greater than 0 and at most 100.
         leading: f64, or "1.2" = Number { min: 0.0, max: 100.0, above: true };
-        /// Line wrapping: `wrap` breaks lines at the box width, `nowrap` only at `\n`.
+        /// Line wrapping: `wrap` breaks lines at the box width, `nowrap` only at `\n`. `balance` wraps into lines of similar
+        /// length.
         text_wrap: TextWrap, or "\"wrap\"" = Choice::<TextWrap>::NEW;
         /// Outline colour, in CSS notation. Set together with `stroke_width`.
         stroke_color: Rgba, optional = COLOR;
@@ -172,6 +173,13 @@ impl TextStyle {
             FontStyle::Bold | FontStyle::BoldItalic => self.font_weight.max(BOLD),
             FontStyle::Normal | FontStyle::Italic => self.font_weight,
         }
+    }
+
+    /// The largest font size of the text and its styled words.
+    #[doc(hidden)]
+    pub fn largest_font_size(&self) -> f64 {
+        let sizes = self.words.iter().filter_map(|word| word.style.font_size);
+        sizes.fold(self.font_size, f64::max)
     }
 
     /// Whether the letters are slanted.

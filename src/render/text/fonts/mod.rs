@@ -106,6 +106,14 @@ impl Choices {
     pub(super) fn wanted(&self) -> FamilyId {
         self.wanted
     }
+
+    /// The same fallbacks after another first family.
+    pub(super) fn starting_with(&self, wanted: FamilyId) -> Self {
+        Self {
+            wanted,
+            others: self.others.clone(),
+        }
+    }
 }
 
 /// A family, by its place among the known ones.
