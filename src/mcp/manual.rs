@@ -86,8 +86,8 @@ pub(crate) fn section(name: &str) -> anyhow::Result<String> {
 mod tests {
     use super::{guide, section};
 
-    const ELEMENT_TYPES: [&str; 7] = [
-        "video", "image", "text", "audio", "shape", "waveform", "scene",
+    const ELEMENT_TYPES: [&str; 9] = [
+        "video", "image", "text", "audio", "shape", "waveform", "scene", "box", "media",
     ];
 
     #[test]

@@ -66,11 +66,17 @@ pub(super) fn resolve(
     (out, is_preview): (&Path, bool),
     run: &Run,
 ) -> Result<Known, Failure> {
-    let (fonts, media): (Vec<_>, Vec<_>) = sources
+    let (fonts, mut media): (Vec<_>, Vec<_>) = sources
         .into_iter()
         .partition(|source| source.kind == SourceKind::Font);
     let mut infos = Vec::with_capacity(media.len());
-    for source in &media {
+    for source in &mut media {
+        if source.kind == SourceKind::Video
+            && composition.has_media_element(&source.url)
+            && super::wrong_kind::is_image(source)
+        {
+            source.kind = SourceKind::Image;
+        }
         infos.push(Source {
             digest: source.digest(),
             info: probe(tools, source)

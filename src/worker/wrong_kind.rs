@@ -12,16 +12,26 @@ use framelane_types::file_kind::{LOOK, mistaken};
 
 /// Replaces the parser's message with what the file is and where to use it, if that is the cause.
 pub(super) fn explain(mut failure: Failure, source: &FetchedSource) -> Failure {
-    let mut head = Vec::new();
-    let read =
-        File::open(&source.file).and_then(|file| file.take(LOOK as u64).read_to_end(&mut head));
-    if read.is_ok()
-        && failure.code == "invalid_source"
+    if failure.code == "invalid_source"
+        && let Ok(head) = head_of(source)
         && let Some(advice) = advice(&head, source.kind)
     {
         failure.message = format!("{}: {advice}", source.path);
     }
     failure
+}
+
+/// Whether the file's first bytes are those of an image.
+pub(super) fn is_image(source: &FetchedSource) -> bool {
+    head_of(source).is_ok_and(|head| matches!(sniff(&head, None, ""), Sniffed::Media(content_type) if content_type.starts_with("image/")))
+}
+
+fn head_of(source: &FetchedSource) -> std::io::Result<Vec<u8>> {
+    let mut head = Vec::new();
+    File::open(&source.file)?
+        .take(LOOK as u64)
+        .read_to_end(&mut head)?;
+    Ok(head)
 }
 
 fn advice(head: &[u8], expected: SourceKind) -> Option<String> {

@@ -6,8 +6,8 @@ use serde_json::{Map, Value, json};
 use crate::composition::{json_schema, probe_schema, request_schemas, webhook_schema};
 
 /// Values of an element's `type`, which are also the names of their definitions.
-const ELEMENT_TYPES: [&str; 7] = [
-    "video", "image", "text", "audio", "shape", "waveform", "scene",
+const ELEMENT_TYPES: [&str; 9] = [
+    "video", "image", "text", "audio", "shape", "waveform", "scene", "box", "media",
 ];
 
 /// Adds the request schemas to `components.schemas` and adapts all schemas to generators.

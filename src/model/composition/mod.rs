@@ -28,6 +28,7 @@ pub use check::{
     validate, validate_import, validate_probe, validate_transcription, validate_upload,
     validate_webhook,
 };
+pub(crate) use contract::flex;
 pub use contract::{
     Audio, BackgroundStyle, ChromaSettings, Clip, Common, Composition, ContentType, Counter,
     CounterFormat, CurveName, CustomAnimation, CustomAnimations, CustomKeyframe, Destination,

@@ -69,9 +69,10 @@ fn latest_end(composition: &CompositionGiven, request: &Value, parent: Option<us
         if common.parent != parent || common.visible != Some(true) {
             continue;
         }
-        let is_scene = matches!(element, ElementGiven::Scene(_));
+        let has_children = matches!(element, ElementGiven::Scene(_));
+        let is_scene = has_children && !element.is_box();
         let length = common.duration.map(MediaTime::as_f64).or_else(|| {
-            if is_scene {
+            if has_children {
                 return Some(latest_end(composition, request, Some(*index)));
             }
             element.trimmed_seconds()

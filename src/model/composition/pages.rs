@@ -13,6 +13,7 @@ use super::contract::{
     S3Destination, Transition, Visual, Word, WordAnimation,
 };
 use super::fields::object::{Change, Field, Object as _, Presence, Table};
+use super::flex::FlexItem;
 use super::{
     Counter, CustomAnimation, CustomAnimations, CustomKeyframe, Duck, Emphasis, Focus, Gradient,
     GradientStop, Group, KeyTime, RelativeEnd, RelativeTime, Share, SilenceRemoval, SourceRange,
@@ -31,7 +32,8 @@ const COMMON: [(&Table, &str); 4] = [
 ];
 
 /// Every object except the elements, with a link to the section that documents it.
-const OBJECTS: [(&Table, &str); 29] = [
+const OBJECTS: [(&Table, &str); 30] = [
+    (FlexItem::TABLE, "box.md#children"),
     (SourceRange::TABLE, "video.md#cuts"),
     (SilenceRemoval::TABLE, "video.md#cuts"),
     (Focus::TABLE, "image.md#focus"),
@@ -153,9 +155,17 @@ fn element_section(element: &Table) -> String {
             continue;
         };
         let shared = common.fields();
-        own.retain(|field| shared.iter().all(|other| other.name != field.name));
+        own.retain(|field| {
+            shared
+                .iter()
+                .all(|other| (other.name, other.doc) != (field.name, field.doc))
+        });
         let anchor = heading.to_lowercase().replace(' ', "-");
-        let labels: Vec<_> = changes.iter().map(change_label).collect();
+        let labels: Vec<_> = changes
+            .iter()
+            .filter(|change| change.is_listed)
+            .map(change_label)
+            .collect();
         let differences = if labels.is_empty() {
             "—".to_owned()
         } else {
@@ -174,7 +184,13 @@ fn common_section(common: &Table) -> String {
         .filter(|element| changes(element, common).is_some())
         .map(|element| format!("[{0}]({0}.md)", element.name))
         .collect();
-    let table = field_table(&common.fields());
+    let table = field_table(
+        &Table {
+            groups: &[],
+            ..*common
+        }
+        .fields(),
+    );
     format!("Elements: {}.\n\n{table}", elements.join(", "))
 }
 

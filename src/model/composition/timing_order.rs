@@ -27,8 +27,8 @@ pub(crate) fn extending<'a>(
     composition: &'a Composition,
     scene: &Element,
 ) -> impl Iterator<Item = &'a Element> + use<'a> {
-    let children = composition.children(Some(scene.index));
-    children.filter(|child| {
+    let children = composition.timed_children(Some(scene.index));
+    children.into_iter().filter(|child| {
         child.is_visible() && child.common().relative_duration != Some(RelativeDuration::End)
     })
 }

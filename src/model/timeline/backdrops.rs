@@ -139,7 +139,7 @@ impl Timeline {
         };
         let (size, mut transform) = boxed(element)?;
         for scene in self.composition.ancestors(element) {
-            transform = transform.then(&boxed(scene)?.1);
+            transform = transform.then(&self.through_zoom(scene, middle, boxed(scene)?.1));
         }
         Some(Placed {
             element,

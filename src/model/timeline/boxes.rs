@@ -51,6 +51,9 @@ pub struct ElementBox {
     pub container: [f64; 2],
     /// The movement on the canvas for one pixel of `x` (two numbers), then of `y`, through scenes and groups.
     pub axes: [f64; 4],
+    /// Whether a `box` positions it, so that it takes no `x` and `y`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub in_flow: bool,
 }
 
 impl Timeline {
@@ -144,10 +147,16 @@ impl Timeline {
                     position: [x, y],
                     container: [width, height],
                     axes,
+                    in_flow: element.is_in_flow(),
                 });
             }
             if element.scene().is_some() {
-                self.add_boxes(Some(element.index), at, &transform, boxes);
+                self.add_boxes(
+                    Some(element.index),
+                    at,
+                    &self.through_zoom(element, at, transform),
+                    boxes,
+                );
             }
         }
     }

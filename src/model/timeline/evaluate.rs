@@ -48,7 +48,9 @@ impl Timeline {
         if visual.opacity <= 0.0 || element.is_blank() {
             return None;
         }
-        let canvas = self.canvas_at(element, Some(at));
+        let container = self.canvas_at(element, Some(at));
+        let viewport = self.viewport(element, at);
+        let canvas = viewport.size;
         let written = self.written(element, at);
         let lines = written.map_or(0.0, |written| written.height());
         let sampled = view
@@ -59,7 +61,7 @@ impl Timeline {
             self.content(element, sampled)?,
             self.natural(element, lines)?,
         );
-        let placement = layout::place(visual, canvas, natural);
+        let placement = layout::place_in(visual, container, canvas, natural);
         let (size, is_picture) = (placement.size, element.look().is_some());
         let mut decoration = looks::decoration(element, visual, size);
         let drawn = drawn(element, written, visual, size, decoration.as_ref());
@@ -79,7 +81,7 @@ impl Timeline {
                     .look()
                     .and_then(|look| focus_in_box(look, area, size)),
                 canvas,
-                bounds: resting.bounds(canvas, drawn),
+                bounds: resting.within(&viewport.offset).bounds(canvas, drawn),
             };
             let at = self.nearest_moment(element, at)?;
             pose = moving.pose(at)?;
@@ -122,7 +124,7 @@ impl Timeline {
         let settled = keyframes::settled(element, at);
         let rest = match &settled {
             Some(settled) => Some(
-                layout::place(settled, canvas, natural)
+                layout::place_in(settled, container, canvas, natural)
                     .within(&group.rest)
                     .transform,
             ),
@@ -132,7 +134,7 @@ impl Timeline {
         let is_vector = self
             .source_of(element.index)
             .is_some_and(|(_, info)| info.is_vector());
-        let detail = if is_picture && !is_vector {
+        let detail = if is_picture && !is_vector && !element.is_plain_box() {
             let visual = if element.scene().is_some() {
                 sharp
             } else {
@@ -298,11 +300,15 @@ fn content_area(element: &Element, size: (f64, f64), natural: Natural) -> Option
             .max(size.1 - area.height)
             .min(0.0);
     }
+    // A scene is drawn magnified instead.
+    if let Some(look) = element.look().filter(|_| element.scene().is_none()) {
+        area = super::zoom::magnified(look, area, size);
+    }
     (size.0 > 0.0 && size.1 > 0.0).then_some(area)
 }
 
 /// The focus in fractions of the cropped source.
-fn focus(look: &PictureLook) -> Option<(f64, f64)> {
+pub(super) fn focus(look: &PictureLook) -> Option<(f64, f64)> {
     let ((x, y), part) = (look.focus?, part_of(look));
     Some(((x - part.x) / part.width, (y - part.y) / part.height))
 }

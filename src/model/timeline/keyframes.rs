@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use super::Timeline;
+use super::{Timeline, flex};
 use crate::composition::time::MediaTime;
 use crate::composition::{
     Element, ElementKind, Fill, Keyframe, Keyframes, Length, PictureLook, Rgba, Size, Visual,
@@ -17,15 +17,19 @@ impl Timeline {
         element: &'a Element,
         at: MediaTime,
     ) -> Option<Cow<'a, Element>> {
+        let mut reflowed = Cow::Borrowed(element);
+        if let Some(bounds) = self.boxes.reflow.bounds(element.index, Some(at)) {
+            flex::place(reflowed.to_mut().visual_mut()?, bounds);
+        }
         let Some(keys) = &element.common().keyframes else {
-            return Some(Cow::Borrowed(element));
+            return Some(reflowed);
         };
         let sample = Sample {
             keys,
             seconds: (at - element.common().time).as_f64(),
         };
         let canvas = self.canvas_at(element, Some(at));
-        let mut element = element.clone();
+        let mut element = reflowed.into_owned();
         if let Some(look) = element.look_mut() {
             sample.look(look);
             if (look.crop_left + look.crop_right).max(look.crop_top + look.crop_bottom) >= 1.0 {
@@ -59,6 +63,24 @@ impl Timeline {
         }
         Some(Cow::Owned(element))
     }
+
+    /// An element's placement at one time, or after its last keyframe and reflow.
+    pub(super) fn sized<'a>(
+        &self,
+        element: &'a Element,
+        at: Option<MediaTime>,
+        canvas: (f64, f64),
+    ) -> Option<Cow<'a, Visual>> {
+        let mut visual = Cow::Borrowed(element.visual()?);
+        if let Some(bounds) = self.boxes.reflow.bounds(element.index, at) {
+            flex::place(visual.to_mut(), bounds);
+        }
+        if let Some(keys) = &element.common().keyframes {
+            let seconds = at.map_or(f64::MAX, |at| (at - element.common().time).as_f64());
+            Sample { keys, seconds }.visual(visual.to_mut(), canvas);
+        }
+        Some(visual)
+    }
 }
 
 /// The placement that an animated element is rasterised for, so that its frames share one raster: its final position
@@ -88,20 +110,6 @@ pub(super) fn settled(element: &Element, at: MediaTime) -> Option<Visual> {
         scale: raster_scale(&keys.scale, seconds, visual.scale),
         ..visual.clone()
     })
-}
-
-/// An element's placement at one time, or after its last keyframe.
-pub(super) fn sized(
-    element: &Element,
-    at: Option<MediaTime>,
-    canvas: (f64, f64),
-) -> Option<Cow<'_, Visual>> {
-    let mut visual = Cow::Borrowed(element.visual()?);
-    if let Some(keys) = &element.common().keyframes {
-        let seconds = at.map_or(f64::MAX, |at| (at - element.common().time).as_f64());
-        Sample { keys, seconds }.visual(visual.to_mut(), canvas);
-    }
-    Some(visual)
 }
 
 /// Sets the keyframe times that are percentages of the element's `length`. Returns a track that this left out of order,
@@ -203,6 +211,7 @@ impl Sample<'_> {
 
     fn look(&self, look: &mut PictureLook) {
         let keys = self.keys;
+        self.set(1.0, 10.0, [(&mut look.zoom, &keys.zoom)]);
         if let Some(track) = &keys.focus {
             let axis = |of: fn((f64, f64)) -> f64| Keyframe::interpolate(track, self.seconds, of);
             look.focus = axis(|point| point.0).zip(axis(|point| point.1));

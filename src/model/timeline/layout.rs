@@ -41,6 +41,16 @@ pub(super) enum Natural {
 
 /// Lays a box out on a canvas of `canvas` pixels.
 pub(super) fn place(visual: &Visual, canvas: (f64, f64), natural: Natural) -> Placement {
+    place_in(visual, canvas, canvas, natural)
+}
+
+/// The same with the perspective of a `viewport` that is not the parent's box.
+pub(super) fn place_in(
+    visual: &Visual,
+    canvas: (f64, f64),
+    viewport: (f64, f64),
+    natural: Natural,
+) -> Placement {
     let size = box_size(visual, canvas, natural);
     let mut at = (visual.x.pixels(canvas.0), visual.y.pixels(canvas.1));
     if visual.is_centered {
@@ -48,7 +58,7 @@ pub(super) fn place(visual: &Visual, canvas: (f64, f64), natural: Natural) -> Pl
         at.1 += visual.y_anchor.pixels(size.1) - size.1 / 2.0;
     }
     let flat = about_anchor(visual, size);
-    let turn = turn(visual, canvas);
+    let turn = turn(visual, viewport);
     let corner = turn((flat.e, flat.f));
     let space = Space {
         right: turn((flat.a, flat.b)),

@@ -11,6 +11,7 @@ mod cut_tests;
 mod cuts;
 mod drawn;
 mod evaluate;
+mod flex;
 mod follow;
 mod frame_table;
 mod gaps;
@@ -62,6 +63,7 @@ mod voices;
 mod warning_tests;
 mod warnings;
 pub(crate) mod words;
+mod zoom;
 
 pub use crate::scene::Evaluated;
 pub use boxes::{ElementBox, ElementSpan, FrameLayout};

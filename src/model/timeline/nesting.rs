@@ -63,6 +63,14 @@ impl View {
         .transform()
     }
 
+    /// The view of a layout whose origin is at `corner` of this one.
+    pub(super) fn shifted(self, corner: (f64, f64)) -> Self {
+        Self {
+            origin: self.transform().apply(corner),
+            ..self
+        }
+    }
+
     pub(super) fn of_rect(self, rect: Rect) -> Rect {
         let transform = self.transform();
         let (x, y) = transform.apply((rect.x, rect.y));
@@ -227,7 +235,11 @@ impl Timeline {
             // A transition holds the edge frames.
             let (first, last) = self.frames_of_element(element)?;
             let frame = FrameIndex(at.frame_at(self.composition.frame_rate).clamp(first, last));
-            let view = self.view_inside(element, &mut layer, view);
+            let mut view = self.view_inside(element, &mut layer, view);
+            if let Some(zoom) = self.scene_zoom(element, at) {
+                view = view.shifted((zoom.e, zoom.f));
+                view.scale *= zoom.a;
+            }
             self.finish(
                 self.stack(Some(element.index), frame, view),
                 self.animated(element, at)?.scene()?.background_color,

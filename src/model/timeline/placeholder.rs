@@ -96,7 +96,14 @@ impl Placeholder {
                 clip.follow = None;
             }
         }
+        // A media element may share its source with an image element.
+        let mut users = self
+            .elements
+            .iter()
+            .filter_map(|index| composition.elements.get(*index));
+        let has_image = users.any(|user| matches!(&user.kind, ElementKind::Image(image) if composition.has_media_element(&image.source_url)));
         let info = match self.kind {
+            SourceKind::Video if has_image => self.media("png"),
             SourceKind::Font => return None,
             SourceKind::Table => MediaInfo::of_table(),
             SourceKind::Captions => MediaInfo::of_captions(Vec::new()),

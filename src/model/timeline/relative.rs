@@ -19,6 +19,9 @@ impl Timeline {
             (expected.duration, expected.relative_end) = (actual.duration, None);
         }
         for (element, resolved) in expected.elements.iter_mut().zip(&actual.elements) {
+            if matches!(resolved.kind, ElementKind::Image(_)) {
+                element.become_image();
+            }
             let identity = super::looks::identity(element);
             if element.has_relative_start() {
                 move_to(element, resolved.common().time);
@@ -37,6 +40,7 @@ impl Timeline {
             {
                 super::text_fit::adopt(text, fitted);
             }
+            super::flex::adopt(element, resolved);
         }
         expected == *actual
     }
@@ -103,8 +107,18 @@ impl Timeline {
             .map(|index| &self.composition.elements[index])
         {
             let time = element.common().time;
-            if let Some(end) = self.cut_end(element).filter(|end| time >= *end) {
-                let what = if self.scene_end(element) == Some(end) {
+            let parent_box = self
+                .composition
+                .parent(element)
+                .filter(|parent| parent.flex().is_some());
+            // A late box has one warning for all its children.
+            let is_late = |end: &MediaTime| {
+                time >= *end && parent_box.is_none_or(|parent| parent.common().time < *end)
+            };
+            if let Some(end) = self.cut_end(element).filter(is_late) {
+                let what = if parent_box.is_some() {
+                    "its box"
+                } else if self.scene_end(element) == Some(end) {
                     "its scene"
                 } else {
                     "the output"
@@ -114,6 +128,18 @@ impl Timeline {
             }
         }
         Ok(warnings)
+    }
+
+    /// Whether the start and duration of an element are resolved by now.
+    pub(super) fn is_timed(&self, element: &Element) -> bool {
+        let has_start = |one: &Element| {
+            one.common().relative_time.is_none()
+                && one.scene().is_none_or(|scene| scene.follows.is_none())
+        };
+        let common = element.common();
+        self.lineage(element).all(has_start)
+            && common.relative_duration.is_none()
+            && (element.scene().is_none() || common.duration.is_some())
     }
 
     fn unresolved(&self, unknown: Unknown) -> ResolveError {

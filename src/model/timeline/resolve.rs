@@ -57,8 +57,10 @@ pub struct Timeline {
     pub(super) ramps: BTreeMap<usize, Ramp>,
     /// The cuts, by element index.
     pub(super) cuts: BTreeMap<usize, Cuts>,
-    /// Until when elements hold their last frame to fill their scene, by element index.
+    /// Until when elements hold their last frame to fill their scene or voice, by element index.
     pub(super) holds: BTreeMap<usize, MediaTime>,
+    /// The layout of its boxes.
+    pub(super) boxes: super::flex::Layouts,
 }
 
 /// A text's lines, laid out.
@@ -158,7 +160,16 @@ impl Timeline {
             ramps: BTreeMap::new(),
             cuts: BTreeMap::new(),
             holds: BTreeMap::new(),
+            boxes: Default::default(),
         };
+        for index in 0..timeline.composition.elements.len() {
+            if timeline
+                .source_of(index)
+                .is_some_and(|(_, info)| info.is_image())
+            {
+                timeline.composition.elements[index].become_image();
+            }
+        }
         for element in timeline
             .composition
             .elements
@@ -177,6 +188,7 @@ impl Timeline {
         let open_ended = timeline.open_ended();
         let clamped = timeline.resolve_relative_times()?;
         let duration = timeline.resolve_duration(limits)?;
+        timeline.lay_out_boxes(measure);
         timeline.texts = timeline
             .composition
             .elements
@@ -205,7 +217,7 @@ impl Timeline {
             timeline.crossfades.extend(crossfades.then_some(passage));
             timeline.passages.extend(is_rendered.then_some(passage));
         }
-        timeline.hold_to_scene_ends(&open_ended);
+        timeline.hold_to_ends(&open_ended);
         let mut warnings = timeline.warnings(duration);
         let cut_off = |index| timeline.cut_off(index, duration);
         warnings.extend(leading_audio.into_iter().filter_map(cut_off));
@@ -358,8 +370,9 @@ impl Timeline {
         }
         let visible = || {
             self.composition
-                .children(None)
-                .filter(|e| e.is_visible() && !e.is_relative())
+                .timed_children(None)
+                .into_iter()
+                .filter(|e| e.is_visible() && self.is_timed(e))
         };
         let latest = |elements: &mut dyn Iterator<Item = &Element>| {
             elements

@@ -2,11 +2,18 @@
 
 use std::cmp::Reverse;
 
+use super::Timeline;
 use super::layout::{self, Natural};
 use super::span::rounding_gap;
-use super::{Timeline, keyframes};
 use crate::composition::time::MediaTime;
-use crate::composition::{Clip, Element, ElementKind};
+use crate::composition::{Clip, Element, ElementKind, RelativeDuration};
+
+/// An element that holds its last frame until another one ends, if that is at most `max_gap` later.
+pub(super) struct OpenEnd {
+    element: usize,
+    until: usize,
+    max_gap: MediaTime,
+}
 
 impl Timeline {
     /// The box of the element's scene, or the canvas. An animated box counts with its final size.
@@ -24,7 +31,7 @@ impl Timeline {
 
     pub(super) fn scene_box(&self, scene: &Element, at: Option<MediaTime>) -> Option<(f64, f64)> {
         let canvas = self.canvas_at(scene, at);
-        let visual = keyframes::sized(scene, at, canvas)?;
+        let visual = self.sized(scene, at, canvas)?;
         Some(layout::box_size(
             &visual,
             canvas,
@@ -46,45 +53,63 @@ impl Timeline {
             .min()
     }
 
-    /// The videos and scenes without a `duration` of their own. Resolving relative times gives the scenes one.
-    pub(super) fn open_ended(&self) -> Vec<usize> {
-        let is_open = |element: &&Element| {
+    /// The videos and scenes without a `duration` of their own, and the equal shares of another element. Resolving
+    /// relative times gives them a duration.
+    pub(super) fn open_ended(&self) -> Vec<OpenEnd> {
+        let open_end = |element: &Element| {
             let common = element.common();
-            matches!(element.kind, ElementKind::Video(_) | ElementKind::Scene(_))
-                && common.visible
-                && common.duration.is_none()
-                && common.relative_duration.is_none()
+            let (until, max_gap) = match &common.relative_duration {
+                // The start of each share may snap back to a frame.
+                Some(RelativeDuration::Of(share))
+                    if share.factor < 1.0 && share.offset == 0.0 && element.look().is_some() =>
+                {
+                    let shares = (1.0 / share.factor).min(self.composition.elements.len() as f64);
+                    (
+                        self.composition.element(&share.of)?.index,
+                        rounding_gap().times(shares),
+                    )
+                }
+                None if common.duration.is_none()
+                    && matches!(element.kind, ElementKind::Video(_) | ElementKind::Scene(_)) =>
+                {
+                    (common.parent?, Clip::max_hold() + rounding_gap())
+                }
+                _ => return None,
+            };
+            common.visible.then_some(OpenEnd {
+                element: element.index,
+                until,
+                max_gap,
+            })
         };
         self.composition
             .elements
             .iter()
-            .filter(is_open)
-            .map(|element| element.index)
+            .filter_map(open_end)
             .collect()
     }
 
-    /// Lets those of the `open_ended` elements that end just before their scene hold their last frame.
-    pub(super) fn hold_to_scene_ends(&mut self, open_ended: &[usize]) {
-        for &index in open_ended {
-            if let Some((elements, end)) = self.held_with(&self.composition.elements[index]) {
+    /// Lets those of the `open_ended` elements that end slightly early hold their last frame.
+    pub(super) fn hold_to_ends(&mut self, open_ended: &[OpenEnd]) {
+        for open in open_ended {
+            if let Some((elements, end)) = self.held_with(open) {
                 self.holds
                     .extend(elements.into_iter().map(|element| (element, end)));
             }
         }
     }
 
-    /// The elements that hold if `clip` does, and until when. Shapes and images may mask its last frame, so they stay.
-    fn held_with(&self, clip: &Element) -> Option<(Vec<usize>, MediaTime)> {
-        let scene = self.composition.parent(clip)?;
+    /// The elements that hold if `open` does, and until when. Shapes and images may mask its last frame, so they stay.
+    fn held_with(&self, open: &OpenEnd) -> Option<(Vec<usize>, MediaTime)> {
+        let clip = &self.composition.elements[open.element];
         let (_, end) = self.span(clip)?;
-        let (_, scene_end) = self.held_span(scene)?;
+        let (_, scene_end) = self.held_span(&self.composition.elements[open.until])?;
         let has_left = |element: &Element| {
             self.passages
                 .iter()
                 .any(|passage| passage.from == element.index)
         };
-        if end >= scene_end || scene_end - end > Clip::max_hold() + rounding_gap() || has_left(clip)
-        {
+        if end >= scene_end || scene_end - end > open.max_gap || has_left(clip) {
             return None;
         }
         let gap = self.frame_from(end)..self.frame_from(scene_end);
@@ -95,7 +120,7 @@ impl Timeline {
         let mut held = vec![clip];
         for other in self
             .composition
-            .children(Some(scene.index))
+            .children(clip.common().parent)
             .filter(|other| other.is_visible())
         {
             // The clip would hide its successor.

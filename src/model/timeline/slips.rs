@@ -64,6 +64,7 @@ impl Timeline {
                 .filter_map(|element| self.missed_keyframes(element))
                 .flatten(),
         );
+        warnings.extend(visible().filter_map(|element| self.followed_image(element)));
         if self.composition.output_format.facts().holds == Holds::Sound {
             return warnings;
         }
@@ -84,6 +85,7 @@ impl Timeline {
             }
         }
         warnings.extend(visible().filter_map(|element| self.uneven_stroke(element)));
+        warnings.extend(self.overflow_warnings(known));
         warnings.extend(self.visibility_warnings(known, budget));
         warnings
     }
@@ -93,6 +95,18 @@ impl Timeline {
             f64::from(self.composition.width),
             f64::from(self.composition.height),
         )
+    }
+
+    /// A warning if captions or cuts follow a media element whose source is an image.
+    fn followed_image(&self, element: &Element) -> Option<Warning> {
+        let id = element
+            .followed()
+            .or_else(|| element.clip()?.follow.as_deref())?;
+        matches!(self.composition.element(id)?.kind, ElementKind::Image(_)).then(|| {
+            let message =
+                format!("{id:?} is an image, which has no speech, source time or cuts to follow");
+            Warning::new(element.path(), "field_without_effect", message)
+        })
     }
 
     pub(super) fn ends_early(&self, element: &Element) -> Option<Warning> {

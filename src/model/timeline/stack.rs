@@ -67,7 +67,8 @@ impl Timeline {
                 .composition
                 .elements
                 .get((*placed.elements.first()?)?)?
-                .scene()?;
+                .scene()
+                .filter(|scene| scene.flex.is_none())?;
             let is_background =
                 matches!(&placed.node, Node::Layer(layer) if layer.content == Content::Shape);
             (is_background && scene.background_color.a == u8::MAX)
@@ -108,6 +109,7 @@ impl Timeline {
         for element in self.composition.children(parent) {
             let Some((visual, at)) = element
                 .visual()
+                .filter(|_| !self.is_scrolled_out(element, at, view))
                 .and_then(|visual| Some((visual, self.drawn_at(element, at)?)))
             else {
                 continue;
@@ -139,6 +141,9 @@ impl Timeline {
         (frame, at): (FrameIndex, MediaTime),
         view: View,
     ) -> Vec<Placed> {
+        if element.is_plain_box() {
+            return self.box_parts(element, frame, at, view);
+        }
         let own = |layer| Placed::of(layer, Some(element.index));
         let Some(scene) = element.scene().filter(|scene| scene.is_plain) else {
             let layer = self.layer(element, at, view);

@@ -9,7 +9,7 @@ use crate::composition::{
 /// Pixels to which a shrunk font size is searched.
 const PRECISION: f64 = 0.1;
 /// Pixels that cover the rounding errors of single-precision layout.
-const SLACK: f64 = 0.01;
+pub(super) const SLACK: f64 = 0.01;
 
 /// Whether the layout differs from that of the request's `text`, `font_size` and `width`.
 pub(super) fn is_fitted(text: &Text) -> bool {
@@ -25,7 +25,7 @@ pub(super) fn is_fitted(text: &Text) -> bool {
 
 /// Copies what fitting may change.
 pub(super) fn adopt(text: &mut Text, fitted: &Text) {
-    if is_fitted(text) {
+    if is_fitted(text) || text.visual.is_in_flow() {
         (text.visual.width, text.visual.height) = (fitted.visual.width, fitted.visual.height);
         let (style, fitted) = (&mut text.style, &fitted.style);
         (style.font_size, style.x_inset, style.y_inset) =
@@ -126,9 +126,7 @@ impl Timeline {
                 } else if visual.width == Size::Auto {
                     reserve_margins(style, (width, height), measure);
                 }
-                // Line breaking counts the tracking after the last glyph.
-                let ink = ink_width(&measure.measure(style, width)) + style.tracking.max(0.0);
-                widest = widest.max(ink + 2.0 * style.x_inset);
+                widest = widest.max(outer_width(style, &measure.measure(style, width)));
             }
             if visual.width == Size::Auto {
                 width = widest + SLACK;
@@ -151,7 +149,7 @@ impl Timeline {
 }
 
 /// An animated text is laid out for its final box, and a counter for its widest digits, without wrapping.
-fn settle(text: &mut Text, measure: &dyn TextMeasure) {
+pub(super) fn settle(text: &mut Text, measure: &dyn TextMeasure) {
     let Text {
         common,
         visual,
@@ -185,7 +183,11 @@ fn settle(text: &mut Text, measure: &dyn TextMeasure) {
 }
 
 /// Insets the lines by what is drawn around them. Padding in percent becomes pixels, because it refers to the box.
-fn reserve_margins(style: &mut TextStyle, (width, height): (f64, f64), measure: &dyn TextMeasure) {
+pub(super) fn reserve_margins(
+    style: &mut TextStyle,
+    (width, height): (f64, f64),
+    measure: &dyn TextMeasure,
+) {
     let is_relative = |padding| matches!(padding, Length::Percent(_));
     if is_relative(style.x_padding) || is_relative(style.y_padding) {
         let height = if height.is_finite() {
@@ -210,6 +212,12 @@ fn reserve_margins(style: &mut TextStyle, (width, height): (f64, f64), measure: 
     // The line height has room for an outline.
     let outline = style.outline().unwrap_or(0.0) / 2.0 * style.font_size;
     (style.x_inset, style.y_inset) = (x.max(outline), y);
+}
+
+/// The width of a box that fits `lines` with their insets.
+pub(super) fn outer_width(style: &TextStyle, lines: &TextBlock) -> f64 {
+    // Line breaking counts the tracking after the last glyph.
+    ink_width(lines) + style.tracking.max(0.0) + 2.0 * style.x_inset
 }
 
 fn ink_width(lines: &TextBlock) -> f64 {

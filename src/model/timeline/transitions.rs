@@ -314,14 +314,16 @@ impl Timeline {
     }
 
     /// The elements between which a change happens that names none: those of the lowest `z_index`, in order. Among
-    /// several scenes, only scenes count.
+    /// several scenes, only scenes count. Boxes never do.
     fn row(&self, list: Option<usize>) -> Vec<&Element> {
         let seen = self
             .composition
             .children(list)
-            .filter(|element| element.is_visible());
+            .filter(|element| element.is_visible() && element.flex().is_none());
         let has_scenes = seen.filter_map(Element::scene).count() > 1;
-        self.row_of(list, |element| !has_scenes || element.scene().is_some())
+        self.row_of(list, |element| {
+            element.flex().is_none() && (!has_scenes || element.scene().is_some())
+        })
     }
 
     /// A warning if scenes have taken a transition without IDs, and left a cut between two clips without one.

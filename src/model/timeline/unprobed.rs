@@ -51,6 +51,15 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
                 &image.source_url,
                 [image.visual.width, image.visual.height],
             ),
+            // A reflow takes a layout per event, which is left to the render.
+            ElementKind::Scene(scene) => (
+                scene
+                    .flex
+                    .as_mut()
+                    .and_then(|flex| flex.reflow.take())
+                    .is_none(),
+                false,
+            ),
             _ => (true, false),
         };
         known.push(Known {
@@ -58,6 +67,15 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
             bounds,
             opaque,
         });
+    }
+    // A box's layout depends on all of its children, and is the canvas of their descendants.
+    for tree in composition.flex_trees() {
+        known[tree[0]].bounds = tree.iter().all(|index| known[*index].bounds);
+    }
+    for element in visible() {
+        if let Some(parent) = composition.parent(element) {
+            known[element.index].bounds &= known[parent.index].bounds;
+        }
     }
     // A group's layout and motions depend on all of its members.
     let grouped = || visible().filter(|element| composition.is_grouped(element));

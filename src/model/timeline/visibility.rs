@@ -65,6 +65,10 @@ impl Timeline {
             .filter_map(|element| {
                 let (visual, known) = (element.visual()?, known[element.index]);
                 let moves = self.composition.overrides(element) || !visual.motion.is_empty();
+                if self.is_cut_by_box(element) {
+                    let message = self.box_overflow(element).filter(|_| known.bounds)?;
+                    return Some(Warning::new(element.path(), "text_overflow", message));
+                }
                 let (code, message) = match survey.fate(element) {
                     _ if moves && !known.time => return None,
                     Some(Fate::OffCanvas) => {
@@ -73,7 +77,7 @@ impl Timeline {
                             "element_off_canvas",
                             format!(
                                 "element is entirely outside {}; {remedy}",
-                                frame_of(element)
+                                self.frame_of(element)
                             ),
                         )
                     }
@@ -113,8 +117,11 @@ impl Timeline {
         ))
     }
 
-    /// What moves a member of a stack off the canvas.
+    /// What moves a member of a stack or box off the canvas.
     fn stack_remedy(&self, element: &Element) -> Option<&'static str> {
+        if element.is_in_flow() {
+            return Some("check the position, anchors and size of its outermost box");
+        }
         let stack = self.composition.group_of(element)?.layout.as_ref()?;
         let is_wide = element.visual()?.width == Size::Length(Length::Percent(100.0));
         Some(if stack.direction == StackDirection::Row && is_wide {
@@ -194,10 +201,13 @@ impl Timeline {
         if element.visual()?.clip {
             edges = clipped(edges, layer.size);
         }
-        let (transform, (width, height)) = (
-            layer.rest.filter(|_| at_rest).unwrap_or(layer.transform),
-            self.canvas_at(element, Some(at)),
-        );
+        let viewport = self.viewport(element, at);
+        let (width, height) = viewport.size;
+        let transform = layer
+            .rest
+            .filter(|_| at_rest)
+            .unwrap_or(layer.transform)
+            .then(&viewport.offset);
         let [left, top, right, bottom] = layout::bounds(&transform, (width, height), edges);
         let is_partly_on = edges[0] < edges[2]
             && edges[1] < edges[3]
@@ -247,17 +257,21 @@ impl Timeline {
         (pixels >= 1.0).then(|| {
             format!(
                 "text runs about {pixels:.0} px off the {edge} edge of {}; {remedy}",
-                frame_of(element)
+                self.frame_of(element)
             )
         })
     }
-}
 
-fn frame_of(element: &Element) -> &'static str {
-    if element.common().parent.is_some() {
-        "its scene"
-    } else {
-        "the canvas"
+    fn frame_of(&self, element: &Element) -> &'static str {
+        match self
+            .composition
+            .ancestors(element)
+            .find(|parent| !parent.is_plain_box())
+        {
+            Some(parent) if parent.flex().is_some() => "its box",
+            Some(_) => "its scene",
+            None => "the canvas",
+        }
     }
 }
 
@@ -315,12 +329,13 @@ impl Survey<'_> {
         let left_out = || {
             let at = self.timeline.time_of(frame);
             let layer = self.timeline.unclipped_layer(element, at)?;
+            let viewport = self.timeline.viewport(element, at);
             let is_off = layer.is_clipped
                 && self.known[element.index].bounds
                 && layout::is_off_canvas(
                     layer.size,
-                    &layer.transform,
-                    self.timeline.canvas_at(element, Some(at)),
+                    &layer.transform.then(&viewport.offset),
+                    viewport.size,
                 );
             Some(if is_off {
                 Fate::OffCanvas

@@ -32,7 +32,7 @@ impl Timeline {
             let ElementKind::Audio(audio) = &element.kind else {
                 return false;
             };
-            let is_in_scene = audio.common.parent.is_some();
+            let is_in_scene = !composition.ancestors(element).all(Element::is_open_box);
             let is_trigger = audio
                 .common
                 .id
@@ -56,7 +56,13 @@ impl Timeline {
     pub(super) fn cut_off(&self, index: usize, output_end: MediaTime) -> Option<Warning> {
         let element = self.composition.elements.get(index)?;
         let (start, end) = self.span(element)?;
-        let scene_end = self.scene_end(element);
+        let has_scene = self
+            .composition
+            .ancestors(element)
+            .any(|parent| parent.flex().is_none());
+        let scene_end = self
+            .scene_end(element)
+            .filter(|end| has_scene || *end < output_end);
         let cut = scene_end.unwrap_or(output_end);
         (start < cut && cut <= output_end && end > cut + Clip::max_hold()).then(|| {
             let message = match scene_end {

@@ -17,14 +17,9 @@ pub(super) fn check(composition: &mut CompositionGiven, request: &Value, report:
             element_at(request, element.path()),
         );
         keyframed_fields(fields, &member(&path, "keyframes"), report);
-        let (visual, is_text) = match element {
-            ElementGiven::Video(video) => (&mut video.visual, false),
-            ElementGiven::Image(image) => (&mut image.visual, false),
-            ElementGiven::Text(text) => (&mut text.visual, true),
-            ElementGiven::Shape(shape) => (&mut shape.visual, false),
-            ElementGiven::Waveform(waveform) => (&mut waveform.visual, false),
-            ElementGiven::Scene(scene) => (&mut scene.visual, false),
-            ElementGiven::Audio(_) => continue,
+        let is_text = matches!(element, ElementGiven::Text(_));
+        let Some(visual) = element.visual_mut() else {
+            continue;
         };
         for (index, motion) in visual.motion.iter_mut().flatten() {
             name(

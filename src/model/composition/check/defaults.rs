@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use crate::composition::fields::object::{Part as _, read};
 use crate::composition::fields::report::{Report, element_at};
+use crate::composition::timing_order::extending;
 use crate::composition::{
     Composition, ElementKind, Fill, Length, Limits, Primitive, RelativeDuration, RelativeEnd, Rgba,
     SceneElement, Shape, Size, Text, Visual,
@@ -41,23 +42,17 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
         }
         match &mut element.kind {
             ElementKind::Scene(scene) => {
-                scene.follows = previous
-                    .get(&scene.common.parent)
-                    .copied()
-                    .filter(|_| fields["time"].is_null());
-                if scene.common.visible {
-                    previous.insert(scene.common.parent, index);
+                if scene.flex.is_none() {
+                    scene.follows = previous
+                        .get(&scene.common.parent)
+                        .copied()
+                        .filter(|_| fields["time"].is_null());
+                    if scene.common.visible {
+                        previous.insert(scene.common.parent, index);
+                    }
                 }
-                scene.is_plain = !is_grouped
-                    && scene.common.keyframes.is_none()
-                    && plain.as_ref().is_some_and(|plain| {
-                        scene.look == plain.look
-                            && plain.visual
-                                == Visual {
-                                    z_index: 0,
-                                    ..scene.visual.clone()
-                                }
-                    });
+                scene.is_plain =
+                    !is_grouped && plain.as_ref().is_some_and(|plain| is_plain(scene, plain));
             }
             ElementKind::Text(text) => of_text(text, fields, canvas),
             ElementKind::Shape(shape) => of_shape(shape, fields),
@@ -71,6 +66,66 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                 .relative_duration
                 .take()
                 .map(|_| RelativeDuration::End);
+        }
+    }
+    of_boxes(composition);
+}
+
+/// Whether a scene or box differs from the `default` scene in nothing that needs a layer of its own.
+fn is_plain(scene: &SceneElement, default: &SceneElement) -> bool {
+    let own = &scene.visual;
+    let mut allowed = Visual {
+        z_index: own.z_index,
+        ..default.visual.clone()
+    };
+    if scene.flex.is_some() && scene.transitions.is_empty() {
+        allowed = Visual {
+            x: own.x,
+            y: own.y,
+            x_anchor: own.x_anchor,
+            y_anchor: own.y_anchor,
+            width: own.width,
+            height: own.height,
+            aspect_ratio: own.aspect_ratio,
+            border_radius: own.border_radius,
+            border_color: own.border_color,
+            border_width: own.border_width,
+            // Without a background, the children cast the shadow.
+            shadow_color: own.shadow_color.filter(|_| scene.background_color.a > 0),
+            shadow_blur: own.shadow_blur,
+            shadow_x: own.shadow_x,
+            shadow_y: own.shadow_y,
+            item: own.item.clone(),
+            ..allowed
+        };
+    }
+    scene.common.keyframes.is_none() && scene.look == default.look && *own == allowed
+}
+
+fn of_boxes(composition: &mut Composition) {
+    // Inner scenes first: one that lasts until the end does not extend the next.
+    for index in (0..composition.elements.len()).rev() {
+        let element = &composition.elements[index];
+        if element.scene().is_some()
+            && element.flex_item().is_some()
+            && element.common().duration.is_none()
+            && element.common().relative_duration.is_none()
+            && extending(composition, element).next().is_none()
+        {
+            composition.elements[index].common_mut().relative_duration =
+                Some(RelativeDuration::End);
+        }
+    }
+    for tree in composition.flex_trees() {
+        let mut boxes = tree
+            .iter()
+            .filter_map(|index| composition.elements[*index].flex());
+        let has_reflow = boxes.any(|flex| flex.reflow.is_some());
+        for index in tree {
+            let visual = composition.elements[index].visual_mut();
+            if let Some(item) = visual.and_then(|visual| visual.item.as_mut()) {
+                item.is_reflowed = has_reflow;
+            }
         }
     }
 }

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use super::validate;
 use crate::composition::contract::Elements;
 use crate::composition::fields::object::{Object, Presence, Table};
+use crate::composition::flex::FlexItem;
 use crate::composition::{Composition, Encoding, Json, Limits, Violation, ViolationCode};
 
 /// The defaults, with the bucket that every name stands for.
@@ -32,6 +33,8 @@ fn body_of(object: &Table, extra: &[(&str, Value)]) -> Value {
         "shape" => json!({"type": "shape", "path": "M0 0H1V1Z", "duration": 1}),
         "text" => json!({"type": "text", "text": "x", "duration": 1}),
         "waveform" => json!({"type": "waveform", "audio_source": "a"}),
+        "box" => json!({"type": "box"}),
+        "media" => json!({"type": "media", "duration": 1, "source_url": "http://a.example/i"}),
         "scene" => json!({"type": "scene", "duration": 1}),
         _ => json!({}),
     };
@@ -157,7 +160,13 @@ fn a_value_that_renders_changes_the_composition() {
                 Presence::Default(json) => serde_json::from_str(json).ok(),
                 Presence::Required | Presence::Optional => None,
             };
-            let body = body_of(object, &[(field.name, value.clone())]);
+            let mut body = body_of(object, &[(field.name, value.clone())]);
+            let mut plain = plain.clone();
+            if FlexItem::TABLE.has(field.name) {
+                let boxed = |body: Value| json!({"elements": [{"type": "box", "elements": body["elements"]}]});
+                body = boxed(body);
+                plain = check(&boxed(body_of(object, &[]))).expect(object.name);
+            }
             // An empty object is the object's default, and some lists have one name that renders.
             if value == json!({}) || default == Some(value) || is_refused(&body) {
                 continue;
@@ -238,7 +247,9 @@ fn tree() -> impl Strategy<Value = Value> {
 
 fn element() -> impl Strategy<Value = Value> {
     (
-        prop::sample::select(vec!["video", "image", "text", "audio", "shape"]),
+        prop::sample::select(vec![
+            "video", "image", "text", "audio", "shape", "box", "media",
+        ]),
         prop::collection::btree_map(field_name(), tree(), 0..8),
     )
         .prop_map(|(kind, mut fields)| {

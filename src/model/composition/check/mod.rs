@@ -7,6 +7,7 @@ mod animation;
 mod animation_slips;
 mod defaults;
 mod element_rules;
+mod flex;
 mod graphics;
 mod hosted;
 mod references;
@@ -35,6 +36,8 @@ pub fn validate(
     limits: &Limits,
 ) -> Result<(Composition, Vec<Warning>), Vec<Violation>> {
     let mut report = Report::new(limits);
+    let side = |name: &str| json.value()[name].as_f64();
+    report.canvas = side("width").zip(side("height")).unwrap_or(report.canvas);
     let given = read::<Composition>(json.value(), "", &mut report);
     let Some(mut given) = given else {
         return Err(report.violations);
@@ -49,6 +52,7 @@ pub fn validate(
     let mut composition = whole(given);
     defaults::apply(&mut composition, json.value());
     scenes::check(&composition, &mut report);
+    flex::check(&composition, json.value(), &mut report);
     graphics::check(&composition, &mut report);
     references::check(&composition, &mut report);
     if !report.violations.is_empty() {

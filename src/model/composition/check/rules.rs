@@ -31,7 +31,9 @@ pub(super) fn check(composition: &CompositionGiven, request: &Value, report: &mu
     let ids = ids(composition, report);
     let mut lists = vec![(None, String::new(), &composition.transitions)];
     for (index, element) in elements(composition) {
-        element_rules::check(element, element_at(request, element.path()), report);
+        let fields = element_at(request, element.path());
+        element_rules::check(element, fields, report);
+        super::flex::child_fields(composition, element, fields, report);
         if let ElementGiven::Scene(scene) = element {
             lists.push((Some(*index), element.path().to_owned(), &scene.transitions));
         }

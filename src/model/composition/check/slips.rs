@@ -247,12 +247,11 @@ fn of_box(element: &Element) -> [Dependency; 3] {
             .iter()
             .any(|motion| motion.kind.name.starts_with("ken_burns"))
     });
+    let keyframes = element.common().keyframes.as_ref();
+    let has_zoom = element.look().is_some_and(|look| look.zoom > 1.0)
+        || keyframes.is_some_and(|keys| keys.zoom.is_some());
     let has_focus = element.look().is_some_and(|look| look.focus.is_some())
-        || element
-            .common()
-            .keyframes
-            .as_ref()
-            .is_some_and(|keys| keys.focus.is_some());
+        || keyframes.is_some_and(|keys| keys.focus.is_some());
     let has_both_widths = matches!(&element.kind, ElementKind::Text(text) if text.style.max_width.is_some() && text.visual.width != Size::Auto);
     [
         (
@@ -262,10 +261,14 @@ fn of_box(element: &Element) -> [Dependency; 3] {
         ),
         (
             "focus",
-            "\"fit\": \"cover\" or a Ken Burns motion",
-            has_focus && !is_cover && !has_camera,
+            "\"fit\": \"cover\", zoom or a Ken Burns motion",
+            has_focus && !is_cover && !has_camera && !has_zoom,
         ),
-        ("max_width", "\"width\": \"auto\"", has_both_widths),
+        (
+            "max_width",
+            "\"width\": \"auto\"",
+            has_both_widths && !element.is_in_flow(),
+        ),
     ]
 }
 
@@ -287,6 +290,7 @@ fn of_graphics(element: &Element) -> Vec<Dependency> {
             ..
         }) if style.text_fit == TextFit::Shrink => {
             let has_height = visual.height != Size::Auto
+                || visual.is_in_flow()
                 || visual.aspect_ratio.is_some()
                 || common
                     .keyframes

@@ -8,7 +8,7 @@ use crate::composition::fields::nested::Nested;
 use crate::composition::fields::numbers::{Clamped, Number, Percent, Seconds};
 use crate::composition::fields::object::object;
 use crate::composition::fields::percentages::{Fraction, SecondsOrPercent};
-use crate::composition::fields::spelled::{ANGLE, COLOR, DISTANCE, FACTOR, NAME, POSITION};
+use crate::composition::fields::spelled::{ANGLE, COLOR, DISTANCE, FACTOR, NAME, POSITION, ZOOM};
 use crate::composition::time::MediaTime;
 use crate::composition::{Curve, Keyframe, Length, Rgba};
 
@@ -161,6 +161,8 @@ object! {
         speed: Vec<Keyframe<f64>>, optional = track("speed_keyframe", SPEED);
         /// Keyframes of `focus`.
         focus: Vec<Keyframe<(f64, f64)>>, optional = track("focus_keyframe", FocusPoint);
+        /// Keyframes of `zoom`.
+        zoom: Vec<Keyframe<f64>>, optional = track("zoom_keyframe", ZOOM);
     }
 
     /// Reusable animations, which a motion names in `custom`.
@@ -272,7 +274,7 @@ impl Keyframes {
             x y width height border_radius x_scale y_scale x_rotation y_rotation z_rotation hue_rotate opacity volume
             lut_intensity crop_top crop_bottom crop_left crop_right exposure brightness contrast saturation temperature tint
             sharpness blur noise vignette color_overlay border_color shadow_color text_color stroke_color background_color
-            fill stroke scale speed focus
+            fill stroke scale speed focus zoom
         )
     }
 }

@@ -199,9 +199,11 @@ impl Composition {
         }
     }
 
-    /// Whether keyframes or a group may override the element's own position and look.
+    /// Whether keyframes, a group or a reflow may override the element's own position and look.
     pub(crate) fn overrides(&self, element: &Element) -> bool {
-        element.common().keyframes.is_some() || self.is_grouped(element)
+        element.common().keyframes.is_some()
+            || self.is_grouped(element)
+            || element.flex_item().is_some_and(|item| item.is_reflowed)
     }
 
     pub(crate) fn is_grouped(&self, element: &Element) -> bool {

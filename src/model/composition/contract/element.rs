@@ -35,6 +35,8 @@ object! {
         freeze_at: MediaTime, optional = Seconds::MOMENT;
         /// With `fit: "contain"`, `blur` fills the rest of the box with a blurred copy.
         letterbox: Letterbox, or "\"none\"" = Choice::<Letterbox>::NEW;
+        /// Whether its type is `media`.
+        may_be_image: bool, implied = Computed(Some(false));
     } including {
         /// When it is there.
         common: Common;
@@ -74,6 +76,7 @@ object! {
         visual: Visual [
             Change::default("height", "\"auto\""),
             Change::default("z_index", "1"),
+            Change::shadowed("max_width"),
         ];
         /// What is written, and how.
         style: TextStyle;
@@ -205,6 +208,10 @@ names! {
         Waveform = "waveform";
         /// A container of elements.
         Scene = "scene";
+        /// A container that lays out its elements as CSS flexbox.
+        Box = "box";
+        /// A video or an image, whichever its source is.
+        Media = "media";
     }
 }
 
@@ -316,8 +323,11 @@ impl Element {
             .visual()
             .is_some_and(|visual| is_zero(visual.width) || is_zero(visual.height))
             && keys.is_none_or(|keys| keys.width.is_none() && keys.height.is_none());
-        is_flat
-            || matches!(&self.kind, ElementKind::Text(text) if text.style.text.as_deref() == Some("") && text.style.word_animation.is_none())
+        is_flat || self.is_empty_text()
+    }
+
+    pub(crate) fn is_empty_text(&self) -> bool {
+        matches!(&self.kind, ElementKind::Text(text) if text.style.text.as_deref() == Some("") && text.style.word_animation.is_none())
     }
 
     pub(crate) fn has_backdrop(&self) -> bool {
@@ -472,6 +482,22 @@ impl ElementGiven {
             Self::Scene(scene) => Some(&scene.visual),
             Self::Audio(_) => None,
         }
+    }
+
+    pub(crate) fn visual_mut(&mut self) -> Option<&mut super::visual::VisualGiven> {
+        match self {
+            Self::Video(video) => Some(&mut video.visual),
+            Self::Image(image) => Some(&mut image.visual),
+            Self::Text(text) => Some(&mut text.visual),
+            Self::Shape(shape) => Some(&mut shape.visual),
+            Self::Waveform(waveform) => Some(&mut waveform.visual),
+            Self::Scene(scene) => Some(&mut scene.visual),
+            Self::Audio(_) => None,
+        }
+    }
+
+    pub(crate) fn is_box(&self) -> bool {
+        matches!(self, Self::Scene(scene) if scene.flex.is_some())
     }
 
     pub(crate) fn clip(&self) -> Option<&ClipGiven> {

@@ -2,6 +2,8 @@
 
 use serde_json::{Map, Value, json};
 
+use super::flex::{AUTO_HEIGHT, AUTO_WIDTH, BOX, FlexContainer, FlexItem, Position, UNTIL_END};
+use super::media::MEDIA;
 use super::{
     Audio, Element, ElementGiven, ElementKind, ElementType, Image, SceneElement, Shape, Text,
     Video, Waveform,
@@ -9,12 +11,12 @@ use super::{
 use crate::composition::ViolationCode;
 use crate::composition::fields::names::{Choice, Named};
 use crate::composition::fields::nested::{Items, each};
-use crate::composition::fields::object::{Described, Kind, Object, Part, Table, read};
+use crate::composition::fields::object::{Change, Described, Kind, Object, Part, Table, reader};
 use crate::composition::fields::report::{Report, item, member};
 use crate::composition::fields::schema::{define, reference};
 use crate::composition::fields::type_name;
 
-/// Levels of scenes.
+/// Levels of scenes and boxes.
 const MAX_DEPTH: usize = 8;
 
 impl Part for Vec<Element> {
@@ -35,8 +37,8 @@ impl Part for Vec<Element> {
 pub(crate) struct Elements;
 
 impl Elements {
-    /// The objects there are.
-    pub(crate) const TABLES: [&'static Table; 7] = [
+    /// The objects, in the order of [`ElementType`].
+    pub(crate) const TABLES: [&'static Table; 9] = [
         Video::TABLE,
         Image::TABLE,
         Text::TABLE,
@@ -44,6 +46,8 @@ impl Elements {
         Shape::TABLE,
         Waveform::TABLE,
         SceneElement::TABLE,
+        BOX,
+        MEDIA,
     ];
 
     /// The element types that have a field, as a phrase.
@@ -133,7 +137,11 @@ fn flatten(
     flat: &mut Items<ElementGiven>,
     report: &mut Report<'_>,
 ) -> Option<()> {
-    for (position, mut given) in each(list, path, report, element)? {
+    let is_in_box = parent.is_some_and(|parent| flat[parent].1.is_box());
+    let elements = each(list, path, report, |value, path, report| {
+        element(value, is_in_box, path, report)
+    })?;
+    for (position, mut given) in elements {
         let (index, path, children) = (
             flat.len(),
             item(path, position),
@@ -144,7 +152,8 @@ fn flatten(
         let is_scene = matches!(given, ElementGiven::Scene(_));
         flat.push((index, given));
         if is_scene && depth == MAX_DEPTH {
-            let message = format!("scenes are nested deeper than the limit of {MAX_DEPTH}");
+            let message =
+                format!("scenes and boxes are nested deeper than the limit of {MAX_DEPTH}");
             report.violation(&path, ViolationCode::LimitExceeded, message);
         } else if is_scene && !children.is_null() {
             flatten(
@@ -159,7 +168,12 @@ fn flatten(
     Some(())
 }
 
-fn element(value: &Value, path: &str, report: &mut Report<'_>) -> Option<ElementGiven> {
+fn element(
+    value: &Value,
+    is_in_box: bool,
+    path: &str,
+    report: &mut Report<'_>,
+) -> Option<ElementGiven> {
     let Value::Object(map) = value else {
         let message = format!("must be an object, not {}", type_name(value));
         report.violation(path, ViolationCode::Type, message);
@@ -173,13 +187,70 @@ fn element(value: &Value, path: &str, report: &mut Report<'_>) -> Option<Element
         return None;
     };
     let kind = Choice::<ElementType>::NEW.read(kind, &type_path, report)?;
-    Some(match kind {
-        ElementType::Video => ElementGiven::Video(read::<Video>(value, path, report)?),
-        ElementType::Image => ElementGiven::Image(read::<Image>(value, path, report)?),
-        ElementType::Text => ElementGiven::Text(read::<Text>(value, path, report)?),
-        ElementType::Shape => ElementGiven::Shape(read::<Shape>(value, path, report)?),
-        ElementType::Waveform => ElementGiven::Waveform(read::<Waveform>(value, path, report)?),
-        ElementType::Scene => ElementGiven::Scene(read::<SceneElement>(value, path, report)?),
-        ElementType::Audio => ElementGiven::Audio(read::<Audio>(value, path, report)?),
-    })
+    let table = Elements::TABLES[kind as usize];
+    let mut overrides = if is_in_box {
+        child_defaults(kind, value)
+    } else {
+        Vec::new()
+    };
+    if kind == ElementType::Media
+        && !(value["freeze_at"].is_null() && value["keyframes"]["speed"].is_null())
+    {
+        overrides.push(Change::default("loop", "false"));
+    }
+    if matches!(kind, ElementType::Box | ElementType::Media) {
+        overrides.extend(table.groups.iter().flat_map(|group| group.changes));
+    }
+    let reader = &mut reader(table, &overrides, value, path, report)?;
+    let mut given = match kind {
+        ElementType::Video | ElementType::Media => {
+            let mut video = Video::read(reader);
+            video.may_be_image = Some(kind == ElementType::Media);
+            ElementGiven::Video(video)
+        }
+        ElementType::Scene | ElementType::Box => {
+            let mut scene = SceneElement::read(reader);
+            scene.flex = (kind == ElementType::Box).then(|| FlexContainer::read(reader));
+            ElementGiven::Scene(scene)
+        }
+        ElementType::Image => ElementGiven::Image(Image::read(reader)),
+        ElementType::Text => ElementGiven::Text(Text::read(reader)),
+        ElementType::Shape => ElementGiven::Shape(Shape::read(reader)),
+        ElementType::Waveform => ElementGiven::Waveform(Waveform::read(reader)),
+        ElementType::Audio => ElementGiven::Audio(Audio::read(reader)),
+    };
+    if let Some(visual) = given
+        .visual_mut()
+        .filter(|_| is_in_box || kind == ElementType::Box)
+    {
+        let item = visual.item.insert(FlexItem::read(reader));
+        if !is_in_box {
+            item.position = Some(Position::Absolute);
+        }
+    }
+    Some(given)
+}
+
+/// The defaults that differ in a box.
+fn child_defaults(kind: ElementType, fields: &Value) -> Vec<Change> {
+    let needs_duration = match kind {
+        ElementType::Image | ElementType::Media | ElementType::Shape => true,
+        ElementType::Text => ["captions_url", "transcript_source", "follow"]
+            .iter()
+            .all(|name| fields[name].is_null()),
+        ElementType::Video | ElementType::Audio => {
+            fields["loop"] == true || !fields["freeze_at"].is_null()
+        }
+        // That of a scene depends on its elements: see `check::defaults`.
+        ElementType::Waveform | ElementType::Scene | ElementType::Box => false,
+    };
+    let mut defaults = Vec::from_iter(needs_duration.then_some(UNTIL_END));
+    if fields["position"] != "absolute" {
+        defaults.extend([
+            AUTO_WIDTH,
+            AUTO_HEIGHT,
+            Change::default("text_align", "\"left\""),
+        ]);
+    }
+    defaults
 }

@@ -8,6 +8,8 @@ mod content_type;
 mod cuts;
 mod element;
 mod element_list;
+pub(crate) mod flex;
+mod media;
 mod names;
 mod picture;
 mod relative;

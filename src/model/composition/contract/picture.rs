@@ -9,7 +9,7 @@ use crate::composition::fields::nested::{Limited, List, Nested};
 use crate::composition::fields::numbers::{Clamped, Number, Percent};
 use crate::composition::fields::object::object;
 use crate::composition::fields::references::MEDIA_URL;
-use crate::composition::fields::spelled::ANGLE;
+use crate::composition::fields::spelled::{ANGLE, ZOOM};
 
 /// Degrees of a hue.
 const HUE: Number = Number {
@@ -59,8 +59,10 @@ object! {
         tint: f64, or "0" = Clamped::BOTH_WAYS;
         /// Hosted dialect: colour adjustments apply after the effects.
         adjusts_last: bool, implied = Computed(Some(false));
-        /// The point of the source that `cover` keeps in view and that Ken Burns motions move towards.
+        /// The point of the source that `cover` keeps in view, and that `zoom` and Ken Burns motions move towards.
         focus: (f64, f64), optional = FocusPoint;
+        /// Magnification inside the box in percent, 100 to 1000. It centres `focus` as far as the edges allow.
+        zoom: f64, or "100" = ZOOM;
     }
 
     /// A point of a source.

@@ -2,6 +2,7 @@
 
 use super::composition::TRANSITIONS;
 use super::element_list::Children;
+use super::flex::{FlexContainer, FlexContainerGiven};
 use super::{Common, Composition, Element, ElementKind, PictureLook, Transition, Visual};
 use crate::composition::Rgba;
 use crate::composition::fields::adapters::Computed;
@@ -24,6 +25,8 @@ object! {
         follows: usize, optional = Computed::<usize>(None);
         /// Whether it needs no layer of its own outside transitions.
         is_plain: bool, implied = Computed(Some(false));
+        /// The layout of its elements, if it is a box.
+        flex: FlexContainer, optional = Computed::<FlexContainerGiven>(None);
     } including {
         /// Its timing.
         common: Common;
@@ -68,6 +71,15 @@ impl Composition {
         // The descendants of a scene are consecutive.
         let descendants = later.take_while(move |element| element.common().parent >= parent);
         descendants.filter(move |element| element.common().parent == parent)
+    }
+
+    /// The same, followed by the children of its open boxes: all that can decide its duration.
+    pub(crate) fn timed_children(&self, parent: Option<usize>) -> Vec<&Element> {
+        let mut timed: Vec<&Element> = self.children(parent).collect();
+        for open in self.children(parent).filter(|child| child.is_open_box()) {
+            timed.extend(self.timed_children(Some(open.index)));
+        }
+        timed
     }
 
     pub(crate) fn parent(&self, element: &Element) -> Option<&Element> {

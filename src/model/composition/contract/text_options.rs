@@ -118,7 +118,7 @@ object! {
         /// Underlines the word.
         underline: bool, or "false" = Bool;
         /// Font size in pixels per em, greater than 0 and at most 8192.
-        font_size: f64, optional = Number { min: 0.0, max: 8192.0, above: true };
+        font_size: f64, optional = super::typography::FONT_SIZE;
         /// Font family name. Overrides the element's `font_family` and `font_url`.
         font_family: String, optional = NAME;
         /// Font weight, 100 to 900. Overrides the element's `font_weight` and a bold `font_style`.

@@ -5,6 +5,7 @@ use shaders::catalogue::Preset;
 use super::names::{FontStyle, TextAlign, TextDecoration, TextWrap, VerticalAlign, WordStyle};
 use super::{BackgroundStyle, Counter, StyledWord, TextDirection, TextFit, TextTransform};
 use crate::composition::fields::adapters::{Anything, Array, Computed};
+use crate::composition::fields::css::Viewport;
 use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{List, Nested, Text};
 use crate::composition::fields::numbers::{Bool, Integer, Number, Percent, Seconds};
@@ -20,6 +21,12 @@ const BOLD: u16 = 700;
 const HOLLOW: f64 = 0.03;
 /// What a marked word's plate has round it in em, across and down, where no padding is given.
 const ROUND_WORDS: (f64, f64) = (0.16, 0.06);
+
+pub(super) const FONT_SIZE: Viewport<Number> = Viewport(Number {
+    min: 0.0,
+    max: 8192.0,
+    above: true,
+});
 
 pub(super) const WORD_BOOST: Array<Spelled<String>> = Array {
     of: NAME,
@@ -50,8 +57,8 @@ object! {
         font_family: String, or "\"Inter\"" = NAME;
         /// URL of a TrueType, OpenType, WOFF or WOFF2 font of up to 64 MiB. Overrides `font_family`.
         font_url: String, optional = MEDIA_URL;
-        /// Font size in pixels per em, greater than 0 and at most 8192.
-        font_size: f64, or "16" = Number { min: 0.0, max: 8192.0, above: true };
+        /// Font size in pixels per em, greater than 0 and at most 8192; or in viewport units, such as `"5vmin"`.
+        font_size: f64, or "16" = FONT_SIZE;
         /// Font weight, 100 to 900: 400 is regular, 700 is bold.
         font_weight: u16, or "400" = Integer { min: 100, max: 900 };
         /// Font style. `bold` and `bolditalic` raise `font_weight` to at least 700.
@@ -65,7 +72,7 @@ object! {
         /// Underline or strikethrough.
         text_decoration: TextDecoration, or "\"none\"" = Choice::<TextDecoration>::NEW;
         /// Extra letter spacing in pixels, -1000 to 1000.
-        tracking: f64, or "0" = Number { min: -1000.0, max: 1000.0, above: false };
+        tracking: f64, or "0" = Viewport(Number { min: -1000.0, max: 1000.0, above: false });
         /// Line height as a multiple of `font_size`, greater than 0 and at most 100.
         leading: f64, or "1.2" = Number { min: 0.0, max: 100.0, above: true };
         /// Line wrapping: `wrap` breaks lines at the box width, `nowrap` only at `\n`. `balance` wraps into lines of similar
@@ -110,7 +117,7 @@ object! {
         /// `shrink` lowers `font_size` until the text, with its background and outline, fits its box.
         text_fit: TextFit, or "\"none\"" = Choice::<TextFit>::NEW;
         /// Smallest font size for `text_fit`, in pixels, greater than 0 and at most 8192.
-        min_font_size: f64, or "8" = Number { min: 0.0, max: 8192.0, above: true };
+        min_font_size: f64, or "8" = FONT_SIZE;
         /// Case conversion.
         text_transform: TextTransform, or "\"none\"" = Choice::<TextTransform>::NEW;
         /// Seconds to skip at the start of the `captions_url` file. Not allowed with `follow`.
@@ -153,6 +160,12 @@ impl TextStyle {
     pub(crate) fn cue_field(&self) -> Option<&'static str> {
         let file = self.captions_url.as_ref().map(|_| "captions_url");
         file.or(self.transcript_source.as_ref().map(|_| "transcript_source"))
+    }
+
+    /// Whether it shows several cues or pages in turn.
+    pub(crate) fn has_pages(&self) -> bool {
+        self.cue_field().is_some()
+            || self.word_animation.is_some() && (self.max_words.is_some() || self.follow.is_some())
     }
 
     /// The same style without the fields that only say where its words and their times come from.

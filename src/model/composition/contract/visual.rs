@@ -4,6 +4,7 @@ use shaders::catalogue;
 use shaders::programs::frame::MaskShape;
 
 use super::Z_INDEX;
+use super::flex::FlexItem;
 use super::names::{Easing, MotionScope};
 use crate::composition::fields::adapters::{Anything, Computed, Replaceable};
 use crate::composition::fields::names::Choice;
@@ -54,7 +55,7 @@ object! {
         z_index: i32, or "0" = Z_INDEX;
         /// Blend mode with the layers below.
         blend_mode: &'static catalogue::Blend, or "\"none\"" = Choice::<&'static catalogue::Blend>::NEW;
-        /// Clips a text or shape to its box. Video and images are always clipped.
+        /// Clips a text, a shape or the children of a `box` to the box. Video and images are always clipped.
         clip: bool, or "false" = Bool;
         /// Tint colour, in CSS notation. Its alpha sets the strength.
         color_overlay: Rgba, optional = COLOR;
@@ -83,6 +84,9 @@ object! {
         mask_shape: MaskShape, optional = Choice::<MaskShape>::NEW;
         /// Scale around the anchor, in percent. It multiplies `x_scale` and `y_scale`.
         scale: f64, or "\"100%\"" = FACTOR;
+    } including {
+        /// Its layout, if it is a box or in one.
+        item: Option<FlexItem>;
     }
 
     /// An entrance, exit, loop or Ken Burns animation.

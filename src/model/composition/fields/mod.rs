@@ -3,6 +3,7 @@
 
 pub(crate) mod adapters;
 pub(crate) mod animated;
+pub(crate) mod css;
 mod css_gradient;
 pub(crate) mod graphics;
 pub(crate) mod misfit;
@@ -60,6 +61,9 @@ whole![
     FrameRate,
     Length,
     Size,
+    [Length; 2],
+    [Length; 4],
+    [Size; 4],
     Rgba,
     TrackChoice,
     BTreeMap<String, String>,

@@ -26,7 +26,7 @@ fn bounded(number: f64) -> Result<f64, Misfit> {
 }
 
 /// A plain decimal such as `-1.5`: no exponent, no infinity.
-fn decimal(text: &str) -> Option<f64> {
+pub(super) fn decimal(text: &str) -> Option<f64> {
     let digits = text.strip_prefix('-').unwrap_or(text);
     let plain = digits.bytes().all(|b| b.is_ascii_digit() || b == b'.')
         && digits.bytes().any(|b| b.is_ascii_digit());
@@ -50,7 +50,7 @@ pub(super) fn length(value: &Value) -> Result<Length, Misfit> {
         Some(Length::Px(pixels)) => bounded(pixels).map(Length::Px),
         Some(Length::Percent(percent)) => bounded(percent).map(Length::Percent),
         None => Err(Misfit::of_type(
-            "a number of pixels or a string such as \"50%\" or \"12px\"",
+            "a number of pixels or a string such as \"50%\", \"5vmin\" or \"12px\"",
             value,
         )),
     }

@@ -72,6 +72,23 @@ pub(crate) trait Object: Part {
     fn read(reader: &mut Reader<'_, '_, '_>) -> Self::Given;
 }
 
+impl<T: Part> Part for Option<T> {
+    type Given = Option<T::Given>;
+
+    fn build(given: Self::Given) -> Option<Self> {
+        given.map_or(Some(None), |given| T::build(given).map(Some))
+    }
+}
+
+/// A group that applies only in some places. The code that knows the place reads it.
+impl<T: Object> Object for Option<T> {
+    const TABLE: &'static Table = T::TABLE;
+
+    fn read(_: &mut Reader<'_, '_, '_>) -> Self::Given {
+        None
+    }
+}
+
 /// An object as documents show it.
 pub(crate) struct Table {
     /// Its name.
@@ -85,6 +102,7 @@ pub(crate) struct Table {
 }
 
 /// Fields that several objects have.
+#[derive(Clone, Copy)]
 pub(crate) struct Group {
     /// The fields.
     pub(crate) table: &'static Table,
@@ -119,6 +137,7 @@ pub(crate) enum Presence {
 }
 
 /// A field of a group that is different in one object.
+#[derive(Clone, Copy)]
 pub(crate) struct Change {
     /// The field.
     pub(crate) name: &'static str,
@@ -126,15 +145,28 @@ pub(crate) struct Change {
     pub(crate) presence: Presence,
     /// Whether it is rendered there.
     pub(crate) is_rendered: bool,
+    /// `false`: another group of the object describes it.
+    pub(crate) is_listed: bool,
 }
 
 impl Change {
+    /// The optional field `name` is in another group too, which describes it.
+    pub(crate) const fn shadowed(name: &'static str) -> Self {
+        Self {
+            name,
+            presence: Presence::Optional,
+            is_rendered: true,
+            is_listed: false,
+        }
+    }
+
     /// `name` must be there.
     pub(crate) const fn required(name: &'static str) -> Self {
         Self {
             name,
             presence: Presence::Required,
             is_rendered: true,
+            is_listed: true,
         }
     }
 
@@ -144,6 +176,7 @@ impl Change {
             name,
             presence: Presence::Default(json),
             is_rendered: false,
+            is_listed: true,
         }
     }
 
@@ -153,13 +186,14 @@ impl Change {
             name,
             presence: Presence::Default(json),
             is_rendered: true,
+            is_listed: true,
         }
     }
 }
 
 impl Table {
     /// Whether [`Self::fields`] has one of this name.
-    fn has(&self, name: &str) -> bool {
+    pub(crate) fn has(&self, name: &str) -> bool {
         let mut own = self.tag.into_iter().chain(self.fields);
         own.any(|field| field.name == name && !field.kind.is_hidden())
             || self.groups.iter().any(|group| group.table.has(name))
@@ -170,15 +204,17 @@ impl Table {
         let mut fields: Vec<Field> = self.tag.into_iter().chain(self.fields).copied().collect();
         fields.retain(|field| !field.kind.is_hidden());
         for group in self.groups {
-            fields.extend(group.table.fields().into_iter().map(|field| {
+            fields.extend(group.table.fields().into_iter().filter_map(|field| {
                 let change = group
                     .changes
                     .iter()
                     .find(|change| change.name == field.name);
-                change.map_or(field, |change| Field {
-                    presence: change.presence,
-                    is_rendered: change.is_rendered,
-                    ..field
+                change.map_or(Some(field), |change| {
+                    change.is_listed.then_some(Field {
+                        presence: change.presence,
+                        is_rendered: change.is_rendered,
+                        ..field
+                    })
                 })
             }));
         }
@@ -206,6 +242,8 @@ pub(crate) struct Reader<'a, 'r, 'l> {
     map: &'a Map<String, Value>,
     path: &'a str,
     changes: &'static [Change],
+    /// Changes by the element's type or parent, which take precedence.
+    overrides: &'a [Change],
     report: &'r mut Report<'l>,
 }
 
@@ -218,7 +256,11 @@ impl<'a, 'l> Reader<'a, '_, 'l> {
         kind: &K,
     ) -> Option<K::Given> {
         let field = fields.next()?;
-        let change = self.changes.iter().find(|change| change.name == field.name);
+        let change = self
+            .overrides
+            .iter()
+            .chain(self.changes)
+            .find(|change| change.name == field.name);
         let (presence, is_rendered) = change
             .map_or((field.presence, field.is_rendered), |change| {
                 (change.presence, change.is_rendered)
@@ -268,6 +310,7 @@ impl<'a, 'l> Reader<'a, '_, 'l> {
             map: self.map,
             path: self.path,
             changes,
+            overrides: self.overrides,
             report: &mut *self.report,
         })
     }
@@ -292,32 +335,44 @@ pub(crate) fn read<T: Object>(
     path: &str,
     report: &mut Report<'_>,
 ) -> Option<T::Given> {
+    Some(T::read(&mut reader(T::TABLE, &[], value, path, report)?))
+}
+
+/// Starts reading `value`, whose fields must be in `table`. `None`: as for [`read`].
+pub(crate) fn reader<'a, 'r, 'l>(
+    table: &'static Table,
+    overrides: &'a [Change],
+    value: &'a Value,
+    path: &'a str,
+    report: &'r mut Report<'l>,
+) -> Option<Reader<'a, 'r, 'l>> {
     let Value::Object(map) = value else {
         let message = format!("must be an object, not {}", type_name(value));
         report.violation(path, ViolationCode::Type, message);
         return None;
     };
-    for name in map.keys().filter(|name| !T::TABLE.has(name)) {
+    for name in map.keys().filter(|name| !table.has(name)) {
         if report.is_full() {
             return None;
         }
-        let suggestion = field_for(name, T::TABLE.fields().iter().map(|field| field.name));
-        let mut message = format!("unknown field in {}", T::TABLE.name);
+        let suggestion = field_for(name, table.fields().iter().map(|field| field.name));
+        let mut message = format!("unknown field in {}", table.name);
         if let Some(meant) = suggestion {
             message = format!("{message}; did you mean {meant}?");
-        } else if let Some(others) = T::TABLE.tag.and_then(|_| Elements::types_with(name)) {
+        } else if let Some(others) = table.tag.and_then(|_| Elements::types_with(name)) {
             message = format!("{message}; {name} is a field of {others}");
         }
         let path = member(path, name);
         report.suggesting(&path, ViolationCode::UnknownField, message, suggestion);
     }
-    Some(T::read(&mut Reader {
-        object: T::TABLE.name,
+    Some(Reader {
+        object: table.name,
+        overrides,
         map,
         path,
         changes: &[],
         report,
-    }))
+    })
 }
 
 /// The object that `fields` describe, with the defaults of the others.

@@ -17,6 +17,8 @@ pub(crate) struct Report<'a> {
     pub(crate) warnings: Vec<Warning>,
     /// Keyframes read so far.
     pub(crate) keyframes: usize,
+    /// The size that viewport units refer to.
+    pub(crate) canvas: (f64, f64),
 }
 
 impl<'a> Report<'a> {
@@ -26,6 +28,7 @@ impl<'a> Report<'a> {
             violations: Vec::new(),
             warnings: Vec::new(),
             keyframes: 0,
+            canvas: (1280.0, 720.0),
         }
     }
 

@@ -2,6 +2,7 @@
 
 use serde_json::{Map, Value, json};
 
+use super::css::Viewport;
 use super::misfit::{Misfit, keep};
 use super::notation;
 use super::numbers::whole;
@@ -17,8 +18,8 @@ pub(super) const MAX_URL: usize = 4096;
 /// Characters in an object's key.
 pub(super) const MAX_OBJECT_KEY: usize = 512;
 
-/// Pixels or percent.
-const LENGTH: &str = r"^-?[0-9]+(\.[0-9]+)?(%|px)?$";
+/// Pixels, percent or a viewport unit.
+const LENGTH: &str = r"^-?[0-9]+(\.[0-9]+)?(%|px|vw|vh|vmin|vmax)?$";
 
 /// A value with a spelling.
 pub(crate) struct Spelled<T: 'static> {
@@ -42,16 +43,25 @@ macro_rules! spelled {
     )* };
 }
 
+/// A position along an axis.
+pub(crate) const POSITION: Viewport<Spelled<Length>> = Viewport(ANY_LENGTH);
+/// A length that is not negative.
+pub(crate) const DISTANCE: Viewport<Spelled<Length>> = Viewport(UNSIGNED_LENGTH);
+/// A size: a length from zero, or "auto".
+pub(crate) const EXTENT: Viewport<Spelled<Size>> = Viewport(UNSIGNED_OR_AUTO);
+/// Any length, or "auto".
+pub(crate) const MARGIN: Viewport<Spelled<Size>> = Viewport(Spelled {
+    read: length_or_auto,
+    ..UNSIGNED_OR_AUTO
+});
+
 spelled! {
-    /// A position along an axis.
-    POSITION: Length = notation::length,
+    ANY_LENGTH: Length = notation::length,
         json!({ "anyOf": [{ "type": "number" }, { "type": "string", "pattern": LENGTH }] }), r#""7%""#;
-    /// A length that is not negative.
-    DISTANCE: Length = distance,
+    UNSIGNED_LENGTH: Length = distance,
         json!({ "anyOf": [{ "type": "number", "minimum": 0 }, { "type": "string", "pattern": LENGTH }] }),
         r#""7%""#;
-    /// A size: a length from zero, or "auto".
-    EXTENT: Size = extent,
+    UNSIGNED_OR_AUTO: Size = extent,
         json!({ "anyOf": [
             { "type": "number", "minimum": 0 },
             { "const": "auto" },
@@ -65,6 +75,13 @@ spelled! {
             { "type": "string", "pattern": r"^-?[0-9]+(\.[0-9]+)?%?$" },
         ] }),
         "7";
+    /// A magnification, in percent.
+    ZOOM: f64 = zoom,
+        json!({ "anyOf": [
+            { "type": "number", "minimum": 100, "maximum": 1000 },
+            { "type": "string", "pattern": r"^[0-9]+(\.[0-9]+)?%?$" },
+        ] }),
+        "200";
     /// Degrees, or a string with a unit.
     ANGLE: f64 = notation::angle,
         json!({ "anyOf": [
@@ -205,12 +222,24 @@ fn distance(value: &Value) -> Result<Length, Misfit> {
 }
 
 fn extent(value: &Value) -> Result<Size, Misfit> {
-    if value.as_str() == Some("auto") {
+    match length_or_auto(value)? {
+        Size::Length(length) if length.number() < 0.0 => Err(Misfit::range("must not be negative")),
+        size => Ok(size),
+    }
+}
+
+fn length_or_auto(value: &Value) -> Result<Size, Misfit> {
+    if value == "auto" {
         return Ok(Size::Auto);
     }
-    let length = notation::length(value)?;
-    if length.number() < 0.0 {
-        return Err(Misfit::range("must not be negative"));
+    notation::length(value).map(Size::Length)
+}
+
+fn zoom(value: &Value) -> Result<f64, Misfit> {
+    match notation::percent(value)? {
+        percent @ 100.0..=1000.0 => Ok(percent / 100.0),
+        percent => Err(Misfit::range(format!(
+            "must be from 100 to 1000 percent, not {percent}"
+        ))),
     }
-    Ok(Size::Length(length))
 }

@@ -1,0 +1,220 @@
+//! The box element: a scene whose elements are laid out as CSS flexbox.
+
+use super::{Common, Composition, Element, SceneElement, Visual};
+use crate::composition::fields::adapters::{Computed, Replaceable, Synonym};
+use crate::composition::fields::css::{Hyphenated, Shorthand};
+use crate::composition::fields::names::{Choice, names};
+use crate::composition::fields::numbers::Number;
+use crate::composition::fields::object::{Change, Group, Object as _, Table, object, tag};
+use crate::composition::fields::spelled::{DISTANCE, EXTENT, MARGIN};
+use crate::composition::{Length, RelativeDuration, Size};
+
+const FLEX_FACTOR: Number = Number {
+    min: 0.0,
+    max: 1e15,
+    above: false,
+};
+
+pub(super) const UNTIL_END: Change = Change::default("duration", "\"end\"");
+pub(super) const AUTO_WIDTH: Change = Change::default("width", "\"auto\"");
+pub(super) const AUTO_HEIGHT: Change = Change::default("height", "\"auto\"");
+
+pub(super) const BOX: &Table = &Table {
+    name: "box",
+    tag: tag!("box" tagged),
+    fields: SceneElement::TABLE.fields,
+    groups: &[
+        Group {
+            table: FlexContainer::TABLE,
+            changes: &[],
+        },
+        Group {
+            table: Common::TABLE,
+            changes: &[UNTIL_END],
+        },
+        Group {
+            table: Visual::TABLE,
+            changes: &[AUTO_WIDTH, AUTO_HEIGHT, Change::default("z_index", "1")],
+        },
+        // Its colour correction and effects.
+        SceneElement::TABLE.groups[2],
+    ],
+};
+
+names! {
+    /// The main axis of a box.
+    FlexDirection {
+        /// CSS `row`.
+        Row = "row";
+        /// CSS `column`.
+        Column = "column";
+        /// CSS `row-reverse`.
+        RowReverse = "row_reverse";
+        /// CSS `column-reverse`.
+        ColumnReverse = "column_reverse";
+    }
+
+    /// Whether children wrap into several lines.
+    FlexWrap {
+        /// CSS `nowrap`.
+        Nowrap = "nowrap";
+        /// CSS `wrap`.
+        Wrap = "wrap";
+    }
+
+    /// The distribution of free space.
+    Distribution {
+        /// CSS `stretch`.
+        Stretch = "stretch";
+        /// CSS `flex-start`.
+        FlexStart = "flex_start";
+        /// CSS `flex-end`.
+        FlexEnd = "flex_end";
+        /// CSS `start`.
+        Start = "start";
+        /// CSS `end`.
+        End = "end";
+        /// CSS `center`.
+        Center = "center";
+        /// CSS `space-between`.
+        SpaceBetween = "space_between";
+        /// CSS `space-around`.
+        SpaceAround = "space_around";
+        /// CSS `space-evenly`.
+        SpaceEvenly = "space_evenly";
+    }
+
+    /// Alignment on the cross axis.
+    Alignment {
+        /// CSS `stretch`.
+        Stretch = "stretch";
+        /// CSS `flex-start`.
+        FlexStart = "flex_start";
+        /// CSS `flex-end`.
+        FlexEnd = "flex_end";
+        /// CSS `start`.
+        Start = "start";
+        /// CSS `end`.
+        End = "end";
+        /// CSS `center`.
+        Center = "center";
+        /// CSS `baseline`.
+        Baseline = "baseline";
+    }
+
+    /// Whether a box lays out a child.
+    Position {
+        /// CSS `static`.
+        Static = "static";
+        /// CSS `absolute`.
+        Absolute = "absolute";
+    }
+}
+
+// Child fields have no default in the schema: generated clients would send it outside boxes too.
+object! {
+    /// The layout of a box's children.
+    FlexContainer / FlexContainerGiven = "flex_container" {
+        /// Main axis.
+        flex_direction: FlexDirection, or "\"row\"" = Hyphenated(Choice::<FlexDirection>::NEW);
+        /// Whether children wrap into several lines.
+        flex_wrap: FlexWrap, or "\"nowrap\"" = Choice::<FlexWrap>::NEW;
+        /// Distribution of the children along the main axis.
+        justify_content: Distribution, or "\"flex_start\"" = Hyphenated(Choice::<Distribution>::NEW);
+        /// Alignment of the children on the cross axis.
+        align_items: Alignment, or "\"stretch\"" = Hyphenated(Choice::<Alignment>::NEW);
+        /// Distribution of wrapped lines on the cross axis.
+        align_content: Distribution, or "\"stretch\"" = Hyphenated(Choice::<Distribution>::NEW);
+        /// Space inside the border: one to four lengths, as in `"8px 16px"`.
+        padding: [Length; 4], or "0" = Shorthand::<_, 4>(DISTANCE);
+        /// Space between children: one length, or that between rows and that between columns.
+        gap: [Length; 2], or "0" = Shorthand::<_, 2>(DISTANCE);
+        /// Children take space only from their start to their end, and each change eases over this many seconds, 0 to 10.
+        reflow: f64, optional = Number { min: 0.0, max: 10.0, above: false };
+    }
+
+    /// The layout of a box, or of a child of one.
+    FlexItem / FlexItemGiven = "flex_item" {
+        /// In a box: `absolute` is placed and sized as in a scene, and takes no space.
+        position: Position, implied = Replaceable(Choice::<Position>::NEW, || Some(Position::Static));
+        /// In a box: share of the free space on the main axis. Defaults to 0.
+        flex_grow: f64, implied = Replaceable(FLEX_FACTOR, || Some(0.0));
+        /// In a box: weight for shrinking when space is short. Defaults to 1.
+        flex_shrink: f64, implied = Replaceable(FLEX_FACTOR, || Some(1.0));
+        /// In a box: length on the main axis before growing or shrinking.
+        flex_basis: Size, optional = EXTENT;
+        /// In a box: replaces its `align_items`.
+        align_self: Alignment, optional =
+            Synonym { kind: Hyphenated(Choice::<Alignment>::NEW), spelling: "auto", meaning: None };
+        /// In a box: one to four lengths around the element, which may be negative or `auto`.
+        margin: [Size; 4], optional = Shorthand::<_, 4>(MARGIN);
+        /// Of or in a box: minimum width. In a row it defaults to that of the content.
+        min_width: Length, optional = DISTANCE;
+        /// Of or in a box: maximum width.
+        max_width: Length, optional = DISTANCE;
+        /// Of or in a box: minimum height. In a column it defaults to that of the content.
+        min_height: Length, optional = DISTANCE;
+        /// Of or in a box: maximum height.
+        max_height: Length, optional = DISTANCE;
+        /// Whether a `reflow` in its tree of boxes may move it.
+        is_reflowed: bool, implied = Computed(Some(false));
+    }
+}
+
+impl Visual {
+    /// Whether a box decides its position.
+    pub(crate) fn is_in_flow(&self) -> bool {
+        self.item
+            .as_ref()
+            .is_some_and(|item| item.position == Position::Static)
+    }
+}
+
+impl Element {
+    /// The layout of its children, if it is a box.
+    pub(crate) fn flex(&self) -> Option<&FlexContainer> {
+        self.scene()?.flex.as_ref()
+    }
+
+    pub(crate) fn flex_item(&self) -> Option<&FlexItem> {
+        self.visual()?.item.as_ref()
+    }
+
+    /// Whether a box decides its position.
+    pub(crate) fn is_in_flow(&self) -> bool {
+        self.visual().is_some_and(Visual::is_in_flow)
+    }
+
+    /// Whether it is a box that is drawn directly on its parent's canvas.
+    pub(crate) fn is_plain_box(&self) -> bool {
+        self.scene()
+            .is_some_and(|scene| scene.is_plain && scene.flex.is_some())
+    }
+
+    /// Whether it is a box that ends with its parent, until that is resolved. Its children then extend the parent.
+    pub(crate) fn is_open_box(&self) -> bool {
+        self.flex().is_some() && self.common().relative_duration == Some(RelativeDuration::End)
+    }
+}
+
+impl Composition {
+    /// Each outermost box, followed by the visible elements that are laid out with it.
+    pub(crate) fn flex_trees(&self) -> Vec<Vec<usize>> {
+        let mut trees: Vec<Vec<usize>> = Vec::new();
+        let mut tree_of = vec![None; self.elements.len()];
+        for element in self.elements.iter().filter(|element| element.is_visible()) {
+            if element.is_in_flow() {
+                tree_of[element.index] = self
+                    .parent(element)
+                    .and_then(|parent| tree_of[parent.index]);
+            } else if element.flex().is_some() {
+                tree_of[element.index] = Some(trees.len());
+                trees.push(Vec::new());
+            }
+            if let Some(tree) = tree_of[element.index] {
+                trees[tree].push(element.index);
+            }
+        }
+        trees
+    }
+}
