@@ -20,13 +20,20 @@ export function Boxes({ view, composition, layout, selected, isCurrent }: BoxesP
   const svg = useRef<SVGSVGElement>(null);
   const [moved, setMoved] = useState<{ box: ElementBox; x: number; y: number }>();
   const elements = elementsOf(composition);
-  function freeAxes({ path }: ElementBox): ("x" | "y")[] {
+  /** What a drag of `box` moves: the child of a box element moves its outermost box. */
+  function movable(box: ElementBox): ElementBox {
+    const below = layout.boxes.slice(0, layout.boxes.indexOf(box)).reverse();
+    return (box.in_flow && below.find((other) => !other.in_flow && box.path.startsWith(`${other.path}.`))) || box;
+  }
+  function freeAxes(box: ElementBox): ("x" | "y")[] {
+    const { path } = movable(box);
     const element = elements.get(path);
     const isStacked = composition.groups?.some((group) => group.layout && group.member_ids?.includes(element?.id));
     return (["x", "y"] as const).filter((axis) => !isStacked && isDraggable(element, axis));
   }
-  function press(event: PointerEvent, box: ElementBox): void {
-    select(view, box.path);
+  function press(event: PointerEvent, pressed: ElementBox): void {
+    select(view, pressed.path);
+    const box = movable(pressed);
     const [free, zoom] = [freeAxes(box), svg.current?.getScreenCTM()?.a ?? 1];
     const [a = 1, b = 0, c = 0, d = 1] = box.axes;
     const determinant = (a * d - b * c) * zoom;

@@ -91,7 +91,10 @@ export async function pick(
   }
   const isEffect = family === "effects";
   const path =
-    target(view, isEffect ? ["video", "image"] : ["video", "image", "text", "shape", "waveform", "scene"]) ??
+    target(
+      view,
+      isEffect ? ["video", "image", "media"] : ["video", "image", "text", "shape", "waveform", "scene", "box", "media"],
+    ) ??
     append(view, {
       type: "image",
       source_url: await sampleUrl("media/photo-1.jpg", onProgress),

@@ -83,7 +83,7 @@ export function Timeline({ view, composition, layout, selected, isCurrent, time,
         </code>
         {rows.map(({ span: { path }, element: { name, id, text, type } }) => (
           <div style={{ paddingLeft: 12 * scenesAbove(path).length }}>
-            {type === "scene" && (
+            {["scene", "box"].includes(type) && (
               <button
                 aria-label={`Elements of ${name || id || path}`}
                 aria-expanded={!!open[path]}

@@ -89,14 +89,14 @@ export async function addFile(view: EditorView, file: File, duration: number, on
     return duration;
   }
   // Further footage follows the existing one, which would hide it.
-  const time = elements.some(({ type, z_index }) => ["video", "image", "scene"].includes(type) && !z_index)
+  const time = elements.some(({ type, z_index }) => ["video", "image", "media", "scene"].includes(type) && !z_index)
     ? duration
     : 0;
   if (type === "audio") add({ type, source_url });
   else if (type === "video") add({ type, source_url, time });
   else if (type === "image") add({ type, id, source_url, time, duration: IMAGE_SECONDS });
   else if (type === "font") apply("font_url", ["text"]);
-  else if (subtype === "x-cube") apply("lut_url", ["video", "image"]);
+  else if (subtype === "x-cube") apply("lut_url", ["video", "image", "media"]);
   else add({ type: "text", captions_url: source_url, duration, y: "90%", font_size: 48, z_index: 2 });
   const length = { video: probe?.duration, image: IMAGE_SECONDS }[type] ?? 0;
   return Math.max(duration, time + length);

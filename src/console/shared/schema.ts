@@ -76,7 +76,14 @@ export type EditResult = {
   version: number;
   violations: Violation[];
 };
-export type ElementBox = { axes: number[]; container: number[]; corners: number[]; path: string; position: number[] };
+export type ElementBox = {
+  axes: number[];
+  container: number[];
+  corners: number[];
+  in_flow?: boolean;
+  path: string;
+  position: number[];
+};
 export type ElementSpan = { end: number; path: string; start: number };
 export type ElementSummary = {
   duration?: number | null;
