@@ -23,7 +23,7 @@ enum Traffic {
     None,
     /// One submit, and one upload of each of this many videos.
     Videos(f64),
-    /// It exceeds the texture budget or size, so only its pixels are checked.
+    /// It may exceed the texture budget, so only its pixels are checked.
     Any,
 }
 
@@ -112,7 +112,7 @@ fn cases(url: impl Fn(&str) -> String) -> Vec<(&'static str, Traffic, Value)> {
         ),
         ("eight levels", Traffic::Any, elements(json!([deepest]))),
         (
-            "beyond the texture size",
+            "widest image",
             Traffic::Any,
             elements(json!([panorama, with(&later, &inset), video])),
         ),

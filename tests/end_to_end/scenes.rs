@@ -88,6 +88,48 @@ async fn scenes_and_letterboxes_are_drawn_as_one_layer_on_both_backends() -> Res
 }
 
 #[tokio::test]
+async fn a_box_reflows_a_photo_and_a_looping_clip_on_both_backends() -> Result<()> {
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    let clip = [
+        "-f",
+        "lavfi",
+        "-i",
+        "color=red:s=40x40:r=10:d=0.3",
+        "-colorspace",
+        "smpte170m",
+    ];
+    ffmpeg(&clip, &[], &bench.file("red.mp4"));
+    RgbImage::from_pixel(40, 40, image::Rgb([0, 255, 0])).save(bench.file("lime.png"))?;
+    let origin = bench.origin().await?;
+    let mut body = canvas(
+        &json!([{"type": "box", "padding": 10, "reflow": 0.3, "background_color": "blue", "elements": [
+            {"type": "media", "source_url": origin.url("lime.png")},
+            {"type": "media", "source_url": origin.url("red.mp4"), "time": 0.5, "duration": 1.5, "border_radius": 4},
+        ]}]),
+    );
+    body["background_color"] = "black".into();
+    for backend in ["cpu", "gpu"] {
+        let node = node()
+            .slots(1)
+            .with("RENDER__BACKEND", &backend)
+            .start()
+            .await?;
+        let rendered = bench.rendered(&node.api()?, &body).await?;
+        assert_eq!(rendered.render["warnings"], json!([]));
+        let frames = frames(&rendered.file);
+        assert_eq!(frames.len(), 20);
+        assert_color(&frames[0], (44, 45), [0, 0, 0]);
+        assert_color(&frames[0], (54, 45), [0, 0, 255]);
+        assert_color(&frames[0], (94, 45), [0, 255, 0]);
+        assert_color(&frames[19], (34, 45), [0, 0, 255]);
+        assert_color(&frames[19], (54, 45), [0, 255, 0]);
+        assert_color(&frames[19], (94, 45), [255, 0, 0]);
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_tone_raises_its_bar_in_the_same_frames_of_any_segmentation() -> Result<()> {
     let turn = shared_turn().await?;
     let bench = &turn.bench;
