@@ -8,6 +8,7 @@ import batch
 import cache
 import fields
 import graphics
+import layout
 import peers
 import report
 import reuse
@@ -61,7 +62,8 @@ def main() -> None:
     only = arguments.only.replace(",", " ").split()
     if only == ["cache"]:
         raise SystemExit(0 if cache.measure(arguments.binary, arguments.media, arguments.seconds) else 1)
-    groups = {"batch": batch.measure, "graphics": graphics.measure, **reuse.GROUPS, **scale.GROUPS, **speech.GROUPS}
+    single = {"batch": batch.measure, "graphics": graphics.measure, "layout": layout.measure}
+    groups = {**single, **reuse.GROUPS, **scale.GROUPS, **speech.GROUPS}
     if only and set(only) <= set(groups):
         within_bounds = [groups[name](arguments.binary, arguments.media) for name in only]
         raise SystemExit(0 if all(within_bounds) else 1)
