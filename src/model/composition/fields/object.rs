@@ -240,6 +240,8 @@ impl Described for Tag {
 pub(crate) struct Reader<'a, 'r, 'l> {
     object: &'static str,
     map: &'a Map<String, Value>,
+    /// The [`sieve_bit`] of each key. Most fields are absent, and this shows it without hashing their names.
+    sieve: u128,
     path: &'a str,
     changes: &'static [Change],
     /// Changes by the element's type or parent, which take precedence.
@@ -266,7 +268,11 @@ impl<'a, 'l> Reader<'a, '_, 'l> {
                 (change.presence, change.is_rendered)
             });
         // null equals absent.
-        let value = self.map.get(field.name).filter(|value| !value.is_null());
+        let value = if self.sieve & sieve_bit(field.name) == 0 {
+            None
+        } else {
+            self.map.get(field.name).filter(|value| !value.is_null())
+        };
         let Some(value) = value else {
             return match presence {
                 Presence::Default(json) => default(kind, json, self.report.limits),
@@ -308,6 +314,7 @@ impl<'a, 'l> Reader<'a, '_, 'l> {
         T::read(&mut Reader {
             object: self.object,
             map: self.map,
+            sieve: self.sieve,
             path: self.path,
             changes,
             overrides: self.overrides,
@@ -316,9 +323,24 @@ impl<'a, 'l> Reader<'a, '_, 'l> {
     }
 }
 
+/// One bit that depends on the length and the first letter of a name.
+fn sieve_bit(name: &str) -> u128 {
+    match name.as_bytes() {
+        [first, rest @ ..] => 1 << ((usize::from(*first) * 13 + rest.len()) % 128),
+        [] => 0,
+    }
+}
+
 /// What the absence of a field means.
 fn default<K: Kind>(kind: &K, json: &str, limits: &Limits) -> Option<K::Given> {
-    let value = serde_json::from_str(json).ok()?;
+    // The commonest defaults need no parser.
+    let value = match json.as_bytes() {
+        b"0" => Value::from(0_u8),
+        b"100" => Value::from(100_u8),
+        b"false" => Value::Bool(false),
+        b"[]" => Value::Array(Vec::new()),
+        _ => serde_json::from_str(json).ok()?,
+    };
     kind.read(&value, "", &mut Report::new(limits))
 }
 
@@ -369,6 +391,7 @@ pub(crate) fn reader<'a, 'r, 'l>(
         object: table.name,
         overrides,
         map,
+        sieve: map.keys().fold(0, |sieve, name| sieve | sieve_bit(name)),
         path,
         changes: &[],
         report,
