@@ -192,7 +192,19 @@ async fn a_frame_takes_one_submit_one_yuv_readback_and_one_upload_per_video() ->
         let before = counters(&gpu).await?;
         let actual = bench.rendered(&gpu.api()?, &body).await?;
         let after = counters(&gpu).await?;
-        let expected = bench.rendered(&cpu.api()?, &body).await?;
+        // A frame that is drawn in parts must equal the same frame in one submit. Against the CPU, the rounding errors
+        // of its many levels add up beyond the bound of one shortcut.
+        let is_split = after[0] - before[0] > FRAMES as u64;
+        let expected = if is_split {
+            let options = node().slots(1).with("RENDER__BACKEND", &"gpu");
+            let large = options
+                .with("RENDER__WORKER_MEMORY", &"8 GiB")
+                .start()
+                .await?;
+            bench.rendered(&large.api()?, &body).await?
+        } else {
+            bench.rendered(&cpu.api()?, &body).await?
+        };
         let psnr = compare(name, [&actual.file, &expected.file], width, pixels);
         let [submits, up, down] = [0, 1, 2].map(|n| (after[n] - before[n]) as f64 / FRAMES as f64);
         let [up, down] = [up, down].map(|bytes| bytes / pixels as f64);
@@ -210,7 +222,7 @@ async fn a_frame_takes_one_submit_one_yuv_readback_and_one_upload_per_video() ->
                     "{name}"
                 );
             }
-            Traffic::Any => {}
+            Traffic::Any => assert!(!is_split || psnr.is_infinite(), "{name}"),
         }
     }
     println!("{}", peaks.text());
