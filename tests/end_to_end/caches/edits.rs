@@ -30,7 +30,7 @@ const COUPLED: [&str; 7] = [
     "to_id",
 ];
 /// Fields that are expanded before a render is planned.
-const TEMPLATE: [&str; 5] = ["if", "repeat", "unless", "values", "variables"];
+const TEMPLATE: [&str; 6] = ["if", "locale", "repeat", "unless", "values", "variables"];
 /// Fields that need a speech model, which these servers lack.
 const SPEECH: [&str; 3] = ["language", "transcript_source", "word_boost"];
 const SEGMENTS: u64 = 6;
