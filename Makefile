@@ -34,7 +34,8 @@ demo: ## build, and render docs/examples/demo.json to demo.mp4
 	ended=$$(date +%s) && \
 	echo "demo.mp4 is ready: packages $$((installed - begun)) s, build $$((built - installed)) s, render $$((ended - built)) s, all $$((ended - begun)) s"
 
-speech: setup ## also build the speech engine, framelane-speech
+speech: ## also build the speech engine, framelane-speech, and install what voices and faces need
+	@.ci/setup speech
 	$(RELEASE) --bin framelane-speech
 
 deb: ## build a Debian package in target/debian

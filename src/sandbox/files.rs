@@ -206,6 +206,7 @@ fn readable(policy: &Policy) -> Vec<PathBuf> {
     let mut places: Vec<_> = READABLE.iter().map(PathBuf::from).collect();
     places.extend(policy.input.clone());
     places.extend(policy.registry.clone());
+    places.extend(policy.readable.clone());
     places
 }
 
@@ -220,6 +221,26 @@ fn devices() -> Vec<PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_readable_file_is_read_only_and_does_not_open_its_directory() {
+        let directory = tempfile::tempdir().unwrap();
+        let model = directory.path().join("model");
+        let other = directory.path().join("other");
+        std::fs::write(&model, "").unwrap();
+        std::fs::write(&other, "").unwrap();
+        let thread = std::thread::spawn(move || {
+            let policy = Policy {
+                readable: vec![model.clone()],
+                ..Policy::default()
+            };
+            let is_confined = restrict(&policy).is_ok();
+            assert!(std::fs::read(&model).is_ok());
+            assert_eq!(std::fs::write(&model, "").is_err(), is_confined);
+            assert_eq!(std::fs::read(&other).is_err(), is_confined);
+        });
+        thread.join().unwrap();
+    }
 
     #[test]
     fn only_cuda_may_write_thread_names() {

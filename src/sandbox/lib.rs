@@ -53,6 +53,8 @@ pub struct Policy {
     pub input: Option<PathBuf>,
     /// A directory below which files may be read, made, written and removed.
     pub output: Option<PathBuf>,
+    /// Further files and directories that may be read, such as a model and its runtime.
+    pub readable: Vec<PathBuf>,
     /// Font files, and their list.
     pub fonts: Vec<PathBuf>,
     /// The media library's list of its plugins.
