@@ -52,3 +52,50 @@ fn a_bad_model_is_an_error_and_no_crash() {
         );
     }
 }
+
+#[test]
+fn a_bad_voice_or_runtime_is_an_error_with_a_remedy_and_without_the_text() {
+    let piper = |language: &str, kind: &str| {
+        let config = serde_json::json!({
+            "audio": {"sample_rate": 22_050}, "espeak": {"voice": language}, "phoneme_type": kind, "num_speakers": 1,
+            "inference": {"noise_scale": 1, "length_scale": 1, "noise_w": 1}, "phoneme_id_map": {"_": [0], "^": [1], "$": [2]},
+        });
+        config.to_string().into_bytes()
+    };
+    for (name, bytes, expected) in [
+        ("af_heart.bin", vec![0; 1024], "models pull"),
+        ("af_heart.bin", vec![0; 510 * 1024], "models.runtime"),
+        ("jf_alpha.bin", vec![0; 510 * 1024], "choose a Kokoro voice"),
+        ("a.onnx.json", b"{".to_vec(), "models pull"),
+        ("a.onnx.json", piper("ja", "espeak"), "Japanese"),
+        ("a.onnx.json", piper("uk", "text"), "phoneme_type"),
+        (
+            "a.onnx.json",
+            piper("xx", "espeak"),
+            "lacks the language `xx`",
+        ),
+    ] {
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join(name);
+        std::fs::write(&file, bytes).unwrap();
+        let speak = serde_json::json!({"runtime": file, "model": file, "voice": file, "rate": 1, "words": ["secret"]});
+        let mut input = tempfile::tempfile().unwrap();
+        writeln!(
+            input,
+            "{}",
+            serde_json::json!({"speak": speak, "sandbox": "auto"})
+        )
+        .unwrap();
+        input.rewind().unwrap();
+        let output = Command::new(env!("CARGO_BIN_EXE_framelane-speech"))
+            .stdin(input)
+            .output()
+            .unwrap();
+        let message = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(1), "{message}");
+        assert!(
+            message.lines().last().unwrap().contains(expected) && !message.contains("secret"),
+            "{message}"
+        );
+    }
+}

@@ -1,0 +1,119 @@
+//! Synthesises one chunk with Piper or Kokoro, on one thread.
+//!
+//! Stdout gets a line of JSON with the sample rate and the times of the items, and then mono s16le. Without items it only
+//! checks the libraries and the voice file.
+
+mod english;
+mod espeak;
+mod kokoro;
+mod onnx;
+mod phonemes;
+mod piper;
+mod text;
+mod track;
+mod voice;
+
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, ensure};
+use framelane_sandbox::{Mode, Policy};
+use serde::Deserialize;
+use serde_json::json;
+
+use self::espeak::Espeak;
+use self::track::Track;
+use self::voice::{Model, Voice};
+
+#[derive(Deserialize)]
+pub(crate) struct Request {
+    speak: Chunk,
+    sandbox: Mode,
+}
+
+#[derive(Deserialize)]
+struct Chunk {
+    /// The library of ONNX Runtime.
+    runtime: PathBuf,
+    model: PathBuf,
+    /// Piper's `NAME.onnx.json` or Kokoro's `NAME.bin`.
+    voice: PathBuf,
+    rate: f32,
+    /// The items that get times. One may hold any number of words.
+    words: Vec<String>,
+}
+
+pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
+    let chunk = &request.speak;
+    ensure!(
+        (0.5..=2.0).contains(&chunk.rate),
+        "the rate {} is not between 0.5 and 2",
+        chunk.rate
+    );
+    let size = chunk
+        .model
+        .metadata()
+        .with_context(|| unusable(&chunk.model))?
+        .len();
+    let runtime = std::path::absolute(&chunk.runtime)?;
+    let policy = Policy {
+        mode: request.sandbox,
+        readable: vec![runtime.clone(), chunk.model.clone(), chunk.voice.clone()],
+        memory: 3 * size + (2 << 30),
+        ..Policy::default()
+    };
+    framelane_sandbox::confine(&policy)?.seal()?;
+    let voice = open_voice(&chunk.voice)?;
+    let mut espeak = Espeak::load(voice.language())?;
+    let environment = voice::load_runtime(&runtime).with_context(|| {
+        format!(
+            "failed to load ONNX Runtime from `{}` (run `make speech`, or set models.runtime to version 1.21 or newer)",
+            runtime.display()
+        )
+    })?;
+
+    let (mut words, mut unread) = text::words(&chunk.words, voice.language());
+    if let Some(last) = words.last_mut() {
+        last.mark.get_or_insert('.');
+    }
+    let mut phonemise = |text: &str| voice.symbols(&espeak.ipa(text));
+    let utterances = phonemes::utterances(words, &mut unread, &mut phonemise);
+    let mut track = Track::new(voice.sample_rate(), chunk.rate, chunk.words.len());
+    if !utterances.is_empty() {
+        let mut model = Model::load(&environment, &chunk.model, voice.as_ref())
+            .with_context(|| unusable(&chunk.model))?;
+        for utterance in &utterances {
+            let audio = model
+                .speak(&utterance.symbols, chunk.rate)
+                .with_context(|| unusable(&chunk.model))?;
+            track.append(utterance, &audio);
+        }
+    }
+    let header =
+        json!({"sample_rate": voice.sample_rate(), "times": track.times, "unread": unread.len()});
+    let mut stdout = io::stdout().lock();
+    writeln!(stdout, "{header}")?;
+    stdout.write_all(track.samples.as_flattened())?;
+    Ok(stdout.flush()?)
+}
+
+fn open_voice(path: &Path) -> anyhow::Result<Box<dyn Voice>> {
+    let bytes = std::fs::read(path).with_context(|| unusable(path))?;
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    if let Some(name) = name.strip_suffix(".bin") {
+        let voice = kokoro::Kokoro::new(kokoro::language(name)?, &bytes);
+        return Ok(Box::new(voice.with_context(|| unusable(path))?));
+    }
+    let voice: piper::Piper = serde_json::from_slice(&bytes).with_context(|| unusable(path))?;
+    voice
+        .check()
+        .with_context(|| format!("`{name}` is not supported (choose another voice)"))?;
+    Ok(Box::new(voice))
+}
+
+fn unusable(path: &Path) -> String {
+    format!(
+        "failed to use `{}` (remove it, and run `framelane models pull` again)",
+        path.display()
+    )
+}

@@ -1,0 +1,163 @@
+//! Transcribes one chunk with whisper.cpp, on one thread.
+//!
+//! After the request, stdin has 16 kHz mono s16le; stdout gets the tokens as JSON. Without
+//! audio it only checks the CPU and the model's header.
+
+use std::io::{self, Read as _, Write as _};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, bail, ensure};
+use framelane_sandbox::{Mode, Policy};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use whisper_rs::{
+    DtwMode, DtwModelPreset, FullParams, SamplingStrategy, WhisperContext, WhisperContextParameters,
+};
+
+/// Shorter audio is padded: dynamic time warping aborts on it.
+const MIN_SAMPLES: usize = 2 * 16_000;
+
+/// Of a longer prompt, whisper.cpp keeps only the end.
+const MAX_PROMPT_TOKENS: usize = 223;
+
+#[derive(Deserialize)]
+pub(crate) struct Request {
+    model: PathBuf,
+    sandbox: Mode,
+    language: Option<String>,
+    prompt: String,
+}
+
+pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
+    #[cfg(target_arch = "x86_64")]
+    ensure!(
+        is_x86_feature_detected!("avx2")
+            && is_x86_feature_detected!("fma")
+            && is_x86_feature_detected!("f16c")
+            && is_x86_feature_detected!("bmi2"),
+        "this CPU lacks AVX2, FMA, F16C or BMI2"
+    );
+    let failed = || format!("failed to read the model `{}`", request.model.display());
+    let size = request.model.metadata().with_context(failed)?.len();
+    let policy = Policy {
+        mode: request.sandbox,
+        input: Some(request.model.clone()),
+        memory: 2 * size + (2 << 30),
+        ..Policy::default()
+    };
+    framelane_sandbox::confine(&policy)?.seal()?;
+    let preset = alignment_heads(&request.model).with_context(failed)?;
+    // whisper.cpp aborts on a file that ends before its tensors.
+    ensure!(size > 1 << 20, "{}: it is truncated", failed());
+    let mut pcm = Vec::new();
+    io::stdin().read_to_end(&mut pcm)?;
+    let mut samples: Vec<f32> = pcm
+        .as_chunks()
+        .0
+        .iter()
+        .map(|sample| f32::from(i16::from_le_bytes(*sample)) / 32_768.0)
+        .collect();
+    let result = if samples.is_empty() {
+        json!({"language": "", "tokens": []})
+    } else {
+        samples.resize(samples.len().max(MIN_SAMPLES), 0.0);
+        transcribe(request, preset, &samples)?
+    };
+    Ok(writeln!(io::stdout(), "{result}")?)
+}
+
+/// The attention heads that follow time, by the sizes in a ggml file's header.
+fn alignment_heads(model: &Path) -> anyhow::Result<DtwModelPreset> {
+    let mut header = [[0; 4]; 11];
+    std::fs::File::open(model)?
+        .read_exact(header.as_flattened_mut())
+        .context("it is too short")?;
+    let [magic, vocabulary, .., layers, mels] = header.map(u32::from_le_bytes);
+    ensure!(
+        magic == u32::from_be_bytes(*b"ggml"),
+        "it is not a Whisper model in ggml format"
+    );
+    Ok(match (layers, mels, vocabulary == 51_864) {
+        (4, 80, true) => DtwModelPreset::TinyEn,
+        (4, 80, false) => DtwModelPreset::Tiny,
+        (6, 80, true) => DtwModelPreset::BaseEn,
+        (6, 80, false) => DtwModelPreset::Base,
+        (12, 80, true) => DtwModelPreset::SmallEn,
+        (12, 80, false) => DtwModelPreset::Small,
+        (24, 80, true) => DtwModelPreset::MediumEn,
+        (24, 80, false) => DtwModelPreset::Medium,
+        (32, 80, _) => DtwModelPreset::LargeV2,
+        (32, 128, _) => DtwModelPreset::LargeV3,
+        (4, 128, _) => DtwModelPreset::LargeV3Turbo,
+        _ => bail!("word times are not supported for a model with {layers} decoder layers"),
+    })
+}
+
+/// A prompt of as many leading `terms` as fit, and the others. Terms are separated by commas.
+fn fit_prompt<'a>(context: &WhisperContext, terms: &'a str) -> anyhow::Result<(String, &'a str)> {
+    let mut fitted = (String::new(), terms);
+    let ends = terms
+        .match_indices(", ")
+        .map(|(end, _)| end)
+        .chain([terms.len()]);
+    for end in ends.filter(|end| *end > 0) {
+        // Whisper imitates the prompt's punctuation.
+        let prompt = format!("{}.", &terms[..end]);
+        // A token has at least one byte.
+        if context.tokenize(&prompt, prompt.len())?.len() > MAX_PROMPT_TOKENS {
+            break;
+        }
+        fitted = (prompt, terms[end..].trim_start_matches(", "));
+    }
+    Ok(fitted)
+}
+
+fn transcribe(
+    request: &Request,
+    model_preset: DtwModelPreset,
+    samples: &[f32],
+) -> anyhow::Result<Value> {
+    whisper_rs::install_logging_hooks();
+    // Flash attention would turn dynamic time warping off.
+    let mut options = WhisperContextParameters {
+        flash_attn: false,
+        ..WhisperContextParameters::default()
+    };
+    options.dtw_parameters.mode = DtwMode::ModelPreset { model_preset };
+    let context = WhisperContext::new_with_params(&request.model, options)
+        .context("failed to load the model")?;
+    let language = request
+        .language
+        .as_deref()
+        .or((!context.is_multilingual()).then_some("en"));
+    ensure!(
+        context.is_multilingual() || language == Some("en"),
+        "the model knows only English"
+    );
+    let mut parameters = FullParams::new(SamplingStrategy::Greedy { best_of: 1 });
+    parameters.set_n_threads(1);
+    parameters.set_language(language);
+    parameters.set_suppress_nst(true);
+    parameters.set_print_progress(false);
+    let terms = request.prompt.replace('\0', " ");
+    let (prompt, omitted) = fit_prompt(&context, &terms)?;
+    if !prompt.is_empty() {
+        parameters.set_initial_prompt(&prompt);
+    }
+    let mut state = context.create_state()?;
+    state.full(parameters, samples)?;
+    let mut tokens = Vec::new();
+    for segment in state.as_iter() {
+        for token in (0..segment.n_tokens())
+            .filter_map(|index| segment.get_token(index))
+            .filter(|token| token.token_id() < context.token_eot())
+        {
+            let data = token.token_data();
+            let end = u16::try_from(data.t_dtw * 10).context("a token has no time")?;
+            tokens.push(json!({"bytes": token.to_bytes()?, "end": end, "probability": data.p}));
+        }
+    }
+    Ok(
+        json!({"language": language.or(whisper_rs::get_lang_str(state.full_lang_id_from_state())), "tokens": tokens, "omitted_terms": omitted}),
+    )
+}
