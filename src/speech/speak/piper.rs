@@ -14,6 +14,8 @@ use super::voice::{Inputs, Voice};
 const START: char = '^';
 const PADDING: char = '_';
 const END: char = '$';
+/// The share of the duration that `length_scale` does not change, because each token's is rounded up. Measured on `ljspeech`.
+const FIXED_SHARE: f32 = 0.3;
 
 #[derive(Deserialize)]
 pub(super) struct Piper {
@@ -111,7 +113,7 @@ impl Voice for Piper {
         let length = tokens.len();
         let scales = vec![
             self.inference.noise_scale,
-            self.inference.length_scale / rate,
+            self.inference.length_scale * (1.0 / rate - FIXED_SHARE) / (1.0 - FIXED_SHARE),
             self.inference.noise_w,
         ];
         let mut tensors = vec![
