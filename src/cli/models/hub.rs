@@ -31,6 +31,7 @@ fn advice(status: StatusCode) -> &'static str {
     match status {
         StatusCode::TOO_MANY_REQUESTS => "; an access token in HF_TOKEN raises the rate limit",
         StatusCode::UNAUTHORIZED => "; check HF_TOKEN",
+        StatusCode::NOT_FOUND => "; check the name",
         _ => "",
     }
 }

@@ -1,44 +1,38 @@
-//! `framelane models pull`: downloads a Whisper model from Hugging Face, and converts it for the engine.
+//! `framelane models pull`: downloads a Whisper model, a voice or the face detector from Hugging Face.
+//!
+//! Files get their names only when complete, and a voice only after the files that it needs.
 
+mod download;
 mod ggml;
 mod hub;
+mod name;
 
 use std::fs::{self, File};
-use std::io::Write as _;
 use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, ensure};
 use clap::Subcommand;
-use reqwest::StatusCode;
-use serde_json::Value;
 
-use self::hub::{Backoff, Hub};
-use super::{ConfigFlags, progress};
-use crate::store::hash_file;
+use self::download::{Remote, resolve};
+use self::hub::Hub;
+use self::name::{Kind, Name};
+use super::ConfigFlags;
 
-const NAMES: [&str; 11] = [
-    "tiny",
-    "tiny.en",
-    "base",
-    "base.en",
-    "small",
-    "small.en",
-    "medium",
-    "medium.en",
-    "large-v2",
-    "large-v3",
-    "large-v3-turbo",
-];
-const WEIGHTS: &str = "model.safetensors";
+const PIPER: &str = "rhasspy/piper-voices";
+const KOKORO: &str = "onnx-community/Kokoro-82M-v1.0-ONNX";
+const YUNET: &str = "face_detection_yunet_2023mar.onnx";
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
-    /// Download openai/whisper-NAME from huggingface.co. An interrupted download resumes.
+    /// Download a Whisper model, a voice or the face detector from huggingface.co. An interrupted download resumes.
     Pull {
+        /// A Whisper model (tiny, base, small, medium, each also with .en; large-v2, large-v3, large-v3-turbo), a Kokoro
+        /// voice such as `af_heart`, a Piper voice such as `en_US-ljspeech-medium`, or `faces`.
+        ///
         /// `base` suits clear English. Larger models are more accurate, above all in other languages, and slower.
-        #[arg(value_parser = NAMES)]
-        name: String,
+        #[arg(value_parser = name::parse)]
+        name: Name,
         /// Base URL of the model hub. It gets the access token in `HF_TOKEN`, if that is set.
         #[arg(long, env = "HF_ENDPOINT", default_value = "https://huggingface.co")]
         hub: String,
@@ -53,30 +47,41 @@ pub(super) fn run(Command::Pull { name, hub, flags }: &Command) -> anyhow::Resul
         .speech
         .directory()
         .context("no home directory to keep models in: set speech.directory")?;
-    let [model, weights, converted] = ["bin", "safetensors.part", "part"]
-        .map(|extension| directory.join(format!("{name}.{extension}")));
     let created = fs::create_dir_all(&directory).and_then(|()| File::open(&directory));
     // Held to the end: another pull would write the same files.
     let lock = created.with_context(|| format!("failed to create `{}`", directory.display()))?;
     lock.lock()?;
-    if model.try_exists()? {
+    let Name { text: name, kind } = name;
+    let model = directory.join(match kind {
+        Kind::Whisper => format!("{name}.bin"),
+        Kind::Piper(_) => format!("voices/{name}.onnx"),
+        Kind::Kokoro => format!("voices/kokoro/{name}.bin"),
+        Kind::Faces => YUNET.to_owned(),
+    });
+    let companion = match kind {
+        Kind::Piper(_) => model.with_added_extension("json"),
+        Kind::Kokoro => model.with_file_name("model.onnx"),
+        Kind::Whisper | Kind::Faces => model.clone(),
+    };
+    if model.try_exists()? && companion.try_exists()? {
         outln!("{name} is already in {}", model.display());
         return Ok(ExitCode::SUCCESS);
     }
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
-    let downloaded = runtime.block_on(download(
-        hub.trim_end_matches('/'),
-        &format!("openai/whisper-{name}"),
-        &weights,
-    ));
-    let (config, vocabulary) = downloaded
-        .with_context(|| format!("failed to download openai/whisper-{name} from {hub}"))?;
-    ggml::convert(&config, &vocabulary, &weights, &converted)
-        .context("failed to convert the model")?;
-    fs::rename(&converted, &model)?;
-    fs::remove_file(&weights)?;
+    let pulled = runtime.block_on(async {
+        let hub = Hub::new(hub.trim_end_matches('/'))?;
+        match kind {
+            Kind::Whisper => whisper(&hub, name, &model).await,
+            Kind::Piper(folder) => {
+                piper(&hub, &format!("{folder}/{name}.onnx"), &model, &companion).await
+            }
+            Kind::Kokoro => kokoro(&hub, name, &model, &companion).await,
+            Kind::Faces => faces(&hub, &model).await,
+        }
+    });
+    pulled.with_context(|| format!("failed to pull {name} from {hub}"))?;
     outln!(
         "{name} is in {}; restart running render nodes to load it",
         model.display()
@@ -84,61 +89,59 @@ pub(super) fn run(Command::Pull { name, hub, flags }: &Command) -> anyhow::Resul
     Ok(ExitCode::SUCCESS)
 }
 
-/// Downloads and verifies the weights. Returns `config.json` and `vocab.json`.
-async fn download(hub: &str, repository: &str, weights: &Path) -> anyhow::Result<(Value, Value)> {
-    let hub = Hub::new(hub)?;
-    let path = |file: &str| format!("{repository}/resolve/main/{file}");
-    let files = hub
-        .json(&format!("api/models/{repository}/tree/main"))
+async fn whisper(hub: &Hub, name: &str, model: &Path) -> anyhow::Result<()> {
+    let repository = format!("openai/whisper-{name}");
+    let remote = Remote::find(hub, &repository, "model.safetensors").await?;
+    let weights = remote
+        .download(hub, &model.with_extension("safetensors"))
         .await?;
-    let entry = files
-        .as_array()
-        .into_iter()
-        .flatten()
-        .find(|file| file["path"] == WEIGHTS);
-    let (sha256, size) = entry
-        .and_then(|file| file["lfs"]["oid"].as_str().zip(file["size"].as_u64()))
-        .context("the hub lists no weights with a checksum")?;
-    let mut file = File::options().create(true).append(true).open(weights)?;
-    let bar = progress::transfer(repository, size, false);
-    let mut backoff = Backoff::default();
-    let mut reached = file.metadata()?.len();
-    while let Some(start) = Some(file.metadata()?.len()).filter(|start| *start < size) {
-        let attempt = async {
-            let mut response = hub.get(&path(WEIGHTS), start).await?;
-            if response.status() != StatusCode::PARTIAL_CONTENT {
-                file.set_len(0)?;
-            }
-            bar.set_position(file.metadata()?.len());
-            while let Some(chunk) = response.chunk().await? {
-                file.write_all(&chunk)?;
-                bar.inc(chunk.len() as u64);
-            }
-            ensure!(file.metadata()?.len() >= size, "the response ended early");
-            anyhow::Ok(())
-        };
-        if let Err(error) = attempt.await {
-            if file.metadata()?.len() > reached {
-                reached = file.metadata()?.len();
-                backoff = Backoff::default();
-            }
-            backoff
-                .wait(error)
-                .await
-                .context("the download was interrupted; run the command again to resume it")?;
+    let config = hub.json(&resolve(&repository, "config.json")).await?;
+    let vocabulary = hub.json(&resolve(&repository, "vocab.json")).await?;
+    let converted = model.with_extension("part");
+    ggml::convert(&config, &vocabulary, &weights, &converted)
+        .context("failed to convert the model")?;
+    fs::rename(converted, model)?;
+    Ok(fs::remove_file(weights)?)
+}
+
+async fn piper(hub: &Hub, path: &str, model: &Path, config: &Path) -> anyhow::Result<()> {
+    let remote = Remote::find(hub, PIPER, path).await?;
+    let settings = hub.json(&resolve(PIPER, &format!("{path}.json"))).await?;
+    let kind = settings["phoneme_type"].as_str().unwrap_or("espeak");
+    ensure!(
+        kind.to_lowercase().ends_with("espeak"),
+        "the voice is not supported: its phoneme_type is `{kind}`, not `espeak`"
+    );
+    let model_part = remote.download(hub, model).await?;
+    let config_part = config.with_added_extension("part");
+    fs::write(&config_part, settings.to_string())?;
+    fs::rename(config_part, config)?;
+    Ok(fs::rename(model_part, model)?)
+}
+
+async fn kokoro(hub: &Hub, name: &str, voice: &Path, model: &Path) -> anyhow::Result<()> {
+    // Both are looked up first, so that a wrong name costs no download.
+    let mut missing = Vec::new();
+    for (path, target) in [
+        (format!("voices/{name}.bin"), voice),
+        ("onnx/model.onnx".to_owned(), model),
+    ] {
+        if !target.try_exists()? {
+            missing.push((Remote::find(hub, KOKORO, &path).await?, target));
         }
     }
-    drop(bar);
-    let is_intact = hash_file(weights)?.0.to_string() == sha256;
-    if !is_intact {
-        fs::remove_file(weights)?;
+    for (remote, target) in missing.into_iter().rev() {
+        fs::rename(remote.download(hub, target).await?, target)?;
     }
-    ensure!(
-        is_intact,
-        "the SHA-256 of the weights is wrong; run the command again"
-    );
-    Ok((
-        hub.json(&path("config.json")).await?,
-        hub.json(&path("vocab.json")).await?,
-    ))
+    Ok(())
+}
+
+async fn faces(hub: &Hub, model: &Path) -> anyhow::Result<()> {
+    let remote = Remote {
+        repository: "opencv/face_detection_yunet".to_owned(),
+        path: YUNET.to_owned(),
+        sha256: "8f2383e4dd3cfbb4553ea8718107fc0423210dc964f9f4280604804ed2552fa4".to_owned(),
+        size: 232_589,
+    };
+    Ok(fs::rename(remote.download(hub, model).await?, model)?)
 }
