@@ -15,6 +15,7 @@ import reuse
 import scale
 import sources
 import speech
+import voices
 from rows import EXTRA_ROWS, ROWS, Row
 from server import Run, serve
 
@@ -62,7 +63,7 @@ def main() -> None:
     only = arguments.only.replace(",", " ").split()
     if only == ["cache"]:
         raise SystemExit(0 if cache.measure(arguments.binary, arguments.media, arguments.seconds) else 1)
-    single = {"batch": batch.measure, "graphics": graphics.measure, "layout": layout.measure}
+    single = {"batch": batch.measure, "graphics": graphics.measure, "layout": layout.measure, "voices": voices.measure}
     groups = {**single, **reuse.GROUPS, **scale.GROUPS, **speech.GROUPS}
     if only and set(only) <= set(groups):
         within_bounds = [groups[name](arguments.binary, arguments.media) for name in only]
