@@ -132,6 +132,12 @@ pub fn fetched(job: JobId, epoch: Epoch) -> ObjectKey {
     ObjectKey(format!("jobs/{job}/{}/{epoch}.json", task(TaskKind::Fetch)))
 }
 
+/// The speech that was synthesised for a job's request. Every attempt finds it here.
+#[doc(hidden)]
+pub fn recording(job: JobId, request: Digest) -> ObjectKey {
+    ObjectKey(format!("jobs/{job}/recordings/{request}"))
+}
+
 /// A fresh key for one upload try of an attempt's output. Two tries never share a key: what
 /// fences a stale attempt off is the committed reference, not the store.
 pub fn attempt(job: JobId, kind: TaskKind, epoch: Epoch, extension: &str) -> ObjectKey {

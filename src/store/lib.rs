@@ -7,6 +7,7 @@ pub mod fetch;
 pub mod keys;
 mod landing;
 mod local;
+mod lock;
 mod marks;
 mod moving;
 mod open;

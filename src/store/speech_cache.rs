@@ -1,5 +1,5 @@
-//! Speech regions and transcribed chunks, by workspace and source. They are entries of the segment cache, which evicts and
-//! purges them. Their format's version is part of their keys.
+//! The results of models, by workspace and source: speech regions, transcribed chunks and recordings. They are entries of the
+//! segment cache, which evicts and purges them. Their format's version is part of their keys.
 
 use bytes::Bytes;
 use framelane_types::{Digest, JobId};
@@ -19,7 +19,7 @@ pub struct Entries<'a> {
     pub store: &'a dyn ObjectStore,
     /// Their owner.
     pub workspace: &'a str,
-    /// The digest of the source's bytes.
+    /// The digest of the source's bytes, or of a synthesis request.
     pub source: Digest,
     /// The job whose purge removes what is read or written.
     pub job: Option<JobId>,
@@ -93,6 +93,13 @@ impl Entries<'_> {
     pub async fn save(&self, name: &str, json: Bytes) -> Result<(), StoreError> {
         self.store.admit(Purpose::Source, json.len() as u64)?;
         self.store.put(self.used(name).await?, json).await.map(drop)
+    }
+
+    /// Runs `fill`, which is to save the entry `name`, while no other caller in the cluster does so.
+    pub async fn exclusively<T>(&self, name: &str, fill: impl Future<Output = T>) -> T {
+        let [key, _] =
+            keys::cached_segment(self.workspace, self.key(VERSION, &format!("lock-{name}")));
+        crate::lock::holding(self.store, key, fill).await
     }
 
     /// Removes them all.
