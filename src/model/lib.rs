@@ -9,6 +9,8 @@
 //! - [`plan`]: a timeline cut into segments.
 //! - [`preview`]: a request for single frames, and its result.
 
+#[doc(hidden)]
+pub mod capability;
 pub mod charset;
 pub mod composition;
 pub mod output;

@@ -24,10 +24,14 @@ mod values;
 pub use canonical::{body_digest, canonical_bytes};
 pub use capabilities::{Capabilities, FeatureList, capabilities};
 pub use captions::Caption;
+#[doc(hidden)]
+pub use check::validate_speak;
 pub use check::{
     validate, validate_import, validate_probe, validate_transcription, validate_upload,
     validate_webhook,
 };
+#[doc(hidden)]
+pub use contract::SpeakRequest;
 pub(crate) use contract::flex;
 pub use contract::{
     Audio, BackgroundStyle, ChromaSettings, Clip, Common, Composition, ContentType, Counter,
@@ -35,13 +39,13 @@ pub use contract::{
     Dialect, Duck, Easing, Effect, Element, ElementKind, ElementType, Emphasis, Encoding, Event,
     Fill, FillRule, Fit, Focus, FontStyle, Gradient, GradientKind, GradientStop, Group, Image,
     ImportRequest, KeyTime, Keyframes, LayoutType, Letterbox, LineCap, LineJoin, Motion,
-    MotionScope, Offset, PictureLook, Point, Primitive, ProbeRequest, Quality, RadialGeometry,
-    RadialSize, RelativeDuration, RelativeEnd, RelativeTime, S3Destination, SceneElement, Shape,
-    Share, SilenceRemoval, SourceRange, Speed, StackAlign, StackDirection, StackLayout, StyledWord,
-    Text, TextAlign, TextDecoration, TextDirection, TextFit, TextStyle, TextTransform, TextWrap,
-    TranscribeRequest, Transition, TransitionAudio, Trim, TrimKeyframe, UploadRequest,
-    VerticalAlign, Video, Visual, Waveform, WaveformStyle, WebhookRequest, Word, WordAnimation,
-    WordStyle,
+    MotionScope, Offset, PageBreaks, PictureLook, Point, Primitive, ProbeRequest, Quality,
+    RadialGeometry, RadialSize, RelativeDuration, RelativeEnd, RelativeTime, S3Destination,
+    SceneElement, Shape, Share, SilenceRemoval, SourceRange, Speed, StackAlign, StackDirection,
+    StackLayout, StyledWord, Text, TextAlign, TextDecoration, TextDirection, TextFit, TextStyle,
+    TextTransform, TextWrap, TranscribeRequest, Transition, TransitionAudio, Trim, TrimKeyframe,
+    UploadRequest, Utterance, VerticalAlign, Video, Visual, Waveform, WaveformStyle,
+    WebhookRequest, Word, WordAnimation, WordStyle,
 };
 pub use fields::names::{Chosen, Named};
 #[cfg(test)]
@@ -59,6 +63,8 @@ pub use limits::Limits;
 pub use outline::Outline;
 pub use path_data::PathData;
 pub use problem::{Violation, ViolationCode, Warning};
+#[doc(hidden)]
+pub use schema::speak_schema;
 pub use schema::{json_schema, probe_schema, request_schemas, transcribe_schema, webhook_schema};
 pub(crate) use source_use::SourceNeed;
 pub use source_use::{SourceKind, SourceUse};

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use super::contract::{CompositionGiven, ElementGiven};
-use super::fields::object::read;
+use super::fields::object::{Part as _, read};
 use super::fields::report::{Report, element_at};
 use super::time::{FrameRate, MediaTime};
-use super::{Composition, Limits};
+use super::{Composition, Limits, Utterance};
 use crate::output::Container;
 
 /// An accepted composition in short.
@@ -32,6 +32,8 @@ pub struct Outline {
     pub metadata: BTreeMap<String, String>,
     /// Bucket and key of the copy asked for.
     pub destination: Option<(String, String)>,
+    /// Characters that speech providers are to speak.
+    pub provider_characters: u64,
 }
 
 impl Outline {
@@ -43,6 +45,7 @@ impl Outline {
         let planned_seconds = given
             .duration
             .map_or_else(|| latest_end(&given, request, None), MediaTime::as_f64);
+        let provider_characters = provider_characters(&given);
         let destination = given.destination.and_then(|destination| {
             let s3 = destination.s3?;
             Some((s3.bucket?, s3.key?))
@@ -57,8 +60,25 @@ impl Outline {
             element_count: given.elements.map_or(0, |elements| elements.len()),
             metadata: given.metadata.unwrap_or_default(),
             destination,
+            provider_characters,
         })
     }
+}
+
+fn provider_characters(composition: &CompositionGiven) -> u64 {
+    let utterances =
+        composition
+            .elements
+            .iter()
+            .flatten()
+            .filter_map(|(_, element)| match element {
+                ElementGiven::Audio(audio) if audio.common.visible == Some(true) => {
+                    Utterance::build(audio.speech.clone()?)
+                }
+                _ => None,
+            });
+    let remote = utterances.filter(|utterance| !utterance.is_local());
+    remote.map(|utterance| utterance.characters() as u64).sum()
 }
 
 /// When the last of a scene's or the top level's elements with an end of their own ends, in seconds.

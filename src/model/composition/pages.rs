@@ -17,7 +17,7 @@ use super::flex::FlexItem;
 use super::{
     Counter, CustomAnimation, CustomAnimations, CustomKeyframe, Duck, Emphasis, Focus, Gradient,
     GradientStop, Group, KeyTime, RelativeEnd, RelativeTime, Share, SilenceRemoval, SourceRange,
-    StackLayout, StyledWord, Trim, TrimKeyframe,
+    StackLayout, StyledWord, Trim, TrimKeyframe, Utterance,
 };
 
 /// Enums with more values are listed in the catalogue instead of the field table.
@@ -32,7 +32,8 @@ const COMMON: [(&Table, &str); 4] = [
 ];
 
 /// Every object except the elements, with a link to the section that documents it.
-const OBJECTS: [(&Table, &str); 30] = [
+const OBJECTS: [(&Table, &str); 31] = [
+    (Utterance::TABLE, "audio.md#speech"),
     (FlexItem::TABLE, "box.md#children"),
     (SourceRange::TABLE, "video.md#cuts"),
     (SilenceRemoval::TABLE, "video.md#cuts"),

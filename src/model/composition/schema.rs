@@ -21,17 +21,22 @@ pub fn json_schema() -> Value {
         "dependentRequired".into(),
         json!({ "width": ["height"], "height": ["width"] }),
     );
+    let given = |name: &str| {
+        let value = json!({ name: { "type": "string" } });
+        json!({ "required": [name], "properties": value })
+    };
     if let Some(text) = definitions.get_mut("text") {
-        let given = |name: &str| {
-            let value = json!({ name: { "type": "string" } });
-            json!({ "required": [name], "properties": value })
-        };
         // Exactly one of the two. Client generators would read `oneOf` as the element's type and
         // drop its other fields.
         text["if"] = json!({ "anyOf": [given("captions_url"), given("transcript_source")] });
         text["then"] = json!({ "not": given("text") });
         text["else"] = given("text");
     }
+    let audio = &mut definitions["audio"];
+    audio["if"] =
+        json!({ "required": ["speech"], "properties": { "speech": { "type": "object" } } });
+    audio["then"] = json!({ "not": given("source_url") });
+    audio["else"] = given("source_url");
     add_templates(&mut schema, &mut definitions);
     schema.insert("$defs".into(), Value::Object(definitions));
     Value::Object(schema)
@@ -87,6 +92,11 @@ pub fn probe_schema() -> Value {
 /// The body of `POST /v1/tasks/transcribe`.
 pub fn transcribe_schema() -> Value {
     request_schema::<super::TranscribeRequest>()
+}
+
+/// The body of `POST /v1/tasks/speak`.
+pub fn speak_schema() -> Value {
+    request_schema::<super::SpeakRequest>()
 }
 
 /// The bodies of `POST /v1/uploads` and `POST /v1/imports`.

@@ -82,6 +82,7 @@ impl Composition {
             if let Some((url, kind)) = element.kind.source() {
                 let field = match kind {
                     SourceKind::Font => "font_url",
+                    _ if element.utterance().is_some() => "speech",
                     _ => "source_url",
                 };
                 add(url, format!("{}.{field}", element.path()), kind);

@@ -5,7 +5,8 @@
 use framelane_types::{AssetId, AssetKind};
 use url::Url;
 
-use crate::composition::Composition;
+use crate::composition::{Composition, SourceUse};
+use crate::speech::is_synthesised;
 
 /// The path that assets' URLs have, before the id.
 const PATH: &str = "/v1/sources/";
@@ -44,7 +45,15 @@ pub fn assets_used(composition: &Composition) -> Vec<(AssetId, String)> {
 /// Whether a composition uses a file that has to be fetched from elsewhere.
 pub fn has_remote_sources(composition: &Composition) -> bool {
     let sources = composition.source_urls();
-    sources.iter().any(|source| asset_of(&source.url).is_none())
+    sources.iter().any(SourceUse::is_remote)
+}
+
+impl SourceUse {
+    /// Whether it has to be fetched from elsewhere.
+    #[doc(hidden)]
+    pub fn is_remote(&self) -> bool {
+        asset_of(&self.url).is_none() && !is_synthesised(&self.url)
+    }
 }
 
 #[cfg(test)]

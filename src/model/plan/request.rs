@@ -21,7 +21,7 @@ pub struct RequestObject {
     /// What the server puts before the composition's `destination.s3.key`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub destination_prefix: String,
-    /// The result is the transcript of the composition's captions.
+    /// The result is the transcript of the composition's captions, and the audio of its speech if it has any.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_transcription: bool,
 }
@@ -43,7 +43,8 @@ impl RequestObject {
     /// The format of a purged request, whose composition has only what an [`Outline`] needs. It cannot be rendered.
     pub const PURGED: u32 = 2;
 
-    /// This request without its elements' content and its URLs. Its outline stays the same, but for `planned_seconds`.
+    /// This request without its elements' content and its URLs. Its outline stays the same, but for `planned_seconds` and
+    /// `provider_characters`.
     #[must_use]
     pub fn purged(mut self) -> Self {
         const KEPT: [&str; 7] = [

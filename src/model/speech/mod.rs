@@ -1,6 +1,9 @@
 //! What is known of a source's speech: where it is, and its words. All times are milliseconds of source time.
 
 mod align;
+mod pairing;
+pub(crate) mod script;
+mod synthesis;
 #[cfg(test)]
 mod tests;
 mod transcript;
@@ -10,6 +13,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 pub use align::{Recognized, Token};
+pub use synthesis::{
+    PROVIDER_CHARACTERS, SPEAK, SynthesisRequest, Synthesised, Timing, is_synthesised,
+};
+pub(crate) use transcript::ends_clause;
 pub use transcript::{TimedWord, Transcript};
 
 /// A start and an end.
@@ -32,6 +39,9 @@ pub struct Speech {
     pub regions: BTreeMap<usize, Vec<Span>>,
     /// Finished chunks, in any order.
     pub chunks: Vec<Transcribed>,
+    /// The voice's result, if the source is synthesised.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub synthesised: Option<Synthesised>,
 }
 
 /// One task for the engine.

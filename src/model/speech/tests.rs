@@ -82,7 +82,7 @@ fn the_language_is_detected_once_and_only_chunks_in_use_are_asked_for() {
     ];
     let mut speech = Speech {
         regions: [(0, regions)].into(),
-        chunks: Vec::new(),
+        ..Speech::default()
     };
     let missing = |speech: &Speech, language, prompt| {
         let (_, missing) = speech.transcript(0, language, prompt, |(start, _)| start < 70_000);
@@ -238,7 +238,7 @@ fn an_abbreviation_ends_no_cue() {
 fn the_language_of_another_excerpt_does_not_count() {
     let mut speech = Speech {
         regions: [(0, vec![(0, 20_000), (40_000, 50_000)])].into(),
-        chunks: Vec::new(),
+        ..Speech::default()
     };
     let second = |speech: &Speech| speech.transcript(0, None, "", |(start, _)| start > 0).1;
     let cold = second(&speech);

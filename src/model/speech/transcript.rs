@@ -2,9 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::Span;
 use crate::composition::time::MediaTime;
 use crate::timeline::subtitles::{Cue, Piece};
-use crate::timeline::words::is_unspaced;
+use crate::timeline::words::{self, is_unspaced};
 
 /// A cue ends with a sentence or a pause, and holds at most two usual lines.
 const PAUSE: i64 = 700;
@@ -27,6 +28,39 @@ pub struct TimedWord {
     /// The lowest probability of its tokens.
     #[serde(default)]
     pub confidence: f32,
+}
+
+impl TimedWord {
+    /// A word whose text is certain.
+    pub fn new(text: &str, (start, end): Span) -> Self {
+        Self {
+            text: text.to_owned(),
+            start,
+            end,
+            confidence: 1.0,
+        }
+    }
+
+    /// The words of a text whose characters are timed. Their times never decrease.
+    pub fn of_characters<'a>(characters: impl Iterator<Item = (&'a str, Span)>) -> Vec<Self> {
+        let mut text = String::new();
+        // Those of each byte.
+        let mut times: Vec<Span> = Vec::new();
+        for (character, (start, end)) in characters {
+            let start = start.max(times.last().map_or(0, |previous| previous.1));
+            text += character;
+            times.resize(text.len(), (start, end.max(start)));
+        }
+        let timed = words::ranges(&text).into_iter().filter_map(|range| {
+            let word = &text[range.clone()];
+            let last = range.start + word.rfind(char::is_alphanumeric)?;
+            Some(Self::new(
+                word.trim_end(),
+                (times[range.start].0, times[last].1),
+            ))
+        });
+        timed.collect()
+    }
 }
 
 // JSON has no NaN.
@@ -67,20 +101,14 @@ impl Transcript {
                 .sum::<usize>()
                 + 1
         };
-        let ends_in = |word: &TimedWord, marks: &str| {
-            word.text
-                .trim_end_matches(['"', '”', '»', '」'])
-                .ends_with(|last| marks.contains(last))
-        };
         while let Some(first) = rest.first() {
-            let ends_sentence = |[word, next]: &[TimedWord; 2]| {
-                ends_in(word, ".?!…。？！؟।") && !is_abbreviated(&word.text, &next.text)
-                    || next.start - word.end >= PAUSE
+            let ends_cue = |[word, next]: &[TimedWord; 2]| {
+                ends_sentence(&word.text, &next.text) || next.start - word.end >= PAUSE
             };
             let sentence = rest
                 .array_windows()
                 .take(MAX_COLUMNS)
-                .position(ends_sentence)
+                .position(ends_cue)
                 .map_or(rest.len(), |last| last + 1);
             let mut width = 0;
             let fitting = rest[..sentence].iter().take_while(|word| {
@@ -92,7 +120,7 @@ impl Transcript {
                 // At a comma, and without leaving a single word.
                 let comma = rest[..count]
                     .iter()
-                    .rposition(|word| ends_in(word, ",;:，、；"));
+                    .rposition(|word| ends_in(&word.text, ",;:，、；"));
                 count = comma.filter(|last| *last >= count / 3).map_or(
                     count.min(sentence.saturating_sub(3).max(count.div_ceil(2))),
                     |last| last + 1,
@@ -183,6 +211,25 @@ impl Transcript {
             .chain(self.lines().into_iter().map(cue))
             .collect()
     }
+}
+
+/// Whether one of `marks` follows the last letter of `word`. Quotes, brackets or emoji may come after it.
+fn ends_in(word: &str, marks: &str) -> bool {
+    let mut tail = word
+        .chars()
+        .rev()
+        .take_while(|last| !last.is_alphanumeric());
+    tail.any(|last| marks.contains(last))
+}
+
+/// Whether a sentence ends between two words.
+pub(super) fn ends_sentence(word: &str, next: &str) -> bool {
+    ends_in(word, ".?!…。？！؟।") && !word.ends_with([',', ';', ':']) && !is_abbreviated(word, next)
+}
+
+/// Whether a clause ends between two words.
+pub(crate) fn ends_clause(word: &str, next: &str) -> bool {
+    ends_in(word, ",;:—–，、；：،؛") || ends_sentence(word, next)
 }
 
 /// Whether `word` has a full stop that does not end its sentence: a title, an initial, an acronym or an ordinal.

@@ -64,6 +64,8 @@ pub(super) fn sole_placeholder(text: &str) -> Option<&str> {
 pub(super) enum Place {
     Text,
     Metadata,
+    /// An object whose keys and values are text.
+    Pronunciations,
     /// A file name or an object key.
     Name,
     Media,
@@ -78,10 +80,11 @@ impl Place {
     pub(super) fn child(self, key: &str) -> Self {
         match key {
             _ if self == Self::Metadata => self,
+            _ if self == Self::Pronunciations => Self::Text,
+            "pronunciations" => Self::Pronunciations,
             "metadata" => Self::Metadata,
-            "text" | "prefix" | "suffix" | "font_family" | "word" | "word_boost" | "name" => {
-                Self::Text
-            }
+            "text" | "script" | "prefix" | "suffix" | "font_family" | "word" | "word_boost"
+            | "name" => Self::Text,
             "output_filename" | "key" => Self::Name,
             "webhook_url" => Self::Webhook,
             "type" | "id" => Self::Fixed,
@@ -120,8 +123,8 @@ impl Place {
                 "a text variable may only be in the path or query of a URL: use a url variable",
             ),
             Kind::Text { .. } if self == Self::Other => Some(
-                "a text variable may only be in text, prefix, suffix, font_family, word, word_boost, name, metadata, file names and URLs: use \
-                 a number, color or enum variable",
+                "a text variable may only be in text, script, pronunciations, prefix, suffix, font_family, word, word_boost, name, \
+                 metadata, file names and URLs: use a number, color or enum variable",
             ),
             _ => None,
         }

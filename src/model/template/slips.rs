@@ -61,6 +61,8 @@ pub(super) fn literal_placeholders(
     let counter = &container["counter"];
     for (field, text) in [
         ("text", &container["text"]),
+        ("speech.text", &container["speech"]["text"]),
+        ("script", &container["script"]),
         ("counter.prefix", &counter["prefix"]),
         ("counter.suffix", &counter["suffix"]),
     ] {

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::resolve::ResolveError;
 use super::subtitles::Cue;
+use super::words::letters;
 use super::{TextBlock, TextMeasure, Timeline, layout, paging};
 use crate::composition::time::MediaTime;
 use crate::composition::{
@@ -218,19 +219,13 @@ impl Timeline {
                     );
                 }
             } else {
-                let (transcript, missing) = self.transcript(element, text, speech)?;
+                let (transcript, missing) =
+                    self.checked_transcript(element, text, speech, &mut warnings)?;
                 warnings.extend(super::transcripts::omitted_terms(element, text, speech));
                 (cues, is_pending) = (
                     transcript.cues(),
                     missing.is_none_or(|missing| !missing.is_empty()),
                 );
-                if !is_pending {
-                    warnings.extend(
-                        self.wordless_speech(element, &transcript, speech)
-                            .into_iter()
-                            .flatten(),
-                    );
-                }
             }
             let origin = if element.followed().is_some() {
                 let rounds = self.rounds(element, cues.len())?;
@@ -244,7 +239,7 @@ impl Timeline {
                         "transcript_pending",
                         "captions are omitted or provisional until a render or a task has transcribed this speech",
                     ));
-                } else if cues.is_empty() {
+                } else if cues.is_empty() && !self.composition.is_unspoken(element) {
                     let what = if field == "captions_url" {
                         "no cue was found in"
                     } else {
@@ -271,8 +266,8 @@ impl Timeline {
                 }
                 begin - text.style.in_point
             };
-            if let Some(count) = text.style.max_words {
-                cues = paging::of_cues(&cues, count);
+            if text.style.page_words().is_some() {
+                cues = paging::of_cues(&cues, &text.style);
             }
             let shown =
                 shown(text, origin, &cues, limits).map_err(|(code, message)| ResolveError {
@@ -413,11 +408,6 @@ pub(super) fn located_words(cue: &Cue) -> (String, Vec<Word>, Vec<Range<usize>>)
     });
     let ranges = ranges.collect();
     (text, timed, ranges)
-}
-
-fn letters(word: &str) -> i64 {
-    let count = word.chars().filter(|c| c.is_alphanumeric()).count();
-    i64::try_from(count).unwrap_or(i64::MAX).max(1)
 }
 
 /// The error of cue times, which are rounded to milliseconds.

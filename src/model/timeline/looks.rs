@@ -217,7 +217,9 @@ pub(super) fn identity(element: &Element) -> String {
 
 /// Drops the members after those that seed noise, so that adding a field changes no existing render.
 fn keep_seeding_fields(value: &mut Value, name: &str) {
-    const LATER_FIELDS: [&str; 13] = [
+    const LATER_FIELDS: [&str; 15] = [
+        "speech",
+        "script",
         "flex",
         "may_be_image",
         "handles",

@@ -36,6 +36,9 @@ mod resolve;
 #[cfg(test)]
 mod scene_tests;
 mod scenes;
+#[cfg(test)]
+mod script_tests;
+mod scripts;
 mod seams;
 mod sequence;
 mod shots;

@@ -1,4 +1,4 @@
-//! Splits captions into pages of `max_words` words.
+//! Splits captions into pages of `max_words` words, and at clauses.
 
 use std::ops::Range;
 
@@ -6,6 +6,7 @@ use super::subtitles::{Cue, Piece};
 use super::{Caption, ResolveError, TextMeasure, Timeline, cues, layout, words};
 use crate::composition::time::MediaTime;
 use crate::composition::{ElementKind, TextStyle, TextTransform, Word, WordAnimation};
+use crate::speech::ends_clause;
 
 type Span = (MediaTime, MediaTime);
 
@@ -25,9 +26,10 @@ fn pages(
     text: &str,
     timed: &[Word],
     ranges: &[Range<usize>],
-    max_words: u16,
+    style: &TextStyle,
     span: Span,
 ) -> Vec<Page> {
+    let max_words = style.max_words.unwrap_or(u16::MAX);
     let starts = words::starts(text);
     let whole_word = |at: usize| {
         starts
@@ -46,8 +48,14 @@ fn pages(
         let whole = whole_word(range.start);
         if previous < Some(whole) {
             let (first, offset, _) = breaks[breaks.len() - 1];
+            let follows_clause = style.breaks_at_clauses()
+                && whole > 0
+                && ends_clause(
+                    text[starts[whole - 1]..starts[whole]].trim_end(),
+                    &text[starts[whole]..],
+                );
             // A page of words without duration would never show.
-            if count >= max_words && word.start > timed[first].start {
+            if (count >= max_words || follows_clause) && word.start > timed[first].start {
                 breaks.push((index, starts[whole].max(offset), word.start));
                 count = 0;
             }
@@ -92,7 +100,7 @@ fn near(words: &[Word], span: Span) -> Vec<Span> {
 }
 
 /// A cue for each time that a page is visible, ordered by start.
-pub(super) fn of_cues(cues: &[Cue], max_words: u16) -> Vec<Cue> {
+pub(super) fn of_cues(cues: &[Cue], style: &TextStyle) -> Vec<Cue> {
     let millis = |time: MediaTime| i64::try_from(time.round_to(1000)).unwrap_or(i64::MAX);
     let mut paged: Vec<Cue> = Vec::new();
     for cue in cues {
@@ -105,7 +113,7 @@ pub(super) fn of_cues(cues: &[Cue], max_words: u16) -> Vec<Cue> {
         }
         let (text, timed, ranges) = cues::located_words(cue);
         let span = (cues::millis(cue.start), cues::millis(cue.end));
-        for page in pages(&text, &timed, &ranges, max_words, span) {
+        for page in pages(&text, &timed, &ranges, style, span) {
             let (mut pieces, mut from) = (Vec::new(), page.text.start);
             for index in page.words.clone() {
                 let next = ranges.get(index + 1).filter(|_| index + 1 < page.words.end);
@@ -135,12 +143,12 @@ pub(super) fn of_cues(cues: &[Cue], max_words: u16) -> Vec<Cue> {
 }
 
 impl Timeline {
-    /// Replaces each text that has timed words, and `max_words` or `follow`, by captions.
+    /// Replaces each text that has timed words, and pages or `follow`, by captions.
     pub(super) fn page_texts(&mut self, measure: &dyn TextMeasure) -> Result<(), ResolveError> {
         for element in &self.composition.elements {
             if let ElementKind::Text(text) = &element.kind
                 && let Some(animation) = &text.style.word_animation
-                && (text.style.max_words.is_some() || text.style.follow.is_some())
+                && (text.style.page_words().is_some() || text.style.follow.is_some())
                 && let Some((start, end)) = self.span(element)
                 && self
                     .texts
@@ -164,10 +172,8 @@ impl Timeline {
                     .into_iter()
                     .filter(|((from, to), _)| from < to)
                     .flat_map(
-                        |(span, style)| match (&style.word_animation, style.max_words) {
-                            (Some(animation), Some(count)) => {
-                                of_text(&style, animation, count, span)
-                            }
+                        |(span, style)| match (&style.word_animation, style.page_words()) {
+                            (Some(animation), Some(_)) => of_text(&style, animation, span),
                             _ => vec![(vec![span], style)],
                         },
                     );
@@ -200,7 +206,7 @@ impl Timeline {
         let ElementKind::Text(text) = &element.kind else {
             return None;
         };
-        text.style.max_words?;
+        text.style.page_words()?;
         let (first, last) = self.frames_of_element(element)?;
         let frames_of = |page: &Caption| {
             let [start, end] = [page.span.0, page.span.1].map(|time| {
@@ -248,7 +254,6 @@ impl Timeline {
 fn of_text(
     style: &TextStyle,
     animation: &WordAnimation,
-    max_words: u16,
     span: Span,
 ) -> Vec<(Vec<Span>, TextStyle)> {
     let written = TextStyle {
@@ -262,13 +267,7 @@ fn of_text(
         words: Vec::new(),
         ..style.clone()
     };
-    let pages = pages(
-        &caption.text,
-        &animation.words,
-        &caption.words,
-        max_words,
-        span,
-    );
+    let pages = pages(&caption.text, &animation.words, &caption.words, style, span);
     let pages = pages
         .into_iter()
         .filter(|page| !page.spans.is_empty())

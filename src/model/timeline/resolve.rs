@@ -186,7 +186,8 @@ impl Timeline {
         timeline.default_caption_durations()?;
         let leading_audio = timeline.leading_audio();
         let open_ended = timeline.open_ended();
-        let clamped = timeline.resolve_relative_times()?;
+        let mut clamped = timeline.resolve_relative_times()?;
+        clamped.retain(|warning| !timeline.is_about_unspoken_captions(warning));
         let duration = timeline.resolve_duration(limits)?;
         timeline.lay_out_boxes(measure);
         timeline.texts = timeline
@@ -221,6 +222,7 @@ impl Timeline {
         let mut warnings = timeline.warnings(duration);
         let cut_off = |index| timeline.cut_off(index, duration);
         warnings.extend(leading_audio.into_iter().filter_map(cut_off));
+        warnings.extend(timeline.utterance_warnings(speech));
         warnings.extend(ignored);
         warnings.extend(uncut);
         warnings.extend(clamped);

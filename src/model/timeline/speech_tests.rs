@@ -47,7 +47,7 @@ fn resolved(elements: &[Value]) -> Resolved {
     });
     let speech = Speech {
         regions: [(1, vec![(1000, 2500), (3000, 4000), (6000, 8000)])].into(),
-        chunks: Vec::new(),
+        ..Speech::default()
     };
     let resolved = Timeline::resolve_with_speech(
         composition.clone(),

@@ -6,10 +6,10 @@ use framelane_types::FrameIndex;
 
 use super::cues::millis;
 use super::cuts::{Span, without};
-use super::{ResolveError, Source, Timeline};
+use super::{ResolveError, Source, Timeline, scripts};
 use crate::composition::time::MediaTime;
 use crate::composition::{Composition, Element, ElementKind, SourceNeed, Text, Warning};
-use crate::speech::{Chunk, Speech, Transcript};
+use crate::speech::{Chunk, Speech, Timing, Transcript};
 
 /// Chunks with the index of their source.
 pub type Missing = Vec<(usize, Chunk)>;
@@ -27,6 +27,14 @@ impl Composition {
                 }
                 _ => None,
             })
+    }
+
+    /// Whether an element is a voice with nothing to speak, or its captions.
+    pub(crate) fn is_unspoken(&self, element: &Element) -> bool {
+        let clip = element.followed().and_then(|id| self.element(id));
+        clip.unwrap_or(element)
+            .utterance()
+            .is_some_and(|utterance| !utterance.has_words())
     }
 
     /// The visible clips whose speech regions are needed.
@@ -91,7 +99,7 @@ pub(super) fn omitted_terms(element: &Element, text: &Text, speech: &[Speech]) -
 
 impl Timeline {
     /// Warnings for the detected speech that is played while a text is shown, and has no word in its `transcript`.
-    pub(super) fn wordless_speech(
+    fn wordless_speech(
         &self,
         text: &Element,
         transcript: &Transcript,
@@ -147,6 +155,17 @@ impl Timeline {
         text: &Text,
         speech: &[Speech],
     ) -> Result<(Transcript, Option<Missing>), ResolveError> {
+        self.checked_transcript(element, text, speech, &mut Vec::new())
+    }
+
+    /// The same, which adds the `warnings` about a complete transcript.
+    pub(super) fn checked_transcript(
+        &self,
+        element: &Element,
+        text: &Text,
+        speech: &[Speech],
+        warnings: &mut Vec<Warning>,
+    ) -> Result<(Transcript, Option<Missing>), ResolveError> {
         let rounds = self.rounds(element, 1)?;
         let output_end =
             MediaTime::of_frame(FrameIndex(self.last + 1), self.composition.frame_rate);
@@ -160,22 +179,51 @@ impl Timeline {
                 .iter()
                 .any(|round| round.plays((millis(start), millis(end)), shown))
         };
-        let track = rounds.first().and_then(|round| {
+        let audio = rounds.first().and_then(|round| {
             let (source, info) = self.source_of(round.element.index)?;
-            Some((source, info.sound(round.clip.audio_track.as_ref())?.track))
+            Some((round, source, info.sound(round.clip.audio_track.as_ref())?))
         });
         let (language, unknown) = (text.style.language.as_deref(), Speech::default());
-        let Some((source, track)) = track else {
+        let Some((round, source, audio)) = audio else {
             return Ok((Transcript::new(Vec::new(), language), Some(Vec::new())));
         };
-        let speech = speech.get(source).unwrap_or(&unknown);
-        let (transcript, missing) = speech.transcript(track, language, &prompt(text), is_used);
-        Ok((
-            transcript,
-            speech
-                .regions
-                .contains_key(&track)
-                .then(|| missing.into_iter().map(|chunk| (source, chunk)).collect()),
-        ))
+        let own = speech.get(source).unwrap_or(&unknown);
+        let regions = own.regions.get(&audio.track);
+        let mut heard = match &own.synthesised {
+            Some(voice) if voice.timing != Timing::Transcribed => {
+                Transcript::new(voice.words.clone(), language)
+            }
+            _ => {
+                let (heard, missing) =
+                    own.transcript(audio.track, language, &prompt(text), is_used);
+                if regions.is_none() || !missing.is_empty() {
+                    let missing = missing.into_iter().map(|chunk| (source, chunk));
+                    return Ok((heard, regions.map(|_| missing.collect())));
+                }
+                heard
+            }
+        };
+        let whole = vec![(0, audio.end / 1_000_000)];
+        let regions = match &own.synthesised {
+            // Regions may be cached or not, which must not change the result.
+            Some(voice) if voice.timing == Timing::Reported => None,
+            Some(_) => regions.filter(|regions| !regions.is_empty()),
+            None => regions,
+        };
+        if own.synthesised.is_none() && text.style.given_script().is_none() {
+            warnings.extend(
+                self.wordless_speech(element, &heard, speech)
+                    .into_iter()
+                    .flatten(),
+            );
+        }
+        warnings.extend(scripts::apply(
+            (element, text),
+            round,
+            regions.unwrap_or(&whole),
+            &mut heard.words,
+        )?);
+        let transcript = Transcript::new(heard.words, heard.language_code.as_deref());
+        Ok((transcript, Some(Vec::new())))
     }
 }

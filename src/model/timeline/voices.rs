@@ -15,7 +15,7 @@ impl Timeline {
             || element.common().keyframes.is_some()
     }
 
-    /// The audio elements that are probably meant to play to their end: those that other audio ducks under, and those with
+    /// The audio elements that are probably meant to play to their end: speech, those that other audio ducks under, and those with
     /// no sign of being music in a scene or beside a visual that lasts until `"end"`.
     pub(super) fn leading_audio(&self) -> Vec<usize> {
         let composition = &self.composition;
@@ -41,10 +41,13 @@ impl Timeline {
             let has_ending = audio.clip.repeats
                 || is_open(element)
                 || audio.clip.fade_out_duration > MediaTime::ZERO;
-            (is_in_scene || !has_duration)
+            let is_speech = audio.speech.is_some();
+            (is_speech || is_in_scene || !has_duration)
                 && !has_ending
                 && self.gain(element) > 0.0
-                && (is_trigger || (is_in_scene || has_open_visual) && !self.is_background(element))
+                && (is_speech
+                    || is_trigger
+                    || (is_in_scene || has_open_visual) && !self.is_background(element))
         };
         visible()
             .filter(leads)
@@ -69,6 +72,11 @@ impl Timeline {
                 Some(_) => format!(
                     "the audio lasts until {end}, but its scene ends at {cut}; to play all of it, remove the scene's duration, \
                      or else give the audio \"duration\": \"end\""
+                ),
+                None if self.composition.duration.is_some() && element.utterance().is_some() => format!(
+                    "the speech lasts until {end}, but the output ends at {cut}; shorten the text, or set the composition's \
+                     duration to {{\"until\": {:?}}}",
+                    element.common().id.as_deref().unwrap_or("an id of this element")
                 ),
                 None => format!(
                     "the audio lasts until {end}, but the output ends with its last visual element at {cut}; to play \

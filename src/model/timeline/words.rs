@@ -59,6 +59,30 @@ pub(crate) fn starts(text: &str) -> Vec<usize> {
     starts
 }
 
+/// The byte range of each whole word, with the whitespace after it.
+pub(crate) fn ranges(text: &str) -> Vec<Range<usize>> {
+    let mut edges = starts(text);
+    edges.push(text.len());
+    edges
+        .array_windows()
+        .map(|[start, end]| *start..*end)
+        .collect()
+}
+
+/// The whole words, each on one line.
+pub(crate) fn split(text: &str) -> Vec<String> {
+    let words = ranges(text).into_iter();
+    words
+        .map(|word| text[word].trim_end().replace(char::is_control, " "))
+        .collect()
+}
+
+/// The number of letters and digits, at least 1.
+pub(crate) fn letters(word: &str) -> i64 {
+    let count = word.chars().filter(|c| c.is_alphanumeric()).count();
+    i64::try_from(count).unwrap_or(i64::MAX).max(1)
+}
+
 /// The spoken words of a text. Punctuation that ICU splits off is not spoken.
 pub(super) fn spoken<'a>(text: &'a str) -> Vec<&'a str> {
     let of_run = |run: &'a str| {

@@ -6,10 +6,11 @@ use serde_json::{Value, json};
 
 use crate::composition::fields::object::{Part as _, read};
 use crate::composition::fields::report::{Report, element_at};
+use crate::composition::time::MediaTime;
 use crate::composition::timing_order::extending;
 use crate::composition::{
-    Composition, ElementKind, Fill, Length, Limits, Primitive, RelativeDuration, RelativeEnd, Rgba,
-    SceneElement, Shape, Size, Text, Visual,
+    Audio, Composition, Element, ElementKind, Fill, Length, Limits, PageBreaks, Primitive,
+    RelativeDuration, RelativeEnd, Rgba, SceneElement, Shape, Size, Text, Visual,
 };
 
 pub(super) fn apply(composition: &mut Composition, request: &Value) {
@@ -27,6 +28,8 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
             element_at(request, element.path()),
             composition.is_grouped(element),
         );
+        let followed = element.followed().and_then(|id| composition.element(id));
+        let follows_voice = followed.and_then(Element::utterance).is_some();
         let element = &mut composition.elements[index];
         element.common_mut().visible &= !is_hidden;
         let timed_by = match &element.kind {
@@ -54,7 +57,16 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                 scene.is_plain =
                     !is_grouped && plain.as_ref().is_some_and(|plain| is_plain(scene, plain));
             }
-            ElementKind::Text(text) => of_text(text, fields, canvas),
+            ElementKind::Text(text) => {
+                let style = &mut text.style;
+                if style.transcript_source.is_some()
+                    && (follows_voice || style.given_script().is_some())
+                {
+                    style.page_breaks.get_or_insert(PageBreaks::Punctuation);
+                }
+                of_text(text, fields, canvas);
+            }
+            ElementKind::Audio(audio) => of_audio(audio),
             ElementKind::Shape(shape) => of_shape(shape, fields),
             _ => {}
         }
@@ -157,6 +169,19 @@ fn of_text(text: &mut Text, fields: &Value, (width, height): (u32, u32)) {
     }
     if text.style.max_width.is_some() && lacks(&["width"]) {
         text.visual.width = Size::Auto;
+    }
+}
+
+fn of_audio(audio: &mut Audio) {
+    let Some(speech) = &audio.speech else {
+        return;
+    };
+    audio.source_url = speech.url();
+    if !speech.has_words() {
+        // Its source is a moment of silence, so that other elements can still refer to it.
+        audio.clip.muted = true;
+        audio.clip.in_point = MediaTime::ZERO;
+        audio.clip.remove_silence = None;
     }
 }
 

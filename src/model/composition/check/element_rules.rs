@@ -12,6 +12,9 @@ pub(super) fn check(element: &ElementGiven, fields: &Value, report: &mut Report<
     if matches!(element, ElementGiven::Shape(_)) {
         outline(fields, path, report);
     }
+    if matches!(element, ElementGiven::Audio(_)) {
+        audio_source(fields, path, report);
+    }
     trim(element, path, report);
     play(element, path, report);
     crop(element, path, report);
@@ -42,6 +45,23 @@ fn outline(fields: &Value, path: &str, report: &mut Report<'_>) {
                 format!("{field} cannot be combined with shape; remove one"),
             );
         }
+    }
+}
+
+/// An audio element has either a file or speech.
+fn audio_source(fields: &Value, path: &str, report: &mut Report<'_>) {
+    let has_file = !fields["source_url"].is_null();
+    let has_speech = !fields["speech"].is_null();
+    if has_file && has_speech {
+        let message = "speech cannot be combined with source_url; remove one";
+        report.violation(&member(path, "speech"), ViolationCode::Conflict, message);
+    } else if !has_file && !has_speech {
+        let message = "audio requires the field source_url, or speech";
+        report.violation(
+            &member(path, "source_url"),
+            ViolationCode::Required,
+            message,
+        );
     }
 }
 

@@ -44,6 +44,9 @@ fn body_of(object: &Table, extra: &[(&str, Value)]) -> Value {
         if *name == "captions_url" && !value.is_null() {
             fields["text"] = Value::Null;
         }
+        if *name == "speech" && !value.is_null() {
+            fields["source_url"] = Value::Null;
+        }
         if *name == "shape" && !value.is_null() {
             fields["path"] = Value::Null;
         }
@@ -76,7 +79,10 @@ fn a_field_at_its_default_means_what_its_absence_means() {
             if field.presence != Presence::Required
                 && !matches!(
                     (object.name, field.name),
-                    ("text", "text" | "duration") | ("shape", "path") | ("scene", "duration")
+                    ("text", "text" | "duration")
+                        | ("shape", "path")
+                        | ("audio", "source_url")
+                        | ("scene", "duration")
                 )
             {
                 let nulled = check(&body_of(object, &[(field.name, Value::Null)]));
@@ -153,7 +159,7 @@ fn a_value_that_renders_changes_the_composition() {
                 // They go with some formats, words or references: the check's own tests have the rules.
                 "alpha" | "at" | "video_codec" | "word_animation" | "spacing" | "groups"
                 | "duck" | "audio_source" | "preset" | "custom" | "keep" | "remove"
-                | "transcript_source" | "language" | "word_boost" | "follow" => continue,
+                | "transcript_source" | "language" | "word_boost" | "script" | "follow" => continue,
                 _ => field.kind.another(),
             };
             let default = match field.presence {

@@ -20,8 +20,8 @@ mod warnings;
 use serde_json::{Value, json};
 
 use super::contract::{
-    ImportRequest, ProbeRequest, TranscribeGiven, TranscribeRequest, UploadGiven, UploadRequest,
-    WebhookRequest,
+    ImportRequest, ProbeRequest, SpeakRequest, TranscribeGiven, TranscribeRequest, UploadGiven,
+    UploadRequest, WebhookRequest,
 };
 use super::fields::object::{Object, Part, read};
 use super::fields::report::Report;
@@ -134,6 +134,20 @@ pub fn validate_transcription(json: &Json) -> Result<Value, Vec<Violation>> {
         json!({"output_format": "wav", "metadata": body["metadata"], "webhook_url": body["webhook_url"], "elements": [
             {"type": "audio", "id": "source", "source_url": body["source_url"], "audio_track": body["audio_track"]},
             {"type": "text", "transcript_source": "source", "language": body["language"], "word_boost": body["word_boost"]},
+        ]}),
+    )
+}
+
+/// Checks the body of `POST /v1/tasks/speak`, and returns the composition whose audio and captions are its result.
+///
+/// # Errors
+/// Every violation at once, never an empty list.
+pub fn validate_speak(json: &Json) -> Result<Value, Vec<Violation>> {
+    let task: SpeakRequest = request(json, |_, _| {})?;
+    Ok(
+        json!({"output_format": "wav", "metadata": task.metadata, "webhook_url": task.webhook_url, "elements": [
+            {"type": "audio", "id": "source", "speech": task.speech},
+            {"type": "text", "transcript_source": "source"},
         ]}),
     )
 }

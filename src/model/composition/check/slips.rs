@@ -343,7 +343,7 @@ fn of_decoration(visual: &Visual, glows: bool) -> [Dependency; 6] {
     ]
 }
 
-fn of_text(style: &TextStyle) -> [Dependency; 6] {
+fn of_text(style: &TextStyle) -> [Dependency; 7] {
     let animation = style
         .word_animation
         .as_ref()
@@ -376,6 +376,11 @@ fn of_text(style: &TextStyle) -> [Dependency; 6] {
             "in_point",
             "captions_url",
             style.in_point.as_f64() > 0.0 && style.captions_url.is_none(),
+        ),
+        (
+            "page_breaks",
+            "captions or word_animation",
+            style.breaks_at_clauses() && !style.has_pages(),
         ),
         (
             "max_words",

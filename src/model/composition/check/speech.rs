@@ -1,8 +1,9 @@
-//! Rules for cuts, and for captions that follow a clip.
+//! Rules for cuts, for speech, and for captions that follow a clip.
 
 use crate::composition::fields::report::{Report, item, member};
+use crate::composition::fields::spelled::MAX_SPOKEN;
 use crate::composition::time::MediaTime;
-use crate::composition::{Clip, Element, ElementKind, TextStyle, ViolationCode};
+use crate::composition::{Clip, Element, ElementKind, TextStyle, Utterance, ViolationCode};
 
 pub(super) fn check(element: &Element, report: &mut Report<'_>) {
     let is_frozen = matches!(&element.kind, ElementKind::Video(video) if video.freeze_at.is_some());
@@ -10,6 +11,17 @@ pub(super) fn check(element: &Element, report: &mut Report<'_>) {
         (ElementKind::Text(text), _) => captions(&text.style, element.path(), report),
         (_, Some(clip)) => cuts(clip, is_frozen, element.path(), report),
         _ => {}
+    }
+    let characters = element.utterance().map_or(0, Utterance::characters);
+    if characters > 2 * MAX_SPOKEN {
+        report.violation(
+            &format!("{}.speech.pronunciations", element.path()),
+            ViolationCode::LimitExceeded,
+            format!(
+                "with them, the text has {characters} characters; the limit is {}",
+                2 * MAX_SPOKEN
+            ),
+        );
     }
 }
 
@@ -98,6 +110,11 @@ fn captions(style: &TextStyle, path: &str, report: &mut Report<'_>) {
         (
             "language",
             !is_transcribed && style.language.is_some(),
+            "requires transcript_source",
+        ),
+        (
+            "script",
+            !is_transcribed && style.script.is_some(),
             "requires transcript_source",
         ),
         (

@@ -10,8 +10,8 @@ use super::shape::{Shape, ShapeGiven};
 use super::typography::TextStyle;
 use super::visual::Visual;
 use super::waveform::{Waveform, WaveformGiven};
-use super::{Duck, Keyframes, RelativeDuration, RelativeTime, SPEED};
-use crate::composition::fields::adapters::{Anything, Array, Computed, Synonym};
+use super::{Duck, Keyframes, RelativeDuration, RelativeTime, SPEED, Utterance};
+use crate::composition::fields::adapters::{Anything, Array, Computed, Replaceable, Synonym};
 use crate::composition::fields::animated::{EndOrShare, Relative, SecondsOr};
 use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::nested::Nested;
@@ -84,10 +84,12 @@ object! {
 
     /// An audio clip, such as music or a voice-over.
     Audio / AudioGiven = "audio", tagged {
-        /// URL of an audio file, or of a video whose audio track is used.
-        source_url: String, required = MEDIA_URL;
+        /// URL of an audio file, or of a video whose audio track is used. Required unless `speech` is set.
+        source_url: String, implied = Replaceable(MEDIA_URL, || Some(String::new()));
         /// Volume in percent of the source amplitude, greater than 0 and at most 100.
         volume: f64, or "100" = Percent { above: true };
+        /// Text that a voice speaks, instead of `source_url`.
+        speech: Utterance, optional = Nested::<Utterance>::NEW;
     } including {
         /// When it is there.
         common: Common;

@@ -18,6 +18,7 @@ mod scene;
 mod shape;
 mod text_options;
 mod typography;
+mod utterance;
 mod visual;
 mod waveform;
 
@@ -46,10 +47,11 @@ pub use shape::{
     RadialGeometry, RadialSize, Shape, Trim, TrimKeyframe,
 };
 pub use text_options::{
-    BackgroundStyle, Counter, CounterFormat, Emphasis, StyledWord, TextDirection, TextFit,
-    TextTransform,
+    BackgroundStyle, Counter, CounterFormat, Emphasis, PageBreaks, StyledWord, TextDirection,
+    TextFit, TextTransform,
 };
 pub use typography::{TextStyle, Word, WordAnimation};
+pub use utterance::{SpeakRequest, Utterance};
 pub(super) use visual::MotionGiven;
 pub use visual::{Motion, Visual};
 pub use waveform::{Waveform, WaveformStyle};

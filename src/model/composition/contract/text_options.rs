@@ -45,6 +45,14 @@ names! {
         Shrink = "shrink";
     }
 
+    /// Where the pages of captions end.
+    PageBreaks {
+        /// After `max_words` words.
+        Words = "words";
+        /// Also after each clause.
+        Punctuation = "punctuation";
+    }
+
     /// The notation of a counter.
     CounterFormat {
         /// A decimal number.

@@ -3,7 +3,9 @@
 use shaders::catalogue::Preset;
 
 use super::names::{FontStyle, TextAlign, TextDecoration, TextWrap, VerticalAlign, WordStyle};
-use super::{BackgroundStyle, Counter, StyledWord, TextDirection, TextFit, TextTransform};
+use super::{
+    BackgroundStyle, Counter, PageBreaks, StyledWord, TextDirection, TextFit, TextTransform,
+};
 use crate::composition::fields::adapters::{Anything, Array, Computed};
 use crate::composition::fields::css::Viewport;
 use crate::composition::fields::names::Choice;
@@ -50,6 +52,8 @@ object! {
         language: String, optional = LANGUAGE;
         /// Up to 100 names and terms whose spelling the transcription should prefer.
         word_boost: Vec<String>, or "[]" = WORD_BOOST;
+        /// What is said in `transcript_source`. The captions get its words and punctuation, at the transcript's times.
+        script: String, optional = Text;
         /// ID of a video or audio element. The times of `captions_url` or `word_animation.words` are then in its source
         /// time, and follow its position, trim, cuts, speed and loops. Words that are cut disappear.
         follow: String, optional = CLIP_ID;
@@ -124,6 +128,9 @@ object! {
         in_point: MediaTime, or "0" = Seconds::MOMENT;
         /// Shows each cue, or the words of `word_animation`, in pages of this many words, 1 to 1000.
         max_words: u16, optional = Integer { min: 1, max: 1000 };
+        /// `punctuation` also ends a page with each clause. It is the default with `script` and for captions of `speech`;
+        /// otherwise the default is `words`.
+        page_breaks: PageBreaks, optional = Choice::<PageBreaks>::NEW;
         /// Not supported: use `shadow_color` and `shadow_blur`.
         glow: bool, optional = Anything, unsupported;
         /// Pixels left and right of the lines that a fitted box reserves for the background and the outline.
@@ -165,7 +172,25 @@ impl TextStyle {
     /// Whether it shows several cues or pages in turn.
     pub(crate) fn has_pages(&self) -> bool {
         self.cue_field().is_some()
-            || self.word_animation.is_some() && (self.max_words.is_some() || self.follow.is_some())
+            || self.word_animation.is_some()
+                && (self.page_words().is_some() || self.follow.is_some())
+    }
+
+    /// The most words on a page, if it is paged.
+    pub(crate) fn page_words(&self) -> Option<u16> {
+        self.max_words
+            .or(self.breaks_at_clauses().then_some(u16::MAX))
+    }
+
+    pub(crate) fn breaks_at_clauses(&self) -> bool {
+        self.page_breaks == Some(PageBreaks::Punctuation)
+    }
+
+    /// Its script, unless that is blank.
+    pub(crate) fn given_script(&self) -> Option<&str> {
+        self.script
+            .as_deref()
+            .filter(|script| !script.trim().is_empty())
     }
 
     /// The same style without the fields that only say where its words and their times come from.
@@ -175,6 +200,7 @@ impl TextStyle {
             transcript_source: None,
             language: None,
             word_boost: Vec::new(),
+            script: None,
             follow: None,
             ..self.clone()
         }

@@ -6,6 +6,7 @@ use serde_json::{Map, Value, json};
 
 use super::nested::{Items, each};
 use super::object::{Described, Kind};
+use super::references::Referent;
 use super::report::Report;
 use crate::composition::ViolationCode;
 
@@ -65,6 +66,10 @@ impl Kind for Anything {
 pub(crate) struct Replaceable<K: Kind>(pub(crate) K, pub(crate) fn() -> Option<K::Given>);
 
 impl<K: Kind> Described for Replaceable<K> {
+    fn referent(&self) -> Option<Referent> {
+        self.0.referent()
+    }
+
     fn schema(&self, definitions: &mut Map<String, Value>) -> Value {
         self.0.schema(definitions)
     }

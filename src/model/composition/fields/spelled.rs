@@ -1,5 +1,7 @@
 //! Fields whose values are strings, or numbers with a unit, of a spelling of their own.
 
+use std::collections::BTreeMap;
+
 use serde_json::{Map, Value, json};
 
 use super::css::Viewport;
@@ -17,6 +19,10 @@ pub(super) const MAX_NAME: usize = 255;
 pub(super) const MAX_URL: usize = 4096;
 /// Characters in an object's key.
 pub(super) const MAX_OBJECT_KEY: usize = 512;
+
+/// Characters in the text of a voice.
+pub(crate) const MAX_SPOKEN: usize = 4096;
+const MAX_PRONUNCIATIONS: usize = 100;
 
 /// Pixels, percent or a viewport unit.
 const LENGTH: &str = r"^-?[0-9]+(\.[0-9]+)?(%|px|vw|vh|vmin|vmax)?$";
@@ -112,6 +118,18 @@ spelled! {
     /// A non-empty string of at most 255 characters.
     NAME: String = notation::name,
         json!({ "type": "string", "minLength": 1, "maxLength": MAX_NAME }), r#""other""#;
+    /// The text of a voice.
+    SPOKEN_TEXT: String = spoken_text, json!({ "type": "string", "maxLength": MAX_SPOKEN }), r#""other""#;
+    /// A name that can be one segment of a URL's path.
+    VOICE: String = voice, json!({ "type": "string", "minLength": 1, "maxLength": MAX_NAME }), r#""other""#;
+    /// Phrases, and how they are spoken.
+    PRONUNCIATIONS: BTreeMap<String, String> = pronunciations,
+        json!({
+            "type": "object",
+            "additionalProperties": { "type": "string", "maxLength": MAX_NAME },
+            "maxProperties": MAX_PRONUNCIATIONS,
+        }),
+        r#"{"a": "b"}"#;
     /// A file name without directories and extension.
     FILE_NAME: String = notation::file_name,
         json!({ "type": "string", "minLength": 1, "maxLength": MAX_NAME }), r#""other""#;
@@ -130,6 +148,52 @@ pub(super) const HTTP_URL: Spelled<String> = Spelled {
     #[cfg(test)]
     example: r#""https://a.example/other""#,
 };
+
+fn spoken_text(value: &Value) -> Result<String, Misfit> {
+    let text = value
+        .as_str()
+        .ok_or_else(|| Misfit::of_type("a string", value))?;
+    match text.chars().count() {
+        ..=MAX_SPOKEN => Ok(text.to_owned()),
+        count => Err(Misfit::range(format!(
+            "has {count} characters; the limit is {MAX_SPOKEN}: divide it among several elements"
+        ))),
+    }
+}
+
+fn voice(value: &Value) -> Result<String, Misfit> {
+    let name = notation::name(value)?;
+    if matches!(&*name, "." | "..") || name.contains(char::is_control) {
+        return Err(Misfit::range(format!(
+            "{value} is not the name or ID of a voice"
+        )));
+    }
+    Ok(name)
+}
+
+fn pronunciations(value: &Value) -> Result<BTreeMap<String, String>, Misfit> {
+    let entries = value
+        .as_object()
+        .ok_or_else(|| Misfit::of_type("an object", value))?;
+    if entries.len() > MAX_PRONUNCIATIONS {
+        return Err(Misfit::range(format!(
+            "has {} entries; the limit is {MAX_PRONUNCIATIONS}",
+            entries.len()
+        )));
+    }
+    let mut read = BTreeMap::new();
+    // A blank cell of a batch must not silence a word.
+    for (phrase, spoken) in entries.iter().filter(|(_, spoken)| *spoken != "") {
+        let spoken = notation::name(spoken).map_err(|misfit| Misfit {
+            message: format!("the pronunciation of {phrase:?} {}", misfit.message),
+            ..misfit
+        })?;
+        if !phrase.trim().is_empty() && !spoken.trim().is_empty() {
+            read.insert(phrase.trim().to_owned(), spoken);
+        }
+    }
+    Ok(read)
+}
 
 fn language(value: &Value) -> Result<String, Misfit> {
     const KNOWN: &str = "af am ar as az ba be bg bn bo br bs ca cs cy da de el en es et eu fa fi fo fr gl gu ha haw he hi hr ht hu \

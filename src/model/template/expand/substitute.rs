@@ -59,10 +59,13 @@ impl<'a> Expansion<'a> {
             Value::Object(fields) => {
                 let field = |(key, value): (&String, _)| {
                     self.size.1 += key.len();
-                    Some((
-                        key.clone(),
-                        self.fill(value, place.child(key), &member(path, key))?,
-                    ))
+                    let path = member(path, key);
+                    let value = self.fill(value, place.child(key), &path);
+                    if place == Place::Pronunciations && key.contains("{{") {
+                        let phrase = self.substitute(key, Place::Text, &path)?;
+                        return Some((phrase.as_str()?.to_owned(), value?));
+                    }
+                    Some((key.clone(), value?))
                 };
                 Value::Object(fields.iter().filter_map(field).collect())
             }

@@ -1,0 +1,92 @@
+//! What a composition needs of render nodes beyond rendering: models, voices and providers.
+
+use std::collections::BTreeMap;
+
+use framelane_types::Requirement;
+
+use crate::composition::{Composition, Element};
+
+/// Something that only some nodes can do.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Capability {
+    /// Speech recognition.
+    Transcription,
+    /// A local voice; `None`: the node's default.
+    Voice(Option<String>),
+    /// A speech provider.
+    Provider(String),
+}
+
+impl Capability {
+    /// The start of the names of voices in a node's inventory.
+    pub const VOICES: &str = "voice:";
+
+    /// The start of the names of the providers that `workspace` may use; `None`: that all may use.
+    pub fn providers_of(workspace: Option<&str>) -> String {
+        format!("provider-of:{}:", workspace.unwrap_or("*"))
+    }
+
+    /// Its name in a node's inventory.
+    pub fn name(&self) -> String {
+        match self {
+            Self::Transcription => Requirement::SPEECH.to_owned(),
+            Self::Voice(None) => "voice".to_owned(),
+            Self::Voice(Some(name)) => format!("{}{name}", Self::VOICES),
+            Self::Provider(name) => format!("provider:{name}"),
+        }
+    }
+
+    /// The error and its remedy if no node has it.
+    pub fn advice(&self) -> String {
+        let pull = |ability: &str, model: &str| {
+            format!(
+                "no render node {ability}; on one, run `framelane models pull {model}` and restart it (`framelane doctor` \
+                 checks the engine)"
+            )
+        };
+        match self {
+            Self::Transcription => pull("can transcribe speech", "base"),
+            Self::Voice(None) => pull("has a voice", "af_heart"),
+            Self::Voice(Some(name)) => pull(&format!("has the voice {name:?}"), "VOICE"),
+            Self::Provider(name) => format!(
+                "no render node offers the provider {name:?} to this workspace; configure it in speech.providers"
+            ),
+        }
+    }
+
+    /// The requirement of a stage that needs it.
+    pub fn requirement(&self) -> Requirement {
+        Requirement::new(&self.name(), &self.advice())
+    }
+}
+
+#[doc(hidden)]
+impl Composition {
+    /// The capabilities that it needs, each with the path of the first field that asks for it.
+    pub fn capabilities(&self) -> BTreeMap<Capability, String> {
+        let mut needed = BTreeMap::new();
+        let mut add = |capability, element: &Element, field: &str| {
+            needed
+                .entry(capability)
+                .or_insert_with(|| format!("{}.{field}", element.path()));
+        };
+        for (text, _) in self.transcribed_texts() {
+            let clip = text.followed().and_then(|id| self.element(id));
+            if clip.and_then(Element::utterance).is_none() {
+                add(Capability::Transcription, text, "transcript_source");
+            }
+        }
+        for (element, utterance) in self.utterances() {
+            if utterance.has_words() {
+                let field = if utterance.is_local() {
+                    "speech.voice"
+                } else {
+                    "speech.provider"
+                };
+                add(utterance.capability(), element, field);
+            }
+        }
+        needed
+    }
+}

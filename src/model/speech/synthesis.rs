@@ -1,0 +1,277 @@
+//! The requests that an utterance makes of a voice, and what the timeline learns of the result.
+
+use std::ops::Range;
+
+use framelane_types::{Digest, Label};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+
+use super::TimedWord;
+use super::transcript::{ends_clause, ends_sentence};
+use crate::capability::Capability;
+use crate::composition::{Composition, Element, ElementKind, Utterance};
+use crate::timeline::words::{self, is_unspaced};
+
+/// The label of synthesis tasks, and the type of the standalone task.
+pub const SPEAK: Label = Label::new("speak").expect("a valid label");
+/// The usage counter of characters that providers have spoken.
+pub const PROVIDER_CHARACTERS: Label = Label::new("provider_characters").expect("a valid label");
+
+/// The scheme of the URL that stands for an utterance's audio. Requests cannot name it.
+const SCHEME: &str = "speech:";
+/// Characters in a request to a local voice. Each request loads the model, which takes up to 3 CPU seconds.
+const MAX_CHUNK: usize = 800;
+
+/// One call of a voice.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct SynthesisRequest {
+    /// `None`: a local voice.
+    pub provider: Option<String>,
+    /// `None`: the default one.
+    pub voice: Option<String>,
+    /// The speaking rate.
+    pub rate: f64,
+    /// The words as captions show them.
+    pub written: Vec<String>,
+    /// Each of them as it is spoken, with the whitespace after it.
+    pub spoken: Vec<String>,
+}
+
+impl SynthesisRequest {
+    /// Its identity in caches.
+    pub fn digest(&self) -> Digest {
+        digest(self)
+    }
+
+    /// The text to speak.
+    pub fn text(&self) -> String {
+        self.spoken.concat().trim().to_owned()
+    }
+}
+
+/// What is known of a synthesised source.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Synthesised {
+    /// Where the times of its words come from.
+    pub timing: Timing,
+    /// The words that the voice has timed.
+    pub words: Vec<TimedWord>,
+    /// The number of words that it could not read.
+    pub unread: usize,
+}
+
+/// The origin of word times.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Timing {
+    /// The voice.
+    Reported,
+    /// A transcription of the audio.
+    Transcribed,
+    /// The words' lengths, within the detected speech.
+    Estimated,
+    /// The words' lengths. The audio is silence that stands in for the speech in a preview.
+    Pending,
+}
+
+/// Whether `url` stands for an utterance's audio, which is synthesised instead of fetched.
+pub fn is_synthesised(url: &str) -> bool {
+    url.starts_with(SCHEME)
+}
+
+fn digest(value: &impl Serialize) -> Digest {
+    Digest(Sha256::digest(serde_json::to_vec(value).unwrap_or_default()).into())
+}
+
+#[doc(hidden)]
+impl Utterance {
+    /// The URL that stands for its audio. Equal utterances are one source.
+    pub fn url(&self) -> String {
+        format!("{SCHEME}{}", digest(self))
+    }
+
+    /// Whether a node's own voice speaks it.
+    pub fn is_local(&self) -> bool {
+        self.provider == "local"
+    }
+
+    /// Whether there is anything to speak.
+    pub fn has_words(&self) -> bool {
+        self.text.contains(char::is_alphanumeric)
+    }
+
+    /// What a node needs to speak it.
+    pub fn capability(&self) -> Capability {
+        if self.is_local() {
+            Capability::Voice(self.voice.clone())
+        } else {
+            Capability::Provider(self.provider.clone())
+        }
+    }
+
+    /// The length of its text, with the pronunciations applied.
+    pub fn characters(&self) -> usize {
+        let spoken = self.spoken(0..self.text.len(), &self.replacements());
+        spoken.trim().chars().count()
+    }
+
+    /// Its calls, in order. A provider gets the whole text; a local voice gets chunks of sentences.
+    pub fn requests(&self) -> Vec<SynthesisRequest> {
+        let replacements = self.replacements();
+        let mut written = words::split(&self.text);
+        let mut spoken: Vec<String> = words::ranges(&self.text)
+            .into_iter()
+            .map(|word| self.spoken(word, &replacements))
+            .collect();
+        let mut requests = Vec::new();
+        while !spoken.is_empty() {
+            let count = if self.is_local() {
+                chunk_length(&spoken)
+            } else {
+                spoken.len()
+            };
+            requests.push(SynthesisRequest {
+                provider: (!self.is_local()).then(|| self.provider.clone()),
+                voice: self.voice.clone(),
+                rate: self.rate,
+                written: written.drain(..count).collect(),
+                spoken: spoken.drain(..count).collect(),
+            });
+        }
+        requests
+    }
+
+    /// The byte ranges of the text that have a pronunciation, in order. The longest phrase wins.
+    fn replacements(&self) -> Vec<(Range<usize>, &str)> {
+        let text = self.text.as_str();
+        let joins = |character: char| character.is_alphanumeric() && !is_unspaced(character);
+        let is_boundary =
+            |at: usize| !(text[..at].ends_with(joins) && text[at..].starts_with(joins));
+        let mut found = Vec::new();
+        for (phrase, spoken) in &self.pronunciations {
+            for (start, _) in text.match_indices(phrase.as_str()) {
+                let end = start + phrase.len();
+                if is_boundary(start) && is_boundary(end) {
+                    found.push((start..end, spoken.as_str()));
+                }
+            }
+        }
+        found.sort_by_key(|(range, _)| (range.start, std::cmp::Reverse(range.end)));
+        found.dedup_by(|(next, _), (kept, _)| next.start < kept.end);
+        found
+    }
+
+    /// A `part` of the text as it is spoken. A replacement belongs to the part in which it starts.
+    fn spoken(&self, part: Range<usize>, replacements: &[(Range<usize>, &str)]) -> String {
+        let first = replacements.partition_point(|(range, _)| range.end <= part.start);
+        let mut spoken = String::new();
+        let mut position = part.start;
+        for (range, replacement) in &replacements[first..] {
+            if range.start >= part.end {
+                break;
+            }
+            if range.start >= position {
+                spoken += &self.text[position..range.start];
+                spoken += replacement;
+            }
+            position = range.end.min(part.end);
+        }
+        spoken + &self.text[position..part.end]
+    }
+}
+
+/// The number of `words` in the first chunk. It ends with a sentence, or else with a clause, if it has one.
+fn chunk_length(words: &[String]) -> usize {
+    let mut characters = 0;
+    let excess = words.iter().position(|word| {
+        characters += word.chars().count();
+        characters > MAX_CHUNK
+    });
+    let Some(fitting) = excess else {
+        return words.len();
+    };
+    let last = |ends: fn(&str, &str) -> bool| {
+        (1..=fitting).rfind(|next| {
+            let word = &words[next - 1];
+            word.contains('\n') || ends(word.trim_end(), &words[*next])
+        })
+    };
+    last(ends_sentence)
+        .or_else(|| last(ends_clause))
+        .unwrap_or(fitting.max(1))
+}
+
+impl Element {
+    /// The `speech` of an audio element.
+    pub(crate) fn utterance(&self) -> Option<&Utterance> {
+        match &self.kind {
+            ElementKind::Audio(audio) => audio.speech.as_ref(),
+            _ => None,
+        }
+    }
+}
+
+#[doc(hidden)]
+impl Composition {
+    /// The visible elements with `speech`.
+    pub fn utterances(&self) -> impl Iterator<Item = (&Element, &Utterance)> {
+        let visible = self.elements.iter().filter(|element| element.is_visible());
+        visible.filter_map(|element| Some((element, element.utterance()?)))
+    }
+
+    /// The utterance that a source's URL stands for.
+    pub fn utterance_at(&self, url: &str) -> Option<&Utterance> {
+        let mut utterances = self.utterances();
+        let found = utterances
+            .find(|(element, _)| element.kind.source().is_some_and(|(own, _)| own == url));
+        found.map(|(_, utterance)| utterance)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::composition::example;
+
+    #[test]
+    fn pronunciations_replace_whole_words_once() {
+        let pronunciations = json!({
+            "St.": "Street", "St. Ives": "Saint Ives", "SQL": "sequel SQL", "Ada": "", "": "x", "東京": "とうきょう",
+        });
+        for (text, expected) in [
+            ("Main St., St. Ives!", "Main |Street, |Saint Ives|!"),
+            (
+                "SQL, MySQL (SQL) sql",
+                "sequel SQL, |MySQL |(sequel SQL) |sql",
+            ),
+            ("Ada\nwins", "Ada\n|wins"),
+            ("東京へ", "とうきょう|へ"),
+        ] {
+            let utterance: Utterance =
+                example(&json!({"text": text, "pronunciations": pronunciations}));
+            let request = &utterance.requests()[0];
+            assert_eq!(request.spoken.join("|"), expected);
+            assert_eq!(request.written, words::split(text));
+            assert_eq!(utterance.characters(), request.text().chars().count());
+        }
+    }
+
+    #[test]
+    fn local_chunks_end_with_sentences_and_lose_nothing() {
+        for (text, count, ending) in [
+            ("Ask Dr. Who, then go home. ".repeat(70), 3, "home."),
+            ("on and on and so forth, ".repeat(70), 3, "forth,"),
+            ("word ".repeat(400), 3, "word"),
+            ("x".repeat(4096), 1, "x"),
+        ] {
+            let requests = example::<Utterance>(&json!({"text": text})).requests();
+            let texts: Vec<String> = requests.iter().map(SynthesisRequest::text).collect();
+            assert_eq!(texts.len(), count, "{ending}");
+            assert!(texts.iter().all(|text| text.ends_with(ending)), "{texts:?}");
+            assert_eq!(texts.join(" "), text.trim());
+            let remote: Utterance = example(&json!({"text": text, "provider": "cloud"}));
+            assert_eq!(remote.requests().len(), 1);
+        }
+    }
+}
