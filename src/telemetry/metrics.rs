@@ -331,7 +331,7 @@ pub fn gpu_traffic(submits: u64, bytes_up: u64, bytes_down: u64) {
     counter!(GPU_TRANSFER_BYTES, "direction" => "down").increment(bytes_down);
 }
 
-/// `cache` is `source`, `segment`, `audio`, `audio_mix`, `audio_encode` or `transcribe`.
+/// `cache` is `source`, `segment`, `audio`, `audio_mix`, `audio_encode`, `transcribe`, `speak` or `faces`.
 #[doc(hidden)]
 pub fn cache_hit(cache: &'static str, bytes: u64) {
     counter!(CACHE_HITS, "cache" => cache).increment(1);

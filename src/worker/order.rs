@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use framelane_model::speech::{Chunk, Speech};
 
 use crate::composition::time::MediaTime;
-use crate::composition::{Composition, SourceKind, Warning};
+use crate::composition::{Composition, SourceKind, SourceUse, Warning};
 use crate::media::Report;
 use crate::media::chunks::Encode;
 use crate::plan::{CutSettings, Placeholder, Probe, Spans};
@@ -153,6 +153,23 @@ pub struct FetchedSource {
 }
 
 impl FetchedSource {
+    /// One of which no analysis is known.
+    pub(crate) fn new(
+        used: SourceUse,
+        (object, identity): (ObjectRef, Option<Digest>),
+        file: PathBuf,
+    ) -> Self {
+        Self {
+            url: used.url,
+            path: used.path,
+            kind: used.kind,
+            object,
+            file,
+            identity,
+            speech: Speech::default(),
+        }
+    }
+
     /// What stands for it in scenes and cache keys.
     pub(crate) fn digest(&self) -> Digest {
         self.identity.unwrap_or(self.object.sha256)

@@ -23,7 +23,7 @@ use crate::render::text::TextEngine;
 use crate::timeline::{
     MixPlan, Source, TextBlock, TextMeasure, Timeline, speech_tracks, subtitles,
 };
-use framelane_model::speech::Speech;
+use framelane_model::speech::{Speech, Timing};
 
 /// A composition whose sources are known.
 pub(super) struct Known {
@@ -107,7 +107,14 @@ pub(super) fn resolve(
         render_pixels: limits.1,
         ..Limits::default()
     };
-    let tracks = speech_tracks(&composition, &infos, !is_preview);
+    let mut tracks = speech_tracks(&composition, &infos, false);
+    if !is_preview {
+        let captioned = speech_tracks(&composition, &infos, true).into_iter();
+        tracks.extend(captioned.filter(|(source, _)| {
+            let voice = media[*source].speech.synthesised.as_ref();
+            voice.is_none_or(|voice| voice.timing != Timing::Reported)
+        }));
+    }
     let speech = speech::detect(tools, tracks, (&infos, &files), &media, out, run)?;
     let (timeline, mut warnings) =
         Timeline::resolve_with_speech(composition, infos, &speech, &Counted(&text, run), &limits)

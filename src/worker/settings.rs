@@ -20,6 +20,9 @@ pub const VARIABLE: &str = "FRAMELANE_WORKER";
 /// for machines without one.
 pub const NO_SESSION: (&str, &str) = ("XDG_RUNTIME_DIR", "/nonexistent");
 
+/// Microsoft's builds of ONNX Runtime have telemetry.
+pub(crate) const NO_TELEMETRY: (&str, &str) = ("ORT_DISABLE_TELEMETRY", "1");
+
 /// What libraries, loaders and drivers are steered by; passed on from the server's environment.
 const INHERITED: [&str; 13] = [
     "PATH",
@@ -229,6 +232,7 @@ impl WorkerSettings {
             address_space: self.address_space,
             cuda: self.uses_cuda(),
             system_v_ipc: self.uses_va(),
+            readable: Vec::new(),
         }
     }
 }

@@ -23,7 +23,7 @@ const QUORUM: &str = "framelane_raft_quorum";
 const TOLERANCE: &str = "framelane_raft_failure_tolerance";
 
 /// Failure codes come from workers, so any other is counted as `other`.
-const FAILURE_CODES: [&str; 11] = [
+const FAILURE_CODES: [&str; 12] = [
     "source_not_found",
     "source_forbidden",
     "source_unreachable",
@@ -31,6 +31,7 @@ const FAILURE_CODES: [&str; 11] = [
     "invalid_source",
     "import_unsupported",
     "font_unavailable",
+    "speech_provider_failed",
     "limit_exceeded",
     "storage_unavailable",
     "render_timeout",

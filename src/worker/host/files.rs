@@ -90,7 +90,8 @@ impl<'a> Files<'a> {
             .map_err(|error| failure::of_store(&error))
     }
 
-    fn next_path(&self) -> PathBuf {
+    /// A new path among the run's inputs.
+    pub(super) fn next_path(&self) -> PathBuf {
         let number = self.given.fetch_add(1, Ordering::Relaxed);
         self.dirs.input.join(number.to_string())
     }

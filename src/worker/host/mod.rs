@@ -8,6 +8,7 @@ mod accept;
 mod audio;
 mod deliver;
 mod engine_memory;
+mod engine_process;
 mod excerpts;
 mod files;
 mod ingest;
@@ -29,6 +30,7 @@ mod tests;
 mod transfer;
 mod transfers;
 mod turns;
+mod voices;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -53,6 +55,9 @@ pub use speech_engine::SpeechEngine;
 pub use stage::composition as stored_composition;
 pub use transfer::{SOURCES_AT_ONCE, fetched_sources};
 pub use transfers::Transfers;
+#[doc(hidden)]
+pub use voices::{LocalVoice, LocalVoices, Provider, Voices};
+pub use voices::{ProviderKind, ProviderSettings};
 
 use super::fingerprint::InstalledLibraries;
 use super::scratch::{RunDirs, Scratch};
@@ -90,6 +95,7 @@ struct Shared {
     libraries: Arc<InstalledLibraries>,
     segments: Option<SegmentCache>,
     speech: Option<SpeechEngine>,
+    voices: Voices,
     plans: segment_cache::Plans,
     excerpts: excerpts::Excerpts,
     /// Without it, sources are fetched whole.
@@ -129,6 +135,7 @@ impl Host {
                 libraries,
                 segments: None,
                 speech: None,
+                voices: Voices::default(),
                 plans: segment_cache::Plans::default(),
                 excerpts: excerpts::Excerpts::default(),
                 single: OnceLock::new(),
@@ -154,12 +161,35 @@ impl Host {
         shared.speech = engine;
         self
     }
+
+    /// Lets it synthesise speech, under the same conditions.
+    #[doc(hidden)]
+    pub fn with_voices(mut self, voices: Voices) -> Self {
+        let shared = Arc::get_mut(&mut self.shared).expect("a new host has no clones");
+        shared.inventory.capabilities.extend(voices.capabilities());
+        shared.voices = voices;
+        self
+    }
 }
 
 /// Shows that a task goes on while no bytes are counted.
 fn goes_on(progress: &AtomicU64) -> impl Fn() {
     || {
         progress.fetch_add(1, Ordering::Relaxed);
+    }
+}
+
+/// Reports progress until `work` ends, which must have a timeout of its own.
+async fn with_progress<T>(progress: &AtomicU64, work: impl Future<Output = T>) -> T {
+    let alive = async {
+        loop {
+            goes_on(progress)();
+            tokio::time::sleep(std::time::Duration::from_millis(500)).await;
+        }
+    };
+    tokio::select! {
+        result = work => result,
+        never = alive => never,
     }
 }
 

@@ -18,7 +18,7 @@ use super::stage::{Unfinished, asset_object, stored};
 use super::take::take;
 use super::transfer::Fetched;
 use super::turns::{Ticket, Turns};
-use super::{Host, Shared, accept, speech, transfer};
+use super::{Host, Shared, accept, speech, transfer, voices};
 use crate::composition::SourceUse;
 use crate::failure;
 use crate::order::{self, FetchedSource, Made, Order, PreviewOrder};
@@ -130,20 +130,18 @@ impl Previews {
         });
         let mut sources = Vec::new();
         for used in request.shown_sources() {
-            let (object, identity) = self
-                .object(&request, &used, &dirs.own, &progress)
-                .await?
-                .into_parts();
-            let file = files.one(&object).await?;
-            sources.push(FetchedSource {
-                file: dirs.input.join(file.file_name().unwrap_or_default()),
-                url: used.url,
-                path: used.path,
-                kind: used.kind,
-                object,
-                identity,
-                speech: Default::default(),
-            });
+            let mut source = if let Some(utterance) = request.composition.utterance_at(&used.url) {
+                let cache = self.speech(&request.workspace);
+                let source =
+                    voices::source::of_preview(cache, (used, utterance), files.next_path());
+                source.await.map_err(|error| failure::of_io(&error))?
+            } else {
+                let fetched = self.object(&request, &used, &dirs.own, &progress).await?;
+                let file = files.one(fetched.object()).await?;
+                FetchedSource::new(used, fetched.into_parts(), file)
+            };
+            source.file = dirs.input.join(source.file.file_name().unwrap_or_default());
+            sources.push(source);
         }
         self.speech(&request.workspace)
             .fill(&request.composition, &mut sources, &[])

@@ -11,7 +11,7 @@ use framelane_model::speech::{Chunk, Transcribed, Transcript};
 
 use super::ingest::Taken;
 use super::take::{TakeError, take};
-use super::{Shared, accept, audio, mixed, segment_cache, speech, stage, stages};
+use super::{Shared, accept, audio, mixed, segment_cache, speech, stage, stages, voices};
 use crate::composition::Warning;
 use crate::composition::time::MediaTime;
 use crate::failure;
@@ -59,6 +59,9 @@ pub(super) async fn publish(
             output.transcript(&file, warnings).await?
         }
         (_, Made::Confirmed) if label == Some(Label::TRANSCRIBE) => output.words().await?,
+        (TaskKind::Prepare | TaskKind::Auxiliary(_), Made::Confirmed) => {
+            accept::read_json(&stage::kept_order(&output.dirs)).await?
+        }
         (
             TaskKind::Segment(_),
             Made::Segment {
@@ -206,7 +209,7 @@ impl Output<'_> {
     }
 
     async fn transcript(&self, file: &Path, warnings: Vec<Warning>) -> Result<TaskOutput, Failure> {
-        let (_, taken) = (self.prepared().await?, self.take(file).await?);
+        let (order, taken) = (self.prepared().await?, self.take(file).await?);
         let transcript: Transcript = accept::read_json(&taken).await?;
         let filename = format!("{}.json", TaskId(self.assignment.granted.task.job.0));
         let about = ObjectAbout {
@@ -216,7 +219,7 @@ impl Output<'_> {
         let duration =
             MediaTime::from_json_number(transcript.audio_duration).unwrap_or(MediaTime::ZERO);
         let rate = FrameRate::new(1000, 1).ok_or_else(|| failure::engine("invalid rate"))?;
-        let artifact = Artifact {
+        let mut artifact = Artifact {
             object: self.put(self.key("json"), &taken, Some(&about)).await?,
             filename,
             content_type: about.content_type,
@@ -227,6 +230,17 @@ impl Output<'_> {
             thumbnail: None,
             join_millis: 0,
         };
+        let spoken = order
+            .sources
+            .into_iter()
+            .find(|source| source.speech.synthesised.is_some());
+        if let Some(source) = spoken {
+            // The words become the artifact's second file, so that they expire and are purged with the audio.
+            artifact.thumbnail = Some(std::mem::replace(&mut artifact.object, source.object));
+            let about = voices::source::about(self.assignment);
+            artifact.filename = about.filename.unwrap_or_default();
+            artifact.content_type = about.content_type;
+        }
         let findings = Findings {
             version: plan::VERSION,
             frames: artifact.frames,

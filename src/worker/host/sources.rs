@@ -92,7 +92,8 @@ pub(super) async fn missing(
     let cache = Arc::clone(shared.fetcher.cache()?);
     let (mut sources, needs) = of_run(&shared, &run, &cache).await?;
     let assignment = run.into_iter().next()?;
-    sources.retain(|source| !needs.is_unused(source));
+    // Speech belongs to its render, and must not outlive a purge in this cache.
+    sources.retain(|source| !needs.is_unused(source) && !source.key.0.starts_with(keys::JOBS));
     let has_excerpt = |source| {
         needs
             .excerpt(source)

@@ -1,7 +1,6 @@
 //! The node's part in speech: the cache, the list of chunks that prepare asks for, and the transcription of one.
 
 use std::sync::atomic::AtomicU64;
-use std::time::Duration;
 
 use actors::ports::Assignment;
 use bytes::Bytes;
@@ -12,7 +11,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::take::take;
-use super::{Shared, accept, goes_on, stages};
+use super::{Shared, accept, stages, with_progress};
 use crate::composition::Composition;
 use crate::failure;
 use crate::order::FetchedSource;
@@ -69,7 +68,8 @@ impl<'a> Cache<'a> {
         }
     }
 
-    fn entries(self, source: Digest) -> Option<Entries<'a>> {
+    /// `None`: the cache is off.
+    pub(super) fn entries(self, source: Digest) -> Option<Entries<'a>> {
         self.shared.segments.as_ref()?;
         Some(Entries {
             store: &*self.shared.store,
@@ -162,7 +162,7 @@ impl<'a> Cache<'a> {
                     &format!("{REGIONS}-{track}"),
                     &Speech {
                         regions: [(track, regions)].into(),
-                        chunks: Vec::new(),
+                        ..Speech::default()
                     },
                 )
                 .await;
@@ -248,17 +248,7 @@ pub(super) async fn transcribe(
             .await;
         Ok(transcribed)
     };
-    // The engine has a timeout of its own.
-    let alive = async {
-        loop {
-            goes_on(progress)();
-            tokio::time::sleep(Duration::from_millis(500)).await;
-        }
-    };
-    tokio::select! {
-        transcribed = work => Ok((source, transcribed?)),
-        never = alive => never,
-    }
+    Ok((source, with_progress(progress, work).await?))
 }
 
 pub(super) fn json(value: &impl Serialize) -> Result<Bytes, Failure> {

@@ -1,18 +1,19 @@
 //! Inputs of a run to files that its worker may read, and the order that names them.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, OnceLock};
 
 use actors::ports::{Assignment, Staged};
-use cluster::model::{AssetId, AssetKind, Failure, Label, ObjectRef, TaskKind};
-use futures::{StreamExt, TryStreamExt};
+use cluster::model::{AssetId, AssetKind, Failure, Label, ObjectRef, TaskKind, TaskOutput};
+use framelane_model::speech::SPEAK;
+use futures::{FutureExt as _, StreamExt, TryStreamExt};
 
 use super::files::Files;
 use super::ingest::Taken;
 use super::needs::Needs;
 use super::transfer::{self, FetchedSources, SOURCES_AT_ONCE};
-use super::{Shared, audio, speech, stages};
+use super::{Shared, audio, speech, stages, voices};
 use crate::composition::{Composition, Json, Limits, SourceUse, validate};
 use crate::failure;
 use crate::order::{
@@ -99,6 +100,11 @@ pub(super) fn kept_order(dirs: &RunDirs) -> PathBuf {
     dirs.own.join("order.json")
 }
 
+/// The order of a task that the node has done itself. Its `output` is reported once the worker has confirmed.
+async fn finished(dirs: &RunDirs, output: TaskOutput) -> Result<Order, Failure> {
+    keep(dirs, &output).await.map(|()| Order::Confirm)
+}
+
 fn unwritten(error: &serde_json::Error) -> Failure {
     failure::engine(format!("failed to serialise the worker request: {error}"))
 }
@@ -138,8 +144,7 @@ async fn order(
     let out = dirs.output.clone();
 
     if first.granted.task.kind == TaskKind::Prepare {
-        let prepare = prepare(files, first, out).await?;
-        return Ok(Order::Prepare(prepare));
+        return Box::pin(prepare(files, first, out)).await;
     }
     let work = stages::work(first);
     if let Some((Label::TRANSCRIBE, index)) = work {
@@ -149,6 +154,9 @@ async fn order(
         )
         .await?;
         return Ok(Order::Confirm);
+    }
+    if let Some((SPEAK, _)) = work {
+        return finished(dirs, voices::tasks::speak(shared, first, progress).await?).await;
     }
     if let Some(asset) = &first.ingest {
         let bytes = to_probe.ok_or_else(|| failure::engine("the ingest task has no file"))?;
@@ -238,9 +246,13 @@ async fn prepare(
     files: &mut Files<'_>,
     assignment: &Assignment,
     out: PathBuf,
-) -> Result<PrepareOrder, Failure> {
+) -> Result<Order, Failure> {
     let shared = files.shared;
     let (composition, is_transcription) = request(&*shared.store, &assignment.request).await?;
+    let unspoken = voices::tasks::missing(shared, assignment, &composition).await?;
+    if !unspoken.is_empty() {
+        return finished(files.dirs, TaskOutput::Deferred(unspoken)).await;
+    }
     let fetched = match assignment.fetched {
         Some(epoch) => {
             let job = assignment.granted.task.job;
@@ -252,15 +264,22 @@ async fn prepare(
         stored(url, &assignment.assets, fetched.as_ref())
     });
     let (files, uses) = (&*files, composition.source_urls());
+    let default_voice = OnceLock::new();
     let mut sources: Vec<_> = futures::stream::iter(uses)
-        .map(|used| obtain(files, used, assignment, fetched.as_ref()))
+        .map(|used| match composition.utterance_at(&used.url) {
+            Some(utterance) => {
+                voices::source::of_render(files, assignment, (used, utterance), &default_voice)
+                    .boxed()
+            }
+            None => obtain(files, used, assignment, fetched.as_ref()).boxed(),
+        })
         .buffered(SOURCES_AT_ONCE)
         .try_collect()
         .await?;
     speech::Cache::of(shared, assignment)
         .fill(&composition, &mut sources, &speech::results(assignment))
         .await?;
-    Ok(PrepareOrder {
+    Ok(Order::Prepare(PrepareOrder {
         is_transcription,
         composition,
         sources,
@@ -272,7 +291,7 @@ async fn prepare(
         max_duration: shared.settings.limits.duration,
         max_render_pixels: shared.settings.limits.render_pixels,
         out,
-    })
+    }))
 }
 
 /// The composition of a request that the edge accepted. Validated again, because only validation makes
@@ -318,7 +337,7 @@ async fn obtain(
     fetched: Option<&FetchedSources>,
 ) -> Result<FetchedSource, Failure> {
     let (shared, own) = (files.shared, &files.dirs.own);
-    let ((object, identity), file) = match (asset_of(&used.url), fetched) {
+    let (stored, file) = match (asset_of(&used.url), fetched) {
         (Some(asset), _) => {
             let object = asset_object(asset, &assignment.assets, &used)?;
             let file = files.one(&object).await?;
@@ -343,15 +362,7 @@ async fn obtain(
             (source.into_parts(), file)
         }
     };
-    Ok(FetchedSource {
-        url: used.url,
-        path: used.path,
-        kind: used.kind,
-        object,
-        file,
-        identity,
-        speech: Default::default(),
-    })
+    Ok(FetchedSource::new(used, stored, file))
 }
 
 /// The stored file of a URL: an upload's or import's, or a fetched one.

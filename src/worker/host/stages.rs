@@ -2,11 +2,13 @@
 
 use actors::ports::Assignment;
 use cluster::model::{Failure, Label, ObjectRef, Stage, TaskKind};
+use framelane_model::capability::Capability;
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::Shared;
 use crate::failure;
-use crate::store::{StoreError, digest};
+use crate::store::{StoreError, digest, keys};
 
 /// The label of an auxiliary task, and its position in its stage.
 pub(super) fn work(assignment: &Assignment) -> Option<(Label, u32)> {
@@ -27,6 +29,42 @@ pub(super) fn outputs(parent: &Assignment, label: Label) -> impl Iterator<Item =
 
 pub(super) fn unknown(label: Label) -> Failure {
     failure::engine(format!("this node cannot run `{label}` tasks; upgrade it"))
+}
+
+/// A stage of `parent` whose payload is the list of its `tasks`.
+pub(super) async fn of_tasks<T: Serialize + Sync>(
+    shared: &Shared,
+    parent: &Assignment,
+    label: Label,
+    needed: &Capability,
+    tasks: &[T],
+) -> Result<Stage, Failure> {
+    let granted = &parent.granted;
+    let key = keys::attempt(granted.task.job, granted.task.kind, granted.epoch, "json");
+    let payload = shared.store.put(key, super::speech::json(&tasks)?).await;
+    let payload = payload.map_err(|error| failure::of_store(&error))?;
+    let mut stage = Stage::new(
+        label,
+        payload,
+        u32::try_from(tasks.len()).unwrap_or(u32::MAX),
+    );
+    stage.requirement = Some(needed.requirement());
+    Ok(stage)
+}
+
+/// The assigned one of the tasks that [`of_tasks`] has stored.
+pub(super) async fn task<T: DeserializeOwned>(
+    shared: &Shared,
+    assignment: &Assignment,
+) -> Result<T, Failure> {
+    let invalid = || failure::engine("the task is not in its stage");
+    let (_, index) = work(assignment).ok_or_else(invalid)?;
+    let tasks: Vec<T> = payload(
+        shared,
+        assignment.extension.stage.as_ref().ok_or_else(invalid)?,
+    )
+    .await?;
+    tasks.into_iter().nth(index as usize).ok_or_else(invalid)
 }
 
 /// The JSON payload of a stage.

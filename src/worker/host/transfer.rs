@@ -7,14 +7,15 @@ use std::sync::atomic::AtomicU64;
 
 use actors::ports::{Assignment, LOST_SOURCES, Transferred};
 use cluster::model::{Digest, Epoch, Failure, JobId, ObjectRef, TaskKind, TaskOutput};
+use framelane_model::speech::SPEAK;
 use framelane_types::SizeLimit;
 use futures::{StreamExt, TryStreamExt};
 use serde::{Deserialize, Serialize};
 
 use super::excerpts::{Excerpt, WantedSpans};
-use super::{Shared, deliver, ingest, stage};
+use super::{Shared, deliver, ingest, stage, stages, voices};
 use crate::composition::{SourceKind, SourceUse};
-use crate::plan::{self, Spans, asset_of};
+use crate::plan::{self, Spans};
 use crate::store::fetch::Wanted;
 use crate::store::{ObjectStore, StoreError, keys};
 use crate::{failure, order};
@@ -61,6 +62,10 @@ pub(super) async fn transfer(
     assignment: &Assignment,
     progress: &Arc<AtomicU64>,
 ) -> Result<Transferred, Failure> {
+    if let Some((SPEAK, _)) = stages::work(assignment) {
+        let output = voices::tasks::speak(shared, assignment, progress).await?;
+        return Ok(Transferred::Done(Box::new(output)));
+    }
     let kind = assignment.granted.task.kind;
     let label = match kind {
         TaskKind::Fetch => "fetch",
@@ -99,7 +104,7 @@ async fn fetch(
 ) -> Result<(), Failure> {
     let composition = stage::composition(&*shared.store, &assignment.request).await?;
     let mut uses = composition.source_urls();
-    uses.retain(|used| asset_of(&used.url).is_none());
+    uses.retain(SourceUse::is_remote);
     let composition = &composition;
     let by_url = futures::stream::iter(uses)
         .map(|used| async move {

@@ -1,0 +1,106 @@
+//! Speech synthesis on a node.
+//!
+//! Before it runs, a prepare asks for a task for each request of its utterances that has no [`recording`] yet. A task stores
+//! its recording with the render, so that no retry repeats it, and in the cache. The prepare then joins the recordings of each
+//! utterance into a WAV file, which is a [`source`] like any other.
+
+mod local;
+mod protocols;
+mod provider;
+mod recording;
+pub(super) mod source;
+pub(super) mod tasks;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cluster::model::{Digest, Failure};
+use framelane_model::capability::Capability;
+use framelane_model::speech::SynthesisRequest;
+
+pub use local::{LocalVoice, LocalVoices};
+pub use provider::{Provider, ProviderKind, ProviderSettings};
+
+use self::recording::Recording;
+use crate::failure;
+
+/// The voices and providers of a node.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Voices {
+    /// `None`: no local voice works.
+    pub local: Option<LocalVoices>,
+    /// By name.
+    pub providers: BTreeMap<String, Provider>,
+}
+
+impl Voices {
+    /// Its names in the node's inventory.
+    pub(super) fn capabilities(&self) -> BTreeSet<String> {
+        let mut names = BTreeSet::new();
+        for name in self.local.iter().flat_map(LocalVoices::names) {
+            names.insert(Capability::Voice(None).name());
+            names.insert(Capability::Voice(Some(name.to_owned())).name());
+        }
+        for (name, provider) in &self.providers {
+            names.insert(Capability::Provider(name.clone()).name());
+            let workspaces = &provider.settings.workspaces;
+            if workspaces.is_empty() {
+                names.insert(Capability::providers_of(None) + name);
+            }
+            for workspace in workspaces {
+                names.insert(Capability::providers_of(Some(workspace)) + name);
+            }
+        }
+        names
+    }
+
+    /// What speaks a request of `workspace` here.
+    fn speaker(&self, request: &SynthesisRequest, workspace: &str) -> Result<Speaker<'_>, Failure> {
+        let Some(name) = &request.provider else {
+            let local = self.local.as_ref();
+            let speaker = local.and_then(|local| {
+                Some(Speaker::Local(local, local.get(request.voice.as_deref())?))
+            });
+            return speaker
+                .ok_or_else(|| failure::engine(Capability::Voice(request.voice.clone()).advice()));
+        };
+        let provider = self
+            .providers
+            .get(name)
+            .filter(|provider| provider.serves(workspace));
+        provider
+            .map(Speaker::Provider)
+            .ok_or_else(|| failure::engine(Capability::Provider(name.clone()).advice()))
+    }
+}
+
+#[derive(Clone, Copy)]
+enum Speaker<'a> {
+    Local(&'a LocalVoices, &'a LocalVoice),
+    Provider(&'a Provider),
+}
+
+impl Speaker<'_> {
+    /// The start of the names of cached recordings. The number rises when the same request and model give other audio.
+    const ENTRIES: &'static str = "voice-1-";
+
+    /// The name of its cache entry for any request. `None`: its model cannot be read.
+    async fn entry(self) -> Option<String> {
+        let digest: Digest = match self {
+            Self::Local(_, voice) => voice.digest().await?,
+            Self::Provider(provider) => provider.digest(),
+        };
+        Some(format!("{}{digest}", Self::ENTRIES))
+    }
+
+    /// `path` is that of the `speech` field.
+    async fn speak(self, request: &SynthesisRequest, path: &str) -> Result<Recording, Failure> {
+        match self {
+            Self::Local(engine, voice) => {
+                let spoken = engine.speak(voice, request).await;
+                spoken.map_err(|reason| failure::passing("engine_error", reason, Some(path)))
+            }
+            Self::Provider(provider) => provider.speak(request, path).await,
+        }
+    }
+}

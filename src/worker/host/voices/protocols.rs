@@ -1,0 +1,193 @@
+//! The requests and responses of each kind of provider. Their audio is checked for its length here, and decoded by a worker.
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use bytes::Bytes;
+use framelane_model::speech::{SynthesisRequest, TimedWord};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::ProviderKind;
+use super::recording::Recording;
+
+/// All but the unreserved characters of RFC 3986.
+const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
+    .remove(b'-')
+    .remove(b'_')
+    .remove(b'.')
+    .remove(b'~');
+/// The highest rate of PCM that all subscriptions have. MP3 would add an encoder delay to the word times.
+const PCM_RATE: u32 = 24_000;
+/// Milliseconds by which word times may pass the end of the audio.
+const MAX_OVERRUN: i64 = 1000;
+
+const EMPTY: &str = "the response has no audio";
+pub(super) const TRUNCATED: &str = "the response is truncated";
+
+impl ProviderKind {
+    pub(super) fn default_url(self) -> &'static str {
+        match self {
+            Self::OpenAi => "https://api.openai.com/v1",
+            Self::ElevenLabs => "https://api.elevenlabs.io/v1",
+        }
+    }
+
+    /// The name and value of the header that carries `key`.
+    pub(super) fn authorization(self, key: &str) -> (&'static str, String) {
+        match self {
+            Self::OpenAi => ("authorization", format!("Bearer {key}")),
+            Self::ElevenLabs => ("xi-api-key", key.to_owned()),
+        }
+    }
+
+    /// The path below the base URL, and the body.
+    pub(super) fn request(
+        self,
+        model: &str,
+        voice: &str,
+        request: &SynthesisRequest,
+    ) -> (String, Value) {
+        let text = request.text();
+        match self {
+            Self::OpenAi => (
+                "audio/speech".to_owned(),
+                json!({"model": model, "input": text, "voice": voice, "response_format": "wav", "speed": request.rate}),
+            ),
+            Self::ElevenLabs => {
+                let mut body = json!({"text": text, "model_id": model});
+                // They override the settings that are stored with the voice.
+                if request.rate != 1.0 {
+                    body["voice_settings"] = json!({"speed": request.rate});
+                }
+                let voice = utf8_percent_encode(voice, RESERVED);
+                (
+                    format!("text-to-speech/{voice}/with-timestamps?output_format=pcm_{PCM_RATE}"),
+                    body,
+                )
+            }
+        }
+    }
+
+    /// The recording in a successful response.
+    pub(super) fn recording(self, voice: &str, body: Bytes) -> Result<Recording, &'static str> {
+        match self {
+            _ if body.is_empty() => Err(EMPTY),
+            Self::OpenAi => check_wav(&body).map(|()| Recording::new(voice, None, body)),
+            Self::ElevenLabs => with_timestamps(voice, &body),
+        }
+    }
+}
+
+/// Keeps error pages and partial files out of the cache.
+fn check_wav(body: &[u8]) -> Result<(), &'static str> {
+    /// A header, with the tags that an encoder adds.
+    const HEADER: usize = 128;
+    /// A streamed file has a placeholder for its length: 0, or at least this.
+    const UNKNOWN: usize = 1 << 30;
+    let [
+        [b'R', b'I', b'F', b'F'],
+        length,
+        [b'W', b'A', b'V', b'E'],
+        ..,
+    ] = body.as_chunks().0
+    else {
+        return Err("the response is not a WAV file");
+    };
+    if (body.len() + 1..UNKNOWN).contains(&(u32::from_le_bytes(*length) as usize)) {
+        return Err(TRUNCATED);
+    }
+    (body.len() > HEADER).then_some(()).ok_or(EMPTY)
+}
+
+#[derive(Deserialize)]
+struct WithTimestamps {
+    audio_base64: String,
+    /// That of the text as it was sent.
+    alignment: Option<Alignment>,
+}
+
+#[derive(Deserialize)]
+struct Alignment {
+    characters: Vec<String>,
+    character_start_times_seconds: Vec<f64>,
+    character_end_times_seconds: Vec<f64>,
+}
+
+fn with_timestamps(voice: &str, body: &[u8]) -> Result<Recording, &'static str> {
+    const INVALID: &str = "the response is not JSON with audio_base64";
+    let response: WithTimestamps = serde_json::from_slice(body)
+        .map_err(|error| if error.is_eof() { TRUNCATED } else { INVALID })?;
+    let audio = BASE64_STANDARD
+        .decode(response.audio_base64)
+        .map_err(|_| INVALID)?;
+    let mut recording = Recording::new(voice, Some(PCM_RATE), audio.into());
+    let length = recording.millis();
+    let words = response
+        .alignment
+        .map(|alignment| alignment.words())
+        .unwrap_or_default();
+    if length == 0 {
+        return Err(EMPTY);
+    }
+    if words
+        .last()
+        .is_some_and(|last| last.end > 2 * length + MAX_OVERRUN)
+    {
+        return Err(TRUNCATED);
+    }
+    // Some models repeat one time for the rest of a long text, or drift from their audio.
+    let is_stuck = words
+        .array_windows()
+        .any(|[first, _, third]| first.start == third.end);
+    let is_usable = !is_stuck && words.last().is_some_and(|last| last.start < length);
+    recording.words = is_usable.then_some(words);
+    Ok(recording)
+}
+
+impl Alignment {
+    fn words(&self) -> Vec<TimedWord> {
+        #[expect(clippy::cast_possible_truncation, reason = "it saturates")]
+        let millis = |seconds: &f64| (seconds * 1000.0).round() as i64;
+        let starts = self.character_start_times_seconds.iter().map(millis);
+        let ends = self.character_end_times_seconds.iter().map(millis);
+        TimedWord::of_characters(
+            self.characters
+                .iter()
+                .map(String::as_str)
+                .zip(starts.zip(ends)),
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unusable_word_times_are_left_to_transcription() {
+        let words = |step: f64, limit: f64| {
+            let times = |first: u8| {
+                Vec::from_iter((first..first + 11).map(|n| (f64::from(n) * step).min(limit)))
+            };
+            let body = json!({"audio_base64": "A".repeat(64_000), "alignment": {
+                "characters": Vec::from_iter("é, b c d e.".chars()),
+                "character_start_times_seconds": times(0),
+                "character_end_times_seconds": times(1),
+            }});
+            with_timestamps("", body.to_string().as_bytes()).map(|recording| recording.words)
+        };
+        let timed = words(0.05, 9.0).unwrap().unwrap();
+        assert_eq!(
+            timed[..2],
+            [
+                TimedWord::new("é,", (0, 50)),
+                TimedWord::new("b", (150, 200))
+            ]
+        );
+        assert_eq!(words(0.05, 0.2), Ok(None), "stuck");
+        assert_eq!(words(0.12, 9.0), Ok(None), "drifting");
+        assert_eq!(words(0.5, 9.0), Err(TRUNCATED));
+        let untimed = json!({"audio_base64": "A".repeat(640), "alignment": null}).to_string();
+        assert_eq!(with_timestamps("", untimed.as_bytes()).unwrap().words, None);
+    }
+}

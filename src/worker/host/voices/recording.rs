@@ -1,0 +1,101 @@
+//! The audio of one synthesis request. It is stored as a line with the SHA-256 of the rest, a line of JSON, and the audio.
+
+use bytes::Bytes;
+use framelane_model::speech::TimedWord;
+use serde::{Deserialize, Serialize};
+
+use crate::store::digest;
+
+/// A recording of another version counts as missing.
+const VERSION: u32 = 1;
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(super) struct Recording {
+    version: u32,
+    /// The voice's name.
+    pub(super) voice: String,
+    /// That of the audio, which is then mono s16le. `None`: the audio is a WAV file.
+    pub(super) sample_rate: Option<u32>,
+    /// The words that are spoken. `None`: the voice does not time them.
+    pub(super) words: Option<Vec<TimedWord>>,
+    /// The number of words that the voice cannot read.
+    pub(super) unread: usize,
+    /// The ID of the job that it was synthesised for, and whose usage it counts in.
+    pub(super) job: String,
+    /// Whether the node that has stored it can transcribe it.
+    pub(super) can_transcribe: bool,
+    #[serde(skip)]
+    pub(super) audio: Bytes,
+}
+
+impl Recording {
+    /// One without words.
+    pub(super) fn new(voice: &str, sample_rate: Option<u32>, audio: Bytes) -> Self {
+        Self {
+            version: VERSION,
+            voice: voice.to_owned(),
+            sample_rate,
+            words: None,
+            unread: 0,
+            job: String::new(),
+            can_transcribe: false,
+            audio,
+        }
+    }
+
+    /// Its duration in milliseconds; 0 for a WAV file, which only a worker parses.
+    pub(super) fn millis(&self) -> i64 {
+        let samples = i64::try_from(self.audio.len() / 2).unwrap_or(0);
+        (samples * 1000)
+            .checked_div(self.sample_rate.unwrap_or(0).into())
+            .unwrap_or(0)
+    }
+
+    pub(super) fn to_bytes(&self) -> Bytes {
+        let mut bytes = serde_json::to_vec(self).unwrap_or_default();
+        bytes.push(b'\n');
+        bytes.extend_from_slice(&self.audio);
+        [format!("{}\n", digest(&bytes)).into_bytes(), bytes]
+            .concat()
+            .into()
+    }
+
+    /// `None`: the bytes are damaged, or of another version.
+    pub(super) fn from_bytes(bytes: &Bytes) -> Option<Self> {
+        let (checksum, rest) = first_line(bytes)?;
+        let (json, audio) = first_line(&rest).filter(|_| checksum == digest(&rest).to_string())?;
+        let recording: Self = serde_json::from_slice(&json).ok()?;
+        (recording.version == VERSION).then_some(Self { audio, ..recording })
+    }
+}
+
+/// The first line, and what follows it.
+pub(super) fn first_line(bytes: &Bytes) -> Option<(Bytes, Bytes)> {
+    let end = bytes.iter().position(|byte| *byte == b'\n')?;
+    Some((bytes.slice(..end), bytes.slice(end + 1..)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const VERSION_1: &str = concat!(
+        r#"{"version":1,"voice":"a","sample_rate":1000,"words":[{"text":"Hi","start":0,"end":2,"confidence":1.0}],"#,
+        r#""unread":0,"job":"","can_transcribe":false}"#,
+        "\n\0\n\0\n"
+    );
+
+    #[test]
+    fn version_1_is_read_and_anything_else_is_missing() {
+        let stored = |text: &str| Bytes::from(format!("{}\n{text}", digest(text.as_bytes())));
+        let bytes = stored(VERSION_1);
+        let recording = Recording::from_bytes(&bytes).unwrap();
+        assert_eq!(recording.millis(), 2);
+        assert_eq!(recording.to_bytes(), bytes);
+        assert_eq!(Recording::from_bytes(&bytes.slice(..bytes.len() - 2)), None);
+        assert_eq!(
+            Recording::from_bytes(&stored(&VERSION_1.replacen('1', "2", 1))),
+            None
+        );
+    }
+}
