@@ -7,6 +7,7 @@ mod api;
 mod capacity;
 mod cgroup;
 mod load;
+mod models;
 mod quota;
 mod roles;
 mod speech;
@@ -27,6 +28,7 @@ pub use api::Api;
 pub use framelane_internal::{Cluster, Role};
 pub use framelane_types::is_workspace_name;
 pub use load::SettingsError;
+pub use models::Models;
 pub use quota::{Quota, WorkspaceQuota};
 pub use roles::SharedSettings;
 pub use speech::Speech;
@@ -51,8 +53,10 @@ pub struct Settings {
     pub render: Render,
     /// Fonts beside the bundled ones.
     pub fonts: Fonts,
-    /// Transcription.
+    /// Transcription and voices.
     pub speech: Speech,
+    /// The runtime of ONNX models.
+    pub models: Models,
     /// Where objects live.
     pub storage: Storage,
     /// The buckets that a composition's `destination` may name, by name.
@@ -385,6 +389,7 @@ impl Default for Settings {
             render: Render::default(),
             fonts: Fonts::default(),
             speech: Speech::default(),
+            models: Models::default(),
             storage: Storage::default(),
             destinations: BTreeMap::new(),
             redis: Redis::default(),

@@ -7,7 +7,7 @@ use cluster::model::ProjectId;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-/// A render, or a transcription task.
+/// A render, or a task.
 #[derive(Debug, Clone, PartialEq, Serialize, ToSchema)]
 #[schema(as = Render)]
 pub(crate) struct RenderBody {
@@ -67,10 +67,10 @@ pub(crate) struct RenderBody {
     /// `progress` in percent, rounded down.
     #[schema(minimum = 0, maximum = 100)]
     pub(crate) progress_percent: u8,
-    /// `downloading`, `transcribing`, `compositing` or `encoding` while processing; `uploading` during delivery to
+    /// `downloading`, `speaking`, `transcribing`, `compositing` or `encoding` while processing; `uploading` during delivery to
     /// `destination`; otherwise null.
     pub(crate) progress_stage: Option<&'static str>,
-    /// `transcribe` for a task; null for a render.
+    /// `transcribe` or `speak` for a task; null for a render.
     pub(crate) task_type: Option<String>,
     /// The project that it was made from, if any.
     #[serde(skip_serializing_if = "Option::is_none")]

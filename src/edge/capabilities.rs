@@ -43,6 +43,10 @@ pub(crate) struct CapabilitiesBody {
     transitions: Features,
     /// Font families that need no `font_url`.
     fonts: Vec<String>,
+    /// Local voices that a render node has.
+    voices: Vec<String>,
+    /// Speech providers that every workspace may use.
+    speech_providers: Vec<String>,
     /// Request limits.
     limits: LimitsBody,
 }
@@ -106,6 +110,7 @@ pub(crate) async fn capabilities(
     let config = edge.config();
     let limits = &config.limits;
     let features = composition::capabilities();
+    let offers = edge.recent_offers().await;
     Ok(Json(CapabilitiesBody {
         version: config.version.clone(),
         elements: features.elements.into(),
@@ -128,6 +133,8 @@ pub(crate) async fn capabilities(
         photosensitive_effects: features.photosensitive_effects,
         transitions: features.transitions.into(),
         fonts: config.fonts.clone(),
+        voices: offers.voices(),
+        speech_providers: offers.providers(None),
         limits: LimitsBody {
             body_bytes: limits.body_bytes,
             elements: limits.composition.elements,

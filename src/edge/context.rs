@@ -97,6 +97,8 @@ pub struct Shared {
     pub(super) key_changes: watch::Sender<u64>,
     /// Holds clients to a rate, where there is one.
     pub(super) limiter: Option<Limiter>,
+    /// What the render nodes offered, and when.
+    pub(super) offers: tokio::sync::Mutex<Option<(crate::offers::Offers, Instant)>>,
     /// Renders that applied state may not have yet.
     pub(super) coming_renders: Arc<Reservations<ComingRender>>,
     /// Uploads, imports and probes that applied state may not have yet, and bodies of uploads.
@@ -160,6 +162,7 @@ impl Edge {
             high_water: HighWater::new(),
             watchers: Watchers::default(),
             key_changes: watch::channel(0).0,
+            offers: Default::default(),
             coming_renders: Reservations::new(),
             coming_assets: Reservations::new(),
             jobs: admin::empty_memory(),

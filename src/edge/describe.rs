@@ -10,6 +10,7 @@ use cluster::model::{
     LogTime,
 };
 use cluster::state::Job;
+use framelane_model::speech::SPEAK;
 
 use super::accepted::AcceptedRequest;
 use super::body::{
@@ -179,7 +180,7 @@ impl Shared {
         } else {
             None
         };
-        let thumbnail = match &artifact.thumbnail {
+        let thumbnail = match artifact.thumbnail.as_ref().filter(|_| job.is_render()) {
             Some(_) if is_kept => Some(
                 self.link(job, artifact, FilePart::Thumbnail, details)
                     .await?,
@@ -283,15 +284,17 @@ fn percent(progress: f64) -> u8 {
 
 fn stage(job: &Job) -> Option<&'static str> {
     match job.status {
-        JobStatus::Processing
-            if job.plan.is_none()
-                && job
-                    .auxiliary_tasks()
-                    .any(|(kind, _)| job.label(kind) == Label::TRANSCRIBE) =>
-        {
-            Some("transcribing")
+        JobStatus::Processing if job.plan.is_none() => {
+            let latest = job
+                .auxiliary_tasks()
+                .last()
+                .map(|(kind, _)| job.label(kind));
+            Some(match latest {
+                Some(Label::TRANSCRIBE) => "transcribing",
+                Some(SPEAK) => "speaking",
+                _ => status::FIRST_STAGE,
+            })
         }
-        JobStatus::Processing if job.plan.is_none() => Some(status::FIRST_STAGE),
         JobStatus::Processing if job.rendered_at.is_none() => Some("compositing"),
         JobStatus::Processing => Some("encoding"),
         JobStatus::Completed if job.destination == Some(DestinationStatus::Pending) => {

@@ -150,6 +150,11 @@ impl DetailCache {
     pub(super) fn planned_millis(&self, job: JobId) -> Option<u64> {
         Some(self.requests.peek(&job)?.planned_millis())
     }
+
+    /// The characters that a job asks of speech providers, if its request is cached.
+    pub(super) fn provider_characters(&self, job: JobId) -> Option<u64> {
+        Some(self.requests.peek(&job)?.composition.provider_characters)
+    }
 }
 
 /// Where the warnings of `job` are cached.

@@ -34,6 +34,7 @@ mod held_body;
 mod high_water;
 mod imports;
 mod mcp;
+mod offers;
 mod openapi;
 mod ops;
 mod pages;

@@ -105,6 +105,8 @@ pub struct NodeDetails {
     pub warnings: Vec<String>,
     /// Its speech model; empty if it cannot transcribe.
     pub speech_model: String,
+    /// Its voices, providers and other models.
+    pub capabilities: Vec<String>,
 }
 
 /// Whether a node polls.

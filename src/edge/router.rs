@@ -55,6 +55,7 @@ fn client_routes(edge: &Edge) -> OpenApiRouter<Edge> {
         .routes(routes!(renders::download))
         .routes(routes!(renders::purge))
         .routes(routes!(tasks::transcribe))
+        .routes(routes!(tasks::speak))
         .routes(routes!(tasks::list))
         .routes(routes!(tasks::read, tasks::cancel))
         .routes(routes!(tasks::download))

@@ -1,19 +1,17 @@
-//! `/v1/tasks`: transcriptions. They are jobs like renders, and share their routes' logic.
-
-use std::time::Duration;
+//! `/v1/tasks`: transcription and synthesis. They are jobs like renders, and share their routes' logic.
 
 use axum::Json;
 use axum::extract::{FromRequestParts, Path, Request, State};
 use axum::http::header;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
-use cluster::model::{JobId, Label, Level, NodeState, TaskId};
+use cluster::model::{JobId, Label, TaskId};
 use cluster::state::Job;
-use framelane_model::speech::Transcript;
+use framelane_model::speech::{SPEAK, Transcript};
 
 use crate::body::{DownloadBody, RenderBody, RenderListBody};
 use crate::composition::{
-    self, Composition, Dialect, Violation, ViolationCode, validate_transcription,
+    self, Dialect, Violation, ViolationCode, validate_speak, validate_transcription,
 };
 use crate::context::Edge;
 use crate::creation::Creation;
@@ -21,15 +19,14 @@ use crate::error::{ApiError, ErrorBody};
 use crate::extract::{Accepts, Caller, Workspace};
 use crate::pages::Listing;
 use crate::params::Params;
-use crate::ports::NodeHealth;
 use crate::store::StoreError;
 use crate::template::Template;
 use crate::{renders, status};
 
-const TRANSCRIBE: &str = "transcribe";
-/// The task types of the hosted API.
-const TYPES: [&str; 4] = [
-    TRANSCRIBE,
+/// The task types, with those of the hosted API.
+const TYPES: [&str; 5] = [
+    "transcribe",
+    "speak",
     "remove_background",
     "gaze_redirect",
     "super_resolution",
@@ -51,6 +48,44 @@ impl FromRequestParts<Edge> for OwnTask {
     }
 }
 
+/// The responses to the creation of a task.
+#[derive(utoipa::IntoResponses)]
+#[expect(dead_code, reason = "it only describes them")]
+enum Created {
+    #[response(status = 202, description = "A new task, queued")]
+    New(RenderBody),
+    #[response(status = 200, description = "Idempotent replay: the existing task",
+        headers(("Idempotent-Replayed" = String, description = "`true`")))]
+    Replayed(RenderBody),
+    #[response(
+        status = 400,
+        description = "`invalid_json`, `invalid_parameter`, `invalid_idempotency_key`"
+    )]
+    Malformed(ErrorBody),
+    #[response(status = 402, description = "`quota_exceeded`")]
+    OverQuota(ErrorBody),
+    #[response(status = 408, description = "`request_timeout`")]
+    TimedOut(ErrorBody),
+    #[response(status = 409, description = "`idempotency_conflict`")]
+    Conflict(ErrorBody),
+    #[response(status = 413, description = "`body_too_large`")]
+    TooLarge(ErrorBody),
+    #[response(status = 415, description = "`unsupported_media_type`")]
+    NotJson(ErrorBody),
+    #[response(
+        status = 422,
+        description = "`validation_failed`, also if no node has the model, voice or provider"
+    )]
+    Invalid(ErrorBody),
+    #[response(status = 429, description = "`queue_full`")]
+    QueueFull(ErrorBody),
+    #[response(
+        status = 503,
+        description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"
+    )]
+    Unavailable(ErrorBody),
+}
+
 /// Transcribe speech.
 ///
 /// Returns 202 with a task. Its result has the text, the language and each word's times in milliseconds.
@@ -58,44 +93,53 @@ impl FromRequestParts<Edge> for OwnTask {
     params(("Idempotency-Key" = Option<String>, Header, nullable = false, min_length = 1, max_length = 255,
         description = "1 to 255 printable ASCII characters; valid for 24 hours")),
     request_body(content = crate::openapi::TranscriptionRequest, content_type = "application/json"),
-    responses(
-        (status = 202, body = RenderBody, description = "A new task, queued"),
-        (status = 200, body = RenderBody, description = "Idempotent replay: the existing task",
-            headers(("Idempotent-Replayed" = String, description = "`true`"))),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`, `invalid_idempotency_key`"),
-        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
-        (status = 408, body = ErrorBody, description = "`request_timeout`"),
-        (status = 409, body = ErrorBody, description = "`idempotency_conflict`"),
-        (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
-        (status = 422, body = ErrorBody, description = "`validation_failed`, also if no node has a speech model"),
-        (status = 429, body = ErrorBody, description = "`queue_full`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
-    ))]
+    responses(Created))]
 pub(crate) async fn transcribe(
     State(edge): State<Edge>,
     request: Request,
 ) -> Result<Response, ApiError> {
-    let creation = Creation::read(&edge, request, Accepts::Json).await?;
-    let (shared, workspace, base) = (
-        edge.clone(),
-        creation.workspace.clone(),
-        creation.base.clone(),
-    );
+    create(&edge, request, Label::TRANSCRIBE, validate_transcription).await
+}
+
+/// Synthesise speech.
+///
+/// Returns 202 with a task. Its output is a WAV file, and its download route has the words with their times.
+#[utoipa::path(post, path = "/v1/tasks/speak", tag = "tasks", operation_id = "create_speech",
+    params(("Idempotency-Key" = Option<String>, Header, nullable = false, min_length = 1, max_length = 255,
+        description = "1 to 255 printable ASCII characters; valid for 24 hours")),
+    request_body(content = crate::openapi::SpeakRequest, content_type = "application/json"),
+    responses(Created))]
+pub(crate) async fn speak(
+    State(edge): State<Edge>,
+    request: Request,
+) -> Result<Response, ApiError> {
+    create(&edge, request, SPEAK, validate_speak).await
+}
+
+/// Creates a task from the composition that `validate` makes of its request.
+async fn create(
+    edge: &Edge,
+    request: Request,
+    task_type: Label,
+    validate: fn(&composition::Json) -> Result<serde_json::Value, Vec<Violation>>,
+) -> Result<Response, ApiError> {
+    let creation = Creation::read(edge, request, Accepts::Json).await?;
+    let shared = edge.clone();
+    let workspace = creation.workspace.clone();
     let owner = workspace.clone();
+    let base = creation.base.clone();
     let check = move |json: composition::Json| {
-        let template =
-            validate_transcription(&json).and_then(|body| Template::new(body, Dialect::Native));
+        let template = validate(&json).and_then(|body| Template::new(body, Dialect::Native));
         shared.check_job(
             &owner,
             &template.map_err(ApiError::validation)?,
             &[],
             base,
-            Some(Label::TRANSCRIBE),
+            Some(task_type),
         )
     };
-    let begun = creation.begin(&edge, check).await;
-    let response = renders::respond(&edge, &workspace, begun, None).await;
+    let begun = creation.begin(edge, check).await;
+    let response = renders::respond(edge, &workspace, begun, None).await;
     response.map_err(|error| error.reworded(as_of_task))
 }
 
@@ -104,7 +148,7 @@ pub(crate) async fn unsupported(request: Request) -> ApiError {
     let name = request.uri().path().rsplit('/').next().unwrap_or_default();
     violation(
         "task_type",
-        format!("the task type {name} is not supported; the only one is {TRANSCRIBE}"),
+        format!("the task type {name} is not supported; use transcribe or speak"),
     )
 }
 
@@ -122,6 +166,8 @@ fn as_of_task(text: &mut String) {
     let own = text.split("; use an element").next().unwrap_or_default();
     *text = own
         .replace("elements[1].transcript_source", "source_url")
+        .replace("elements[0].speech.", "")
+        .replace("elements[0].speech", "provider")
         .replace("elements[0].", "")
         .replace("elements[0]", "source_url")
         .replace("elements[1].", "");
@@ -151,69 +197,13 @@ impl RenderBody {
     }
 }
 
-impl Edge {
-    /// Rejects a composition that needs a transcript, unless some node can make it.
-    pub(crate) async fn require_speech(&self, composition: &Composition) -> Result<(), ApiError> {
-        let Some((text, _)) = composition.transcribed_texts().next() else {
-            return Ok(());
-        };
-        let missing = self.missing_speech(text.path()).await?;
-        missing.map_or(Ok(()), |violation| {
-            Err(ApiError::validation(vec![violation]))
-        })
-    }
-
-    /// A violation of the text at `path`, unless some node can make its transcript.
-    pub(crate) async fn missing_speech(&self, path: &str) -> Result<Option<Violation>, ApiError> {
-        /// Nodes announce themselves to a new leader within some seconds.
-        const ATTEMPTS: u32 = 80;
-        self.require_level("transcribe speech", Level(11))?;
-        for _ in 0..ATTEMPTS {
-            if self.is_scaled_to_zero() {
-                return Ok(None);
-            }
-            let details = self.parts.observer.node_details().await;
-            if details.values().any(|node| !node.speech_model.is_empty()) {
-                return Ok(None);
-            }
-            let nodes = self.parts.observer.nodes();
-            if !details.is_empty()
-                && nodes.iter().all(|(id, node)| {
-                    node.health == NodeHealth::Dead || details.contains_key(&id.0)
-                })
-            {
-                break;
-            }
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-        // Without a leader, nothing is known.
-        self.catch_up().await?;
-        Ok(Some(crate::admin::violation(
-            &format!("{path}.transcript_source"),
-            ViolationCode::UnsupportedFeature,
-            actors::SPEECH_ADVICE,
-        )))
-    }
-
-    /// Whether the pool is empty by design, so that the capabilities of its next node are unknown.
-    fn is_scaled_to_zero(&self) -> bool {
-        let state = self.state();
-        self.config().scale_to_zero
-            && !self.parts.observer.nodes().iter().any(|(id, sight)| {
-                let node = state.nodes.get(id);
-                sight.health == NodeHealth::Live
-                    && node.is_some_and(|node| node.state == NodeState::Ready)
-            })
-    }
-}
-
 /// List tasks, newest first.
 #[utoipa::path(get, path = "/v1/tasks", tag = "tasks", operation_id = "list_tasks",
     params(
         ("limit" = Option<usize>, Query, minimum = 1, maximum = 100, description = "Page size; default 20"),
         ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
         ("status" = Option<String>, Query, description = "Only tasks with this status"),
-        ("type" = Option<String>, Query, description = "Only tasks of this type; all are `transcribe`"),
+        ("type" = Option<String>, Query, description = "Only tasks of this type: `transcribe` or `speak`"),
     ),
     responses(
         (status = 200, body = RenderListBody, description = "A page of tasks"),
@@ -303,7 +293,7 @@ pub(crate) async fn cancel(
 
 /// Purge a finished task.
 ///
-/// Deletes its request, its transcript and the cached speech that it wrote or used. The task record remains. Idempotent.
+/// Deletes its request, its results and the cached speech that it wrote or used. The task record remains. Idempotent.
 #[utoipa::path(post, path = "/v1/tasks/{id}/purge", tag = "tasks", operation_id = "purge_task",
     params(("id" = String, Path, description = "Task ID")),
     responses(
@@ -322,19 +312,20 @@ pub(crate) async fn purge(
     renders::purge_job(&edge, &job).await
 }
 
-/// Download a transcript.
+/// Download a task's result.
 ///
-/// JSON is a redirect to a signed URL, like a render's output. SRT and `WebVTT` are returned directly.
+/// The output, which is the JSON of a transcription or the WAV file of speech, is a redirect to a signed URL. The words in
+/// other formats are returned directly.
 #[utoipa::path(get, path = "/v1/tasks/{id}/download", tag = "tasks", operation_id = "download_task",
     params(
         ("id" = String, Path, description = "Task ID"),
-        ("format" = Option<String>, Query, pattern = "^(json|srt|vtt)$", description = "`json` (default), `srt`, or `vtt` with word times"),
-        ("redirect" = Option<bool>, Query, description = "`false` returns the URL of the JSON instead of redirecting"),
+        ("format" = Option<String>, Query, pattern = "^(json|srt|vtt)$", description = "The words as `json`, `srt`, or `vtt` with word times; default: the output"),
+        ("redirect" = Option<bool>, Query, description = "`false` returns the URL of the output instead of redirecting"),
     ),
     responses(
-        (status = 302, description = "Redirect to the JSON", headers(("Location" = String))),
-        (status = 200, description = "The subtitles, or with `redirect=false` the signed URL",
-            content((DownloadBody = "application/json"), (String = "application/x-subrip"), (String = "text/vtt"))),
+        (status = 302, description = "Redirect to the output", headers(("Location" = String))),
+        (status = 200, description = "The words, or with `redirect=false` the signed URL",
+            content((DownloadBody = "application/json"), (Object = "application/vnd.framelane.transcript+json"), (String = "application/x-subrip"), (String = "text/vtt"))),
         (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
         (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: not completed"),
@@ -347,18 +338,19 @@ pub(crate) async fn download(
     params: Params,
 ) -> Result<Response, ApiError> {
     let params = params.only(&["format", "redirect"])?;
-    let subtitles = params.choice(
-        "format",
-        &[("json", None), ("srt", Some("srt")), ("vtt", Some("vtt"))],
-    )?;
+    let format = params.choice("format", &["json", "srt", "vtt"].map(|name| (name, name)))?;
+    let converted =
+        format.filter(|format| *format != "json" || job.kind.task_type() == Some(SPEAK));
     let redirect = renders::download_job(&edge, &job, &params).await?;
-    let (Some(extension), Some(artifact)) = (subtitles.flatten(), &job.artifact) else {
+    let (Some(extension), Some(artifact)) = (converted, &job.artifact) else {
         return Ok(redirect);
     };
+    // Beside audio, the words are the artifact's second file.
+    let words = artifact.thumbnail.as_ref().unwrap_or(&artifact.object);
     let bytes = edge
         .parts
         .store
-        .get(&artifact.object.key)
+        .get(&words.key)
         .await
         .map_err(|error| match error {
             StoreError::NotFound(_) => renders::output_expired(&job),
@@ -368,6 +360,10 @@ pub(crate) async fn download(
         let transcript = serde_json::from_slice::<Transcript>(&bytes)
             .map_err(|error| ApiError::unexpected("read a transcript", error))?;
         Ok::<_, ApiError>(match extension {
+            "json" => (
+                "application/vnd.framelane.transcript+json",
+                String::from_utf8_lossy(&bytes).into_owned(),
+            ),
             "srt" => ("application/x-subrip; charset=utf-8", transcript.to_srt()),
             _ => ("text/vtt; charset=utf-8", transcript.to_vtt()),
         })

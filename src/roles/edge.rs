@@ -229,10 +229,12 @@ fn quota(quota: &crate::settings::Quota) -> edge::Quota {
     edge::Quota {
         render_minutes: quota.render_minutes,
         bytes: quota.bytes.as_u64(),
+        provider_characters: quota.provider_characters,
         workspaces: own
             .map(|(name, own)| {
                 let own = edge::WorkspaceQuota {
                     render_minutes: own.render_minutes,
+                    provider_characters: own.provider_characters,
                     bytes: own.bytes.map(|bytes| bytes.as_u64()),
                 };
                 (name.clone(), own)

@@ -11,6 +11,7 @@ mod processes;
 pub mod render;
 pub(crate) mod speech;
 pub mod storage;
+pub(crate) mod voices;
 
 pub(crate) use coordinator_list::CoordinatorList;
 pub(crate) use health::GroupHealth;

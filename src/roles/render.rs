@@ -25,7 +25,7 @@ use crate::store::{Marks, ObjectStore};
 use crate::telemetry::metrics;
 use crate::worker::fingerprint::{InstalledLibraries, RenderFacts};
 use crate::worker::host::{
-    Host, HostSettings, Previews, SOURCES_AT_ONCE, SegmentCache, SpeechEngine,
+    Host, HostSettings, LocalVoices, Previews, SOURCES_AT_ONCE, SegmentCache, SpeechEngine, Voices,
 };
 use crate::worker::scratch::Scratch;
 use crate::worker::settings::WorkerSettings;
@@ -40,6 +40,7 @@ pub(crate) struct Workers {
     facts: RenderFacts,
     slots: u32,
     speech: Option<SpeechEngine>,
+    voices: Voices,
     libraries: Arc<InstalledLibraries>,
 }
 
@@ -103,11 +104,13 @@ impl Workers {
             facts.warnings.push(warning);
             None
         });
-        if let Some(engine) = &speech {
-            facts
-                .warnings
-                .extend(settings.speech_memory_warning(engine.memory()));
-        }
+        let (voices, problems) = super::voices::check(&settings).await;
+        facts.warnings.extend(problems);
+        let engine_memory = speech.as_ref().map(SpeechEngine::memory);
+        let engine_memory = engine_memory.max(voices.local.as_ref().map(LocalVoices::memory));
+        facts
+            .warnings
+            .extend(engine_memory.and_then(|bytes| settings.speech_memory_warning(bytes)));
         for warning in &facts.warnings {
             tracing::warn!("{warning}");
         }
@@ -117,6 +120,7 @@ impl Workers {
             settings: worker,
             slots: settings.slot_count(),
             speech,
+            voices,
             facts,
         })
     }
@@ -174,7 +178,8 @@ impl Workers {
                 ..actors::Inventory::default()
             },
         )
-        .with_speech(self.speech);
+        .with_speech(self.speech)
+        .with_voices(self.voices);
         let worker = WorkerCommand {
             program: self.program,
             args: vec!["worker".to_owned()],

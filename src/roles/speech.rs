@@ -14,6 +14,18 @@ pub(crate) fn program(settings: &Settings) -> std::io::Result<PathBuf> {
     }
 }
 
+/// The same, or what to do about its absence.
+pub(super) fn existing_program(settings: &Settings) -> Result<PathBuf, String> {
+    let program = program(settings).map_err(|error| error.to_string())?;
+    if !program.is_file() {
+        return Err(format!(
+            "`{}` is missing; build it with `make speech`, or set speech.engine",
+            program.display()
+        ));
+    }
+    Ok(program)
+}
+
 /// `None`: no model is configured or pulled.
 ///
 /// # Errors
@@ -22,13 +34,9 @@ pub(crate) async fn engine(settings: &Settings) -> Result<Option<SpeechEngine>, 
     let Some(model) = settings.speech.model_file() else {
         return Ok(None);
     };
-    let program = program(settings).map_err(|error| error.to_string())?;
-    let checked = if !program.is_file() {
-        Err(format!(
-            "`{}` is missing; build it with `make speech`, or set speech.engine",
-            program.display()
-        ))
-    } else if !model.is_file() {
+    let failed = |reason| format!("this node cannot transcribe: {reason}");
+    let program = existing_program(settings).map_err(failed)?;
+    let checked = if !model.is_file() {
         Err(format!(
             "`{}` is missing; run `framelane models pull`, or change speech.model",
             model.display()
@@ -43,5 +51,5 @@ pub(crate) async fn engine(settings: &Settings) -> Result<Option<SpeechEngine>, 
     };
     checked
         .map(|engine| Some(engine.within(settings.slot_memory(), settings.slot_count())))
-        .map_err(|reason| format!("this node cannot transcribe: {reason}"))
+        .map_err(failed)
 }

@@ -147,7 +147,7 @@ impl Settings {
         (MACHINE.oom_kills_all && bytes > self.slot_memory()).then(|| {
             format!(
                 "the speech engine needs about {}, but the container has {} per slot, and an OOM kill stops all of it: \
-                 raise its memory limit, lower render.slots, or use a smaller speech.model",
+                 raise its memory limit, lower render.slots, or use a smaller speech.model or voice",
                 ByteSize(bytes), ByteSize(self.slot_memory())
             )
         })

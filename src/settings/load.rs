@@ -186,6 +186,16 @@ impl Settings {
                 );
             }
         }
+        for (name, provider) in &self.speech.providers {
+            let reserved =
+                (name == "local").then_some("this name stands for the node's own voices");
+            if let Some(problem) = reserved.or(provider.check().err()) {
+                return refuse(
+                    "speech.providers",
+                    format!("has an invalid entry `{name}`: {problem}"),
+                );
+            }
+        }
         for (name, bucket) in &self.destinations {
             if let Some(problem) = bucket.access().problem() {
                 return refuse(

@@ -14,6 +14,8 @@ pub struct Quota {
     pub render_minutes: u64,
     /// Bytes of uploads, imports and finished videos that any workspace may keep; 0: no limit.
     pub bytes: ByteSize,
+    /// Characters that speech providers may speak for any workspace in thirty days; 0: no limit.
+    pub provider_characters: u64,
     /// Those of particular workspaces, by name.
     pub workspaces: BTreeMap<String, WorkspaceQuota>,
 }
@@ -28,4 +30,7 @@ pub struct WorkspaceQuota {
     /// Bytes; 0: no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bytes: Option<ByteSize>,
+    /// Characters of speech providers in thirty days; 0: no limit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub provider_characters: Option<u64>,
 }

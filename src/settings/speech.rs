@@ -1,10 +1,13 @@
-//! `[speech]`: where the engine and its model are.
+//! `[speech]`: where the engine and its models are, and the providers.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-/// Transcription on this node.
+use crate::worker::host::ProviderSettings;
+
+/// Transcription and voices on this node.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Speech {
@@ -14,6 +17,10 @@ pub struct Speech {
     pub directory: PathBuf,
     /// The path of `framelane-speech`; empty: beside `framelane`.
     pub engine: PathBuf,
+    /// The default voice, or `off` for no local voices; empty: the first pulled one.
+    pub voice: String,
+    /// Text-to-speech services, by name.
+    pub providers: BTreeMap<String, ProviderSettings>,
 }
 
 impl Speech {

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use cluster::State;
 use cluster::model::{Day, LogTime};
+use framelane_model::speech::PROVIDER_CHARACTERS;
 
 use crate::context::Shared;
 use crate::error::{ApiError, Code};
@@ -23,6 +24,8 @@ pub struct Quota {
     pub render_minutes: u64,
     /// Bytes of uploads, imports and finished videos.
     pub bytes: u64,
+    /// Characters of speech providers in thirty days.
+    pub provider_characters: u64,
     /// What is otherwise for particular workspaces.
     pub workspaces: BTreeMap<String, WorkspaceQuota>,
 }
@@ -34,6 +37,8 @@ pub struct WorkspaceQuota {
     pub render_minutes: Option<u64>,
     /// Bytes.
     pub bytes: Option<u64>,
+    /// Characters of speech providers in thirty days.
+    pub provider_characters: Option<u64>,
 }
 
 impl Quota {
@@ -42,6 +47,13 @@ impl Quota {
         let own = self.workspaces.get(workspace);
         let own = own.and_then(|own| own.render_minutes);
         Some(own.unwrap_or(self.render_minutes)).filter(|minutes| *minutes > 0)
+    }
+
+    /// The provider characters of `workspace`; none: no limit.
+    pub(super) fn characters_of(&self, workspace: &str) -> Option<u64> {
+        let own = self.workspaces.get(workspace);
+        let own = own.and_then(|own| own.provider_characters);
+        Some(own.unwrap_or(self.provider_characters)).filter(|characters| *characters > 0)
     }
 
     /// The bytes of `workspace`; none: no limit.
@@ -111,6 +123,26 @@ pub(super) fn finished_millis(state: &State, now: LogTime, workspace: &str) -> u
     state.usage_since(workspace, first).output_millis
 }
 
+/// A 402 if the characters that providers have spoken for the workspace, and those that are `pending`, use up its `limit`.
+pub(super) fn within_characters(
+    edge: &Shared,
+    workspace: &str,
+    pending: u64,
+    limit: u64,
+) -> Result<(), ApiError> {
+    let counters = edge
+        .state()
+        .counters_since(workspace, first_day(Day::of(edge.now()), DAYS));
+    let spoken = counters.get(&PROVIDER_CHARACTERS).copied().unwrap_or(0);
+    if spoken.saturating_add(pending) < limit {
+        return Ok(());
+    }
+    let message = format!(
+        "Speech quota exceeded: the workspace's {limit} provider characters per {DAYS} days are spoken or in progress."
+    );
+    Err(ApiError::new(Code::QuotaExceeded, message))
+}
+
 /// A 402 if `seconds` more of video would exceed the workspace's quota.
 pub(crate) fn within_minutes(edge: &Shared, workspace: &str, seconds: f64) -> Result<(), ApiError> {
     let Some(minutes) = edge.config().quota.minutes_of(workspace) else {
@@ -154,10 +186,12 @@ mod tests {
         let own = |render_minutes, bytes| WorkspaceQuota {
             render_minutes,
             bytes,
+            provider_characters: None,
         };
         let quota = Quota {
             render_minutes: 10,
             bytes: 1000,
+            provider_characters: 0,
             workspaces: BTreeMap::from([
                 ("big".to_owned(), own(Some(500), None)),
                 ("free".to_owned(), own(Some(0), Some(0))),

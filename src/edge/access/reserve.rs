@@ -13,7 +13,7 @@ use cluster::state::Job;
 use futures::{StreamExt, TryStreamExt};
 
 use super::holdings::within_bytes;
-use super::quota::{MILLIS_PER_MINUTE, exceeded, finished_millis, within_share};
+use super::quota::{MILLIS_PER_MINUTE, exceeded, finished_millis, within_characters, within_share};
 use super::reservations::Reserved;
 use crate::context::Edge;
 use crate::creation::is_replayable;
@@ -31,6 +31,8 @@ pub(crate) struct ComingRender {
     pub(crate) workspace: String,
     /// Milliseconds of video, as far as the request determines them.
     pub(crate) millis: u64,
+    /// Characters that it asks of speech providers.
+    pub(crate) provider_characters: u64,
     /// Its idempotency key: of several submissions with one key one makes a render.
     pub(crate) key: Option<IdempotencyRow>,
 }
@@ -50,6 +52,16 @@ pub(crate) async fn reserve(
         Some(_) => planned_millis(edge, &workspace).await?,
         None => BTreeMap::new(),
     };
+    if character_limit(edge, &wanted).is_some() {
+        // This caches their requests for `admits`.
+        let jobs: Vec<_> = unplanned(&edge.state(), &workspace).cloned().collect();
+        let read = |job: Arc<Job>| async move { edge.accepted_request(&job).await.map(drop) };
+        futures::stream::iter(jobs)
+            .map(read)
+            .buffer_unordered(READS)
+            .try_collect::<()>()
+            .await?;
+    }
     let reserve = move |edge: &Edge| {
         within_bytes(edge, &wanted.workspace)?;
         within_share(edge, &wanted.workspace)?;
@@ -98,12 +110,34 @@ fn admits(
             return Err(exceeded(minutes));
         }
     }
+    if let Some(limit) = character_limit(edge, wanted) {
+        let admitted = unplanned(state, &wanted.workspace).filter_map(|job| {
+            let reserved = reserved.get(&job.id).map(|other| other.provider_characters);
+            reserved.or_else(|| edge.details.provider_characters(job.id))
+        });
+        let pending = admitted
+            .chain(coming.iter().map(|other| other.provider_characters))
+            .sum();
+        within_characters(edge, &wanted.workspace, pending, limit)?;
+    }
     let limit = edge.config().limits.queued_per_workspace;
     let queued = state.queued_of(&wanted.workspace) + coming.len();
     if queued >= limit {
         return Err(queue_full(queued, "queued renders", limit)?);
     }
     Ok(())
+}
+
+/// The quota of provider characters, if `wanted` needs any.
+fn character_limit(edge: &Edge, wanted: &ComingRender) -> Option<u64> {
+    let limit = edge.config().quota.characters_of(&wanted.workspace);
+    limit.filter(|_| wanted.provider_characters > 0)
+}
+
+/// The workspace's renders and tasks that may still call a speech provider.
+fn unplanned<'a>(state: &'a State, workspace: &'a str) -> impl Iterator<Item = &'a Arc<Job>> {
+    let jobs = state.active.keys().filter_map(|id| state.jobs.get(id));
+    jobs.filter(move |job| job.workspace == workspace && !job.is_transfer() && job.plan.is_none())
 }
 
 /// The workspace's renders that have not ended.

@@ -54,9 +54,10 @@ pub(crate) struct UsageBody {
     period_end: String,
     /// Same as `renders`.
     renders_count: u64,
-    /// Completed transcription tasks.
+    /// Completed tasks.
     task_count: u64,
     /// Further usage by name; a counter that is 0 may be absent. `transcribed_ms`: milliseconds of transcribed audio.
+    /// `voice_characters` and `provider_characters`: text that local voices and providers have spoken.
     counters: BTreeMap<String, u64>,
     /// Same as `bytes_out`; downloads are not metered.
     egress_bytes: u64,
@@ -72,6 +73,9 @@ struct QuotaBody {
     render_minutes: Option<u64>,
     /// Storage in bytes; null if unlimited.
     bytes: Option<u64>,
+    /// Characters of speech providers per 30 days; absent if unlimited.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    provider_characters: Option<u64>,
 }
 
 /// Get the workspace's usage and quota.
@@ -123,6 +127,7 @@ pub(crate) async fn usage(
         quota: QuotaBody {
             render_minutes: edge.config().quota.minutes_of(&workspace),
             bytes: edge.config().quota.bytes_of(&workspace),
+            provider_characters: edge.config().quota.characters_of(&workspace),
         },
         period_start: rfc3339(start),
         period_end: rfc3339(end),

@@ -9,6 +9,7 @@ use axum::response::Response;
 use cluster::command::{Command, Outcome, Rejection};
 use cluster::model::{BatchId, Digest, JobStatus, NewBatch, ObjectKey, ObjectRef};
 use cluster::state::MAX_OPEN_BATCHES;
+use framelane_model::capability::Capability;
 use serde::Serialize;
 use serde_json::{Value, json};
 use utoipa::ToSchema;
@@ -310,6 +311,10 @@ pub(crate) async fn create(
     let details = Details {
         metadata: request.metadata.unwrap_or_default(),
         warnings,
+        calls_providers: totals
+            .capabilities
+            .keys()
+            .any(|needed| matches!(needed, Capability::Provider(_))),
     };
     let (input, details) = store(&edge, &workspace, id, &loaded, &details).await?;
     let new = NewBatch {

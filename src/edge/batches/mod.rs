@@ -41,6 +41,9 @@ struct Input {
 struct Details {
     metadata: BTreeMap<String, String>,
     warnings: Vec<Warning>,
+    /// Whether a row needs a speech provider, and so may wait for that quota.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    calls_providers: bool,
 }
 
 impl Details {
@@ -48,6 +51,7 @@ impl Details {
         Self {
             metadata: BTreeMap::new(),
             warnings: vec![crate::projects::unreadable("metadata")],
+            calls_providers: false,
         }
     }
 }

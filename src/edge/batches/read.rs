@@ -158,7 +158,7 @@ impl Edge {
             created_at: rfc3339(batch.created_at),
             finished_at: batch.finished_at.map(rfc3339),
             progress: f64::from(ended + cancelled) / f64::from(new.rows),
-            waiting_reason: self.waiting_reason(batch).await,
+            waiting_reason: self.waiting_reason(batch, &details).await,
             rows,
             segments: batch.segments,
             segments_from_cache: batch.segments_from_cache,
@@ -170,7 +170,7 @@ impl Edge {
         }
     }
 
-    async fn waiting_reason(&self, batch: &RenderBatch) -> Option<&'static str> {
+    async fn waiting_reason(&self, batch: &RenderBatch, details: &Details) -> Option<&'static str> {
         if !batch.has_waiting_rows() {
             return None;
         }
@@ -182,6 +182,7 @@ impl Edge {
             job: self.fresh_job_id(),
             workspace: batch.new.workspace.clone(),
             millis: 0,
+            provider_characters: details.calls_providers.into(),
             key: None,
         };
         Some(reserve(self, row).await.err()?.code().as_str())

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use cluster::model::AssetId;
+use framelane_model::capability::Capability;
 
 use super::Loaded;
 use crate::admin::violation;
@@ -31,8 +32,8 @@ pub(super) struct Totals {
     pub(super) assets: BTreeSet<AssetId>,
     /// Seconds of output, as far as the requests determine them.
     pub(super) seconds: f64,
-    /// The template's path of a text that needs a transcript.
-    transcribed: Option<String>,
+    /// What they need of render nodes, each with a path in the template.
+    pub(super) capabilities: BTreeMap<Capability, String>,
     rows: usize,
     /// Later rows would repeat a violation.
     fails_throughout: bool,
@@ -81,12 +82,10 @@ impl Totals {
                 .violations
                 .push(violation("rows", ViolationCode::LimitExceeded, &message));
         }
-        if let Some(path) = totals
-            .transcribed
-            .take()
-            .filter(|_| totals.violations.is_empty())
-        {
-            totals.violations.extend(edge.missing_speech(&path).await?);
+        if totals.violations.is_empty() {
+            totals.violations = edge
+                .missing_capabilities(workspace, &totals.capabilities)
+                .await?;
         }
         Ok(totals)
     }
@@ -137,8 +136,10 @@ impl Totals {
                 self.warnings.push(warning);
             }
         }
-        if let Some((text, _)) = composition.transcribed_texts().next() {
-            self.transcribed = Some(expanded.origin(text.path()).0);
+        for (capability, path) in composition.capabilities() {
+            self.capabilities
+                .entry(capability)
+                .or_insert_with(|| expanded.origin(&path).0);
         }
         self.assets.extend(
             assets_used(&composition)

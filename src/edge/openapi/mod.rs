@@ -49,6 +49,10 @@ pub(crate) struct ProbeRequest {}
 #[derive(Debug, Deserialize, ToSchema)]
 pub(crate) struct TranscriptionRequest {}
 
+/// Stands for the schema of a request for speech.
+#[derive(Debug, Deserialize, ToSchema)]
+pub(crate) struct SpeakRequest {}
+
 /// Stands for the schema of a webhook's request.
 #[derive(Debug, Deserialize, ToSchema)]
 #[schema(as = WebhookRequest)]
@@ -83,7 +87,7 @@ impl Document {
         });
         document["tags"] = json!([
             {"name": "renders", "description": "Submit compositions and follow their renders"},
-            {"name": "tasks", "description": "Transcribe speech"},
+            {"name": "tasks", "description": "Transcribe and synthesise speech"},
             {"name": "projects", "description": "Stored, versioned compositions and templates"},
             {"name": "batches", "description": "One render for each row of a table"},
             {"name": "media", "description": "Upload, import and probe media files"},

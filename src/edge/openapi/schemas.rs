@@ -42,6 +42,7 @@ pub(super) fn complete(schemas: &mut Value) {
     schemas["UploadRequest"] = upload;
     schemas["ImportRequest"] = import;
     schemas["ProbeRequest"] = probe_schema();
+    schemas["SpeakRequest"] = crate::composition::speak_schema();
     schemas["TranscriptionRequest"] = crate::composition::transcribe_schema();
     schemas["WebhookRequest"] = webhook_schema();
     if let Some(schemas) = schemas.as_object_mut() {

@@ -92,7 +92,7 @@ impl Edge {
                 .map_err(|error| ApiError::unexpected("parse a canonicalised request", error))?,
             warnings: [expanded.warnings(), &warnings].concat(),
             public_url: base,
-            is_transcription: task_type == Some(Label::TRANSCRIBE),
+            is_transcription: task_type.is_some(),
             destination_prefix: prefix.map_err(|violation| invalid(vec![violation]))?,
         };
         Ok(Checked {
@@ -142,13 +142,22 @@ pub(crate) async fn admit(
     } = request;
     // A row was accepted with its batch. Like any accepted render, it waits for a capable node.
     if origin.is_none_or(|origin| origin.batch.is_none()) {
-        edge.require_speech(&composition).await?;
+        let missing = edge
+            .missing_capabilities(workspace, &composition.capabilities())
+            .await?;
+        if !missing.is_empty() {
+            return Err(ApiError::validation(missing));
+        }
+    }
+    if task_type.is_some_and(|task_type| task_type != Label::TRANSCRIBE) {
+        edge.require_level("create the task", Level::STAGES)?;
     }
     let id = edge.fresh_job_id();
     let wanted = ComingRender {
         job: id,
         workspace: workspace.to_owned(),
         millis: accepted.planned_millis(),
+        provider_characters: accepted.composition.provider_characters,
         key: idempotency.clone(),
     };
     let reserved = reserve(edge, wanted).await?;

@@ -197,6 +197,7 @@ pub(crate) fn node_details(actors: &actors::Observer) -> BTreeMap<u64, NodeDetai
             backend: inventory.backend.clone(),
             warnings: inventory.warnings.clone(),
             speech_model: inventory.speech_model.clone(),
+            capabilities: inventory.capabilities.iter().cloned().collect(),
             missing_fonts: fonts.difference(&inventory.fonts).cloned().collect(),
         };
         (node.id.0, details)

@@ -1,0 +1,51 @@
+//! `[models]`: the runtime of ONNX models.
+
+use std::path::PathBuf;
+
+use serde::{Deserialize, Serialize};
+
+/// The runtime of voices and face detection.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Models {
+    /// The path of the ONNX Runtime library; empty: the package's, the user's or the system's.
+    pub runtime: PathBuf,
+}
+
+impl Models {
+    /// The ONNX Runtime library, or what to do about its absence.
+    pub(crate) fn runtime_file(&self) -> Result<PathBuf, String> {
+        if !self.runtime.as_os_str().is_empty() {
+            let found = self.runtime.canonicalize();
+            return found.map_err(|error| {
+                format!(
+                    "failed to open models.runtime `{}`: {error}",
+                    self.runtime.display()
+                )
+            });
+        }
+        let package =
+            std::env::current_exe().map(|program| program.with_file_name("../lib/framelane"));
+        let user =
+            crate::render::text::FontPlaces::of_user().map(|fonts| fonts.with_file_name("lib"));
+        let multiarch = format!("/usr/lib/{}-linux-gnu", std::env::consts::ARCH);
+        let system = ["/usr/local/lib", &multiarch, "/usr/lib64", "/usr/lib"].map(PathBuf::from);
+        let mut directories = package.into_iter().chain(user).chain(system);
+        let found = directories.find_map(|directory| {
+            let entries = directory.read_dir().ok()?.flatten();
+            let libraries = entries.filter(|entry| {
+                entry
+                    .file_name()
+                    .to_string_lossy()
+                    .starts_with("libonnxruntime.so")
+            });
+            libraries
+                .map(|entry| entry.path())
+                .min()?
+                .canonicalize()
+                .ok()
+        });
+        found.ok_or_else(|| "ONNX Runtime is missing; install the package, run `make speech`, or set models.runtime".to_owned())
+    }
+}
