@@ -217,7 +217,11 @@ impl Api {
             .json(self.post(collection, body).header("idempotency-key", key))
             .await?;
         let id = created["id"].as_str().context("the response has no id")?;
-        let path = format!("{}/{id}", collection.trim_end_matches("/transcribe"));
+        let path = if collection.starts_with("/v1/tasks/") {
+            format!("/v1/tasks/{id}")
+        } else {
+            format!("{collection}/{id}")
+        };
         unfinished.push(path.clone());
         Ok((path, created))
     }

@@ -87,6 +87,7 @@ pub(super) fn run(
     findings.extend(check_redis(&settings)?);
     findings.push(check_yt_dlp(&settings));
     findings.push(check_speech(&settings)?);
+    findings.extend(check_voices(&settings)?);
     findings.extend(check_sandbox(&settings)?);
     let healthy = findings.iter().all(|finding| finding.ok);
     let bench = || {
@@ -317,6 +318,36 @@ fn check_speech(settings: &Settings) -> anyhow::Result<Finding> {
             Err(reason) => warning("speech", reason),
         },
     )
+}
+
+fn check_voices(settings: &Settings) -> anyhow::Result<Vec<Finding>> {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    let (voices, warnings) = runtime.block_on(crate::roles::voices::check(settings));
+    let mut findings = vec![match settings.models.runtime_file() {
+        Ok(file) => found("ONNX Runtime", file.display().to_string()),
+        Err(reason) => Finding {
+            absent: true,
+            ..found("ONNX Runtime", reason)
+        },
+    }];
+    findings.push(match &voices.local {
+        Some(local) => {
+            let mut names: Vec<String> = local.names().map(str::to_owned).collect();
+            names[0] += " (default)";
+            found("voices", names.join(", "))
+        }
+        None => Finding {
+            absent: true,
+            advice: Some("for text-to-speech, run `framelane models pull af_heart`"),
+            ..found("voices", "none".to_owned())
+        },
+    });
+    let providers = voices.providers.keys();
+    findings.extend(providers.map(|name| found("speech provider", format!("{name} (not called)"))));
+    findings.extend(warnings.into_iter().map(|reason| warning("voices", reason)));
+    Ok(findings)
 }
 
 fn check_yt_dlp(settings: &Settings) -> Finding {

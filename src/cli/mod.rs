@@ -36,6 +36,8 @@ mod probe;
 mod progress;
 mod render;
 mod serve;
+mod speak;
+mod task;
 mod transcribe;
 mod validate;
 mod values;
@@ -114,6 +116,8 @@ enum Command {
     },
     /// Transcribe the speech of a file, as JSON, SRT or VTT.
     Transcribe(transcribe::TranscribeCall),
+    /// Speak a text into a WAV file, optionally with captions.
+    Speak(speak::SpeakCall),
     /// Serve AI agents over the Model Context Protocol, on stdio.
     Mcp(mcp::McpCall),
     /// Validate a composition and list its violations and warnings.
@@ -284,6 +288,7 @@ pub fn run() -> ExitCode {
         Command::Jobs(call) => report(jobs::run(&call)),
         Command::Fonts(call) => report(fonts::run(&call)),
         Command::Models(command) => report(models::run(&command)),
+        Command::Speak(call) => report(speak::run(&call)),
         Command::Transcribe(call) => report(transcribe::run(&call)),
         Command::Doctor { json, bench, flags } => report(doctor::run(json, bench, &flags)),
         Command::RotateSigningKey {
