@@ -19,6 +19,7 @@ fn sections() -> BTreeMap<String, &'static str> {
         ),
         ("outputs".to_owned(), include_str!("../../docs/outputs.md")),
         ("speech".to_owned(), include_str!("../../docs/speech.md")),
+        ("voices".to_owned(), include_str!("../../docs/voices.md")),
         ("errors".to_owned(), include_str!("../../docs/errors.md")),
     ]);
     for (directory, prefix, extension) in
@@ -50,7 +51,7 @@ pub(crate) fn guide(has_files: bool) -> String {
         "Media fields take a public URL, or the `source_url` from `create_upload` once the file is uploaded."
     };
     format!(
-        "{}\n## Reference\n\n{media}\n\nSections for `get_capabilities`: {} (fonts, limits and the names of all effects, motions and transitions). \
+        "{}\n## Reference\n\n{media}\n\nSections for `get_capabilities`: {} (fonts, voices, limits and the names of all effects, motions and transitions). \
          An element's section has only its own fields; those for timing, position, size, colour and trimming are in `common`.",
         body.split("\n## With the CLI")
             .next()
