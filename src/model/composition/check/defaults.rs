@@ -1,6 +1,7 @@
 //! Defaults that depend on other fields or elements.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 use serde_json::{Value, json};
 
@@ -13,9 +14,13 @@ use crate::composition::{
     RelativeDuration, RelativeEnd, Rgba, SceneElement, Shape, Size, Text, Visual,
 };
 
+/// A scene with every field at its default.
+static DEFAULT_SCENE: LazyLock<Option<SceneElement>> = LazyLock::new(|| {
+    read::<SceneElement>(&json!({}), "", &mut Report::new(&Limits::default()))
+        .and_then(SceneElement::build)
+});
+
 pub(super) fn apply(composition: &mut Composition, request: &Value) {
-    let plain = read::<SceneElement>(&json!({}), "", &mut Report::new(&Limits::default()))
-        .and_then(SceneElement::build);
     // The latest visible scene of each list.
     let mut previous = BTreeMap::new();
     let canvas = (composition.width, composition.height);
@@ -54,8 +59,10 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                         previous.insert(scene.common.parent, index);
                     }
                 }
-                scene.is_plain =
-                    !is_grouped && plain.as_ref().is_some_and(|plain| is_plain(scene, plain));
+                scene.is_plain = !is_grouped
+                    && DEFAULT_SCENE
+                        .as_ref()
+                        .is_some_and(|plain| is_plain(scene, plain));
             }
             ElementKind::Text(text) => {
                 let style = &mut text.style;
