@@ -106,7 +106,7 @@ impl LocalVoices {
     pub fn memory(&self) -> u64 {
         let sizes = self.voices.iter().flat_map(|voice| voice.model.metadata());
         sizes
-            .map(|model| model.len() * 2 + (256 << 20))
+            .map(|model| model.len() * 2 + (384 << 20))
             .max()
             .unwrap_or(0)
     }
