@@ -16,6 +16,8 @@ pub enum Capability {
     Voice(Option<String>),
     /// A speech provider.
     Provider(String),
+    /// Face detection.
+    Faces,
 }
 
 impl Capability {
@@ -31,6 +33,7 @@ impl Capability {
     pub fn name(&self) -> String {
         match self {
             Self::Transcription => Requirement::SPEECH.to_owned(),
+            Self::Faces => "faces".to_owned(),
             Self::Voice(None) => "voice".to_owned(),
             Self::Voice(Some(name)) => format!("{}{name}", Self::VOICES),
             Self::Provider(name) => format!("provider:{name}"),
@@ -47,6 +50,7 @@ impl Capability {
         };
         match self {
             Self::Transcription => pull("can transcribe speech", "base"),
+            Self::Faces => pull("can detect faces", "faces"),
             Self::Voice(None) => pull("has a voice", "af_heart"),
             Self::Voice(Some(name)) => pull(&format!("has the voice {name:?}"), "VOICE"),
             Self::Provider(name) => format!(
@@ -86,6 +90,9 @@ impl Composition {
                 };
                 add(utterance.capability(), element, field);
             }
+        }
+        for element in self.reframed() {
+            add(Capability::Faces, element, "focus");
         }
         needed
     }

@@ -5,7 +5,9 @@
 //! - [`template`]: variables, project ops and batch rows, which all become compositions.
 //! - [`scene`]: the content of one frame, as data.
 //! - [`timeline`]: a composition resolved against its sources, evaluated to scenes.
-//! - [`speech`]: speech regions, chunks, words and transcripts.
+//! - [`speech`]: speech regions, chunks, words, transcripts and synthesis requests.
+//! - [`faces`]: faces, cuts and the camera that follows them.
+//! - [`capability`]: the models and voices that a composition needs.
 //! - [`plan`]: a timeline cut into segments.
 //! - [`preview`]: a request for single frames, and its result.
 
@@ -13,6 +15,8 @@
 pub mod capability;
 pub mod charset;
 pub mod composition;
+#[doc(hidden)]
+pub mod faces;
 pub mod output;
 pub mod plan;
 pub mod preview;

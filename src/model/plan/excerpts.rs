@@ -4,6 +4,7 @@ use framelane_types::FrameIndex;
 
 use crate::composition::time::MediaTime;
 use crate::composition::{Composition, Element, ElementKind, SourceNeed};
+use crate::faces::Section;
 use crate::output::Holds;
 
 /// Seconds around each part: for rounding, held frames, time-stretch windows and audio pre-roll.
@@ -77,10 +78,12 @@ fn spans(
             None => kept_parts(element, whole?),
         };
         for (start, end) in parts {
-            spans.push((
-                ((start - margin) * 1e9) as i64,
-                ((end + margin) * 1e9) as i64,
-            ));
+            let [start, end] = [start - margin, end + margin].map(|seconds| (seconds * 1e9) as i64);
+            spans.push(if element.follows_face() {
+                (Section::at(start).reads().0, Section::at(end).reads().1)
+            } else {
+                (start, end)
+            });
         }
     }
     spans.sort_unstable();
@@ -115,6 +118,7 @@ fn span_at(
 ) -> Option<(f64, f64)> {
     let clip = element.clip()?;
     let is_linear = matches!(composition.need_of(element), SourceNeed::Content)
+        && !element.follows_face()
         && !clip.repeats
         && frozen_at(element).is_none()
         && composition.parent(element).is_none();

@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 17;
+pub const VERSION: u32 = 18;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -120,8 +120,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                17,
-                "6100ad83144c29278a9e3a6cdb4a6f93c058d2cd1f7dff1525fbc3b34510ea56"
+                18,
+                "77bb68ca546a48dce75bbac4a02a119fd25b5076f14f5c3b60fbe4e9d01b42e6"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );

@@ -43,7 +43,11 @@ impl Timeline {
         at: MediaTime,
         view: View,
     ) -> Option<Layer> {
-        let element = &*self.animated(element, at)?;
+        let mut animated = self.animated(element, at)?;
+        if let Some(focus) = self.face_focus(element, view.footage_time.unwrap_or(at)) {
+            animated.to_mut().look_mut()?.focus = Some(focus);
+        }
+        let element = &*animated;
         let (visual, group) = (element.visual()?, self.inherited(element, at)?);
         if visual.opacity <= 0.0 || element.is_blank() {
             return None;
@@ -236,7 +240,7 @@ impl Timeline {
         Some(if at < end.min(after) { at } else { last }.max(start))
     }
 
-    fn content(&self, element: &Element, at: MediaTime) -> Option<Content> {
+    pub(super) fn content(&self, element: &Element, at: MediaTime) -> Option<Content> {
         let source = || self.sources.get(self.source_of(element.index)?.0);
         Some(match &element.kind {
             ElementKind::Video(video) => Content::Video {
@@ -282,7 +286,7 @@ impl Timeline {
 }
 
 /// The content's rectangle in a box of `size`. `None`: the box is empty.
-fn content_area(element: &Element, size: (f64, f64), natural: Natural) -> Option<Rect> {
+pub(super) fn content_area(element: &Element, size: (f64, f64), natural: Natural) -> Option<Rect> {
     let Natural::Picture(width, height) = natural else {
         return Some(layout::content_rect(Fit::Fill, size, size));
     };
@@ -363,7 +367,7 @@ fn moved_units(
 }
 
 /// The part of a picture that its crops leave, from 0 to 1 on both axes.
-fn part_of(look: &PictureLook) -> Rect {
+pub(super) fn part_of(look: &PictureLook) -> Rect {
     Rect {
         x: look.crop_left,
         y: look.crop_top,

@@ -31,6 +31,7 @@ mod paging;
 pub(crate) mod placeholder;
 mod presets;
 mod ramp;
+mod reframing;
 mod relative;
 mod resolve;
 #[cfg(test)]

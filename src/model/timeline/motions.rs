@@ -18,7 +18,7 @@ const LENGTH: i128 = 1;
 const PERIOD: i128 = 2;
 
 /// The zoom of the catalogue's Ken Burns poses, in percent.
-const KEN_BURNS_AMOUNT: f64 = 20.0;
+pub(super) const KEN_BURNS_AMOUNT: f64 = 20.0;
 
 /// `spacing` is exact to thousandths.
 const SPACING_STEPS: u16 = 1000;

@@ -61,6 +61,8 @@ pub struct Timeline {
     pub(super) holds: BTreeMap<usize, MediaTime>,
     /// The layout of its boxes.
     pub(super) boxes: super::flex::Layouts,
+    /// The paths of `"focus": "face"`, by element index.
+    pub(super) cameras: BTreeMap<usize, crate::faces::camera::Camera>,
 }
 
 /// A text's lines, laid out.
@@ -161,6 +163,7 @@ impl Timeline {
             cuts: BTreeMap::new(),
             holds: BTreeMap::new(),
             boxes: Default::default(),
+            cameras: BTreeMap::new(),
         };
         for index in 0..timeline.composition.elements.len() {
             if timeline

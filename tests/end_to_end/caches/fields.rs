@@ -146,7 +146,8 @@ impl Editor {
     fn value(&self, schema: &Value, name: &str, rng: &mut StdRng) -> Option<Value> {
         let schema = *self.variants(schema).choose(rng)?;
         if let Some(constant) = list(&schema["enum"]).choose(rng).or(schema.get("const")) {
-            return Some(constant.clone());
+            // These servers have no face model.
+            return Some(constant.clone()).filter(|constant| constant != "face");
         }
         let is_timing = ["duration", "frame_rate"].contains(&name);
         Some(match schema["type"].as_str()? {

@@ -10,7 +10,7 @@ use crate::composition::fields::report::{Report, element_at};
 use crate::composition::time::MediaTime;
 use crate::composition::timing_order::extending;
 use crate::composition::{
-    Audio, Composition, Element, ElementKind, Fill, Length, Limits, PageBreaks, Primitive,
+    Audio, Composition, Element, ElementKind, Fill, Fit, Length, Limits, PageBreaks, Primitive,
     RelativeDuration, RelativeEnd, Rgba, SceneElement, Shape, Size, Text, Visual,
 };
 
@@ -72,6 +72,9 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                     style.page_breaks.get_or_insert(PageBreaks::Punctuation);
                 }
                 of_text(text, fields, canvas);
+            }
+            ElementKind::Image(image) if image.look.follows_face && fields["fit"].is_null() => {
+                image.fit = Fit::Cover;
             }
             ElementKind::Audio(audio) => of_audio(audio),
             ElementKind::Shape(shape) => of_shape(shape, fields),

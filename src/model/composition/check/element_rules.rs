@@ -107,6 +107,11 @@ fn crop(element: &ElementGiven, path: &str, report: &mut Report<'_>) {
     let Some(look) = element.look() else {
         return;
     };
+    let keyframes = element.common().keyframes.as_ref();
+    if look.follows_face == Some(true) && keyframes.is_some_and(|keys| keys.focus.is_some()) {
+        let message = "\"face\" cannot be combined with keyframes of focus; remove one";
+        report.violation(&member(path, "focus"), ViolationCode::Conflict, message);
+    }
     for (one, first, other, second) in [
         ("crop_top", look.crop_top, "crop_bottom", look.crop_bottom),
         ("crop_left", look.crop_left, "crop_right", look.crop_right),

@@ -26,6 +26,15 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
 }
 
 fn unsupported(scene: &SceneElement, path: &str, report: &mut Report<'_>) {
+    if scene.look.follows_face {
+        let message =
+            "faces are detected in videos and images only; set focus to \"face\" on one of those";
+        report.violation(
+            &format!("{path}.focus"),
+            ViolationCode::UnsupportedCombination,
+            message,
+        );
+    }
     for (index, effect) in scene.look.effects.iter().enumerate() {
         if matches!(
             effect.kind.program,

@@ -250,7 +250,9 @@ fn of_box(element: &Element) -> [Dependency; 3] {
     let keyframes = element.common().keyframes.as_ref();
     let has_zoom = element.look().is_some_and(|look| look.zoom > 1.0)
         || keyframes.is_some_and(|keys| keys.zoom.is_some());
-    let has_focus = element.look().is_some_and(|look| look.focus.is_some())
+    let has_focus = element
+        .look()
+        .is_some_and(|look| look.focus.is_some() || look.follows_face)
         || keyframes.is_some_and(|keys| keys.focus.is_some());
     let has_both_widths = matches!(&element.kind, ElementKind::Text(text) if text.style.max_width.is_some() && text.visual.width != Size::Auto);
     [

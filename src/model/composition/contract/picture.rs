@@ -3,7 +3,7 @@
 use shaders::catalogue;
 
 use crate::composition::fields::adapters::Computed;
-use crate::composition::fields::animated::FocusPoint;
+use crate::composition::fields::focus::{IsFace, PointOrFace};
 use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{Limited, List, Nested};
 use crate::composition::fields::numbers::{Clamped, Number, Percent};
@@ -59,8 +59,11 @@ object! {
         tint: f64, or "0" = Clamped::BOTH_WAYS;
         /// Hosted dialect: colour adjustments apply after the effects.
         adjusts_last: bool, implied = Computed(Some(false));
-        /// The point of the source that `cover` keeps in view, and that `zoom` and Ken Burns motions move towards.
-        focus: (f64, f64), optional = FocusPoint;
+        /// The point of the source that `cover` keeps in view, and that `zoom` and Ken Burns motions move towards. On a video
+        /// or image, `"face"` follows a face, and makes `fit` default to `cover`.
+        focus: (f64, f64), optional = PointOrFace;
+        /// Whether `focus` is `"face"`.
+        follows_face ["focus"]: bool, implied = IsFace;
         /// Magnification inside the box in percent, 100 to 1000. It centres `focus` as far as the edges allow.
         zoom: f64, or "100" = ZOOM;
     }

@@ -5,6 +5,7 @@ pub(crate) mod adapters;
 pub(crate) mod animated;
 pub(crate) mod css;
 mod css_gradient;
+pub(crate) mod focus;
 pub(crate) mod graphics;
 pub(crate) mod misfit;
 pub(crate) mod names;
