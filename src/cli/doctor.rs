@@ -88,6 +88,7 @@ pub(super) fn run(
     findings.push(check_yt_dlp(&settings));
     findings.push(check_speech(&settings)?);
     findings.extend(check_voices(&settings)?);
+    findings.push(check_faces(&settings));
     findings.extend(check_sandbox(&settings)?);
     let healthy = findings.iter().all(|finding| finding.ok);
     let bench = || {
@@ -348,6 +349,18 @@ fn check_voices(settings: &Settings) -> anyhow::Result<Vec<Finding>> {
     findings.extend(providers.map(|name| found("speech provider", format!("{name} (not called)"))));
     findings.extend(warnings.into_iter().map(|reason| warning("voices", reason)));
     Ok(findings)
+}
+
+fn check_faces(settings: &Settings) -> Finding {
+    match settings.face_model() {
+        Ok(Some(files)) => found("faces", files.model.display().to_string()),
+        Ok(None) => Finding {
+            absent: true,
+            advice: Some("for `\"focus\": \"face\"`, run `framelane models pull faces`"),
+            ..found("faces", "no model".to_owned())
+        },
+        Err(reason) => warning("faces", reason),
+    }
 }
 
 fn check_yt_dlp(settings: &Settings) -> Finding {

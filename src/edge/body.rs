@@ -67,8 +67,8 @@ pub(crate) struct RenderBody {
     /// `progress` in percent, rounded down.
     #[schema(minimum = 0, maximum = 100)]
     pub(crate) progress_percent: u8,
-    /// `downloading`, `speaking`, `transcribing`, `compositing` or `encoding` while processing; `uploading` during delivery to
-    /// `destination`; otherwise null.
+    /// `downloading`, `speaking`, `transcribing`, `analysing`, `compositing` or `encoding` while processing; `uploading`
+    /// during delivery to `destination`; otherwise null.
     pub(crate) progress_stage: Option<&'static str>,
     /// `transcribe` or `speak` for a task; null for a render.
     pub(crate) task_type: Option<String>,

@@ -3,6 +3,7 @@
 
 use axum::Json;
 use axum::extract::State;
+use framelane_model::capability::Capability;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -47,6 +48,8 @@ pub(crate) struct CapabilitiesBody {
     voices: Vec<String>,
     /// Speech providers that every workspace may use.
     speech_providers: Vec<String>,
+    /// Whether a render node can detect faces, for `"focus": "face"`.
+    faces: bool,
     /// Request limits.
     limits: LimitsBody,
 }
@@ -135,6 +138,7 @@ pub(crate) async fn capabilities(
         fonts: config.fonts.clone(),
         voices: offers.voices(),
         speech_providers: offers.providers(None),
+        faces: offers.has(&Capability::Faces),
         limits: LimitsBody {
             body_bytes: limits.body_bytes,
             elements: limits.composition.elements,

@@ -10,6 +10,7 @@ use cluster::model::{
     LogTime,
 };
 use cluster::state::Job;
+use framelane_model::faces::FACES;
 use framelane_model::speech::SPEAK;
 
 use super::accepted::AcceptedRequest;
@@ -291,6 +292,7 @@ fn stage(job: &Job) -> Option<&'static str> {
                 .map(|(kind, _)| job.label(kind));
             Some(match latest {
                 Some(Label::TRANSCRIBE) => "transcribing",
+                Some(FACES) => "analysing",
                 Some(SPEAK) => "speaking",
                 _ => status::FIRST_STAGE,
             })

@@ -34,6 +34,10 @@ impl Offers {
         names.map(str::to_owned).collect()
     }
 
+    pub(crate) fn has(&self, capability: &Capability) -> bool {
+        self.0.contains(&capability.name())
+    }
+
     /// The local voices.
     pub(crate) fn voices(&self) -> Vec<String> {
         self.named(Capability::VOICES)
@@ -53,7 +57,7 @@ impl Offers {
         let (name, offered) = match needed {
             Capability::Voice(Some(name)) => (name, self.voices()),
             Capability::Provider(name) => (name, self.providers(Some(workspace))),
-            _ => return (!self.0.contains(&needed.name())).then(|| needed.advice()),
+            _ => return (!self.has(needed)).then(|| needed.advice()),
         };
         if offered.is_empty() {
             return Some(needed.advice());
@@ -89,6 +93,7 @@ impl Edge {
         for capability in needed.keys() {
             match capability {
                 Capability::Transcription => self.require_level("transcribe speech", Level(11))?,
+                Capability::Faces => self.require_level("detect faces", Level::STAGES)?,
                 _ => self.require_level("synthesise speech", Level::STAGES)?,
             }
         }

@@ -1,5 +1,7 @@
 //! Reading and writing media, behind traits: no `GStreamer` type appears in a signature.
 
+#[doc(hidden)]
+pub mod analysis;
 pub mod bitstream;
 #[doc(hidden)]
 #[cfg_attr(

@@ -106,6 +106,7 @@ impl Workers {
         });
         let (voices, problems) = super::voices::check(&settings).await;
         facts.warnings.extend(problems);
+        facts.warnings.extend(settings.face_model().err());
         let engine_memory = speech.as_ref().map(SpeechEngine::memory);
         let engine_memory = engine_memory.max(voices.local.as_ref().map(LocalVoices::memory));
         facts
@@ -179,7 +180,8 @@ impl Workers {
             },
         )
         .with_speech(self.speech)
-        .with_voices(self.voices);
+        .with_voices(self.voices)
+        .with_faces(self.settings.faces.as_ref());
         let worker = WorkerCommand {
             program: self.program,
             args: vec!["worker".to_owned()],

@@ -4,6 +4,9 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
+use super::Settings;
+use crate::worker::FaceModel;
+
 /// The runtime of voices and face detection.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -47,5 +50,23 @@ impl Models {
                 .ok()
         });
         found.ok_or_else(|| "ONNX Runtime is missing; install the package, run `make speech`, or set models.runtime".to_owned())
+    }
+}
+
+impl Settings {
+    /// The files of face detection, or why its model cannot run. `None`: the model is not pulled.
+    pub(crate) fn face_model(&self) -> Result<Option<FaceModel>, String> {
+        let model = self
+            .speech
+            .directory()
+            .map(|directory| directory.join(FaceModel::FILE));
+        let Some(Ok(model)) = model.map(|model| model.canonicalize()) else {
+            return Ok(None);
+        };
+        let failed = |reason| format!("this node cannot detect faces: {reason}");
+        std::fs::File::open(&model)
+            .map_err(|error| failed(format!("`{}`: {error}", model.display())))?;
+        let runtime = self.models.runtime_file().map_err(failed)?;
+        Ok(Some(FaceModel { runtime, model }))
     }
 }

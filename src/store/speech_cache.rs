@@ -1,5 +1,5 @@
-//! The results of models, by workspace and source: speech regions, transcribed chunks and recordings. They are entries of the
-//! segment cache, which evicts and purges them. Their format's version is part of their keys.
+//! The results of models, by workspace and source: speech regions, transcribed chunks, recordings and faces. They are entries of
+//! the segment cache, which evicts and purges them. Their format's version is part of their keys.
 
 use bytes::Bytes;
 use framelane_types::{Digest, JobId};
@@ -69,15 +69,20 @@ impl Entries<'_> {
         Ok(key)
     }
 
+    /// One entry. Any failure is a miss.
+    pub async fn get(&self, name: &str) -> Option<Bytes> {
+        let key = self.used(name).await.ok()?;
+        let bytes = self.store.get(&key).await.ok()?;
+        // At worst it is evicted early.
+        let _ = self.store.touch(&key).await;
+        Some(bytes)
+    }
+
     /// The entries whose name `is_wanted`. Any failure is a miss.
     pub async fn read(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<Bytes> {
         let mut names = self.names(VERSION).await.unwrap_or_default();
         names.retain(|name| is_wanted(name));
-        let read = |name: String| async move {
-            let key = self.used(&name).await.ok()?;
-            let (bytes, _) = futures::join!(self.store.get(&key), self.store.touch(&key));
-            bytes.ok()
-        };
+        let read = |name: String| async move { self.get(&name).await };
         futures::stream::iter(names)
             .map(read)
             .buffered(CONCURRENT)

@@ -18,6 +18,8 @@ pub mod child;
 mod codec_check;
 mod damage;
 mod ducking;
+mod face_detector;
+mod faces;
 #[doc(hidden)]
 pub mod failure;
 pub mod fingerprint;
@@ -53,6 +55,8 @@ use framelane_render as render;
 use framelane_store as store;
 use framelane_telemetry as telemetry;
 
+#[doc(hidden)]
+pub use face_detector::FaceModel;
 pub use host::{Bucket, Host, HostSettings, Transfers};
 pub use settings::WorkerSettings;
 pub use stages::StageTimes;

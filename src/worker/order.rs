@@ -8,6 +8,7 @@ use cluster::model::{Digest, ObjectRef, PlanFacts};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use framelane_model::faces::Section;
 use framelane_model::speech::{Chunk, Speech};
 
 use crate::composition::time::MediaTime;
@@ -47,6 +48,13 @@ pub enum Order {
     /// An order whose sources are incomplete. A failure that they may have caused asks for the whole ones.
     #[doc(hidden)]
     Partial(Box<Self>),
+    /// Find the faces and cuts in a section of a source.
+    #[doc(hidden)]
+    Faces {
+        source: FetchedSource,
+        section: Section,
+        out: PathBuf,
+    },
 }
 
 /// [`Order::AudioStep`].
@@ -289,6 +297,12 @@ pub enum Made {
     /// The audio needs these chunks encoded first.
     #[doc(hidden)]
     EncodesNeeded(Vec<Encode>),
+    /// Prepare needs these sections analysed first, each with the digest of its source's object.
+    #[doc(hidden)]
+    FacesNeeded(Vec<(Digest, Section)>),
+    /// The JSON of an analysis, and whether some of its frames could not be decoded.
+    #[doc(hidden)]
+    Faces { file: PathBuf, is_damaged: bool },
     /// The answer to [`Order::Confirm`].
     Confirmed,
     /// What an upload or import is.

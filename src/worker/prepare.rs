@@ -1,5 +1,6 @@
 //! The prepare task: what the sources are, what the timeline comes to, where it is cut.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -11,7 +12,7 @@ use super::memory::Budget;
 use super::order::{FetchedSource, Made, PrepareOrder};
 use super::smart_copy::{self, Search};
 use super::tools::{Font, Tools, text_warnings};
-use super::{failure, speech};
+use super::{faces, failure, speech};
 use crate::composition::time::MediaTime;
 use crate::composition::{Composition, Limits, SourceKind, TextStyle, Warning};
 use crate::media::{MediaInfo, VideoInfo};
@@ -152,7 +153,7 @@ pub(super) fn prepare(tools: &mut Tools, order: PrepareOrder, run: &Run) -> Resu
         return Ok(());
     }
     let limits = (order.max_duration, order.max_render_pixels);
-    let known = resolve(
+    let mut known = resolve(
         tools,
         order.composition,
         order.sources,
@@ -169,6 +170,10 @@ pub(super) fn prepare(tools: &mut Tools, order: PrepareOrder, run: &Run) -> Resu
         run,
     )? {
         return run.made(&made);
+    }
+    let sections = faces::reframe(&mut known, &BTreeMap::new(), run);
+    if !sections.is_empty() {
+        return run.made(&Made::FacesNeeded(sections));
     }
     let Known {
         timeline,
@@ -343,7 +348,7 @@ fn plan_segments(
 
 /// Finds out what a source is. Pictures are opened by the renderer, which draws them; all
 /// else by the media engine.
-fn probe(tools: &mut Tools, source: &FetchedSource) -> Result<MediaInfo, Failure> {
+pub(super) fn probe(tools: &mut Tools, source: &FetchedSource) -> Result<MediaInfo, Failure> {
     let digest = source.object.sha256;
     if let Some(info) = tools.known(digest, source.kind) {
         return Ok(info);

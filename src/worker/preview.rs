@@ -8,12 +8,12 @@ use std::thread;
 use cluster::model::{Failure, FrameIndex};
 
 use super::child::Run;
-use super::failure;
 use super::frames::FrameDigests;
 use super::order::{Made, PreviewOrder};
 use super::prepare::{Known, resolve};
 use super::segment::single_frames;
 use super::tools::Tools;
+use super::{faces, failure};
 use crate::composition::time::MediaTime;
 use crate::composition::{ElementKind, Json, Limits, validate};
 use crate::media::{Frame, PixelFormat, Plane, stills};
@@ -44,13 +44,7 @@ pub(super) fn preview(
         order.composition.output_format = Container::Gif;
     }
     let limits = (order.max_duration, order.max_render_pixels);
-    let Known {
-        timeline,
-        files,
-        text,
-        mut warnings,
-        ..
-    } = resolve(
+    let mut known = resolve(
         tools,
         order.composition,
         order.sources,
@@ -59,6 +53,15 @@ pub(super) fn preview(
         (&order.out, true),
         run,
     )?;
+    faces::detect_in_stills(tools, &known, run)?;
+    faces::reframe(&mut known, &tools.still_faces, run);
+    let Known {
+        timeline,
+        files,
+        text,
+        mut warnings,
+        ..
+    } = known;
     let rate = timeline.composition.frame_rate;
     let last = timeline.frames.saturating_sub(1);
     let mut draw = single_frames(tools, &timeline, Arc::clone(&text), &files)?;

@@ -76,6 +76,9 @@ pub struct WorkerSettings {
     pub registry: Option<PathBuf>,
     /// The list of font files beside the bundled ones: made once by the node, read by every worker.
     pub fonts: Option<PathBuf>,
+    /// The files of face detection, if the node has them.
+    #[doc(hidden)]
+    pub faces: Option<super::FaceModel>,
 }
 
 impl Default for WorkerSettings {
@@ -94,6 +97,7 @@ impl Default for WorkerSettings {
             scratch: None,
             registry: None,
             fonts: None,
+            faces: None,
         }
     }
 }
@@ -128,6 +132,9 @@ impl WorkerSettings {
         // Without this each thread reserves 64 MiB for allocations of its own, which count against
         // the limit of address space.
         variables.push(("MALLOC_ARENA_MAX".to_owned(), "2".to_owned()));
+        if self.faces.is_some() {
+            variables.push((NO_TELEMETRY.0.to_owned(), NO_TELEMETRY.1.to_owned()));
+        }
         if self.uses_cuda() {
             // The media engine derives the CUDA index of a card from its PCI address.
             variables.push(("CUDA_DEVICE_ORDER".to_owned(), "PCI_BUS_ID".to_owned()));
@@ -232,7 +239,11 @@ impl WorkerSettings {
             address_space: self.address_space,
             cuda: self.uses_cuda(),
             system_v_ipc: self.uses_va(),
-            readable: Vec::new(),
+            readable: self
+                .faces
+                .iter()
+                .flat_map(|files| [files.runtime.clone(), files.model.clone()])
+                .collect(),
         }
     }
 }

@@ -2,19 +2,20 @@
 //! engine, the fonts, the compositor. Each is only made when a task needs it: a title over
 //! untouched video never asks for an adapter.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs;
 use std::io::Read as _;
 use std::path::Path;
 use std::sync::Arc;
 
 use cluster::model::{Digest, Failure};
+use framelane_model::faces::Analysis;
 
 use super::child::Run;
 use super::memory::Budget;
 use super::order::{self, Order};
 use super::settings::WorkerSettings;
-use super::{audio, failure, finish, ingest, prepare, preview, segment};
+use super::{audio, faces, failure, finish, ingest, prepare, preview, segment};
 use crate::composition::{ElementKind, SourceKind, Warning};
 use crate::media::{CodecSelection, MediaEngine, MediaError, MediaInfo};
 use crate::render::text::{FontFiles, LARGEST_FONT, TextEngine, TextNotice};
@@ -34,6 +35,8 @@ pub(super) struct Tools {
     compositor: Option<Box<dyn Compositor>>,
     /// What sources are, those that were asked for last at the end: clients ask for many previews of one.
     probed: VecDeque<(Digest, SourceKind, MediaInfo)>,
+    /// The faces of the images of recent previews.
+    pub(super) still_faces: BTreeMap<Digest, Analysis>,
     /// The current order is an [`Order::Partial`].
     pub(super) has_partial_sources: bool,
 }
@@ -64,6 +67,7 @@ impl Tools {
             text: None,
             compositor: None,
             probed: VecDeque::new(),
+            still_faces: BTreeMap::new(),
             has_partial_sources: false,
         }
     }
@@ -104,6 +108,11 @@ impl Tools {
             Order::Join(order) => finish::join(self, &order, run),
             Order::Ingest(order) => ingest::ingest(self, &order, run),
             Order::Preview(order) => preview::preview(self, order, run),
+            Order::Faces {
+                source,
+                section,
+                out,
+            } => faces::task(self, source, section, &out, run),
             Order::Ranges { file, spans } if run.begin(0) => {
                 let ranges = self.engine()?.missing_ranges(&file, &spans);
                 run.made(&order::Made::Ranges(

@@ -21,7 +21,7 @@ use super::ConfigFlags;
 
 const PIPER: &str = "rhasspy/piper-voices";
 const KOKORO: &str = "onnx-community/Kokoro-82M-v1.0-ONNX";
-const YUNET: &str = "face_detection_yunet_2023mar.onnx";
+const YUNET: &str = crate::worker::FaceModel::FILE;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {

@@ -29,6 +29,7 @@ pub(crate) fn settings(settings: &Settings, data_dir: &Path) -> WorkerSettings {
         scratch: None,
         registry: Some(data_dir.join("gstreamer.registry")),
         fonts: None,
+        faces: settings.face_model().unwrap_or_default(),
     }
 }
 

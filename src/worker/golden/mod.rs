@@ -180,6 +180,8 @@ impl Golden<'_> {
                     | Made::SpeechNeeded { .. }
                     | Made::Transcript { .. }
                     | Made::EncodesNeeded(_)
+                    | Made::FacesNeeded(_)
+                    | Made::Faces { .. }
                     | Made::Confirmed => None,
                 })
             })

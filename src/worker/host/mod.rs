@@ -10,6 +10,7 @@ mod deliver;
 mod engine_memory;
 mod engine_process;
 mod excerpts;
+mod faces;
 mod files;
 mod ingest;
 mod metering;
@@ -40,7 +41,8 @@ use std::sync::{Arc, OnceLock, Weak};
 use self::metering::metered;
 use actors::Inventory;
 use actors::ports::{Assignment, SourceDownload, Staged, TaskHost, Transferred};
-use cluster::model::{Failure, TaskOutput};
+use cluster::model::{Digest, Failure, TaskOutput};
+use framelane_model::capability::Capability;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 
@@ -96,6 +98,8 @@ struct Shared {
     segments: Option<SegmentCache>,
     speech: Option<SpeechEngine>,
     voices: Voices,
+    /// The digest of the workers' face model.
+    face_model: Option<Digest>,
     plans: segment_cache::Plans,
     excerpts: excerpts::Excerpts,
     /// Without it, sources are fetched whole.
@@ -136,6 +140,7 @@ impl Host {
                 segments: None,
                 speech: None,
                 voices: Voices::default(),
+                face_model: None,
                 plans: segment_cache::Plans::default(),
                 excerpts: excerpts::Excerpts::default(),
                 single: OnceLock::new(),
@@ -159,6 +164,19 @@ impl Host {
         let shared = Arc::get_mut(&mut self.shared).expect("a new host has no clones");
         shared.inventory.speech_model = engine.as_ref().map(SpeechEngine::name).unwrap_or_default();
         shared.speech = engine;
+        self
+    }
+
+    /// Offers face detection if the workers have its `files`, under the same conditions.
+    #[doc(hidden)]
+    pub fn with_faces(mut self, files: Option<&crate::FaceModel>) -> Self {
+        let shared = Arc::get_mut(&mut self.shared).expect("a new host has no clones");
+        shared.face_model =
+            files.and_then(|files| Some(crate::store::hash_file(&files.model).ok()?.0));
+        shared
+            .inventory
+            .capabilities
+            .extend(shared.face_model.map(|_| Capability::Faces.name()));
         self
     }
 

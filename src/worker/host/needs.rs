@@ -57,6 +57,19 @@ impl Needs {
         })
     }
 
+    /// Those of a task that decodes one `span` of `object`.
+    pub(super) fn of_span(assignment: &Assignment, object: &ObjectRef, span: (i64, i64)) -> Self {
+        let mut needs = Self::default();
+        if can_fall_back(assignment) && object.size >= MIN_EXCERPTED {
+            let excerpt = Excerpt {
+                spans: vec![span],
+                is_checked: false,
+            };
+            needs.excerpts.insert(object.sha256, excerpt);
+        }
+        needs
+    }
+
     fn by<'a>(
         composition: &Composition,
         object: impl Fn(&str) -> Option<&'a ObjectRef>,

@@ -18,7 +18,7 @@ use super::stage::{Unfinished, asset_object, stored};
 use super::take::take;
 use super::transfer::Fetched;
 use super::turns::{Ticket, Turns};
-use super::{Host, Shared, accept, speech, transfer, voices};
+use super::{Host, Shared, accept, faces, speech, transfer, voices};
 use crate::composition::SourceUse;
 use crate::failure;
 use crate::order::{self, FetchedSource, Made, Order, PreviewOrder};
@@ -129,9 +129,9 @@ impl Previews {
             stored(url, &request.assets, None)
         });
         let mut sources = Vec::new();
+        let cache = self.speech(&request.workspace);
         for used in request.shown_sources() {
             let mut source = if let Some(utterance) = request.composition.utterance_at(&used.url) {
-                let cache = self.speech(&request.workspace);
                 let source =
                     voices::source::of_preview(cache, (used, utterance), files.next_path());
                 source.await.map_err(|error| failure::of_io(&error))?
@@ -140,12 +140,11 @@ impl Previews {
                 let file = files.one(fetched.object()).await?;
                 FetchedSource::new(used, fetched.into_parts(), file)
             };
+            faces::give_cached(cache, &request.composition, &source).await?;
             source.file = dirs.input.join(source.file.file_name().unwrap_or_default());
             sources.push(source);
         }
-        self.speech(&request.workspace)
-            .fill(&request.composition, &mut sources, &[])
-            .await?;
+        cache.fill(&request.composition, &mut sources, &[]).await?;
         let limits = &self.shared.settings.limits;
         let order = PreviewOrder {
             composition: request.composition,

@@ -7,11 +7,12 @@ use cluster::model::{
     Artifact, Digest, Failure, FrameRate, Label, ObjectKey, ObjectRef, PlanFacts, Stage, TaskId,
     TaskKind, TaskOutput,
 };
+use framelane_model::faces::FACES;
 use framelane_model::speech::{Chunk, Transcribed, Transcript};
 
 use super::ingest::Taken;
 use super::take::{TakeError, take};
-use super::{Shared, accept, audio, mixed, segment_cache, speech, stage, stages, voices};
+use super::{Shared, accept, audio, faces, mixed, segment_cache, speech, stage, stages, voices};
 use crate::composition::Warning;
 use crate::composition::time::MediaTime;
 use crate::failure;
@@ -57,6 +58,18 @@ pub(super) async fn publish(
         }
         (TaskKind::Prepare, Made::Transcript { file, warnings }) => {
             output.transcript(&file, warnings).await?
+        }
+        (TaskKind::Prepare, Made::FacesNeeded(sections)) => {
+            faces::deferred(
+                shared,
+                assignment,
+                &output.prepared().await?.sources,
+                sections,
+            )
+            .await?
+        }
+        (_, Made::Faces { file, is_damaged }) if label == Some(FACES) => {
+            faces::publish(shared, assignment, &output.take(&file).await?, is_damaged).await?
         }
         (_, Made::Confirmed) if label == Some(Label::TRANSCRIBE) => output.words().await?,
         (TaskKind::Prepare | TaskKind::Auxiliary(_), Made::Confirmed) => {

@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use actors::ports::{Assignment, Staged};
 use cluster::model::{AssetId, AssetKind, Failure, Label, ObjectRef, TaskKind, TaskOutput};
+use framelane_model::faces::FACES;
 use framelane_model::speech::SPEAK;
 use futures::{FutureExt as _, StreamExt, TryStreamExt};
 
@@ -13,7 +14,7 @@ use super::files::Files;
 use super::ingest::Taken;
 use super::needs::Needs;
 use super::transfer::{self, FetchedSources, SOURCES_AT_ONCE};
-use super::{Shared, audio, speech, stages, voices};
+use super::{Shared, audio, faces, speech, stages, voices};
 use crate::composition::{Composition, Json, Limits, SourceUse, validate};
 use crate::failure;
 use crate::order::{
@@ -101,7 +102,7 @@ pub(super) fn kept_order(dirs: &RunDirs) -> PathBuf {
 }
 
 /// The order of a task that the node has done itself. Its `output` is reported once the worker has confirmed.
-async fn finished(dirs: &RunDirs, output: TaskOutput) -> Result<Order, Failure> {
+pub(super) async fn finished(dirs: &RunDirs, output: TaskOutput) -> Result<Order, Failure> {
     keep(dirs, &output).await.map(|()| Order::Confirm)
 }
 
@@ -157,6 +158,9 @@ async fn order(
     }
     if let Some((SPEAK, _)) = work {
         return finished(dirs, voices::tasks::speak(shared, first, progress).await?).await;
+    }
+    if let Some((FACES, _)) = work {
+        return faces::order(files, first, out).await;
     }
     if let Some(asset) = &first.ingest {
         let bytes = to_probe.ok_or_else(|| failure::engine("the ingest task has no file"))?;
@@ -279,6 +283,7 @@ async fn prepare(
     speech::Cache::of(shared, assignment)
         .fill(&composition, &mut sources, &speech::results(assignment))
         .await?;
+    faces::give_results(shared, assignment, &sources).await?;
     Ok(Order::Prepare(PrepareOrder {
         is_transcription,
         composition,

@@ -72,16 +72,18 @@ pub(super) async fn payload<T: DeserializeOwned>(
     shared: &Shared,
     stage: &Stage,
 ) -> Result<T, Failure> {
-    let object = &stage.payload;
-    let bytes = shared
-        .store
-        .get(&object.key)
-        .await
-        .map_err(|error| lost(&error))?;
-    let parsed = serde_json::from_slice(&bytes)
-        .ok()
-        .filter(|_| digest(&bytes) == object.sha256);
-    parsed.ok_or_else(|| lost(&StoreError::Damaged(object.key.clone())))
+    let bytes = verified(shared, &stage.payload).await?;
+    serde_json::from_slice(&bytes)
+        .map_err(|_| lost(&StoreError::Damaged(stage.payload.key.clone())))
+}
+
+/// The bytes of a stage's payload or output.
+pub(super) async fn verified(shared: &Shared, object: &ObjectRef) -> Result<bytes::Bytes, Failure> {
+    match shared.store.get(&object.key).await {
+        Ok(bytes) if digest(&bytes) == object.sha256 => Ok(bytes),
+        Ok(_) => Err(lost(&StoreError::Damaged(object.key.clone()))),
+        Err(error) => Err(lost(&error)),
+    }
 }
 
 /// A payload or output of a stage cannot be read. If it is missing or damaged, the stages run again.
