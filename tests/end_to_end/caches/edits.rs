@@ -31,8 +31,14 @@ const COUPLED: [&str; 7] = [
 ];
 /// Fields that are expanded before a render is planned.
 const TEMPLATE: [&str; 6] = ["if", "locale", "repeat", "unless", "values", "variables"];
-/// Fields that need a speech model, which these servers lack.
-const SPEECH: [&str; 3] = ["language", "transcript_source", "word_boost"];
+/// Fields that need a speech model or a voice, which these servers lack.
+const SPEECH: [&str; 5] = [
+    "language",
+    "script",
+    "speech",
+    "transcript_source",
+    "word_boost",
+];
 const SEGMENTS: u64 = 6;
 /// Each has a counterpart with other content and the prefix `new-`.
 const SOURCES: [&str; 7] = [

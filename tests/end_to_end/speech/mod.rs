@@ -1,9 +1,13 @@
-//! Cuts and transcription with the real detector, engine and `tiny` model.
+//! Cuts, transcription and voices with the real detector, engine and `tiny` model.
 
 mod cluster;
 mod cuts;
+mod faces;
 mod models;
+mod providers;
+mod pull_voices;
 mod tasks;
+mod voices;
 
 use std::path::{Path, PathBuf};
 
@@ -101,4 +105,40 @@ async fn result(api: &Api, task: &Value) -> Result<Value> {
         &api.bytes(task["output"]["url"].as_str().unwrap_or_default())
             .await?,
     )?)
+}
+
+/// A new synthesis task, once it has finished.
+async fn spoken(api: &Api, body: &Value) -> Result<Value> {
+    finished(api, &post(api, "/v1/tasks/speak", body).await?.id()?).await
+}
+
+/// The words of a synthesis task.
+async fn words(api: &Api, task: &Value) -> Result<Value> {
+    ensure!(task["status"] == "completed", "{task}");
+    let id = task["id"].as_str().unwrap_or_default();
+    Ok(api
+        .get(&format!("/v1/tasks/{id}/download?format=json"))
+        .await?
+        .body)
+}
+
+async fn counter(api: &Api, name: &str) -> Result<u64> {
+    let usage = api.get("/v1/workspace/usage").await?.body;
+    Ok(usage["counters"][name].as_u64().unwrap_or(0))
+}
+
+fn warning_codes(job: &Value) -> Vec<String> {
+    let warnings = chaos::api::list(&job["warnings"]).iter();
+    warnings
+        .filter_map(|warning| Some(warning["code"].as_str()?.to_owned()))
+        .collect()
+}
+
+async fn preview_warnings(api: &Api, composition: &Value) -> Result<Vec<String>> {
+    let json = [("accept", "application/json")];
+    let preview = api
+        .request("POST", "/v1/preview", &json, Some(composition.to_string()))
+        .await?;
+    ensure!(preview.status == 200, "{}", preview.body);
+    Ok(warning_codes(&preview.body))
 }

@@ -1,0 +1,169 @@
+//! Local voices with the real engine and a Piper voice.
+
+use anyhow::{Result, ensure};
+use chaos::api::{Api, list};
+use chaos::claim::RENDER_LIMIT;
+use chaos::node::NodeOptions;
+use serde_json::{Value, json};
+use tokio::sync::OnceCell;
+
+use super::{
+    counter, framelane, models, post, preview_warnings, spoken, warning_codes, with_model, words,
+};
+use crate::support::server::{node, shared_turn};
+
+const VOICE: &str = "en_US-ljspeech-medium";
+
+/// Options with the voice, which is downloaded once.
+async fn with_voice(options: NodeOptions) -> Result<NodeOptions> {
+    static PULLED: OnceCell<()> = OnceCell::const_new();
+    let pull = async || {
+        let done = framelane(models().await?)
+            .args(["models", "pull", VOICE])
+            .output()
+            .await?;
+        ensure!(done.status.success(), "{done:?}");
+        Ok(())
+    };
+    PULLED.get_or_try_init(pull).await?;
+    with_model(options.with("SPEECH__MODEL", &"off")).await
+}
+
+/// A captioned scene for each text.
+fn narrated(texts: &[&str]) -> Value {
+    let scenes = texts.iter().enumerate().map(|(index, text)| {
+        json!({"type": "scene", "elements": [
+            {"type": "audio", "id": index.to_string(), "speech": {"text": text}},
+            {"type": "text", "transcript_source": index.to_string(), "max_words": 3},
+        ]})
+    });
+    json!({"width": 320, "height": 180, "frame_rate": 10, "elements": Vec::from_iter(scenes)})
+}
+
+async fn rendered(api: &Api, composition: &Value) -> Result<Value> {
+    api.completed(&api.submit(composition).await?, RENDER_LIMIT)
+        .await
+}
+
+#[tokio::test]
+async fn captions_equal_the_text_and_unreadable_text_is_reported() -> Result<()> {
+    let _turn = shared_turn().await?;
+    let server = with_voice(node()).await?.start().await?;
+    let api = server.api()?;
+    let text = "In 1903, Dr. Lee paid $19.99 for **3.5%** of example.com! 🎉 Go.";
+    let task = spoken(&api, &json!({"text": text})).await?;
+    assert_eq!(task["warnings"], json!([]), "{task}");
+    let transcript = words(&api, &task).await?;
+    assert_eq!(transcript["text"], text);
+    let times = list(&transcript["words"])
+        .iter()
+        .flat_map(|word| [&word["start"], &word["end"]]);
+    let times: Vec<i64> = times.filter_map(Value::as_i64).collect();
+    assert!(
+        times.is_sorted() && times[11] - times[10] > 900,
+        "{transcript}"
+    );
+    let audio = api
+        .bytes(task["output"]["url"].as_str().unwrap_or_default())
+        .await?;
+    let after_last_word = i64::try_from(audio.len())? * 1000 / 44_100 - times[times.len() - 1];
+    assert!(audio.starts_with(b"RIFF") && (0..1000).contains(&after_last_word));
+    assert_eq!(task["output"]["thumbnail_url"], Value::Null);
+
+    for text in ["Hello 東京", "🎉"] {
+        assert_eq!(
+            warning_codes(&spoken(&api, &json!({"text": text})).await?),
+            ["speech_unreadable"]
+        );
+    }
+    let failed = spoken(&api, &json!({"text": "東京"})).await?;
+    assert_eq!(failed["error"]["details"][0]["path"], "text", "{failed}");
+    let unknown = post(
+        &api,
+        "/v1/tasks/speak",
+        &json!({"text": "a", "voice": "nobody"}),
+    )
+    .await?;
+    assert!(
+        unknown.status == 422 && unknown.body.to_string().contains(VOICE),
+        "{}",
+        unknown.body
+    );
+    assert_eq!(
+        api.get("/v1/capabilities").await?.body["voices"],
+        json!([VOICE])
+    );
+
+    let composition = narrated(&["One.", ""]);
+    let first = rendered(&api, &composition).await?;
+    let before = counter(&api, "voice_characters").await?;
+    let second = rendered(&api, &composition).await?;
+    assert_eq!(
+        counter(&api, "voice_characters").await?,
+        before + 4,
+        "the cache is off"
+    );
+    assert_eq!(warning_codes(&first), ["clamped"], "the empty scene");
+    assert!(first["output"]["sha256"].is_string());
+    assert_eq!(first["output"]["sha256"], second["output"]["sha256"]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn rows_share_their_common_speech_until_a_purge() -> Result<()> {
+    let _turn = shared_turn().await?;
+    let server = with_voice(node().slots(3).segment_cache(1 << 30))
+        .await?
+        .start()
+        .await?;
+    let api = server.api()?;
+    let first = narrated(&["Welcome."]);
+    assert_eq!(preview_warnings(&api, &first).await?, ["speech_pending"]);
+    let count = if std::env::var_os("FRAMELANE_CASES").is_some() {
+        50
+    } else {
+        3
+    };
+    let mut template = narrated(&["Welcome.", "{{name}}", "Goodbye."]);
+    template["variables"] = json!({"name": {"type": "text"}});
+    let rows = Vec::from_iter((10..10 + count).map(|number| json!({"name": number.to_string()})));
+    let id = post(
+        &api,
+        "/v1/batches",
+        &json!({"render_request": template, "rows": rows}),
+    )
+    .await?
+    .id()?;
+    let mut batch = Value::Null;
+    for _ in 0..30 {
+        batch = api.get(&format!("/v1/batches/{id}?wait=25")).await?.body;
+    }
+    assert_eq!(batch["rows"]["completed"], count, "{batch}");
+    assert_eq!(counter(&api, "voice_characters").await?, 16 + 2 * count);
+    assert_eq!(preview_warnings(&api, &first).await?, [""; 0]);
+
+    let secret = narrated(&["Xylophone."]);
+    let render = rendered(&api, &secret).await?;
+    let id = render["id"].as_str().unwrap_or_default();
+    let has = async |text: &str, directory: &str| {
+        let mut grep = tokio::process::Command::new("grep");
+        anyhow::Ok(
+            grep.args(["-rqs", text])
+                .arg(server.data_dir().join(directory))
+                .status()
+                .await?
+                .success(),
+        )
+    };
+    let own = format!("objects/jobs/{id}");
+    assert!(has("Xylophone", "objects").await? && has("WAVEfmt", &own).await?);
+    assert_eq!(
+        api.request("POST", &format!("/v1/renders/{id}/purge"), &[], None)
+            .await?
+            .status,
+        200
+    );
+    assert!(!has("Xylophone", "objects").await? && !has("WAVEfmt", &own).await?);
+    assert_eq!(preview_warnings(&api, &secret).await?, ["speech_pending"]);
+    Ok(())
+}
