@@ -90,6 +90,7 @@ test-long: ## the large forms of the simulation, the corpus and the property tes
 	FRAMELANE_CASES=500 $(TEST) --test main -- random:: media::splicing::
 	FRAMELANE_CASES=all FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::edits:: --nocapture
 	FRAMELANE_CASES=500 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::sequences:: caches::audio_chunks:: gpu_traffic:: --nocapture
+	FRAMELANE_CASES=500 $(TEST) --test main -- speech::voices::rows
 	@echo "make test-long: ok"
 
 lint: $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, tsc, ESLint, layers, file sizes, links, stale mutants and unreachable tests
@@ -123,10 +124,10 @@ fix: ## apply formatting and lint fixes
 former: ## build an earlier commit, to upgrade from (COMMIT=abc); prints the binary
 	@.ci/former $(COMMIT)
 
-acceptance: setup-test ## check the acceptance claims at full size (CLAIMS="crash av-sync", FORMER=binary)
+acceptance: setup-test ## check the acceptance claims at full size (CLAIMS="crash av-sync", FORMER=binary, FACES=directory)
 	$(RELEASE) --bin acceptance
 	@"$(BIN)/acceptance" --binary "$(BIN)/framelane" \
-	$(if $(FORMER),--former $(FORMER)) $(or $(CLAIMS),all)
+	$(if $(FORMER),--former $(FORMER)) $(if $(FACES),--faces $(FACES)) $(or $(CLAIMS),all)
 	$(if $(CLAIMS),,cargo test --workspace --locked --lib --test catalogue -- --ignored)
 	$(if $(CLAIMS),,FULL=1 .ci/schema-check "$(BIN)/framelane")
 

@@ -10,9 +10,9 @@ use std::time::Instant;
 use anyhow::{Result, bail};
 use chaos::claim::{
     Bench, Figures, Scale, Tried, av_sync, cancel, captions, catalogue, clock, copied, corpus,
-    crash, destination, determinism, disk, edge, events, forgetting, forming, frame_exactness,
-    growth, hostile, idempotency, imports, kills, latency, limits, minimal, mutants, names,
-    previews, queue, scaling, speed, turns, uploads, webhooks,
+    crash, destination, determinism, disk, edge, events, faces, forgetting, forming,
+    frame_exactness, growth, hostile, idempotency, imports, kills, latency, limits, minimal,
+    mutants, names, previews, queue, scaling, speed, turns, uploads, webhooks,
 };
 use chaos::timestamp;
 use clap::Parser;
@@ -21,7 +21,7 @@ use clap::Parser;
 #[derive(Debug, Parser)]
 #[command(after_help = names::help())]
 struct Arguments {
-    /// Claims to run, by name or alias. `all` runs every claim except `growth`, which needs `--former`.
+    /// Claims to run, by name or alias. `all` runs every claim except `growth` and `faces`.
     #[arg(default_value = "all")]
     claims: Vec<String>,
     /// The binary under test.
@@ -30,6 +30,9 @@ struct Arguments {
     /// An earlier build, for the claim `growth`.
     #[arg(long)]
     former: Option<PathBuf>,
+    /// The directory with the model and the clips of the claim `faces`.
+    #[arg(long)]
+    faces: Option<PathBuf>,
     /// Run the short versions that `make test` uses.
     #[arg(long)]
     small: bool,
@@ -59,7 +62,10 @@ async fn main() -> Result<ExitCode> {
         let bench = Bench::new(&binary, scratch.path());
         let bench = bench.with_former(arguments.former.clone());
         let begun = Instant::now();
-        let outcome = try_claim(name, &bench, scale).await;
+        let outcome = match name {
+            names::FACES => faces::check(&bench, arguments.faces.as_deref()).await,
+            _ => try_claim(name, &bench, scale).await,
+        };
         let tried = Tried {
             name: name.to_owned(),
             took: begun.elapsed(),

@@ -13,6 +13,7 @@ pub mod determinism;
 pub mod disk;
 pub mod edge;
 pub mod events;
+pub mod faces;
 pub mod forgetting;
 pub mod forming;
 pub mod frame_exactness;

@@ -39,6 +39,9 @@ const ALL: &[&str] = &[
 /// The claim that needs an earlier build, and so is not part of `all`.
 pub const GROWTH: &str = "growth";
 
+/// The claim that needs a model and clips, and so is not part of `all`.
+pub const FACES: &str = "faces";
+
 /// Single-letter aliases, and the claims they select.
 const ALIASES: &[(&str, &str)] = &[
     ("b", "minimal"),
@@ -58,7 +61,7 @@ pub fn help() -> String {
         .map(|(letter, name)| format!("{letter} = {name}"))
         .collect();
     format!(
-        "Claims: {}, {GROWTH}\nAliases: {}",
+        "Claims: {}, {GROWTH}, {FACES}\nAliases: {}",
         ALL.join(", "),
         aliases.join(", ")
     )
@@ -73,7 +76,11 @@ pub fn resolve(arguments: &[String]) -> Result<Vec<&'static str>> {
     for claim in arguments {
         if claim == "all" {
             names.extend(ALL);
-        } else if let Some(name) = ALL.iter().chain([&GROWTH]).find(|name| *name == claim) {
+        } else if let Some(name) = ALL
+            .iter()
+            .chain([&GROWTH, &FACES])
+            .find(|name| *name == claim)
+        {
             names.push(*name);
         } else if let Some((_, name)) = ALIASES.iter().find(|alias| alias.0 == claim.as_str()) {
             names.push(*name);
