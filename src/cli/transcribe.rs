@@ -26,6 +26,9 @@ pub(super) struct TranscribeCall {
     /// Comma-separated names and terms whose spelling to prefer.
     #[arg(long, value_delimiter = ',', value_name = "WORDS")]
     word_boost: Vec<String>,
+    /// A text file with what is said. The transcript gets its words and punctuation.
+    #[arg(long, value_name = "FILE")]
+    script: Option<PathBuf>,
     #[command(flatten)]
     flags: ApiFlags,
 }
@@ -36,6 +39,11 @@ pub(super) fn run(call: &TranscribeCall) -> anyhow::Result<ExitCode> {
     if call.output.as_os_str() != "-" {
         render::check_place(&call.output, local.as_slice())?;
     }
+    let read = |file: &PathBuf| {
+        std::fs::read_to_string(file)
+            .with_context(|| format!("failed to read `{}`", file.display()))
+    };
+    let script = call.script.as_ref().map(read).transpose()?;
     call.flags.run(async |api| {
         let url = match &local {
             Some(path) => local_files::upload_file(api, path, false)
@@ -44,8 +52,12 @@ pub(super) fn run(call: &TranscribeCall) -> anyhow::Result<ExitCode> {
                 .take(),
             None => json!(call.file),
         };
-        let body =
+        let mut body =
             json!({"source_url": url, "language": call.language, "word_boost": call.word_boost});
+        // An older server rejects the field.
+        if let Some(script) = &script {
+            body["script"] = script.trim_start_matches('\u{feff}').into();
+        }
         let done = task::run(api, "transcribe", &body).await?;
         let converted = Some(&*format).filter(|format| *format != "json");
         task::save(api, &done, converted, &call.output).await

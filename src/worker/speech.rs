@@ -135,7 +135,7 @@ pub(super) fn instead_of_plan(
     let (file, mut warnings) = (out.join("transcript.json"), known.warnings.clone());
     // Those about drawing the captions do not apply.
     warnings.retain(|warning| {
-        ["captions_empty", "speech_without_words"].contains(&&*warning.code)
+        ["captions_empty", "speech_without_words", "script_mismatch"].contains(&&*warning.code)
             || warning.path.ends_with(".word_boost")
             || !warning.path.starts_with("elements[1]")
     });

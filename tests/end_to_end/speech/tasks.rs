@@ -302,3 +302,30 @@ async fn each_excerpt_has_its_own_language_with_a_warm_cache() -> Result<()> {
     assert_eq!(metric(&server, TRANSCRIBED).await?, 2);
     Ok(())
 }
+
+#[tokio::test]
+async fn a_script_gives_its_words_the_times_of_the_transcript() -> Result<()> {
+    let turn = shared_turn().await?;
+    let origin = turn.bench.origin().await?;
+    ffmpeg(&turn.bench, "-i tests/media/speech.opus -t 6.6", "a.wav").await?;
+    let server = server().await?;
+    let api = server.api()?;
+    let mut body = json!({"source_url": origin.url("a.wav"), "language": "en"});
+    let heard = result(&api, &transcribed(&api, &body).await?).await?;
+    let [first, last] = [
+        "Morning comes slowly 2 this green Meadowe!",
+        "A big rabbit wakes up.",
+    ];
+    body["script"] = format!("{first} The reader has skipped this sentence. {last}").into();
+    let task = transcribed(&api, &body).await?;
+    assert_eq!(super::warning_codes(&task), ["script_mismatch"]);
+    let scripted = result(&api, &task).await?;
+    assert_eq!(scripted["text"], format!("{first} {last}"));
+    for index in 0..12 {
+        assert_eq!(
+            scripted["words"][index]["start"], heard["words"][index]["start"],
+            "{heard}"
+        );
+    }
+    Ok(())
+}

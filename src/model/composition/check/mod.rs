@@ -133,7 +133,8 @@ pub fn validate_transcription(json: &Json) -> Result<Value, Vec<Violation>> {
     Ok(
         json!({"output_format": "wav", "metadata": body["metadata"], "webhook_url": body["webhook_url"], "elements": [
             {"type": "audio", "id": "source", "source_url": body["source_url"], "audio_track": body["audio_track"]},
-            {"type": "text", "transcript_source": "source", "language": body["language"], "word_boost": body["word_boost"]},
+            {"type": "text", "transcript_source": "source", "language": body["language"], "word_boost": body["word_boost"],
+             "script": body["script"]},
         ]}),
     )
 }

@@ -8,7 +8,7 @@ use super::typography::WORD_BOOST;
 use crate::composition::TrackChoice;
 use crate::composition::fields::adapters::Anything;
 use crate::composition::fields::names::{Choices, Chosen};
-use crate::composition::fields::nested::Labels;
+use crate::composition::fields::nested::{Labels, Text};
 use crate::composition::fields::numbers::{Bool, Integer, Number};
 use crate::composition::fields::object::object;
 use crate::composition::fields::references::MEDIA_URL;
@@ -58,6 +58,8 @@ object! {
         language: String, optional = LANGUAGE;
         /// Up to 100 names and terms whose spelling the transcription should prefer.
         word_boost: Vec<String>, or "[]" = WORD_BOOST;
+        /// What is said. The transcript gets its words and punctuation.
+        script: String, optional = Text;
         /// Has no effect: words are always timed.
         word_timings: bool, optional = Bool;
         /// Strings for the client's own use, returned with the task.
