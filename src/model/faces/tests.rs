@@ -324,6 +324,31 @@ fn an_image_covers_its_box_around_the_stored_face() {
 }
 
 #[test]
+fn a_ken_burns_zoom_keeps_a_head_at_the_edge_in_view() {
+    let fields = json!({"type": "image", "duration": 1, "motion": [{"type": "ken_burns_in", "amount": 100}]});
+    let (mut timeline, _) = try_resolve(&request(&fields), vec![picture(90, 160)]).unwrap();
+    let faces = vec![Face {
+        centre: [0.5, 0.15],
+        ..face(0.5, 0.2)
+    }];
+    let samples = vec![Sample {
+        time: 0,
+        is_cut: false,
+        faces,
+    }];
+    timeline.reframe(0, &[(Section(0), samples)].into(), &mut Vec::new(), || ());
+    let camera = timeline
+        .evaluate(FrameIndex(29))
+        .scene
+        .layers()
+        .next()
+        .unwrap()
+        .camera;
+    let top = 0.5 + camera.pan.1 - 0.5 / camera.zoom;
+    assert!(camera.zoom > 1.9 && top.abs() < 1e-9, "{camera:?}");
+}
+
+#[test]
 fn a_remote_excerpt_has_whole_sections() {
     let (timeline, _) = try_resolve(
         &request(&json!({"in_point": 14, "duration": 1})),

@@ -84,6 +84,7 @@ impl Timeline {
                 focus: element
                     .look()
                     .and_then(|look| focus_in_box(look, area, size)),
+                centres_focus: element.follows_face(),
                 canvas,
                 bounds: resting.within(&viewport.offset).bounds(canvas, drawn),
             };

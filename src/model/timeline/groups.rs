@@ -104,6 +104,7 @@ impl Timeline {
                     span,
                     output_end: self.cut_end(element),
                     focus: None,
+                    centres_focus: false,
                     canvas,
                     bounds: drawn,
                     height: boxes[3] - boxes[1],

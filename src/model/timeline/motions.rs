@@ -54,6 +54,8 @@ pub(super) struct Moving<'a> {
     pub(super) output_end: Option<MediaTime>,
     /// The point that a Ken Burns motion zooms on, in fractions of the box.
     pub(super) focus: Option<(f64, f64)>,
+    /// The zoom brings that point towards the centre, so that a head near an edge stays in view.
+    pub(super) centres_focus: bool,
     /// Width and height of the canvas.
     pub(super) canvas: (f64, f64),
     /// Left, top, right and bottom of what is drawn at rest.
@@ -148,9 +150,14 @@ impl Moving<'_> {
             .focus
             .filter(|_| motion.kind.name.starts_with("ken_burns"))
         {
-            // The focus stays in place, so no edge of the source comes into view.
+            let mut anchor = [x - 0.5, y - 0.5];
+            if self.centres_focus {
+                let reach = 1.0 + 100.0 / motion.amount.unwrap_or(KEN_BURNS_AMOUNT).max(1.0);
+                anchor = anchor.map(|offset| (offset * reach).clamp(-0.5, 0.5));
+            }
+            // The anchor stays in place, so no edge of the source comes into view.
             let share = 1.0 - 1.0 / pose.zoom;
-            pose.pan = ((x - 0.5) * share, (y - 0.5) * share);
+            pose.pan = (anchor[0] * share, anchor[1] * share);
         }
         pose
     }

@@ -60,7 +60,7 @@ impl Timeline {
                 .collect();
             let path = format!("{}.focus", element.path());
             if !unknown.is_empty() {
-                let message = "the crop is centred until a render has analysed the source, which needs `framelane models pull faces`";
+                let message = "the crop is centred until a render has analysed the source";
                 warnings.push(Warning::new(path, "faces_pending", message));
                 missing.extend(unknown);
             } else if let Some(camera) = self.camera(element, &shown, &samples) {
