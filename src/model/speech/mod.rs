@@ -16,8 +16,8 @@ pub use align::{Recognized, Token};
 pub use synthesis::{
     PROVIDER_CHARACTERS, SPEAK, SynthesisRequest, Synthesised, Timing, is_synthesised,
 };
-pub(crate) use transcript::ends_clause;
 pub use transcript::{TimedWord, Transcript};
+pub(crate) use transcript::{ends_clause, is_list_number};
 
 /// A start and an end.
 pub type Span = (i64, i64);

@@ -43,6 +43,11 @@ pub(crate) fn apply(
     reader: Reader,
 ) -> Option<Scripted> {
     let written = words::split(script);
+    // A line that continues in lower case is only wrapped.
+    let line_ends = words::ranges(script).into_iter().map(|word| {
+        script[word.end..].starts_with(|first: char| !first.is_lowercase())
+            && script[word].contains('\n')
+    });
     let script = items(written.iter());
     let pairs = pairs(&script, &items(heard.iter().map(|word| &word.text)))?;
     let mut timer = Timer {
@@ -76,10 +81,13 @@ pub(crate) fn apply(
         first += count + 1;
     }
     timer.differences.sort();
-    let timed = written
-        .iter()
-        .zip(timer.times)
-        .filter_map(|(text, time)| Some(TimedWord::new(text, time?)));
+    let timed = written.iter().zip(timer.times).zip(line_ends);
+    let timed = timed.filter_map(|((text, time), ends_line)| {
+        Some(TimedWord {
+            ends_line,
+            ..TimedWord::new(text, time?)
+        })
+    });
     Some(Scripted {
         words: timed.collect(),
         differences: timer.differences,

@@ -1,13 +1,15 @@
 //! The requests that an utterance makes of a voice, and what the timeline learns of the result.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use framelane_types::{Digest, Label};
+use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::TimedWord;
 use super::transcript::{ends_clause, ends_sentence};
+use super::{Span, TimedWord};
 use crate::capability::Capability;
 use crate::composition::{Composition, Element, ElementKind, Utterance};
 use crate::timeline::words::{self, is_unspaced};
@@ -46,6 +48,41 @@ impl SynthesisRequest {
     /// The text to speak.
     pub fn text(&self) -> String {
         self.spoken.concat().trim().to_owned()
+    }
+
+    /// Its words, from a provider's timed `characters`; or their words, if the provider has changed the text. The times
+    /// never decrease.
+    pub fn timed<'a>(&self, characters: impl Iterator<Item = (&'a str, Span)>) -> Vec<TimedWord> {
+        let mut text = String::new();
+        // Those of each byte.
+        let mut times: Vec<Span> = Vec::new();
+        for (character, (start, end)) in characters {
+            let start = start.max(times.last().map_or(0, |previous| previous.1));
+            text += character;
+            times.resize(text.len(), (start, end.max(start)));
+        }
+        let timed = |written: &str, spoken: &str, offset: usize| {
+            let last = offset + spoken.rfind(char::is_alphanumeric)?;
+            Some(TimedWord::new(written, (times[offset].0, times[last].1)))
+        };
+        if text.trim_end() != self.spoken.concat().trim_end() {
+            let words = words::ranges(&text)
+                .into_iter()
+                .map(|word| (word.start, text[word].trim_end()));
+            return words
+                .filter_map(|(offset, word)| timed(word, word, offset))
+                .collect();
+        }
+        let mut end = 0;
+        let words = self
+            .written
+            .iter()
+            .zip(&self.spoken)
+            .filter_map(|(written, spoken)| {
+                end += spoken.len();
+                timed(written, spoken, end - spoken.len())
+            });
+        words.collect()
     }
 }
 
@@ -148,8 +185,12 @@ impl Utterance {
             |at: usize| !(text[..at].ends_with(joins) && text[at..].starts_with(joins));
         let mut found = Vec::new();
         for (phrase, spoken) in &self.pronunciations {
-            for (start, _) in text.match_indices(phrase.as_str()) {
-                let end = start + phrase.len();
+            let spellings = spellings(phrase);
+            for (start, matched) in spellings
+                .iter()
+                .flat_map(|spelling| text.match_indices(spelling.as_str()))
+            {
+                let end = start + matched.len();
                 if is_boundary(start) && is_boundary(end) {
                     found.push((start..end, spoken.as_str()));
                 }
@@ -177,6 +218,24 @@ impl Utterance {
         }
         spoken + &self.text[position..part.end]
     }
+}
+
+/// A phrase, and those that look the same: with the other apostrophe, and with accents composed or not.
+fn spellings(phrase: &str) -> BTreeSet<String> {
+    let mut spellings = BTreeSet::from([phrase.to_owned()]);
+    for phrase in [phrase.replace('’', "'"), phrase.replace('\'', "’")] {
+        spellings.insert(
+            ComposingNormalizerBorrowed::new_nfc()
+                .normalize(&phrase)
+                .into_owned(),
+        );
+        spellings.insert(
+            DecomposingNormalizerBorrowed::new_nfd()
+                .normalize(&phrase)
+                .into_owned(),
+        );
+    }
+    spellings
 }
 
 /// The number of `words` in the first chunk. It ends with a sentence, or else with a clause, if it has one.
@@ -238,6 +297,7 @@ mod tests {
     fn pronunciations_replace_whole_words_once() {
         let pronunciations = json!({
             "St.": "Street", "St. Ives": "Saint Ives", "SQL": "sequel SQL", "Ada": "", "": "x", "東京": "とうきょう",
+            "O'Néil": "Oneel",
         });
         for (text, expected) in [
             ("Main St., St. Ives!", "Main |Street, |Saint Ives|!"),
@@ -245,6 +305,7 @@ mod tests {
                 "SQL, MySQL (SQL) sql",
                 "sequel SQL, |MySQL |(sequel SQL) |sql",
             ),
+            ("O’Néil O'Ne\u{301}il", "Oneel |Oneel"),
             ("Ada\nwins", "Ada\n|wins"),
             ("東京へ", "とうきょう|へ"),
         ] {
@@ -255,6 +316,21 @@ mod tests {
             assert_eq!(request.written, words::split(text));
             assert_eq!(utterance.characters(), request.text().chars().count());
         }
+    }
+
+    #[test]
+    fn replaced_words_get_the_times_of_their_replacements() {
+        let utterance: Utterance = example(
+            &json!({"text": "SQL AWS", "pronunciations": {"SQL": "ess queue el", "AWS": "oz"}}),
+        );
+        let characters = "ess queue el oz"
+            .split_inclusive(|_| true)
+            .zip((0..).map(|at| (at, at + 1)));
+        let expected = [
+            TimedWord::new("SQL", (0, 12)),
+            TimedWord::new("AWS", (13, 15)),
+        ];
+        assert_eq!(utterance.requests()[0].timed(characters), expected);
     }
 
     #[test]

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::Span;
 use crate::composition::time::MediaTime;
 use crate::timeline::subtitles::{Cue, Piece};
-use crate::timeline::words::{self, is_unspaced};
+use crate::timeline::words::is_unspaced;
 
 /// A cue ends with a sentence or a pause, and holds at most two usual lines.
 const PAUSE: i64 = 700;
@@ -28,6 +28,9 @@ pub struct TimedWord {
     /// The lowest probability of its tokens.
     #[serde(default)]
     pub confidence: f32,
+    /// Whether a line of the script ends with it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub ends_line: bool,
 }
 
 impl TimedWord {
@@ -38,28 +41,8 @@ impl TimedWord {
             start,
             end,
             confidence: 1.0,
+            ends_line: false,
         }
-    }
-
-    /// The words of a text whose characters are timed. Their times never decrease.
-    pub fn of_characters<'a>(characters: impl Iterator<Item = (&'a str, Span)>) -> Vec<Self> {
-        let mut text = String::new();
-        // Those of each byte.
-        let mut times: Vec<Span> = Vec::new();
-        for (character, (start, end)) in characters {
-            let start = start.max(times.last().map_or(0, |previous| previous.1));
-            text += character;
-            times.resize(text.len(), (start, end.max(start)));
-        }
-        let timed = words::ranges(&text).into_iter().filter_map(|range| {
-            let word = &text[range.clone()];
-            let last = range.start + word.rfind(char::is_alphanumeric)?;
-            Some(Self::new(
-                word.trim_end(),
-                (times[range.start].0, times[last].1),
-            ))
-        });
-        timed.collect()
     }
 }
 
@@ -103,7 +86,10 @@ impl Transcript {
         };
         while let Some(first) = rest.first() {
             let ends_cue = |[word, next]: &[TimedWord; 2]| {
-                ends_sentence(&word.text, &next.text) || next.start - word.end >= PAUSE
+                let opens_item = std::ptr::eq(word, first) && is_list_number(&word.text);
+                word.ends_line
+                    || !opens_item && ends_sentence(&word.text, &next.text)
+                    || next.start - word.end >= PAUSE
             };
             let sentence = rest
                 .array_windows()
@@ -220,6 +206,12 @@ fn ends_in(word: &str, marks: &str) -> bool {
         .rev()
         .take_while(|last| !last.is_alphanumeric());
     tail.any(|last| marks.contains(last))
+}
+
+/// Whether the first word of a cue is the number of a list item, such as `2.`.
+pub(crate) fn is_list_number(word: &str) -> bool {
+    word.strip_suffix('.')
+        .is_some_and(|number| number.parse::<u8>().is_ok())
 }
 
 /// Whether a sentence ends between two words.

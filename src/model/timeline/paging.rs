@@ -6,7 +6,7 @@ use super::subtitles::{Cue, Piece};
 use super::{Caption, ResolveError, TextMeasure, Timeline, cues, layout, words};
 use crate::composition::time::MediaTime;
 use crate::composition::{ElementKind, TextStyle, TextTransform, Word, WordAnimation};
-use crate::speech::ends_clause;
+use crate::speech::{ends_clause, is_list_number};
 
 type Span = (MediaTime, MediaTime);
 
@@ -50,6 +50,7 @@ fn pages(
             let (first, offset, _) = breaks[breaks.len() - 1];
             let follows_clause = style.breaks_at_clauses()
                 && whole > 0
+                && !(whole == 1 && is_list_number(text[..starts[1]].trim()))
                 && ends_clause(
                     text[starts[whole - 1]..starts[whole]].trim_end(),
                     &text[starts[whole]..],

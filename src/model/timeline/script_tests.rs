@@ -55,6 +55,18 @@ fn captions_show_the_text_in_pages_that_end_at_clauses() {
             "Hi,|Dr. Li.",
             "script_mismatch",
         ),
+        (
+            json!({"script": "Hi\n2. Lee\nit costs\n- $19.99 today"}),
+            Timing::Reported,
+            "Hi|2. Lee it costs|- $19.99 today",
+            "",
+        ),
+        (
+            json!({"max_words": 9}),
+            Timing::Transcribed,
+            "Hi,|Dr. Lee! 🎉|It costs $19.99 today.",
+            "word_times_estimated",
+        ),
     ] {
         let (composition, slips) =
             validate(&parsed(&request(&audio, &fields)), &Limits::default()).unwrap();
@@ -65,6 +77,7 @@ fn captions_show_the_text_in_pages_that_end_at_clauses() {
                 words: Vec::new(),
                 unread: 0,
             }),
+            regions: [(1, Vec::new())].into(),
             ..Speech::default()
         };
         let source = Source {

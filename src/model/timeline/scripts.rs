@@ -9,6 +9,14 @@ use crate::speech::{Span, Speech, TimedWord, Timing};
 
 /// Of one script. The last one counts the rest.
 const MAX_WARNINGS: usize = 8;
+const SSML_TAGS: [&str; 6] = [
+    "<speak",
+    "<break",
+    "<prosody",
+    "<emphasis",
+    "<say-as",
+    "<phoneme",
+];
 
 /// Replaces the heard `words` of a text that follows `round` by those of its voice and its script.
 pub(super) fn apply(
@@ -95,6 +103,10 @@ impl Timeline {
             {
                 let message = "nothing is spoken, so the scene lasts one frame; give it a duration, or leave it out with `if`";
                 warn("speech.text", "clamped", message);
+            }
+            if utterance.is_local() && SSML_TAGS.iter().any(|tag| utterance.text.contains(tag)) {
+                let message = "SSML is read as text; remove its tags, and for a pause, start another element later";
+                warn("speech.text", "speech_unreadable", message);
             }
             if result.unread > 0 {
                 let message = format!(

@@ -210,7 +210,14 @@ impl Timeline {
             Some(_) => regions.filter(|regions| !regions.is_empty()),
             None => regions,
         };
-        if own.synthesised.is_none() && text.style.given_script().is_none() {
+        let timing = own.synthesised.as_ref().map(|voice| voice.timing);
+        if timing == Some(Timing::Transcribed) && heard.words.is_empty() {
+            let path = format!("{}.speech.provider", round.element.path());
+            let message =
+                "no word was recognised in the provider's audio, so the word times are estimated";
+            warnings.push(Warning::new(path, "word_times_estimated", message));
+        }
+        if timing.is_none() && text.style.given_script().is_none() {
             warnings.extend(
                 self.wordless_speech(element, &heard, speech)
                     .into_iter()

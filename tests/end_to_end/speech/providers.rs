@@ -150,6 +150,7 @@ async fn respond(
         "stalled" if is_first => std::future::pending().await,
         "truncated" => response.truncate(5000),
         "empty" => response.clear(),
+        "page" => response = b"<html>Sign in</html>".into(),
         "huge" => response = vec![0; 65 << 20],
         // A streamed file has no lengths.
         _ if is_openai => [4..8, 40..44]
@@ -175,6 +176,7 @@ async fn failures_are_named_without_the_key() -> Result<()> {
         ("slow", "timed out"),
         ("truncated", "is truncated"),
         ("empty", "has no audio"),
+        ("page", "check its url and kind"),
         ("huge", "exceeds 64 MiB"),
     ];
     let tasks = KINDS.into_iter().flat_map(|kind| {
@@ -196,8 +198,8 @@ async fn failures_are_named_without_the_key() -> Result<()> {
     });
     try_join_all(tasks).await?;
     assert_eq!(
-        ["unauthorised", "throttled", "elsewhere"].map(|part| mock.count(part)),
-        [2, 2, 0]
+        ["unauthorised", "throttled", "page", "elsewhere"].map(|part| mock.count(part)),
+        [2, 2, 2, 0]
     );
     assert_eq!(counter(api, "provider_characters").await?, 8);
     assert!(!server.log().contains(KEY));

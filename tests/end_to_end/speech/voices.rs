@@ -70,7 +70,7 @@ async fn captions_equal_the_text_and_unreadable_text_is_reported() -> Result<()>
     assert!(audio.starts_with(b"RIFF") && (0..1000).contains(&after_last_word));
     assert_eq!(task["output"]["thumbnail_url"], Value::Null);
 
-    for text in ["Hello 東京", "🎉"] {
+    for text in ["Hello 東京", "🎉", "<break/>"] {
         assert_eq!(
             warning_codes(&spoken(&api, &json!({"text": text})).await?),
             ["speech_unreadable"]

@@ -23,6 +23,8 @@ const SLIPS: &[(&str, &str)] = &[
     ("src", "source_url"),
     ("url", "source_url"),
     ("fontsize", "font_size"),
+    ("speed", "rate"),
+    ("speech", "audio"),
     ("fps", "frame_rate"),
     ("letter_spacing", "tracking"),
     ("preset", "speed"),

@@ -21,7 +21,7 @@ const PCM_RATE: u32 = 24_000;
 /// Milliseconds by which word times may pass the end of the audio.
 const MAX_OVERRUN: i64 = 1000;
 
-const EMPTY: &str = "the response has no audio";
+pub(super) const EMPTY: &str = "the response has no audio";
 pub(super) const TRUNCATED: &str = "the response is truncated";
 
 impl ProviderKind {
@@ -69,11 +69,16 @@ impl ProviderKind {
     }
 
     /// The recording in a successful response.
-    pub(super) fn recording(self, voice: &str, body: Bytes) -> Result<Recording, &'static str> {
+    pub(super) fn recording(
+        self,
+        voice: &str,
+        request: &SynthesisRequest,
+        body: Bytes,
+    ) -> Result<Recording, &'static str> {
         match self {
             _ if body.is_empty() => Err(EMPTY),
             Self::OpenAi => check_wav(&body).map(|()| Recording::new(voice, None, body)),
-            Self::ElevenLabs => with_timestamps(voice, &body),
+            Self::ElevenLabs => with_timestamps(voice, request, &body),
         }
     }
 }
@@ -113,7 +118,11 @@ struct Alignment {
     character_end_times_seconds: Vec<f64>,
 }
 
-fn with_timestamps(voice: &str, body: &[u8]) -> Result<Recording, &'static str> {
+fn with_timestamps(
+    voice: &str,
+    request: &SynthesisRequest,
+    body: &[u8],
+) -> Result<Recording, &'static str> {
     const INVALID: &str = "the response is not JSON with audio_base64";
     let response: WithTimestamps = serde_json::from_slice(body)
         .map_err(|error| if error.is_eof() { TRUNCATED } else { INVALID })?;
@@ -124,7 +133,7 @@ fn with_timestamps(voice: &str, body: &[u8]) -> Result<Recording, &'static str> 
     let length = recording.millis();
     let words = response
         .alignment
-        .map(|alignment| alignment.words())
+        .map(|alignment| alignment.words(request))
         .unwrap_or_default();
     if length == 0 {
         return Err(EMPTY);
@@ -145,12 +154,12 @@ fn with_timestamps(voice: &str, body: &[u8]) -> Result<Recording, &'static str> 
 }
 
 impl Alignment {
-    fn words(&self) -> Vec<TimedWord> {
+    fn words(&self, request: &SynthesisRequest) -> Vec<TimedWord> {
         #[expect(clippy::cast_possible_truncation, reason = "it saturates")]
         let millis = |seconds: &f64| (seconds * 1000.0).round() as i64;
         let starts = self.character_start_times_seconds.iter().map(millis);
         let ends = self.character_end_times_seconds.iter().map(millis);
-        TimedWord::of_characters(
+        request.timed(
             self.characters
                 .iter()
                 .map(String::as_str)
@@ -165,6 +174,13 @@ mod tests {
 
     #[test]
     fn unusable_word_times_are_left_to_transcription() {
+        let request = SynthesisRequest {
+            provider: None,
+            voice: None,
+            rate: 1.0,
+            written: Vec::new(),
+            spoken: Vec::new(),
+        };
         let words = |step: f64, limit: f64| {
             let times = |first: u8| {
                 Vec::from_iter((first..first + 11).map(|n| (f64::from(n) * step).min(limit)))
@@ -174,7 +190,8 @@ mod tests {
                 "character_start_times_seconds": times(0),
                 "character_end_times_seconds": times(1),
             }});
-            with_timestamps("", body.to_string().as_bytes()).map(|recording| recording.words)
+            with_timestamps("", &request, body.to_string().as_bytes())
+                .map(|recording| recording.words)
         };
         let timed = words(0.05, 9.0).unwrap().unwrap();
         assert_eq!(
@@ -188,6 +205,11 @@ mod tests {
         assert_eq!(words(0.12, 9.0), Ok(None), "drifting");
         assert_eq!(words(0.5, 9.0), Err(TRUNCATED));
         let untimed = json!({"audio_base64": "A".repeat(640), "alignment": null}).to_string();
-        assert_eq!(with_timestamps("", untimed.as_bytes()).unwrap().words, None);
+        assert_eq!(
+            with_timestamps("", &request, untimed.as_bytes())
+                .unwrap()
+                .words,
+            None
+        );
     }
 }

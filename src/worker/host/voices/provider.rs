@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::sync::Semaphore;
 
-use super::protocols::TRUNCATED;
+use super::protocols::{EMPTY, TRUNCATED};
 use super::recording::Recording;
 use crate::failure;
 use crate::store::digest;
@@ -235,10 +235,15 @@ impl Provider {
             return Err(self.rejection(response).await);
         }
         let body = bounded(response).await?;
-        let parsed = tokio::task::spawn_blocking(move || kind.recording(&voice, body)).await;
+        let request = request.clone();
+        let parsed =
+            tokio::task::spawn_blocking(move || kind.recording(&voice, &request, body)).await;
         parsed
             .unwrap_or(Err("the response is invalid"))
-            .map_err(|reason| CallError::Transient(reason.to_owned()))
+            .map_err(|reason| match reason {
+                EMPTY | TRUNCATED => CallError::Transient(reason.to_owned()),
+                _ => CallError::Permanent(format!("{reason}; check its url and kind")),
+            })
     }
 
     async fn rejection(&self, response: Response) -> CallError {
