@@ -20,6 +20,7 @@ fn sections() -> BTreeMap<String, &'static str> {
         ("outputs".to_owned(), include_str!("../../docs/outputs.md")),
         ("speech".to_owned(), include_str!("../../docs/speech.md")),
         ("voices".to_owned(), include_str!("../../docs/voices.md")),
+        ("faces".to_owned(), include_str!("../../docs/faces.md")),
         ("errors".to_owned(), include_str!("../../docs/errors.md")),
     ]);
     for (directory, prefix, extension) in
