@@ -14,7 +14,7 @@ import { Editor, createEditor } from "./editor";
 import { elementAt, read, replaceAll } from "./edits";
 import example from "./example.json";
 import { Monitor } from "./monitor";
-import { type Family, Picker, catalogue, loadExample, pick, useExamples } from "./pickers";
+import { type Family, Picker, catalogue, loadExample, pick, pickVoice, useExamples } from "./pickers";
 import { usePreview } from "./preview";
 import { type Opened, Projects } from "./projects";
 import { Result } from "./result";
@@ -22,7 +22,7 @@ import "./style.css";
 import { addFile } from "./upload";
 import { Fields, valuesOf, variablesOf } from "./variables";
 
-type Capabilities = Record<Family, { supported: string[] }> & { fonts: string[] };
+type Capabilities = Record<Family, { supported: string[] }> & Record<"fonts" | "voices" | "speech_providers", string[]>;
 
 const STARTER = JSON.stringify(example, null, 2);
 const FAMILIES = [
@@ -120,6 +120,18 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
       <Picker title="Examples" choices={[...examples, { name: "", title: "Starter" }]} onPick={load} onClose={close} />,
     );
   }
+  function showVoices(): void {
+    action.run(async () => {
+      const { voices, speech_providers } = await request<Capabilities>("GET", "v1/capabilities");
+      const choices = [...voices, ...speech_providers].map((name) => ({ name, title: name }));
+      if (!choices.length) throw new Error("No render node has a voice. On one, run: framelane models pull af_heart");
+      function apply(name: string): void {
+        close();
+        action.run(() => pickVoice(view, voices.includes(name) ? { voice: name } : { provider: name }));
+      }
+      setDialog(<Picker title="Voices" choices={choices} onPick={apply} onClose={close} />);
+    });
+  }
   function showCatalogue(family: Family, title: string): void {
     const apply = (name: string): void => run(async () => setTime(await pick(view, family, name, layout, onProgress)));
     setDialog(
@@ -185,6 +197,7 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
             {FAMILIES.map(([family, title]) => (
               <button onClick={() => showCatalogue(family, title)}>{title}</button>
             ))}
+            <button onClick={showVoices}>Voice</button>
             <button class="quiet" title="Ctrl-Z" onClick={() => undo(view)}>
               Undo
             </button>

@@ -1,11 +1,11 @@
-/** The pickers of examples, and of effects, motions and transitions. */
+/** The pickers of examples, of voices, and of effects, motions and transitions. */
 import type { EditorView } from "@codemirror/view";
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { FrameLayout } from "../shared/api";
 import { Dialog } from "../shared/components";
-import { steps } from "./composition";
-import { append, nodeAt, set, target } from "./edits";
+import { elementsOf, steps } from "./composition";
+import { append, elementAt, nodeAt, read, set, target } from "./edits";
 import { type OnProgress, sampleFile, sampleUrl } from "./upload";
 
 export type Family = "effects" | "motions" | "transitions";
@@ -64,6 +64,29 @@ export async function loadExample(name: string, onProgress: OnProgress): Promise
   for (const path of new Set(text.match(/(?<=")media\/[^"]+/g)))
     text = text.replaceAll(`"${path}"`, `"${await sampleUrl(path, onProgress)}"`);
   return text;
+}
+
+/** Changes the voice of the selected speech, or adds a narrated scene. */
+export function pickVoice(view: EditorView, voice: { voice: string } | { provider: string }): void {
+  const elements = elementsOf(read(view));
+  const selected = elementAt(view.state.sliceDoc(), view.state.selection.main.from);
+  const speech = selected && elements.get(selected)?.speech;
+  if (selected && speech && typeof speech === "object") {
+    set(view, selected, { speech: { ...speech, voice: undefined, provider: undefined, ...voice } });
+    return;
+  }
+  const ids = new Set([...elements.values()].map((element) => element.id));
+  let number = 1;
+  while (ids.has(`voice-${number}`)) number++;
+  const id = `voice-${number}`;
+  append(view, {
+    type: "scene",
+    z_index: 2,
+    elements: [
+      { type: "audio", id, speech: { text: "Type what the voice should say.", ...voice } },
+      { type: "text", transcript_source: id, max_words: 3 },
+    ],
+  });
 }
 
 export function catalogue(family: Family, names: string[]): Choice[] {

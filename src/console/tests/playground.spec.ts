@@ -59,6 +59,17 @@ test("scenes are timed, and a warning of the preview has its message", async ({ 
   await expect(page.getByRole("slider")).toHaveAttribute("max", "5");
 });
 
+test("a voice adds a narrated scene, whose length the preview estimates", async ({ page }) => {
+  await page.route("**/v1/capabilities", async (route) => {
+    await route.fulfill({ json: { ...(await (await route.fetch()).json()), voices: ["af_heart"] } });
+  });
+  await page.goto("/play");
+  await replace(page, title());
+  await choose(page, "Voice", "af_heart");
+  expect((await draft(page)).elements[1].elements[0].speech.voice).toBe("af_heart");
+  await expect(page.getByRole("log")).toContainText("word times are estimated");
+});
+
 test("a dropped file is uploaded, scrubbed, rendered and played", async ({ page }, testInfo) => {
   const clip = testInfo.outputPath("clip.mp4");
   execSync(`ffmpeg -v error -filter_complex 'color=red:64x36:d=2[a];color=blue:64x36:d=1[b];[a][b]concat' '${clip}'`);
