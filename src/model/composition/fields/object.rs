@@ -1,6 +1,8 @@
 //! Objects of the contract. [`object!`] makes three things of one description: the struct that the
 //! rest of the program uses, the code that reads it from JSON, and its documentation.
 
+use std::sync::OnceLock;
+
 use serde_json::{Map, Value, json};
 
 use super::misfit::type_name;
@@ -251,11 +253,12 @@ pub(crate) struct Reader<'a, 'r, 'l> {
 
 impl<'a, 'l> Reader<'a, '_, 'l> {
     /// The next field of `fields`, which takes `kind`. `None`: it is absent without a default, or wrong,
-    /// which is then in the report.
+    /// which is then in the report. `usual` keeps the field's own default once that is parsed.
     pub(crate) fn next<K: Kind>(
         &mut self,
         fields: &mut std::slice::Iter<'static, Field>,
         kind: &K,
+        usual: &OnceLock<Option<K::Given>>,
     ) -> Option<K::Given> {
         let field = fields.next()?;
         let change = self
@@ -275,7 +278,10 @@ impl<'a, 'l> Reader<'a, '_, 'l> {
         };
         let Some(value) = value else {
             return match presence {
-                Presence::Default(json) => default(kind, json, self.report.limits),
+                Presence::Default(json) if change.is_none() => {
+                    usual.get_or_init(|| default(kind, json)).clone()
+                }
+                Presence::Default(json) => default(kind, json),
                 Presence::Optional => kind.implied(),
                 Presence::Required if kind.is_hidden() => None,
                 Presence::Required => {
@@ -290,9 +296,7 @@ impl<'a, 'l> Reader<'a, '_, 'l> {
         let path = member(self.path, field.name);
         let given = kind.read(value, &path, self.report)?;
         let is_default = || match presence {
-            Presence::Default(json) => {
-                default(kind, json, self.report.limits).as_ref() == Some(&given)
-            }
+            Presence::Default(json) => default(kind, json).as_ref() == Some(&given),
             Presence::Optional | Presence::Required => false,
         };
         let refused = if is_rendered || is_default() {
@@ -332,16 +336,9 @@ fn sieve_bit(name: &str) -> u128 {
 }
 
 /// What the absence of a field means.
-fn default<K: Kind>(kind: &K, json: &str, limits: &Limits) -> Option<K::Given> {
-    // The commonest defaults need no parser.
-    let value = match json.as_bytes() {
-        b"0" => Value::from(0_u8),
-        b"100" => Value::from(100_u8),
-        b"false" => Value::Bool(false),
-        b"[]" => Value::Array(Vec::new()),
-        _ => serde_json::from_str(json).ok()?,
-    };
-    kind.read(&value, "", &mut Report::new(limits))
+fn default<K: Kind>(kind: &K, json: &str) -> Option<K::Given> {
+    let value = serde_json::from_str(json).ok()?;
+    kind.read(&value, "", &mut Report::new(&Limits::none()))
 }
 
 /// What a field of type `T` takes, for its description.
@@ -492,7 +489,11 @@ macro_rules! object {
             ) -> $given {
                 let mut fields = Self::TABLE.fields.iter();
                 $given {
-                    $( $field: reader.next(&mut fields, &$kind), )*
+                    $( $field: {
+                        type Given = <$type as $crate::composition::fields::object::Part>::Given;
+                        static USUAL: std::sync::OnceLock<Option<Given>> = std::sync::OnceLock::new();
+                        reader.next(&mut fields, &$kind, &USUAL)
+                    }, )*
                     $($( $group: reader.group::<$part>(const { &[$($($change),*)?] }), )*)?
                 }
             }
