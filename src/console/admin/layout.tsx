@@ -82,8 +82,8 @@ export function Table<T extends { id: string | number }>({ rows, columns, empty 
           <tbody>
             {rows.map((row) => (
               <tr key={row.id}>
-                {Object.values(columns).map((cell) => (
-                  <td>{cell(row)}</td>
+                {Object.entries(columns).map(([heading, cell]) => (
+                  <td data-heading={heading}>{cell(row)}</td>
                 ))}
               </tr>
             ))}

@@ -114,6 +114,20 @@ test("the list loads one page, and its filters are deep links", async ({ page, r
   await expect(page.getByText("No render matches")).toBeVisible();
 });
 
+test("the render table fits a laptop and a phone", async ({ page, request, server }) => {
+  await finished(request, { ...title({ font_family: "Absent" }), metadata: { note: "long ".repeat(40) } });
+  await post(request, `${server.admin}/admin/v1/nodes/${server.node}/drain`);
+  await post(request, "/v1/renders", title());
+  await page.goto(`${server.console}#/renders`);
+  await expect(page.getByText("All live nodes are drained")).toBeVisible();
+  for (const width of [1440, 390]) {
+    await page.setViewportSize({ width, height: 900 });
+    expect(await page.locator(".table").evaluate((table) => table.scrollWidth - table.clientWidth)).toBe(0);
+    await expect(page.locator("[data-state=completed]")).toBeInViewport({ ratio: 1 });
+  }
+  await audit(page);
+});
+
 test("the segments of a run are charted one after another", () => {
   const at = (time) => time && new Date(time).toISOString();
   const tasks = [20, 50, null, null].map((end, index) => ({
