@@ -1,11 +1,18 @@
-/** The elements' boxes over the preview: a click selects one, and a drag moves it. */
+/** The elements' boxes over the preview: a click selects one, a drag moves it, and its handles resize it. */
 import type { EditorView } from "@codemirror/view";
 import type { JSX } from "preact";
-import { useRef, useState } from "preact/hooks";
-import type { ElementBox, FrameLayout } from "../shared/api";
-import { type Composition, elementsOf } from "./composition";
+import { useMemo, useRef, useState } from "preact/hooks";
+import type { FrameLayout } from "../shared/api";
+import { percent } from "../shared/format";
+import type { Composition } from "./composition";
 import { drag } from "./drag";
-import { inUnitOf, isDraggable, select, set } from "./edits";
+import { select, set } from "./edits";
+import { type Vector, cornersOf, pointAt } from "./geometry";
+import { type Handle, type Outcome, type Snapping, handlesOf, move, resize } from "./gestures";
+import { type Placement, placementsOf } from "./placement";
+
+/** In CSS pixels. */
+const SNAP_DISTANCE = 6;
 
 interface BoxesProps {
   view: EditorView;
@@ -18,58 +25,82 @@ interface BoxesProps {
 
 export function Boxes({ view, composition, layout, selected, isCurrent }: BoxesProps): JSX.Element {
   const svg = useRef<SVGSVGElement>(null);
-  const [moved, setMoved] = useState<{ box: ElementBox; x: number; y: number }>();
-  const elements = elementsOf(composition);
-  /** What a drag of `box` moves: the child of a box element moves its outermost box. */
-  function movable(box: ElementBox): ElementBox {
-    const below = layout.boxes.slice(0, layout.boxes.indexOf(box)).reverse();
-    return (box.in_flow && below.find((other) => !other.in_flow && box.path.startsWith(`${other.path}.`))) || box;
+  const [dragged, setDragged] = useState<Outcome & { placement: Placement; isDone: boolean }>();
+  /** The index of the last pressed box, which tells the copies of a repeated element apart. */
+  const [pressed, setPressed] = useState(0);
+  const placements = useMemo(() => placementsOf(composition, layout), [composition, layout]);
+  const chosen = [placements[pressed], ...placements].find((placement) => placement?.box.path === selected);
+  // A finished drag stays in view until its frame arrives.
+  const shown = dragged?.placement.layout === layout && !(dragged.isDone && isCurrent) ? dragged : undefined;
+
+  /** What a drag moves: the child of a box element moves its outermost box. */
+  function movable(placement: Placement): Placement {
+    const { in_flow, path } = placement.box;
+    if (!in_flow) return placement;
+    const below = placements.slice(0, placements.indexOf(placement));
+    return below.findLast(({ box }) => !box.in_flow && path.startsWith(`${box.path}.`)) ?? placement;
   }
-  function freeAxes(box: ElementBox): ("x" | "y")[] {
-    const { path } = movable(box);
-    const element = elements.get(path);
-    const isStacked = composition.groups?.some((group) => group.layout && group.member_ids?.includes(element?.id));
-    return (["x", "y"] as const).filter((axis) => !isStacked && isDraggable(element, axis));
-  }
-  function press(event: PointerEvent, pressed: ElementBox): void {
-    select(view, pressed.path);
-    const box = movable(pressed);
-    const [free, zoom] = [freeAxes(box), svg.current?.getScreenCTM()?.a ?? 1];
-    const [a = 1, b = 0, c = 0, d = 1] = box.axes;
-    const determinant = (a * d - b * c) * zoom;
-    if (!isCurrent || !free.length || !determinant) return;
-    drag(event, (right, down, isDone) => {
-      const by = {
-        x: free.includes("x") ? (d * right - c * down) / determinant : 0,
-        y: free.includes("y") ? (a * down - b * right) / determinant : 0,
-      };
-      setMoved({ box, x: a * by.x + c * by.y, y: b * by.x + d * by.y });
-      const changed = free
-        .filter((axis) => isDone && Math.abs(by[axis]) >= 0.5)
-        .map((axis) => {
-          const index = Number(axis === "y");
-          const pixels = (box.position[index] ?? 0) + by[axis];
-          return [axis, inUnitOf(elements.get(box.path)?.[axis], pixels, box.container[index] ?? 1)] as const;
-        });
-      if (changed.length) set(view, box.path, Object.fromEntries(changed));
+  function follow(down: PointerEvent, placement: Placement, handle?: Handle): void {
+    const zoom = svg.current?.getScreenCTM()?.a;
+    if (!isCurrent || !zoom) return;
+    const { path } = placement.box;
+    const others = placements.filter(({ box }) => !`${box.path}.`.startsWith(`${path}.`)).map(({ outline }) => outline);
+    drag(down, (x, y, isDone, { altKey, type }) => {
+      if (type === "pointercancel") return setDragged(undefined);
+      const pointer: Vector = [x / zoom, y / zoom];
+      const snapping: Snapping = { others, distance: altKey ? 0 : SNAP_DISTANCE / zoom };
+      const outcome = handle ? resize(placement, handle, pointer, snapping) : move(placement, pointer, snapping);
+      setDragged({ ...outcome, placement, isDone });
+      if (isDone && Object.keys(outcome.fields).length) set(view, path, outcome.fields);
     });
   }
+  /** A handle outside the canvas stays within reach at its edge. */
+  function handleStyle({ quad, at }: Handle): JSX.CSSProperties {
+    const [x, y] = pointAt(quad, at);
+    const within = (fraction: number): string => percent(Math.max(0, Math.min(1, fraction)));
+    return { left: within(x / layout.width), top: within(y / layout.height) };
+  }
   return (
-    <svg ref={svg} viewBox={`0 0 ${layout.width} ${layout.height}`} aria-hidden="true" data-current={isCurrent}>
-      {layout.boxes.map((box) => (
-        <polygon
-          points={box.corners.join(" ")}
-          transform={moved?.box === box ? `translate(${moved.x} ${moved.y})` : undefined}
-          data-path={box.path}
-          data-selected={box.path === selected}
-          data-draggable={freeAxes(box).length > 0}
-          onPointerDown={(event) => press(event, box)}
-        >
-          <title>
-            {freeAxes(box).length ? box.path : `${box.path} has a relative, keyframed or placeholder position`}
-          </title>
-        </polygon>
-      ))}
-    </svg>
+    <>
+      <svg ref={svg} viewBox={`0 0 ${layout.width} ${layout.height}`} aria-hidden="true" data-current={isCurrent}>
+        {placements.map((placement, index) => {
+          const { path, corners } = placement.box;
+          const target = movable(placement);
+          const isMovable = target.isFree.includes(true);
+          function press(event: PointerEvent): void {
+            select(view, path);
+            setPressed(index);
+            if (isMovable) follow(event, target);
+          }
+          return (
+            <polygon
+              points={corners.join(" ")}
+              data-path={path}
+              data-selected={path === selected && !shown}
+              data-draggable={isMovable}
+              onPointerDown={press}
+            >
+              <title>{isMovable ? path : `${path} has a relative, keyframed or placeholder position`}</title>
+            </polygon>
+          );
+        })}
+        {chosen && <path class="extent" d={`M${cornersOf((shown ?? chosen).quad).join(" ")}Z`} />}
+        {!shown?.isDone &&
+          shown?.guides.map(({ axis, line }) => (
+            <path class="guide" d={axis ? `M0 ${line}H${layout.width}` : `M${line} 0V${layout.height}`} />
+          ))}
+      </svg>
+      {chosen && isCurrent && (
+        <div class="handles" hidden={shown !== undefined}>
+          {handlesOf(chosen).map((handle) => (
+            <i
+              data-handle={handle.name}
+              style={{ ...handleStyle(handle), cursor: `${handle.name}-resize` }}
+              onPointerDown={(event) => follow(event, chosen, handle)}
+            />
+          ))}
+        </div>
+      )}
+    </>
   );
 }

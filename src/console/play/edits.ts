@@ -4,6 +4,7 @@ import type { ChangeSpec } from "@codemirror/state";
 import { EditorView } from "@codemirror/view";
 import { type JSONPath, type Node, findNodeAtLocation, parseTree } from "jsonc-parser";
 import { type Composition, type Element, type Values, elementsOf, inline, steps } from "./composition";
+import { quantity } from "./lengths";
 
 export function nodeAt(text: string, path: JSONPath): Node | undefined {
   const root = parseTree(text);
@@ -94,12 +95,5 @@ export function isDraggable(element: Element | undefined, field: string): boolea
   if (!element || element.keyframes?.[field]) return false;
   // A scene without a time follows the previous one.
   if (value === undefined || value === null) return field !== "time" || element.type !== "scene";
-  return typeof value === "number" || (typeof value === "string" && /^[-+\d. ]+(px|%)?$/.test(value));
-}
-
-/** A position in the unit of its previous value. */
-export function inUnitOf(previous: unknown, pixels: number, container: number): number | string {
-  if (typeof previous === "number") return Math.round(pixels);
-  if (typeof previous === "string" && !previous.endsWith("%")) return `${Math.round(pixels)}px`;
-  return `${Number(((100 * pixels) / container).toFixed(1))}%`;
+  return quantity(value) !== undefined;
 }

@@ -1,0 +1,60 @@
+/** Vectors and parallelograms on the canvas. */
+
+export type Axis = 0 | 1;
+export type Vector = [number, number];
+export type Basis = [Vector, Vector];
+
+/** A transformed rectangle. `sides` lead from left to right, and from top to bottom. */
+export interface Quad {
+  centre: Vector;
+  sides: Basis;
+}
+
+export const AXES = [0, 1] as const;
+
+export function perAxis<T>(value: (axis: Axis) => T): [T, T] {
+  return [value(0), value(1)];
+}
+
+export function add(one: Vector, other: Vector): Vector {
+  return perAxis((axis) => one[axis] + other[axis]);
+}
+
+export function times(vector: Vector, factor: number): Vector {
+  return perAxis((axis) => vector[axis] * factor);
+}
+
+export function dot(one: Vector, other: Vector): number {
+  return one[0] * other[0] + one[1] * other[1];
+}
+
+export function fromBasis(basis: Basis, [x, y]: Vector): Vector {
+  return add(times(basis[0], x), times(basis[1], y));
+}
+
+/** The coordinates of a vector in a basis; zero if the basis is degenerate. */
+export function toBasis([[a, b], [c, d]]: Basis, [x, y]: Vector): Vector {
+  const determinant = a * d - b * c;
+  return determinant ? [(d * x - c * y) / determinant, (a * y - b * x) / determinant] : [0, 0];
+}
+
+/** The point at fractions of the width and height. */
+export function pointAt({ centre, sides }: Quad, [x, y]: Vector): Vector {
+  return add(centre, fromBasis(sides, [x - 0.5, y - 0.5]));
+}
+
+export function cornersOf(quad: Quad): Vector[] {
+  return [pointAt(quad, [0, 0]), pointAt(quad, [1, 0]), pointAt(quad, [1, 1]), pointAt(quad, [0, 1])];
+}
+
+/** Scales around the point at the fractions `pivot`. */
+export function scaled(quad: Quad, factors: Vector, pivot: Vector): Quad {
+  const centre = perAxis((axis) => pivot[axis] + (0.5 - pivot[axis]) * factors[axis]);
+  return { centre: pointAt(quad, centre), sides: perAxis((axis) => times(quad.sides[axis], factors[axis])) };
+}
+
+/** The centre and both edges of the bounding box. */
+export function linesOf({ centre, sides }: Quad, axis: Axis): number[] {
+  const half = (Math.abs(sides[0][axis]) + Math.abs(sides[1][axis])) / 2;
+  return [centre[axis], centre[axis] - half, centre[axis] + half];
+}

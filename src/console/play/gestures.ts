@@ -1,0 +1,157 @@
+/** What moving and resizing write, and where they snap. Distances are in canvas pixels. */
+import type { Values } from "./composition";
+import { isDraggable } from "./edits";
+import type { Axis, Quad, Vector } from "./geometry";
+import { AXES, add, dot, fromBasis, linesOf, perAxis, pointAt, scaled, toBasis } from "./geometry";
+import { inUnitOf, quantity, toPixels } from "./lengths";
+import { POSITION, type Placement, SIZE } from "./placement";
+
+/** A drag with a smaller slope stays on its axis. */
+const AXIS_SLOPE = 0.1;
+const MIN_SIZE = 4;
+const DEFAULT_FONT_SIZE = 16;
+
+const HANDLES: Record<string, Vector> = {
+  n: [0.5, 0],
+  e: [1, 0.5],
+  s: [0.5, 1],
+  w: [0, 0.5],
+  nw: [0, 0],
+  ne: [1, 0],
+  sw: [0, 1],
+  se: [1, 1],
+};
+
+export interface Snapping {
+  others: Quad[];
+  /** 0 turns snapping off. */
+  distance: number;
+}
+
+export interface Guide {
+  axis: Axis;
+  line: number;
+  /** The movement that reaches the line. */
+  offset: number;
+}
+
+export interface Outcome {
+  quad: Quad;
+  guides: Guide[];
+  fields: Values;
+}
+
+export interface Handle {
+  name: string;
+  quad: Quad;
+  /** The handle and the point that stays in place, in fractions of `quad`. */
+  at: Vector;
+  pivot: Vector;
+  axes: Axis[];
+  scalesFont: boolean;
+}
+
+/** The line nearest to one of `moving`. Those of the canvas take precedence. */
+function snap({ layout }: Placement, moving: number[], axis: Axis, { others, distance }: Snapping): Guide | undefined {
+  const nearest = (lines: number[]): Guide | undefined =>
+    lines
+      .flatMap((line) => moving.map((from) => ({ axis, line, offset: line - from })))
+      .filter(({ offset }) => Math.abs(offset) < distance)
+      .sort((one, other) => Math.abs(one.offset) - Math.abs(other.offset))[0];
+  const side = layout[SIZE[axis]];
+  return nearest([side / 2, 0, side]) ?? nearest(others.flatMap((quad) => linesOf(quad, axis)));
+}
+
+/** The new `x` and `y`, where they change. */
+function positionFields({ box, element, layout, isFree }: Placement, by: Vector): Values {
+  const fields: Values = {};
+  for (const axis of AXES.filter((axis) => isFree[axis] && Math.abs(by[axis]) >= 0.5)) {
+    const pixels = (box.position[axis] ?? 0) + by[axis];
+    fields[POSITION[axis]] = inUnitOf(element[POSITION[axis]], pixels, box.container[axis] ?? 0, layout);
+  }
+  return fields;
+}
+
+export function move(placement: Placement, pointer: Vector, snapping: Snapping): Outcome {
+  const { box, element, layout, axes, outline, isFree } = placement;
+  const longer = Math.max(...pointer.map(Math.abs));
+  const drift = snapping.distance && Math.min(longer, Math.max(snapping.distance, longer * AXIS_SLOPE));
+  const straight = perAxis((axis) => (Math.abs(pointer[axis]) < drift ? 0 : pointer[axis]));
+  const dragged = { ...outline, centre: add(outline.centre, straight) };
+  const guides = perAxis((axis) =>
+    straight[axis] && isFree[axis] ? snap(placement, linesOf(dragged, axis), axis, snapping) : undefined,
+  );
+  const snapped = perAxis((axis) => straight[axis] + (guides[axis]?.offset ?? 0));
+  const local = toBasis(axes, snapped);
+  const by = perAxis((axis) => {
+    if (!isFree[axis]) return 0;
+    // Letters are not quite centred in their box, but a centred text should say 50%.
+    const toMiddle = (box.container[axis] ?? 0) / 2 - (box.position[axis] ?? 0);
+    const isCentredText = element.type === "text" && guides[axis]?.line === layout[SIZE[axis]] / 2;
+    const isNear = Math.abs(toMiddle - local[axis]) < Math.hypot(...outline.sides[1]) / 4;
+    return isCentredText && isNear ? toMiddle : local[axis];
+  });
+  return {
+    quad: { ...outline, centre: add(outline.centre, fromBasis(axes, by)) },
+    guides: guides.filter((guide) => guide !== undefined),
+    fields: positionFields(placement, by),
+  };
+}
+
+/** The handles whose fields are plain values. */
+export function handlesOf({ box, element, quad, outline, stated, anchor, isFree }: Placement): Handle[] {
+  const isText = element.type === "text";
+  function isResizable(axis: Axis): boolean {
+    if (element.keyframes?.[SIZE[axis]]) return false;
+    return stated[axis] === "auto" ? !(isText && axis) : quantity(stated[axis]) !== undefined;
+  }
+  // The default size of a transcript's captions depends on the canvas.
+  const hasFontSize = isDraggable(element, "font_size") && (element.font_size ?? !element.transcript_source);
+  return Object.entries(HANDLES).flatMap(([name, at]): Handle[] => {
+    const axes = AXES.filter((axis) => at[axis] !== 0.5);
+    if (isText && axes.length === 2)
+      return hasFontSize ? [{ name, at, axes, quad: outline, pivot: [0.5, 0.5], scalesFont: true }] : [];
+    const pivot = perAxis((axis) => (isFree[axis] || box.in_flow ? 1 - at[axis] : anchor[axis]));
+    const isUsable = axes.every((axis) => isResizable(axis) && at[axis] !== pivot[axis]);
+    return isUsable ? [{ name, at, axes, quad, pivot, scalesFont: false }] : [];
+  });
+}
+
+function sizeFields({ box, element, layout, stated, size }: Placement, axes: Axis[], factor: number): Values {
+  const hasRatio = ["video", "image", "media"].includes(element.type) || element.aspect_ratio;
+  const derived = axes.length === 2 && hasRatio ? stated.lastIndexOf("auto") : -1;
+  const fields: Values = {};
+  for (const axis of axes.filter((axis) => axis !== derived)) {
+    // In a box, percentages refer to the space inside the padding, which the layout does not report.
+    const percent = box.in_flow && element.type !== "text" && quantity(stated[axis])?.amount;
+    const container = percent ? (100 * size[axis]) / percent : (box.container[axis] ?? 0);
+    fields[SIZE[axis]] = inUnitOf(stated[axis], size[axis] * factor, container, layout);
+  }
+  return fields;
+}
+
+/** A handle moves along the line from its pivot, so a corner keeps the aspect ratio. */
+export function resize(placement: Placement, handle: Handle, pointer: Vector, snapping: Snapping): Outcome {
+  const { element, layout, size, anchor } = placement;
+  const { at, pivot, axes, scalesFont } = handle;
+  const fractions = perAxis((axis) => (axes.includes(axis) ? at[axis] - pivot[axis] : 0));
+  const lever = fromBasis(handle.quad.sides, fractions);
+  const growth = dot(pointer, lever) / dot(lever, lever) || 0;
+  const start = pointAt(handle.quad, at);
+  // A line at a shallow angle to the handle's path would make it jump.
+  const guide = AXES.filter((axis) => !scalesFont && Math.abs(lever[axis]) > Math.hypot(...lever) / 3)
+    .flatMap((axis) => snap(placement, [start[axis] + lever[axis] * growth], axis, snapping) ?? [])
+    .sort((one, other) => Math.abs(one.offset) - Math.abs(other.offset))[0];
+  const fontSize = element.font_size ?? DEFAULT_FONT_SIZE;
+  const fontPixels = toPixels(fontSize, 0, layout) ?? 0;
+  const shortest = scalesFont ? fontPixels : Math.min(...axes.map((axis) => size[axis]));
+  const wanted = 1 + growth + (guide ? guide.offset / lever[guide.axis] : 0);
+  const factor = Math.max(wanted, Math.min(1, MIN_SIZE / shortest));
+  const factors = perAxis((axis) => (axes.includes(axis) ? factor : 1));
+  const outcome = { quad: scaled(handle.quad, factors, pivot), guides: guide && factor === wanted ? [guide] : [] };
+  if (Math.abs(factor - 1) * Math.hypot(...lever) < 0.5) return { ...outcome, fields: {} };
+  if (scalesFont) return { ...outcome, fields: { font_size: inUnitOf(fontSize, fontPixels * factor, 0, layout) } };
+  const shift = perAxis((axis) => (anchor[axis] - pivot[axis]) * (factors[axis] - 1));
+  const by = toBasis(placement.axes, fromBasis(handle.quad.sides, shift));
+  return { ...outcome, fields: { ...sizeFields(placement, axes, factor), ...positionFields(placement, by) } };
+}
