@@ -4,6 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import {
   type Batch,
   type BatchDryRun,
+  type BatchRow,
   type BatchRowList,
   type Project,
   isActive,
@@ -14,7 +15,8 @@ import {
 import { Alert, Badge, Dialog, Problems, Progress, RowCounts, Thumbnail } from "../shared/components";
 import { plural } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
-import { inline } from "./composition";
+import { type Composition, asText } from "./composition";
+import { type Rows, download } from "./rows";
 
 /** CSV needs a project. A temporary one leaves the open project unchanged; the batch has its own copy of the template. */
 async function post<T>(text: string, rows: File, query: string): Promise<T> {
@@ -24,15 +26,15 @@ async function post<T>(text: string, rows: File, query: string): Promise<T> {
   );
 }
 
-export function BatchDialog({ text, rows, onClose }: { text: string; rows: File; onClose: () => void }): JSX.Element {
+export function BatchDialog({ text, rows, onClose }: { text: string; rows: Rows; onClose: () => void }): JSX.Element {
   const [checked, setChecked] = useState<BatchDryRun>();
   const [id, setId] = useState("");
   const action = useAction();
-  useEffect(() => action.run(async () => setChecked(await post(text, rows, "&dry_run=true"))), []);
-  const start = (): void => action.run(async () => setId((await post<Batch>(text, rows, "")).id));
+  useEffect(() => action.run(async () => setChecked(await post(text, rows.file, "&dry_run=true"))), []);
+  const start = (): void => action.run(async () => setId((await post<Batch>(text, rows.file, "")).id));
   return (
     <Dialog
-      title={`Batch of ${rows.name}`}
+      title={`Batch of ${rows.file.name}`}
       onClose={onClose}
       actions={
         checked?.valid &&
@@ -52,12 +54,25 @@ export function BatchDialog({ text, rows, onClose }: { text: string; rows: File;
           <Problems problems={checked.violations} />
         </div>
       )}
-      {id && <Running id={id} />}
+      {!id && rows.samples.length > 0 && <p class="muted">From the examples: {rows.samples.join(", ")}</p>}
+      {id && <Running id={id} template={JSON.parse(text) as Composition} />}
     </Dialog>
   );
 }
 
-function Running({ id }: { id: string }): JSX.Element {
+/** The output's file name. Until there is one, or if it is only the render's ID, the row's first text. */
+function labelOf(
+  { values, render }: Pick<BatchRow, "values" | "render">,
+  { variables, output_filename }: Composition,
+): string {
+  // A bucket's URL does not have the name.
+  const file = /\/files\/render_\w+\/\w+\/([^?]+)/.exec(render?.output?.url ?? "")?.[1];
+  if (file && output_filename) return decodeURIComponent(file);
+  const texts = Object.entries(variables ?? {}).filter(([, { type }]) => type === "text");
+  return texts.map(([name]) => asText(values?.[name])).find(Boolean) ?? "";
+}
+
+function Running({ id, template }: { id: string; template: Composition }): JSX.Element {
   const path = `v1/batches/${id}`;
   const { data: batch, error, reload } = usePoll<Batch>(path, (batch) => !isActive(batch.status), 1000);
   const page = usePoll<BatchRowList>(
@@ -66,9 +81,8 @@ function Running({ id }: { id: string }): JSX.Element {
     1000,
   );
   const action = useAction(reload);
-  async function download(): Promise<void> {
-    const href = URL.createObjectURL(await (await send("GET", `${path}/manifest?format=csv`)).blob());
-    Object.assign(document.createElement("a"), { href, download: "manifest.csv" }).click();
+  async function downloadManifest(): Promise<void> {
+    download(await (await send("GET", `${path}/manifest?format=csv`)).blob(), "manifest.csv");
   }
   return (
     <>
@@ -83,7 +97,7 @@ function Running({ id }: { id: string }): JSX.Element {
               Cancel batch
             </button>
           )}
-          <button onClick={() => action.run(download)}>Download manifest</button>
+          <button onClick={() => action.run(downloadManifest)}>Download manifest</button>
         </div>
       )}
       <Alert error={error ?? action.error ?? batch?.error} />
@@ -92,7 +106,7 @@ function Running({ id }: { id: string }): JSX.Element {
           <li class="row" key={row}>
             <Thumbnail output={render?.output} />
             <span class="grow clipped">
-              {row}. {inline(values)}
+              {row}. {labelOf({ values, render }, template)}
             </span>
             {render?.output?.url ? (
               <a href={reachableUrl(render.output.url)} download>

@@ -51,6 +51,11 @@ export function inline(value: unknown): string {
   return JSON.stringify(value, null, 1).replace(/(,?)\n */g, (_, comma) => (comma ? ", " : ""));
 }
 
+/** A value as a form or a spreadsheet shows it. */
+export function asText(value: unknown): string {
+  return typeof value === "string" || typeof value === "number" || typeof value === "boolean" ? String(value) : "";
+}
+
 /** A reviver for stored compositions, whose keys are sorted. */
 export function typeFirst(_: string, value: unknown): unknown {
   if (!value || typeof value !== "object" || Array.isArray(value)) return value;

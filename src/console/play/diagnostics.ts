@@ -19,7 +19,9 @@ export function syntaxError(text: string): Diagnostic | undefined {
 export function locate(text: string, violations: Violation[]): Diagnostic[] {
   const root = parseTree(text);
   if (!root) return [];
-  return violations.map(({ path, severity, message, suggestion }) => {
+  // The copies of a repeated element share a path.
+  const distinct = new Map(violations.map((violation) => [`${violation.path} ${violation.message}`, violation]));
+  return [...distinct.values()].map(({ path, severity, message, suggestion }) => {
     let node = root;
     // A value of the form is marked at its declaration.
     const location = steps(path ?? "");

@@ -18,9 +18,10 @@ import { type Family, Picker, catalogue, loadExample, pick, pickVoice, useExampl
 import { usePreview } from "./preview";
 import { type Opened, Projects } from "./projects";
 import { Result } from "./result";
+import { asCsv, download, withSamples } from "./rows";
 import "./style.css";
-import { addFile } from "./upload";
-import { Fields, valuesOf, variablesOf } from "./variables";
+import { addFile, sampleFile } from "./upload";
+import { Fields, withFontOptions, valuesOf, variablesOf } from "./variables";
 
 type Capabilities = Record<Family, { supported: string[] }> & Record<"fonts" | "voices" | "speech_providers", string[]>;
 
@@ -49,6 +50,8 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
   const [project, setProject] = useState<Opened>();
   const [dialog, setDialog] = useState<JSX.Element | "projects">();
   const [uploading, setUploading] = useState<{ name: string; fraction: number }>();
+  /** The opened example's CSV file, and the declarations that it suits. */
+  const [sample, setSample] = useState<{ rows?: string; variables: string }>();
   const fileInput = useRef<HTMLInputElement>(null);
   const action = useAction();
   const examples = useExamples();
@@ -59,6 +62,10 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
   const close = (): void => setDialog(undefined);
   const onProgress = (name: string, fraction: number): void => setUploading({ name, fraction });
 
+  function closeAndRedraw(): void {
+    close();
+    preview.redraw();
+  }
   /** Runs what may upload files. */
   function run(work: () => Promise<void>): void {
     close();
@@ -73,7 +80,7 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
     if (action.isBusy || dialog) return;
     action.run(async () => {
       const { id } = await request<Render>("POST", "v1/renders", withValues(text, values));
-      setDialog(<Result id={id} onClose={close} />);
+      setDialog(<Result id={id} onClose={closeAndRedraw} />);
     });
   }
   function addFiles(files: File[]): void {
@@ -82,10 +89,22 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
       for (const file of files) {
         if (!/\.[ct]sv$/i.test(file.name)) end = await addFile(view, file, end, onProgress);
         else if (read(view).variables)
-          setDialog(<BatchDialog text={view.state.sliceDoc()} rows={file} onClose={close} />);
+          setDialog(
+            <BatchDialog
+              text={view.state.sliceDoc()}
+              rows={await withSamples(file, onProgress)}
+              onClose={closeAndRedraw}
+            />,
+          );
         else throw new Error("A batch needs a template: add variables, or open the example Year in review.");
       }
     });
+  }
+  async function downloadRows(): Promise<void> {
+    const variables = template?.variables ?? {};
+    const rows = sample?.variables === JSON.stringify(variables) && sample.rows;
+    const file = rows ? await sampleFile(rows) : asCsv(variables, values ?? {});
+    download(file, file.name);
   }
   function onDrop(event: DragEvent): void {
     if (!event.dataTransfer?.files.length) return;
@@ -94,7 +113,7 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
   }
   useLayoutEffect(() => {
     function onKeyDown(event: KeyboardEvent): void {
-      const isTyping = (event.target as HTMLElement).closest(".cm-editor, dialog, input:not([type=range])");
+      const isTyping = (event.target as HTMLElement).closest(".cm-editor, dialog, textarea, input:not([type=range])");
       if (!event.ctrlKey && !event.metaKey) return;
       if (event.key === "Enter") submit();
       else if (event.key.toLowerCase() === "z" && !isTyping) (event.shiftKey ? redo : undo)(view);
@@ -114,8 +133,15 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
     if (linked) action.run(() => open(JSON.stringify(JSON.parse(decodeURIComponent(linked), typeFirst), null, 2)));
   }, []);
 
+  async function openExample(name: string): Promise<void> {
+    open(name ? await loadExample(name, onProgress) : STARTER);
+    const rows = examples.find((example) => example.name === name)?.rows;
+    const { variables, thumbnail_time } = read(view);
+    setSample({ rows, variables: JSON.stringify(variables) });
+    if (typeof thumbnail_time === "number") setTime(thumbnail_time);
+  }
   function showExamples(): void {
-    const load = (name: string): void => run(async () => open(name ? await loadExample(name, onProgress) : STARTER));
+    const load = (name: string): void => run(() => openExample(name));
     setDialog(
       <Picker title="Examples" choices={[...examples, { name: "", title: "Starter" }]} onPick={load} onClose={close} />,
     );
@@ -204,11 +230,13 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
           </div>
           {values && (
             <details open>
-              <summary>
-                Variables <span class="muted">Drop a CSV file to render each row.</span>
-              </summary>
+              <summary>Variables</summary>
+              <p class="row">
+                <button onClick={() => action.run(downloadRows)}>Download CSV</button>
+                <span class="muted">Drop a CSV file to render each row.</span>
+              </p>
               <Fields
-                variables={template?.variables ?? {}}
+                variables={withFontOptions(template?.variables ?? {}, text, capabilities.fonts)}
                 values={values}
                 onChange={(name, value) => setEntered((entered) => ({ ...entered, [name]: value }))}
               />

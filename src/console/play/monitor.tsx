@@ -5,10 +5,13 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { ApiError } from "../shared/api";
 import { Alert, Empty, Progress } from "../shared/components";
 import { Boxes } from "./boxes";
-import type { Values } from "./composition";
+import type { Composition, Values } from "./composition";
 import { useDraft } from "./draft";
 import type { Preview } from "./preview";
 import { Timeline } from "./timeline";
+
+/** The work that previews leave to a render, by warning. */
+const PENDING = { speech_pending: "voice", transcript_pending: "captions", faces_pending: "face tracking" };
 
 interface MonitorProps {
   view: EditorView;
@@ -30,7 +33,14 @@ export function Monitor({ view, preview, text, values, selected, time, onSeek }:
   const hasErrors = diagnostics.some(({ severity }) => severity === "error");
   // The size may be that of an earlier frame, unless the composition states it.
   const sides = [expanded?.width ?? layout?.width, expanded?.height ?? layout?.height];
-  const draft = useDraft(expanded, Math.max(...sides.map(Number)), isPlaying);
+  // A voice may cost money, so a click holds for one composition, and not for the edits after it.
+  const [approved, setApproved] = useState<Composition>();
+  const isApproved = approved !== undefined && approved === expanded;
+  const draft = useDraft(expanded, Math.max(...sides.map(Number)), isPlaying || isApproved);
+  const pending = Object.entries(PENDING).flatMap(([code, work]) => (frame?.warnings?.includes(code) ? [work] : []));
+  useEffect(() => {
+    if (draft.url) preview.redraw();
+  }, [draft.url]);
   function pause(at = played): void {
     setPlayed(undefined);
     if (at !== undefined) onSeek(at);
@@ -41,11 +51,16 @@ export function Monitor({ view, preview, text, values, selected, time, onSeek }:
     else if (!hasErrors) setPlayed(layout && time < layout.duration - 0.1 ? time : 0);
   }
   useLayoutEffect(() => pause(), [text, values, hasErrors]);
-  useEffect(() => draft.error && pause(), [draft.error]);
+  useEffect(() => {
+    if (!draft.error) return;
+    pause();
+    setApproved(undefined);
+  }, [draft.error]);
   useLayoutEffect(() => {
     function onKeyDown(event: KeyboardEvent): void {
       const target = event.target as HTMLElement;
       if (target !== document.body && !target.closest(".stage")) return;
+      if (target.closest(".pending")) return;
       const frames = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
       if (frames && layout) pause(Math.max(0, Math.min(time, layout.duration) + frames / layout.frame_rate));
       else if (event.key !== " ") return;
@@ -94,6 +109,21 @@ export function Monitor({ view, preview, text, values, selected, time, onSeek }:
           <small class="muted grow">Playing renders a small draft, which counts as a render.</small>
         )}
       </div>
+      {pending.length > 0 && !draft.url && !hasErrors && (
+        <div class="notice row pending">
+          <button disabled={!expanded || isApproved || isPlaying} onClick={() => setApproved(expanded)}>
+            Generate {new Intl.ListFormat("en-GB").format(pending)}
+          </button>
+          {isApproved ? (
+            <Progress fraction={draft.progress} />
+          ) : (
+            <small class="muted">
+              Renders a draft to complete the preview.
+              {pending.includes(PENDING.speech_pending) && " A voice provider may charge for it."}
+            </small>
+          )}
+        </div>
+      )}
       {editing && <Timeline {...editing} time={played ?? time} onSeek={pause} />}
     </>
   );

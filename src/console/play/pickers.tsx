@@ -14,6 +14,8 @@ export interface Choice {
   name: string;
   title: string;
   image?: string;
+  /** The CSV file of a template. */
+  rows?: string;
 }
 
 interface PickerProps {
@@ -53,16 +55,19 @@ export function Picker({ title, choices, onPick, onClose }: PickerProps): JSX.El
 export function useExamples(): Choice[] {
   const [index, setIndex] = useState("");
   useEffect(() => void sampleFile("README.md").then(async (file) => setIndex(await file.text())), []);
-  return [...index.matchAll(/\((frames\/\S+)\) \| \[(.+?)\]\((\S+\.json)\)/g)].map(
-    ([, frame, title = "", name = ""]) => ({ name, title, image: `play/examples/${frame}` }),
+  return [...index.matchAll(/\((frames\/\S+)\) \| \[(.+?)\]\((\S+\.json)\)(?:.*\((\S+\.csv)\))?/g)].map(
+    ([, frame, title = "", name = "", rows]) => ({ name, title, rows, image: `play/examples/${frame}` }),
   );
 }
 
 /** An example's text, with uploads in place of its paths. */
 export async function loadExample(name: string, onProgress: OnProgress): Promise<string> {
   let text = await (await sampleFile(name)).text();
-  for (const path of new Set(text.match(/(?<=")media\/[^"]+/g)))
-    text = text.replaceAll(`"${path}"`, `"${await sampleUrl(path, onProgress)}"`);
+  // A path in an expression has single quotes.
+  for (const quoted of new Set(text.match(/(["'])media\/[\w.-]+\1/g))) {
+    const path = quoted.slice(1, -1);
+    text = text.replaceAll(quoted, quoted.replace(path, await sampleUrl(path, onProgress)));
+  }
   return text;
 }
 

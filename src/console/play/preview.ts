@@ -23,6 +23,8 @@ interface Validation {
 export interface Frame extends Validation {
   url?: string;
   layout?: FrameLayout;
+  /** The codes of its warnings. */
+  warnings?: string[];
 }
 
 export interface Preview {
@@ -33,6 +35,8 @@ export interface Preview {
   /** What the text and values expand to, once they are known to be valid. */
   expanded?: Composition;
   error?: ApiError;
+  /** Draws the frame again, with what a render has cached since. */
+  redraw: () => void;
 }
 
 /** Runs `work` for the latest `inputs`, one request at a time, and retries transient failures. */
@@ -104,7 +108,13 @@ async function draw(validation: Validation | undefined, at: number): Promise<Fra
     const warnings = drawn.warnings.map((warning): Violation => ({ ...warning, severity: "warning" }));
     const bytes = Uint8Array.from(atob(drawn.image), (character) => character.charCodeAt(0));
     const url = URL.createObjectURL(new Blob([bytes], { type: drawn.content_type }));
-    return { ...validation, diagnostics: locate(text, warnings), url, layout: drawn.layout ?? undefined };
+    return {
+      ...validation,
+      diagnostics: locate(text, warnings),
+      warnings: warnings.map(({ code }) => code),
+      url,
+      layout: drawn.layout ?? undefined,
+    };
   } catch (error) {
     const { status, details } = asApiError(error);
     if (status !== 422 && status !== 404) throw error;
@@ -119,8 +129,9 @@ async function draw(validation: Validation | undefined, at: number): Promise<Fra
 }
 
 export function usePreview(text: string, values: Values | undefined, time: number): Preview {
+  const [redraws, setRedraws] = useState(0);
   const { value: validation, error } = useLatest(() => validate(text, values), [text, values], TYPING_PAUSE_MS);
-  const { value: frame, error: frameError } = useLatest(() => draw(validation, time), [validation, time], 0);
+  const { value: frame, error: frameError } = useLatest(() => draw(validation, time), [validation, time, redraws], 0);
   useEffect(() => () => URL.revokeObjectURL(frame?.url ?? ""), [frame]);
   // A frame's warnings include those of validation.
   const latest = frame && frame.composition === validation?.composition ? frame : validation;
@@ -131,5 +142,6 @@ export function usePreview(text: string, values: Values | undefined, time: numbe
     frame,
     expanded: isCurrent ? validation.expanded : undefined,
     error: error ?? frameError,
+    redraw: () => setRedraws((count) => count + 1),
   };
 }

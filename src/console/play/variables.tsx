@@ -1,10 +1,13 @@
 /** The form for a template's variables. */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useId, useMemo, useState } from "preact/hooks";
 import { Alert } from "../shared/components";
 import { useAction } from "../shared/hooks";
-import type { Composition, Values, Variable } from "./composition";
+import { type Composition, type Values, type Variable, asText } from "./composition";
 import { upload } from "./upload";
+
+/** A text with a longer example or default gets a row of its own. */
+const LONG_TEXT = 40;
 
 type Variables = Record<string, Variable>;
 
@@ -27,6 +30,22 @@ export function valuesOf({ variables, values }: Composition, entered: Values): V
   return { ...values, ...Object.fromEntries(Object.entries(variables ?? {}).map(value)) };
 }
 
+/** Offers `fonts` for the texts that fill a `font_family`, as `{{ name }}` or, in a list, `{{ item.name }}`. */
+export function withFontOptions(variables: Variables, text: string, fonts: string[]): Variables {
+  const uses = [...text.matchAll(/"font_family"\s*:\s*"\{\{\s*(?:\w+(?=\.))?(\.?\w+)\s*\}\}"/g)].map(
+    ([, name]) => name,
+  );
+  function offer(variables: Variables, prefix: string): Variables {
+    const offered = { ...variables };
+    for (const [name, variable] of Object.entries(variables)) {
+      if (variable?.fields) offered[name] = { ...variable, fields: offer(variable.fields, ".") };
+      if (variable?.type === "text" && uses.includes(prefix + name)) offered[name] = { ...variable, options: fonts };
+    }
+    return offered;
+  }
+  return fonts.length ? offer(variables, "") : variables;
+}
+
 interface FieldsProps {
   variables: Variables;
   values: Values;
@@ -34,9 +53,12 @@ interface FieldsProps {
 }
 
 export function Fields({ variables, values, onChange }: FieldsProps): JSX.Element {
+  // Lists come last, as they would push the other fields out of view.
+  const rank = ([, variable]: [string, Variable | null]): number => Number(variable?.type === "list");
+  const ordered = Object.entries(variables).sort((one, other) => rank(one) - rank(other));
   return (
     <div class="fields">
-      {Object.entries(variables).map(([name, variable]) => {
+      {ordered.map(([name, variable]) => {
         const props = { name, variable, value: values[name], onChange: (value: unknown) => onChange(name, value) };
         return (
           variable && (variable.type === "list" ? <Items key={name} {...props} /> : <Field key={name} {...props} />)
@@ -53,28 +75,41 @@ interface FieldProps {
   onChange: (value: unknown) => void;
 }
 
-function shown(value: unknown): string {
-  return typeof value === "string"
-    ? value
-    : typeof value === "number" || typeof value === "boolean"
-      ? String(value)
-      : "";
+/** A CSS colour as `#rrggbb`, the only form that a colour input takes, and its alpha as `aa` unless it is opaque. */
+function asHex(color: string): { rgb: string; alpha: string } {
+  const context = new OffscreenCanvas(1, 1).getContext("2d");
+  if (!context) return { rgb: "#000000", alpha: "" };
+  context.fillStyle = color;
+  context.fillRect(0, 0, 1, 1);
+  const hex = [...context.getImageData(0, 0, 1, 1).data].map((byte) => byte.toString(16).padStart(2, "0")).join("");
+  // A colour picked in place of `transparent` should show.
+  return { rgb: `#${hex.slice(0, 6)}`, alpha: hex.slice(6).replace(/ff|00/, "") };
+}
+
+function Swatch({ name, variable, value, onChange }: FieldProps): JSX.Element {
+  const color = asText(value ?? variable.default);
+  const { rgb, alpha } = useMemo(() => asHex(color), [color]);
+  return (
+    <input
+      type="color"
+      aria-label={`Pick ${name}`}
+      value={rgb}
+      onInput={(event) => onChange(event.currentTarget.value + alpha)}
+    />
+  );
 }
 
 /** An empty field means the default. */
-function Field({
-  name,
-  variable: { type, options, description, example, default: fallback },
-  value,
-  onChange,
-}: FieldProps): JSX.Element {
+function Field({ name, variable, value, onChange }: FieldProps): JSX.Element {
+  const { type, options, description, example, default: fallback } = variable;
+  const id = useId();
   // A number's text, such as `1.0`, stays as it is typed.
   const [typed, setTyped] = useState("");
   const action = useAction();
   function onInput({ currentTarget: { value: text } }: { currentTarget: { value: string } }): void {
     setTyped(text);
     if (text && type === "number") onChange(Number.isFinite(Number(text)) ? Number(text) : text);
-    else onChange(text && type === "boolean" ? text === "true" : text || undefined);
+    else onChange(text && type === "boolean" ? text === "true" : text || null);
   }
   function browse(): void {
     const input = Object.assign(document.createElement("input"), { type: "file" });
@@ -83,32 +118,32 @@ function Field({
     input.click();
   }
   const choices = type === "boolean" ? ["true", "false"] : Array.isArray(options) && options;
-  const props = { value: typed && Number(typed) === value ? typed : shown(value), onInput };
+  const props = { id, value: typed && Number(typed) === value ? typed : asText(value), onInput };
+  const hints = { required: fallback === undefined, placeholder: asText(fallback === undefined ? example : fallback) };
+  let control = <input {...props} {...hints} inputMode={type === "number" ? "decimal" : "text"} />;
+  // An input would drop line breaks.
+  if (type === "text") control = <textarea {...props} {...hints} rows={1} dir="auto" />;
+  if (choices)
+    control = (
+      <select {...props}>
+        <option value="">{fallback === undefined ? "" : `Default: ${asText(fallback)}`}</option>
+        {[...new Set([...choices.map(asText), props.value])].filter(Boolean).map((choice) => (
+          <option>{choice}</option>
+        ))}
+      </select>
+    );
   return (
-    <div class="field">
-      <label class="field" title={description}>
-        {name}
-        {choices ? (
-          <select {...props}>
-            <option value="">{fallback === undefined ? "" : `Default: ${shown(fallback)}`}</option>
-            {choices.map((choice) => (
-              <option>{shown(choice)}</option>
-            ))}
-          </select>
-        ) : (
-          <input
-            {...props}
-            required={fallback === undefined}
-            placeholder={shown(fallback === undefined ? example : fallback)}
-            inputMode={type === "number" ? "decimal" : "text"}
-          />
+    <div class="field" title={description} data-long={type === "text" && hints.placeholder.length > LONG_TEXT}>
+      <label for={id}>{name}</label>
+      <div class="control">
+        {type === "color" && <Swatch name={name} variable={variable} value={value} onChange={onChange} />}
+        {control}
+        {type === "url" && (
+          <button aria-label={`Upload ${name}`} disabled={action.isBusy} onClick={browse}>
+            Upload…
+          </button>
         )}
-      </label>
-      {type === "url" && (
-        <button aria-label={`Upload ${name}`} disabled={action.isBusy} onClick={browse}>
-          Upload…
-        </button>
-      )}
+      </div>
       <Alert error={action.error} />
     </div>
   );

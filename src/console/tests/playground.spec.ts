@@ -143,8 +143,9 @@ test("an effect on the starter adds a photo, and an example opens with its media
     .toBe(288);
   await audit(page);
   await page.getByRole("button", { name: "Year in review" }).click();
-  await expect(page.getByLabel("Timeline")).toContainText("/ 7.00 s");
-  await expect(page.getByLabel("photo", { exact: true })).toHaveValue(/upload_/);
+  await expect(page.locator(".track [data-type=audio]").first()).toBeAttached();
+  await expect(page.getByRole("log")).toContainText("No problems");
+  await expect(page.getByLabel("photo", { exact: true }).first()).toHaveValue(/upload_/);
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
   await audit(page);
 });
