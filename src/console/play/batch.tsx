@@ -65,9 +65,7 @@ function labelOf(
   { values, render }: Pick<BatchRow, "values" | "render">,
   { variables, output_filename }: Composition,
 ): string {
-  // A bucket's URL does not have the name.
-  const file = /\/files\/render_\w+\/\w+\/([^?]+)/.exec(render?.output?.url ?? "")?.[1];
-  if (file && output_filename) return decodeURIComponent(file);
+  if (render?.output && output_filename) return render.output.filename;
   const texts = Object.entries(variables ?? {}).filter(([, { type }]) => type === "text");
   return texts.map(([name]) => asText(values?.[name])).find(Boolean) ?? "";
 }
