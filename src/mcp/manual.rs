@@ -69,7 +69,14 @@ pub(crate) fn section(name: &str) -> anyhow::Result<String> {
         .next()
         .unwrap_or_default()
         .replace("README", "composition");
-    let Some(page) = sections().remove(&key) else {
+    // Released names of examples that a template has replaced.
+    let key = match key.as_str() {
+        "examples/bar-chart" => "examples/chart",
+        "examples/listing" => "examples/property-listing",
+        "examples/talking-clip" => "examples/podcast-clip",
+        key => key,
+    };
+    let Some(page) = sections().remove(key) else {
         anyhow::bail!("unknown section {name:?}; expected one of {}", index());
     };
     let lines = page
@@ -102,7 +109,24 @@ mod tests {
             "outputs",
             "speech",
             "errors",
+            "examples/audiogram",
+            "examples/bar-chart",
+            "examples/demo",
+            "examples/gif",
+            "examples/green-screen",
+            "examples/listing",
+            "examples/lower-third",
+            "examples/lut",
+            "examples/narrated-slideshow",
+            "examples/overlay",
+            "examples/picture-in-picture",
             "examples/quiz",
+            "examples/screen-demo",
+            "examples/slideshow",
+            "examples/talking-clip",
+            "examples/title",
+            "examples/vertical",
+            "examples/year-in-review",
         ];
         for name in ELEMENT_TYPES.into_iter().chain(others) {
             assert!(section(name).is_ok(), "section {name}");

@@ -13,7 +13,7 @@ from server import serve
 
 VIDEOS = 50
 SECONDS = 60
-EXAMPLE = Path(__file__).parents[2] / "docs/examples/year-in-review.json"
+TEMPLATE = Path(__file__).with_name("batch-template.json")
 
 
 def personalised(binary: Path, media: Path) -> list[bool]:
@@ -50,7 +50,7 @@ def personalised(binary: Path, media: Path) -> list[bool]:
 
 def validation(binary: Path, media: Path, count: int) -> tuple[float, float]:
     """The CPU seconds and the server's peak RSS, in MiB, for a dry run of `count` rows."""
-    template = json.loads(EXAMPLE.read_text().replace("media/", "https://example.com/"))
+    template = json.loads(TEMPLATE.read_text().replace("media/", "https://example.com/"))
     moments = [{"photo": f"https://example.com/{number}.jpg", "caption": "A caption"} for number in range(3)]
     rows = [{"name": f"Viewer {number}", "km": number, "moments": moments} for number in range(count)]
     body = json.dumps({"render_request": template, "rows": rows, "dry_run": True}).encode()

@@ -97,10 +97,10 @@ async fn every_example_previews_without_warnings() -> Result<()> {
     let examples = files(&Path::new(ROOT).join("docs/examples"), "json")?;
     ensure!(examples.len() >= 12, "{examples:?}");
     let frame = turn.bench.file("frame.png");
-    // `speech` tests that one: its captions need a model.
+    // `new` tests the templates, which have rows.
     for example in examples
         .into_iter()
-        .filter(|file| !file.ends_with("talking-clip.json"))
+        .filter(|file| !file.with_extension("csv").is_file())
     {
         let done = Command::new(BINARY)
             .args(["preview", "--at", "2", "--server", node.api()?.edge(), "-o"])

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Regenerates the example media with ffmpeg, espeak-ng and framelane.
+# Regenerates the example media, except the logo and the WebP photos, with ffmpeg, espeak-ng and framelane.
 set -euo pipefail
 cd "$(dirname "$0")"
 ffmpeg() { command ffmpeg -v error -y "$@"; }
@@ -8,7 +8,6 @@ cp ../../../tests/media/bigbuckbunny.mp4 clip.mp4
 ffmpeg -ss 0.6 -i clip.mp4 -frames:v 1 -q:v 5 photo-1.jpg
 ffmpeg -ss 2.8 -i clip.mp4 -frames:v 1 -q:v 4 -vf crop=800:450:60:20 photo-2.jpg
 ffmpeg -i clip.mp4 -frames:v 1 -q:v 4 -vf crop=704:396:576:90 photo-3.jpg
-ffmpeg -ss 4.6 -i clip.mp4 -frames:v 1 -q:v 4 -vf crop=500:720:200:0 portrait.jpg
 
 # A plucked arpeggio and bass over C, G, Am, F at 120 BPM.
 bar='mod(floor(t/2),4)'
@@ -25,12 +24,14 @@ espeak-ng -m -v en-gb -s 150 --stdout 'Morning comes to the meadow. <break time=
 
 say() { espeak-ng -m -v en-gb -s 155 --stdout "$2" | ffmpeg -i - -b:a 32k "$1"; }
 say question-1.mp3 'What is the capital of Australia? <break time="1500ms"/>'
-say answer-1.mp3 'Canberra.'
-say question-2.mp3 'Which planet in our solar system has the shortest day? <break time="1500ms"/>'
-say answer-2.mp3 'Jupiter.'
+
+framelane speak "Most plants don't die of neglect. They die of too much attention. So put the watering can down." \
+    --voice en_US-ljspeech-medium -o episode.wav --captions episode.vtt
+ffmpeg -i episode.wav -b:a 64k episode.mp3
+rm episode.wav
 
 ffmpeg -i clip.mp4 -i ../../../tests/media/speech.opus -map 0:v -map 1:a -t 10.5 -r 25 \
-    -vf 'setpts=2*PTS,crop=404:720:250:0,scale=360:640,setsar=1' -crf 30 -preset slow -colorspace bt709 -b:a 48k talk.mp4
+    -vf 'setpts=2*PTS,crop=904:720:0:0,setsar=1' -crf 30 -preset slow -colorspace bt709 -b:a 48k talk.mp4
 
 # A 9-point teal and orange LUT with an S-curve.
 awk 'function curve(v) { v = v < 0 ? 0 : v > 1 ? 1 : v; return 0.6 * v + 0.4 * v * v * (3 - 2 * v) }

@@ -186,11 +186,16 @@ async fn without_speech_there_are_no_words_and_a_warning() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_example_is_cut_and_captioned_from_the_command_line() -> Result<()> {
+async fn a_clip_is_cut_and_captioned_from_the_command_line() -> Result<()> {
     let turn = shared_turn().await?;
     let (file, models) = (turn.bench.file("out.mp4"), models().await?);
     let done = framelane(models)
-        .args(["render", "docs/examples/talking-clip.json", "--json", "-o"])
+        .args([
+            "render",
+            "tests/end_to_end/speech/talking-clip.json",
+            "--json",
+            "-o",
+        ])
         .arg(&file)
         .output()
         .await?;
