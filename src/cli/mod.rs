@@ -29,6 +29,7 @@ mod local_files;
 mod manual;
 mod mcp;
 mod models;
+mod new;
 mod nodes;
 mod preview;
 mod private;
@@ -56,6 +57,7 @@ use crate::settings::{Settings, SettingsError};
 const LAST_CALLS: Duration = Duration::from_secs(1);
 
 const EXAMPLES: &str = "Examples:
+  framelane new product-ad ads
   framelane render composition.json -o out.mp4
   framelane preview composition.json --at 0,1,2 -o sheet.png
   framelane batch template.json rows.csv -o videos
@@ -81,6 +83,8 @@ enum Command {
         #[arg(long)]
         accept_clock: bool,
     },
+    /// List the built-in templates, or copy one with its rows and media.
+    New(new::NewCall),
     /// Render a composition to a file, on this machine or on a server.
     Render {
         /// Composition JSON file, or `-` for stdin. Media fields may be paths relative to it.
@@ -254,6 +258,7 @@ pub fn run() -> ExitCode {
             flags,
             values,
         } => report(render::run(&file, &output, json, &flags, &values)),
+        Command::New(call) => report(new::run(&call)),
         Command::Mcp(call) => report(mcp::run(&call)),
         Command::Batch(call) => report(batch::run(&call)),
         Command::Preview {

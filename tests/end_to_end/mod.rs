@@ -41,6 +41,7 @@ mod mcp_clients;
 mod minimal;
 mod monitoring;
 mod mutants;
+mod new;
 mod observe;
 mod pictures;
 mod probe;

@@ -1,0 +1,127 @@
+//! `framelane new`, and the templates that it copies.
+
+use std::path::Path;
+use std::process::Output;
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::{Value, json};
+use tokio::process::Command;
+
+use crate::support::server::{cli, node, shared_turn};
+
+const RATIOS: [&str; 3] = ["9:16", "1:1", "16:9"];
+/// Each template, and the models that it needs.
+const TEMPLATES: [(&str, &[&str]); 10] = [
+    ("narrated-short", &["af_heart"]),
+    ("product-ad", &[]),
+    ("chat-story", &[]),
+    ("testimonial", &[]),
+    ("chart", &[]),
+    ("quiz", &[]),
+    ("property-listing", &[]),
+    ("podcast-clip", &["base", "faces"]),
+    ("audiogram", &[]),
+    ("year-in-review", &[]),
+];
+
+async fn run(directory: &Path, line: &str) -> Result<Output> {
+    let mut command = Command::from(cli());
+    command.args(line.split(' ')).current_dir(directory);
+    Ok(command.output().await?)
+}
+
+/// The output of a command that must succeed without warnings.
+async fn stdout(directory: &Path, line: &str) -> Result<String> {
+    let done = run(directory, line).await?;
+    ensure!(
+        done.status.success() && done.stderr.is_empty(),
+        "`{line}` in {directory:?}: {done:?}"
+    );
+    Ok(String::from_utf8(done.stdout)?)
+}
+
+#[tokio::test]
+async fn every_copy_validates_and_previews_or_names_its_models() -> Result<()> {
+    let turn = shared_turn().await?;
+    let options = node().with("SPEECH__DIRECTORY", &"/nonexistent");
+    let node = options.start().await?;
+    let server = format!("--server {}", node.api()?.edge());
+    for (name, models) in TEMPLATES {
+        let next = stdout(&turn.bench.file("."), &format!("new {name}")).await?;
+        ensure!(
+            next.matches("models pull").count() == models.len(),
+            "{next}"
+        );
+        let copy = turn.bench.file(name);
+        for ratio in RATIOS {
+            let line = format!("validate template.json --json --set ratio={ratio}");
+            let report: Value = serde_json::from_str(&stdout(&copy, &line).await?)?;
+            ensure!(report["warnings"] == json!([]), "{name} {ratio}: {report}");
+        }
+
+        let batch = format!("batch template.json rows.csv --dry-run {server}");
+        if !models.is_empty() {
+            // A heading, and no violation but the missing models.
+            let errors = String::from_utf8(run(&copy, &batch).await?.stderr)?;
+            ensure!(errors.lines().count() == 1 + models.len(), "{errors}");
+            for model in models {
+                let pull = format!("framelane models pull {model}");
+                ensure!(
+                    next.contains(&pull) && errors.contains(&pull),
+                    "{next}{errors}"
+                );
+            }
+            continue;
+        }
+        stdout(&copy, &batch).await?;
+        stdout(
+            &copy,
+            &format!("preview template.json --at 2 -o frame.png {server}"),
+        )
+        .await?;
+        // Backgrounds are smooth, so edges come from text and photos.
+        let luma = image::open(copy.join("frame.png"))?.to_luma8();
+        let edges = luma
+            .as_raw()
+            .windows(2)
+            .filter(|pair| pair[0].abs_diff(pair[1]) > 80);
+        ensure!(edges.count() > 2_000, "{name} is blank");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn lists_the_templates_and_rejects_other_names() -> Result<()> {
+    let scratch = tempfile::tempdir()?;
+    let list = String::from_utf8(run(scratch.path(), "new").await?.stdout)?;
+    let names: Vec<_> = list
+        .lines()
+        .filter_map(|line| line.split(' ').next())
+        .collect();
+    assert_eq!(names, TEMPLATES.map(|(name, _)| name));
+
+    let done = run(scratch.path(), "new title").await?;
+    assert_eq!(done.status.code(), Some(1));
+    assert!(String::from_utf8(done.stderr)?.contains(&names.join(", ")));
+    assert_eq!(scratch.path().read_dir()?.count(), 0);
+    Ok(())
+}
+
+#[tokio::test]
+async fn quotes_the_next_command_and_overwrites_nothing() -> Result<()> {
+    let scratch = tempfile::tempdir()?;
+    let next = stdout(scratch.path(), "new quiz Jo's").await?;
+    assert_eq!(
+        next.lines().last().context("no output")?,
+        r"  framelane batch 'Jo'\''s/template.json' 'Jo'\''s/rows.csv' -o 'Jo'\''s/videos'"
+    );
+
+    let rows = scratch.path().join("rows.csv");
+    std::fs::write(&rows, "mine")?;
+    let done = run(scratch.path(), "new quiz .").await?;
+    assert_eq!(done.status.code(), Some(1));
+    assert!(String::from_utf8(done.stderr)?.contains("rows.csv` already exists"));
+    assert_eq!(std::fs::read_to_string(rows)?, "mine");
+    assert!(!scratch.path().join("template.json").try_exists()?);
+    Ok(())
+}
