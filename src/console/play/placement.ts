@@ -8,7 +8,7 @@ import { quantity, toPixels } from "./lengths";
 export const POSITION = ["x", "y"] as const;
 export const SIZE = ["width", "height"] as const;
 
-const ALIGNMENTS: Record<string, number> = { left: 0, top: 0, right: 1, bottom: 1 };
+const ALIGNMENTS: Record<string, number> = { left: 0, start: 0, top: 0, right: 1, bottom: 1 };
 
 export interface Placement {
   box: ElementBox;

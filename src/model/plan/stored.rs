@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 18;
+pub const VERSION: u32 = 19;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -120,8 +120,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                18,
-                "77bb68ca546a48dce75bbac4a02a119fd25b5076f14f5c3b60fbe4e9d01b42e6"
+                19,
+                "39e1c09a38d6a9e3d2ae4e03627f183cb57b8aab786ed1a1ee5bbfa0377894df"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );

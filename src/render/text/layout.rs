@@ -212,7 +212,8 @@ pub(super) fn lay_out(
             let right = (right - tracking).max(left);
             let shift = inset
                 + match style.text_align {
-                    TextAlign::Left => -left,
+                    TextAlign::Start if paragraph.is_leftward() => width - right,
+                    TextAlign::Left | TextAlign::Start => -left,
                     TextAlign::Center => (width - (right - left)) / 2.0 - left,
                     TextAlign::Right => width - right,
                 };

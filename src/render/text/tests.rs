@@ -79,6 +79,22 @@ fn lines_times_leading_is_the_height() {
 }
 
 #[test]
+fn start_alignment_follows_the_direction_of_the_text() {
+    let engine = TextEngine::new();
+    for (text, side) in [("Hello", TextAlign::Left), ("مرحبا 12", TextAlign::Right)] {
+        let area = |text_align| {
+            let style = TextStyle {
+                text_align,
+                ..style(text)
+            };
+            drawn(&engine, &style, 300.0).area
+        };
+        assert_eq!(area(TextAlign::Start), area(side), "{text}");
+        assert_ne!(area(TextAlign::Start), area(TextAlign::Center), "{text}");
+    }
+}
+
+#[test]
 fn alignment_moves_the_ink_to_its_side() {
     let engine = TextEngine::new();
     let left = |text_align| {

@@ -249,7 +249,7 @@ fn child_defaults(kind: ElementType, fields: &Value) -> Vec<Change> {
         defaults.extend([
             AUTO_WIDTH,
             AUTO_HEIGHT,
-            Change::default("text_align", "\"left\""),
+            Change::default("text_align", "\"start\""),
         ]);
     }
     defaults

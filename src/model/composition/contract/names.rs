@@ -96,6 +96,8 @@ names! {
         Center = "center";
         /// Flush right.
         Right = "right";
+        /// Flush left, or flush right in a right-to-left paragraph.
+        Start = "start";
     }
 
     /// Alignment of the block of lines in its box.

@@ -6,8 +6,8 @@ use taffy::{AvailableSpace, LayoutInput, LayoutOutput, RunMode, Size, Style};
 
 use super::{Bounds, narrow};
 use crate::composition::{TextAlign, TextFit, TextStyle, TextWrap, VerticalAlign};
-use crate::timeline::TextMeasure;
 use crate::timeline::text_fit::{SLACK, outer_width};
+use crate::timeline::{TextBlock, TextMeasure};
 
 /// What a leaf of the layout holds.
 pub(super) enum Content {
@@ -24,6 +24,8 @@ pub(super) struct TextContent {
     /// By the bits of the width. Each reflow asks for the same ones again.
     heights: BTreeMap<u32, f32>,
     has_baseline: bool,
+    /// Where its lines are aligned: 0 is left, 1 is right.
+    horizontal: f32,
     /// The size of its first layout, which it retains.
     pinned: Option<Size<f32>>,
 }
@@ -35,13 +37,21 @@ impl TextContent {
             text_wrap: TextWrap::Nowrap,
             ..style.clone()
         };
-        let width =
-            |style: &TextStyle| narrow(outer_width(style, &measure.measure(style, 0.0)) + SLACK);
-        let max_width = width(&unwrapped);
+        let width = |lines: &TextBlock| narrow(outer_width(style, lines) + SLACK);
+        let lines = measure.measure(&unwrapped, 0.0);
+        let max_width = width(&lines);
+        let horizontal = match style.text_align {
+            TextAlign::Center => 0.5,
+            TextAlign::Right => 1.0,
+            // Right-to-left lines extend to the left of a box without width.
+            TextAlign::Start if lines.ink[0] < -SLACK => 1.0,
+            TextAlign::Left | TextAlign::Start => 0.0,
+        };
         Self {
+            horizontal,
             min_width: match style.text_fit {
                 TextFit::Shrink => 0.0,
-                TextFit::None => width(style).min(max_width),
+                TextFit::None => width(&measure.measure(style, 0.0)).min(max_width),
             },
             max_width,
             style: style.clone(),
@@ -99,18 +109,13 @@ impl TextContent {
         let size = *self.pinned.get_or_insert(Size { width, height });
         self.max_width = self.max_width.min(size.width);
         self.min_width = self.max_width;
-        let horizontal = match self.style.text_align {
-            TextAlign::Center => 0.5,
-            TextAlign::Right => 1.0,
-            TextAlign::Left => 0.0,
-        };
         let vertical = match self.style.vertical_align {
             VerticalAlign::Top => 0.0,
             VerticalAlign::Middle => 0.5,
             VerticalAlign::Bottom => 1.0,
         };
         [
-            x + (width - size.width) * horizontal,
+            x + (width - size.width) * self.horizontal,
             y + (height - size.height) * vertical,
             size.width,
             size.height,
