@@ -230,6 +230,7 @@ fn shrink(style: &mut TextStyle, (width, height): (f64, f64), measure: &dyn Text
     let padding = (style.x_padding, style.y_padding);
     let full_size = style.font_size;
     let words = style.words.clone();
+    let is_blank = style.caption().text.trim().is_empty();
     let mut try_size = |size: f64| {
         for (word, full) in style.words.iter_mut().zip(&words) {
             word.style.font_size = full.style.font_size.map(|own| own * (size / full_size));
@@ -240,7 +241,7 @@ fn shrink(style: &mut TextStyle, (width, height): (f64, f64), measure: &dyn Text
         ink_width(&lines) + 2.0 * style.x_inset <= width + SLACK
             && lines.height + 2.0 * style.y_inset <= height + SLACK
     };
-    if try_size(high) {
+    if try_size(high) || is_blank {
         return true;
     }
     while high - low > PRECISION {

@@ -269,7 +269,7 @@ impl Timeline {
         }
         let between_all = self.composition.transitions_in(list).iter().enumerate();
         let between_all = between_all.filter(|(_, one)| one.from_id.is_none());
-        if self.row(list).len() < 2 {
+        if self.row(list).len() < 2 && !self.has_one_scene_only(list) {
             warnings.extend(between_all.map(|(index, _)| {
                 let message =
                     "no two consecutive elements have the lowest z_index; set from_id and to_id";
@@ -283,6 +283,14 @@ impl Timeline {
         warnings.extend(self.taken_by_scenes(list, &passages));
         passages.sort_by_key(|passage| (passage.frames.start, passage.transition));
         (apart(passages), warnings)
+    }
+
+    /// A scene that repeats over a list of one item leaves no cut to join, which is no mistake.
+    fn has_one_scene_only(&self, list: Option<usize>) -> bool {
+        let mut shots = self.composition.children(list).filter(|element| {
+            element.is_visible() && element.visual().is_some() && element.flex().is_none()
+        });
+        shots.next().is_some_and(|shot| shot.scene().is_some()) && shots.next().is_none()
     }
 
     /// Those that are named come first: they hold against a change that is asked for between all.

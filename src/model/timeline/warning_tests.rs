@@ -78,6 +78,18 @@ fn a_single_slide_is_not_joined_to_its_overlay() {
 }
 
 #[test]
+fn a_transition_with_a_single_scene_is_not_reported() {
+    let only = scene(json!({}), &[shot(0.0)]);
+    let music = media("audio", json!({"duration": "end"}));
+    check(&joined("fade", &[only.clone(), music]), "");
+    let raised = with(shot(2.0), json!({"z_index": 1}));
+    check(
+        &joined("fade", &[only, raised]),
+        "transition_ignored transitions[0]",
+    );
+}
+
+#[test]
 fn name_cards_that_take_the_transition_of_clips_are_reported() {
     let card = scene(
         json!({"duration": 2, "height": 99, "z_index": 1}),
@@ -362,6 +374,14 @@ fn text_and_paths_that_leave_their_box_are_reported() {
     for (element, expected) in [
         (text(20), "text_overflow [0]"),
         (text(36), ""),
+        (
+            with(text(2), json!({"text_fit": "shrink"})),
+            "text_overflow [0].min_font_size",
+        ),
+        (
+            with(text(2), json!({"text_fit": "shrink", "text": " "})),
+            "",
+        ),
         (path.clone(), "path_outside_view_box [0].path"),
         (with(path, json!({"view_box": [0, 0, 500, 500]})), ""),
     ] {
