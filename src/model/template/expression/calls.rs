@@ -153,6 +153,16 @@ impl<'a> Call<'a> {
                 .selected(&input.ty)?
                 .printed(name)?
                 .or(self.type_of("d").printed(name)?),
+            // Jinja's form with the name of a filter. A null has no characters.
+            "map"
+                if self.literal("attribute") == Some("length")
+                    && input.ty.item(name)?.is_string() =>
+            {
+                let argument = |text: &str| CallArg::Pos(constant(text));
+                let strings = apply(name, input.expr, vec![argument("default"), argument("")]);
+                let lengths = apply(name, strings, vec![argument("length")]);
+                return Ok(Typed::new(lengths, Type::List(Box::new(Type::Number))));
+            }
             "map" => {
                 let attribute = CallArg::Kwarg(
                     "attribute",

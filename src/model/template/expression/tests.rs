@@ -253,6 +253,17 @@ fn only_unformatted_numbers_and_unread_jinja_are_reported() {
 }
 
 #[test]
+fn map_gives_the_lengths_of_strings() {
+    for (list, expected) in [
+        ("rows|map(attribute='name')", "5 5 6"),
+        ("[note, 'größe']", "0 5"),
+    ] {
+        let text = format!("{{{{ {list}|map('length')|join(' ') }}}}");
+        assert_eq!(outcome("en-US", "text", &text), Ok(json!(expected)));
+    }
+}
+
+#[test]
 fn fuel_bounds_an_expression_and_an_expansion() {
     let text = |text: &str| json!({"type": "text", "text": format!("{{{{ {text} }}}}")});
     let largest = "rows|map(attribute='sales')|max";
