@@ -1,7 +1,8 @@
 //! A file on its way in: written from bytes in memory or from a stream, hashed as it grows,
 //! off the async threads. It becomes an object only when its owner commits it.
 
-use std::io;
+use std::fs::File;
+use std::io::{self, Read as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
@@ -103,6 +104,20 @@ impl Landing {
             size,
         }
     }
+}
+
+/// Reads the next `limit` bytes, or those up to the end. A `tokio::fs::File` would copy them once more.
+pub(super) async fn read_chunk(file: File, limit: usize) -> Result<(Bytes, File), StoreError> {
+    blocking(move || {
+        let mut chunk = Vec::with_capacity(limit);
+        (&file)
+            .take(limit as u64)
+            .read_to_end(&mut chunk)
+            .map_err(from_io)?;
+        chunk.shrink_to_fit();
+        Ok((chunk.into(), file))
+    })
+    .await
 }
 
 /// Runs work that waits for the disk where that delays no other task.

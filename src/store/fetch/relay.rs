@@ -3,21 +3,21 @@
 //! Its digest is not known yet, and S3 cannot rename, so the object gets a random name. Its block index, which is filed
 //! by content, lets a later download of the same bytes find it. Whenever anything is amiss, the finished file is stored.
 
+use std::fs::File;
 use std::path::Path;
 use std::time::Duration;
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use framelane_types::{AssetId, Digest, ObjectKey, ObjectRef};
 use futures::future::maybe_done;
 use futures::{Stream, StreamExt as _, stream};
-use tokio::fs::File;
-use tokio::io::AsyncReadExt as _;
 use tokio_util::sync::CancellationToken;
 
 use super::download::{Body, Downloaded};
 use super::progress::Meter;
 use super::storing::key_of;
 use super::{FetchError, Fetcher};
+use crate::landing::read_chunk;
 use crate::{StoreError, keys, moving_file};
 
 /// The upload starts once so much has arrived: two parts.
@@ -111,10 +111,7 @@ impl Fetcher {
             }
         };
         self.store
-            .put_stream(
-                key,
-                growing(File::open(file).await?, complete).fuse().boxed(),
-            )
+            .put_stream(key, growing(File::open(file)?, complete).fuse().boxed())
             .await
     }
 
@@ -145,16 +142,17 @@ fn growing(
     complete: &CancellationToken,
 ) -> impl Stream<Item = Result<Bytes, StoreError>> {
     stream::try_unfold(file, move |mut file| async move {
-        let mut chunk = BytesMut::with_capacity(1 << 20);
-        while chunk.len() < chunk.capacity() {
+        loop {
             let was_complete = complete.is_cancelled();
-            if file.read_buf(&mut chunk).await? == 0 {
-                if was_complete {
-                    break;
-                }
-                complete.run_until_cancelled(tokio::time::sleep(POLL)).await;
+            let chunk;
+            (chunk, file) = read_chunk(file, 1 << 20).await?;
+            if !chunk.is_empty() {
+                return Ok(Some((chunk, file)));
             }
+            if was_complete {
+                return Ok(None);
+            }
+            complete.run_until_cancelled(tokio::time::sleep(POLL)).await;
         }
-        Ok((!chunk.is_empty()).then(|| (chunk.freeze(), file)))
     })
 }

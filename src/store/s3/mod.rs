@@ -29,14 +29,13 @@ use object_store::{GetOptions, GetRange, HeaderValue, ObjectMeta, ObjectStore as
 use object_store::{ObjectStoreExt as _, PutPayload};
 use reqwest::Method;
 use reqwest::header::CONTENT_TYPE;
-use tokio_util::io::ReaderStream;
 
 use self::bucket::Bucket;
 pub use self::bucket::{Credentials, S3Limits, S3Options};
 pub use self::destination::Destination;
 use self::upload::Upload;
 use self::uses::{Uses, last_use};
-use super::landing::{Landing, blocking};
+use super::landing::{Landing, blocking, read_chunk};
 use super::{ByteStream, Listed, ObjectAbout, ObjectStore, Presign, StoreError, digest, from_io};
 use crate::traffic;
 
@@ -424,7 +423,11 @@ impl Bucket {
     ) -> Result<ObjectRef, StoreError> {
         let file = tokio::fs::File::open(file).await.map_err(from_io)?;
         let size = file.metadata().await.map_err(from_io)?.len();
-        let bytes = ReaderStream::with_capacity(file, CHUNK).map_err(from_io);
+        let bytes = futures::stream::try_unfold(file.into_std().await, |file| async {
+            let (chunk, file) = read_chunk(file, CHUNK).await?;
+            Ok((!chunk.is_empty()).then_some((chunk, file)))
+        })
+        .fuse();
         let upload = Upload {
             key: &key,
             path,
