@@ -20,6 +20,10 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
+/// `s3s_fs` names an object's metadata file after its whole key. Beyond about this length, it stores the object and then
+/// fails on that name. S3 allows 1,024 bytes, and the keys of cached transcripts, voices and faces have up to 250.
+const LONG_PATH: usize = 160;
+
 /// What goes wrong with one request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Trouble {
@@ -332,10 +336,16 @@ async fn answer(
         _ => {}
     }
     let (is_get, path) = (request.method() == "GET", request.uri().path().to_owned());
+    let is_long_put = request.method() == "PUT" && path.len() > LONG_PATH;
     let answer = service
         .call(request.map(s3s::Body::from))
         .await
         .map_err(|error| format!("{error:?}"))?;
+    if is_long_put && answer.status() == 500 {
+        let mut stored = refusal(200, String::new())?;
+        stored.headers_mut().insert("etag", "\"0\"".parse()?);
+        return Ok(stored);
+    }
     if is_get && answer.status().is_success() {
         let size = answer
             .headers()

@@ -204,3 +204,14 @@ pub(super) async fn it_says_that_it_works(bench: &Bench) {
     probe(&*bench.store, Duration::from_secs(10)).await.unwrap();
     assert_eq!(bench.store.list("probe/").await.unwrap(), []);
 }
+
+pub(super) async fn a_key_may_be_as_long_as_those_of_cached_transcripts(bench: &Bench) {
+    let store = &bench.store;
+    let long = key(&format!("segments/{}/{}", "a".repeat(110), "b".repeat(134)));
+    store.put(long.clone(), Bytes::from("x")).await.unwrap();
+    store.touch(&long).await.unwrap();
+    assert_eq!(store.get(&long).await.unwrap(), "x");
+    assert_eq!(store.list("segments/").await.unwrap()[0].key, long);
+    store.delete(&long).await.unwrap();
+    assert!(store.head(&long).await.unwrap().is_none());
+}
