@@ -383,9 +383,9 @@ fn parse(kind: &Kind, cell: &str, column: Option<&Column<'_>>) -> Result<Value, 
             .map(Value::from)
             .ok_or("has several attachments; leave one"),
         Kind::Enum(options) if !options.iter().any(|option| option == cell) => {
-            let option = options
-                .iter()
-                .find(|option| option.eq_ignore_ascii_case(cell));
+            let option = options.iter().find(|option| {
+                option.eq_ignore_ascii_case(cell) || notation::is_ratio_as_time(option, cell)
+            });
             Ok(option.map_or(cell, String::as_str).into())
         }
         _ => Ok(cell.into()),

@@ -24,6 +24,19 @@ pub(super) fn boolean(text: &str) -> Option<bool> {
     (is_among(TRUE) || is_among(FALSE)).then(|| is_among(TRUE))
 }
 
+/// Whether `cell` is `ratio` after a spreadsheet has taken it for a time: `16:9` becomes `16:09` or `16:09:00`.
+pub(super) fn is_ratio_as_time(ratio: &str, cell: &str) -> bool {
+    let numbers = |text: &str| -> Option<Vec<u8>> {
+        text.splitn(3, ':').map(|part| part.parse().ok()).collect()
+    };
+    match (numbers(ratio).as_deref(), numbers(cell).as_deref()) {
+        (Some([width, height]), Some([hours, minutes] | [hours, minutes, 0])) => {
+            width == hours && height == minutes
+        }
+        _ => false,
+    }
+}
+
 /// The content of `="00501"`, the formula with which exports protect leading zeros.
 pub(super) fn text_formula(cell: &str) -> Option<&str> {
     cell.strip_prefix("=\"")?.strip_suffix('"')

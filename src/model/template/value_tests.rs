@@ -18,6 +18,16 @@ fn template(request: Value) -> Template {
 }
 
 #[test]
+fn a_ratio_that_became_a_time_matches_its_option() {
+    let mut request = card();
+    request["variables"]["city"] = json!({"type": "enum", "options": ["16:9", "9:16", "1:1"]});
+    let text = b"city\n16:09\n09:16\n01:01:00\n16:09:30\n4:03";
+    let (table, _) = Table::from_csv(text, None, &template(request)).unwrap();
+    let read = Vec::from_iter(table.rows.iter().map(|row| &row.values["city"]));
+    assert_eq!(read, ["16:9", "9:16", "1:1", "16:09:30", "4:03"]);
+}
+
+#[test]
 fn cells_are_read_by_their_whole_column() {
     for (text, name, expected) in [
         (
