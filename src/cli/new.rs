@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use framelane_mcp::EXAMPLES;
+use serde_json::Value;
 
 const INDEX: &str = "README.md";
 const TEMPLATE: &str = "template.json";
@@ -79,7 +80,10 @@ pub(super) fn run(call: &NewCall) -> anyhow::Result<ExitCode> {
 
     let [template, rows, videos] =
         [TEMPLATE, ROWS, "videos"].map(|file| shell_word(&directory.join(file)));
-    outln!("Wrote {template}, {rows} and their media. To render each row:");
+    outln!("Wrote {template}, {rows} and their media. A row may have these columns:");
+    let composition: Value = serde_json::from_str(text(&format!("{name}.json"))?)?;
+    print_columns("", &composition["variables"]);
+    outln!("To render each row:");
     for span in entry.summary.split('`') {
         if span.starts_with("framelane models pull ") {
             outln!("  {span}");
@@ -87,6 +91,20 @@ pub(super) fn run(call: &NewCall) -> anyhow::Result<ExitCode> {
     }
     outln!("  framelane batch {template} {rows} -o {videos}");
     Ok(ExitCode::SUCCESS)
+}
+
+/// Lists variables by their names in a CSV header.
+fn print_columns(prefix: &str, variables: &Value) {
+    for (name, variable) in variables.as_object().into_iter().flatten() {
+        let column = format!("{prefix}{name}");
+        match variable.get("fields") {
+            Some(fields) => print_columns(&format!("{column}.1."), fields),
+            None => outln!(
+                "  {column:20}{}",
+                variable["description"].as_str().unwrap_or_default()
+            ),
+        }
+    }
 }
 
 fn text(name: &str) -> anyhow::Result<&'static str> {

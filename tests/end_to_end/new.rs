@@ -111,6 +111,10 @@ async fn lists_the_templates_and_rejects_other_names() -> Result<()> {
 async fn quotes_the_next_command_and_overwrites_nothing() -> Result<()> {
     let scratch = tempfile::tempdir()?;
     let next = stdout(scratch.path(), "new quiz Jo's").await?;
+    assert!(
+        next.contains("\n  questions.1.answer  The correct choice\n"),
+        "{next}"
+    );
     assert_eq!(
         next.lines().last().context("no output")?,
         r"  framelane batch 'Jo'\''s/template.json' 'Jo'\''s/rows.csv' -o 'Jo'\''s/videos'"

@@ -199,9 +199,10 @@ impl<'a> Run<'a> {
         );
         if bar.is_hidden() {
             errln!(
-                "submitted {} with {} rows",
+                "submitted {} with {} row{}",
                 batch["id"].as_str().unwrap_or_default(),
-                rows.len()
+                rows.len(),
+                if rows.len() == 1 { "" } else { "s" }
             );
         }
         // Rows finish roughly in order, so only the first unfinished page is polled.
