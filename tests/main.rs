@@ -10,6 +10,7 @@ mod golden;
 #[cfg(feature = "gst")]
 mod graphics;
 mod measuring;
+#[cfg(feature = "gst")]
 mod media;
 mod motions;
 mod random;

@@ -16,6 +16,7 @@ mod units;
 mod vpx;
 
 pub use bits::Bits;
+#[cfg(feature = "gst")]
 pub(crate) use nal::{START_CODE, avc_parameter_sets, hevc_parameter_sets};
 pub use units::{Unit, Units};
 

@@ -95,6 +95,7 @@ pub(crate) fn avc_parameter_sets(config: &[u8], out: &mut Vec<u8>) {
 }
 
 /// The arrays of an `hvcC` record (ISO 14496-15 §8.3.3).
+#[cfg(feature = "gst")]
 pub(crate) fn hevc_parameter_sets(config: &[u8], out: &mut Vec<u8>) {
     let Some(&arrays) = config.get(22) else {
         return;

@@ -12,6 +12,7 @@ pub(crate) mod loudness;
 mod mono;
 mod part;
 mod pieces;
+#[cfg(feature = "gst")]
 mod spliced;
 mod stretch;
 #[cfg(test)]
@@ -28,6 +29,7 @@ pub use part::Part;
 #[cfg(feature = "gst")]
 pub(crate) use pieces::pieces_at;
 pub use pieces::{MOST_CHANGES, Piece, audible, entry, packet_ticks, pieces, unread_speed};
+#[cfg(feature = "gst")]
 pub(crate) use spliced::Spliced;
 pub use stretch::Stretch;
 
