@@ -1,5 +1,5 @@
 //! Drawing: a scene and its pictures in, pixels out. A scene is compiled to a [`graph`] of draws, which a
-//! compositor carries out. The [`reference`] draws scenes themselves, slowly and obviously; everything else
+//! compositor carries out. The [`mod@reference`] draws scenes themselves, slowly and obviously; everything else
 //! is held to it.
 
 mod adapter;

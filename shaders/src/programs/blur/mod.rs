@@ -84,7 +84,7 @@ pub(crate) fn boxes(raster: &Raster, radius: u32) -> Raster {
     })
 }
 
-/// The standard deviation of [`boxes`], whose sum of three hardly differs from a Gaussian.
+/// The standard deviation of `boxes`, whose sum of three hardly differs from a Gaussian.
 #[must_use]
 pub fn deviation_of_boxes(radius: u32) -> f64 {
     f64::from(radius * (radius + 1)).sqrt()
