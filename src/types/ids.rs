@@ -113,10 +113,13 @@ counter! {
 
 impl Level {
     /// The newest level that this build supports.
-    pub const NEWEST: Self = Self(13);
+    pub const NEWEST: Self = Self(14);
 
     /// The first level with auxiliary tasks and the costs of attempts.
     pub const STAGES: Self = Self(13);
+
+    /// The first level that counts usage which is reported after its job has ended.
+    pub const LATE_USAGE: Self = Self(14);
 
     /// The level, if this build supports it.
     ///

@@ -18,6 +18,7 @@
 //! | 11 | prepare waits for transcribed chunks; transcription tasks |
 //! | 12 | a purge removes the output's file name, also from renders that were purged earlier |
 //! | 13 | stages of auxiliary tasks; standalone tasks of any type; usage counters; costs of attempts; uncharged restarts |
+//! | 14 | usage counts also if it is reported after its job has ended |
 
 use super::State;
 use crate::command::{Outcome, Rejection};

@@ -142,6 +142,9 @@ pub struct State {
     /// Named usage counters by workspace and day. Snapshots append it from level 13 on.
     #[serde(skip)]
     pub(crate) counters: OrdMap<(String, Day), BTreeMap<Label, u64>>,
+    /// When the usage of recent attempts was counted. Snapshots append it from level 14 on.
+    #[serde(skip)]
+    pub(crate) counted: OrdMap<Epoch, RanTime>,
     /// Recent events, for observers.
     #[serde(skip)]
     pub(crate) journal: Journal,

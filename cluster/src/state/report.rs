@@ -15,6 +15,15 @@ impl State {
         if is_repeated(job, &report) {
             return Ok(());
         }
+        // A provider bills a call even if its render is cancelled meanwhile.
+        if let Ok(TaskOutput::Auxiliary { usage, .. }) = &report.result
+            && job.status.is_terminal()
+            && editor.level >= Level::LATE_USAGE
+        {
+            let workspace = job.workspace.clone();
+            self.add_to_counters(&workspace, report.epoch, usage);
+            return Err(Rejection::JobEnded);
+        }
         admit(job, &report)?;
         let kind = report.task.kind;
         let fits = match &report.result {
@@ -62,7 +71,7 @@ impl State {
                 };
                 super::complete::accept(job, editor, kind, epoch, output, fingerprint);
                 if let Some((workspace, amounts)) = usage {
-                    self.add_to_counters(&workspace, &amounts);
+                    self.add_to_counters(&workspace, epoch, &amounts);
                 }
             }
             Err(failure) => {

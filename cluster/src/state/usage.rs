@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::State;
-use crate::model::{Day, DayUsage, JobId, Label};
+use crate::model::{Day, DayUsage, Epoch, JobId, Label, Level};
+
+/// How long a repeated report is recognised. A node repeats it until a leader has confirmed it.
+const REPEAT_WINDOW_MILLIS: u64 = 3_600_000;
 
 impl State {
     pub(super) fn count_render(&mut self, job: JobId, day: Day) {
@@ -25,7 +28,24 @@ impl State {
         usage.output_bytes = usage.output_bytes.saturating_add(artifact.object.size);
     }
 
-    pub(super) fn add_to_counters(&mut self, workspace: &str, amounts: &[(Label, u64)]) {
+    /// Counts the usage of the attempt `epoch`, once.
+    pub(super) fn add_to_counters(
+        &mut self,
+        workspace: &str,
+        epoch: Epoch,
+        amounts: &[(Label, u64)],
+    ) {
+        if self.level >= Level::LATE_USAGE && !amounts.is_empty() {
+            if self.counted.contains_key(&epoch) {
+                return;
+            }
+            while let Some(&(oldest, time)) = self.counted.get_min()
+                && self.ran.millis_since(time) > REPEAT_WINDOW_MILLIS
+            {
+                self.counted.remove(&oldest);
+            }
+            self.counted.insert(epoch, self.ran);
+        }
         for &(name, amount) in amounts {
             let day = self
                 .counters

@@ -98,7 +98,8 @@ fn a_state_is_written_in_the_shape_of_its_level() {
         (&World::of_level(Level(9)).state, 5),
         (&World::of_level(Level(10)).state, 6),
         (&World::of_level(Level(12)).state, 7),
-        (&new.state, 8),
+        (&World::of_level(Level(13)).state, 8),
+        (&new.state, 9),
     ] {
         let bytes = encode(state).unwrap();
         assert_eq!(bytes[1], version);

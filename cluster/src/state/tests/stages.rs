@@ -172,3 +172,32 @@ fn a_transcription_continues_across_the_upgrade() {
     world.do_task(TaskKind::Prepare);
     assert!(world.job().plan.is_some());
 }
+
+#[test]
+fn usage_that_is_reported_after_a_cancel_counts_once() {
+    for (level, expected) in [(Level::STAGES, 7), (Level::LATE_USAGE, 14)] {
+        let mut world = World::of_level(level);
+        world.apply(Command::SubmitJob(submission(JOB)));
+        let kinds = defer(&mut world, TaskKind::Prepare, &[2]);
+        let early = world.grant(kinds[0]).unwrap();
+        let late = world.grant(kinds[1]).unwrap();
+        let output = TaskOutput::Auxiliary {
+            object: object("out"),
+            from_cache: false,
+            usage: vec![(WORK, 7)],
+        };
+        world.report(&early, Ok(output.clone())).unwrap();
+        world.apply(Command::CancelJob {
+            job: JOB,
+            workspace: "acme".to_owned(),
+        });
+        for granted in [&late, &early, &late] {
+            assert!(world.report(granted, Ok(output.clone())).is_err());
+            world.state = decode(&encode(&world.state).unwrap()).unwrap();
+        }
+        assert_eq!(
+            world.state.counters_since("acme", Day(0)),
+            [(WORK, expected)].into()
+        );
+    }
+}

@@ -34,8 +34,10 @@ const WITH_LIBRARY: u8 = 6;
 
 /// Encoding version of levels 11 and 12: the same, followed by [`State::task_counts`].
 const WITH_TASK_COUNTS: u8 = 7;
-/// Encoding version from level 13 on: the same, followed by [`State::counters`] and the stages and costs of jobs.
+/// Encoding version of level 13: the same, followed by [`State::counters`] and the stages and costs of jobs.
 const WITH_STAGES: u8 = 8;
+/// Encoding version from level 14 on: the same, followed by [`State::counted`].
+const WITH_COUNTED: u8 = 9;
 
 /// Encodes a state for a snapshot.
 ///
@@ -86,8 +88,8 @@ pub(crate) fn encode_into(state: &State, writer: &mut impl Write) -> Result<(), 
             WITH_TASK_COUNTS,
             writer,
         ),
-        _ => codec::encode_version_into(
-            &(
+        level => {
+            let with_stages = (
                 state,
                 &state.deletions,
                 &state.key_roots,
@@ -95,10 +97,12 @@ pub(crate) fn encode_into(state: &State, writer: &mut impl Write) -> Result<(), 
                 &state.task_counts,
                 &state.counters,
                 extras::of(state),
-            ),
-            WITH_STAGES,
-            writer,
-        ),
+            );
+            if level < Level::LATE_USAGE {
+                return codec::encode_version_into(&with_stages, WITH_STAGES, writer);
+            }
+            codec::encode_version_into(&(with_stages, &state.counted), WITH_COUNTED, writer)
+        }
     }
 }
 
@@ -112,6 +116,17 @@ pub(crate) fn decode_from(
     reader: &mut BufReader<impl Read>,
     length: u64,
 ) -> Result<State, CodecError> {
+    let with_stages = |(state, deletions, key_roots, library, task_counts, counters, jobs)| {
+        let state = State {
+            deletions,
+            key_roots,
+            library,
+            task_counts,
+            counters,
+            ..state
+        };
+        extras::restore(state, jobs)
+    };
     let mut state: State = match codec::read_version(reader)? {
         FIRST => codec::decode_payload_from::<First>(reader, length)
             .map(Second::from)
@@ -147,19 +162,13 @@ pub(crate) fn decode_from(
                         ..state
                     },
                 ),
-                WITH_STAGES => codec::decode_payload_from(reader, length).map(
-                    |(state, deletions, key_roots, library, task_counts, counters, jobs)| {
-                        let state = State {
-                            deletions,
-                            key_roots,
-                            library,
-                            task_counts,
-                            counters,
-                            ..state
-                        };
-                        extras::restore(state, jobs)
-                    },
-                ),
+                WITH_STAGES => codec::decode_payload_from(reader, length).map(with_stages),
+                WITH_COUNTED => {
+                    codec::decode_payload_from(reader, length).map(|(earlier, counted)| State {
+                        counted,
+                        ..with_stages(earlier)
+                    })
+                }
                 _ => Err(CodecError::UnknownVersion(version)),
             }
         }

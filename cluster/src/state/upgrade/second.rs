@@ -128,6 +128,7 @@ impl From<Second> for State {
             library: crate::state::Library::default(),
             task_counts: OrdMap::new(),
             counters: OrdMap::new(),
+            counted: OrdMap::new(),
             journal: Journal::default(),
             side_effects: Vec::new(),
             queues: Queues::default(),
