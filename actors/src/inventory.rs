@@ -35,6 +35,21 @@ pub struct Inventory {
     pub speech_model: String,
     /// What it offers to auxiliary tasks that have a [`Requirement`].
     pub capabilities: BTreeSet<String>,
+    /// Those of its capabilities that are external services.
+    pub services: BTreeMap<String, Service>,
+}
+
+/// An external service that a node calls, such as a speech provider.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Service {
+    /// The most concurrent requests that the node sends.
+    pub concurrency: u32,
+    /// The workspaces that may use it on this node; empty: all.
+    pub workspaces: Vec<String>,
+    /// The `waiting_reason` of its renders, while it refuses requests.
+    pub waiting_reason: Option<String>,
 }
 
 impl Inventory {
@@ -42,6 +57,14 @@ impl Inventory {
     pub fn meets(&self, requirement: &Requirement) -> bool {
         self.capabilities.contains(&requirement.capability)
             || requirement.capability == Requirement::SPEECH && !self.speech_model.is_empty()
+    }
+
+    /// Whether the node meets `requirement` for a job of `workspace`.
+    pub(crate) fn serves(&self, requirement: &Requirement, workspace: &str) -> bool {
+        let service = self.services.get(&requirement.capability);
+        let allowed = service.map_or(&[][..], |service| &service.workspaces);
+        self.meets(requirement)
+            && (allowed.is_empty() || allowed.iter().any(|name| name == workspace))
     }
 
     /// A prefix of the digest. A collision only costs a download.

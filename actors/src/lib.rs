@@ -26,6 +26,7 @@
 mod adapter;
 mod availability;
 pub mod backoff;
+mod billing;
 mod config;
 mod handle;
 mod intensity;
@@ -50,9 +51,11 @@ pub mod testkit;
 mod tree;
 mod webhook_queue;
 
+#[doc(hidden)]
+pub use billing::Billing;
 pub use config::{Config, NodeConfig, Timings, WorkerCommand};
 pub use handle::{Observer, Ports, RootHandle, StartError, start, start_node};
-pub use inventory::{FontReader, Inventories, Inventory, SPEECH_ADVICE};
+pub use inventory::{FontReader, Inventories, Inventory, SPEECH_ADVICE, Service};
 pub use live::{Health, NodeView};
 pub use progress::{JobProgress, ProgressBoard};
 pub use tree::ActorNode;

@@ -17,7 +17,7 @@ use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-use crate::Inventory;
+use crate::{Billing, Inventory};
 
 /// The replicated coordinator, as the actors see it.
 pub trait Coordinator: Send + Sync + 'static {
@@ -120,6 +120,10 @@ pub struct Extension {
     /// Where the host adds what it uses. The node actor adds the worker's CPU time.
     #[serde(skip)]
     pub meter: CostMeter,
+    /// Where the host records a request to an external service.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub billing: Billing,
 }
 
 /// Most inputs that one failure blames: the next join blames the rest.

@@ -79,7 +79,7 @@ pub struct Stage {
     pub payload: ObjectRef,
     /// The number of tasks.
     pub tasks: u32,
-    /// `false`: they run like transfers, without a worker.
+    /// `false`: they call an external service, without a worker.
     pub takes_slot: bool,
     /// What a node must offer to run them.
     pub requirement: Option<Requirement>,

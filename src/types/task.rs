@@ -40,6 +40,12 @@ impl TaskKind {
         }
     }
 
+    /// Whether it is a call: an auxiliary task without a slot, which waits for an external service.
+    #[doc(hidden)]
+    pub fn is_call(self) -> bool {
+        matches!(self, Self::Auxiliary(task) if !task.takes_slot)
+    }
+
     /// Its position in its stage, if it is an auxiliary task of any level.
     pub fn auxiliary_index(self) -> Option<u32> {
         match self {

@@ -128,6 +128,7 @@ impl JobState {
             .map(|((task, epoch), &units)| ((task.kind, *epoch), units))
             .collect();
         let job = applied.jobs.get(&self.args.job).cloned();
+        let workspace = job.as_ref().map_or("", |job| &job.workspace);
         let stages = job.iter().flat_map(|job| job.open_stages());
         let unmet = stages
             .filter_map(|stage| stage.requirement.clone())
@@ -135,7 +136,7 @@ impl JobState {
                 !nodes
                     .ready_ids
                     .iter()
-                    .any(|node| live.inventories.of(*node).meets(requirement))
+                    .any(|node| live.inventories.of(*node).serves(requirement, workspace))
             });
         Sight {
             job,

@@ -27,6 +27,8 @@ pub(super) struct FreeSlots {
     pub(super) can_transfer: bool,
     /// Its build can decode an auxiliary task.
     pub(super) supports_stages: bool,
+    /// It has polled this leader.
+    pub(super) has_polled: bool,
 }
 
 impl FreeSlots {
@@ -87,7 +89,10 @@ impl SchedulerCore {
     pub(super) fn capacity(&self, state: &State, now: Instant) -> Capacity {
         let mut all = Capacity::default();
         for (facts, info) in self.takers(state, now) {
-            let held = facts.held.iter().filter(|one| one.task.kind.is_transfer());
+            let held = facts
+                .held
+                .iter()
+                .filter(|one| one.task.kind.is_transfer() && !one.task.kind.is_call());
             let under_way = u32::try_from(held.count()).unwrap_or(u32::MAX);
             all.slots = all.slots.saturating_add(info.slots);
             all.transfers = all
@@ -125,6 +130,7 @@ impl SchedulerCore {
                 can_render: facts.can_render(now, &self.timings),
                 can_transfer: facts.free_transfers > 0 || is_transferring,
                 supports_stages: facts.costs.is_some(),
+                has_polled: true,
             }
         });
         polling.chain(self.expected(state, now)).collect()
@@ -134,7 +140,9 @@ impl SchedulerCore {
     fn unknown_runs(&self, node: NodeId, are_transfers: bool) -> u32 {
         let own = || {
             let own = self.leases.of_node(node);
-            own.filter(move |((task, _), _)| task.kind.is_transfer() == are_transfers)
+            own.filter(move |((task, _), _)| {
+                task.kind.is_transfer() == are_transfers && !task.kind.is_call()
+            })
         };
         if own().all(|(_, facts)| facts.is_known()) {
             return 0;
@@ -165,6 +173,7 @@ impl SchedulerCore {
                 can_render: true,
                 can_transfer: true,
                 supports_stages: true,
+                has_polled: false,
             })
     }
 

@@ -22,7 +22,7 @@ use super::leases::Leases;
 use super::locality::{JobFonts, Locality};
 use super::quarantine::Evidence;
 use super::seen_jobs::SeenJobs;
-use super::{fair, select, spread};
+use super::{calls, fair, select, spread};
 use crate::backoff;
 use crate::config::Timings;
 use crate::inventory::Inventories;
@@ -265,11 +265,13 @@ impl SchedulerCore {
             &backlogged,
             &slots,
         );
+        let ran = times.ran.max(state.ran);
+        round.grants = calls::select(&ahead, ran, &slots, &self.leases, &locality);
         let mut served = std::mem::take(&mut self.served);
         let selection = select::select(
             &ahead,
             &self.seen,
-            times.ran.max(state.ran),
+            ran,
             &mut slots,
             &locality,
             select::Shares {
@@ -287,7 +289,7 @@ impl SchedulerCore {
                 .entry(node)
                 .and_modify(|facts| facts.overflow = Some(task));
         }
-        round.grants = selection.grants;
+        round.grants.extend(selection.grants);
         let leases = self.leases.all();
         self.wanted_back = fair::wanted_back(&ahead, &selection.waiting, leases, &ended);
         // What waits while slots are free waits for other nodes.

@@ -6,6 +6,7 @@ use std::ops::Bound;
 use std::time::Instant;
 
 use cluster::model::{Attempt, Epoch, JobId, NodeId, RunNumber, TaskRef};
+use cluster::state::JobStage;
 
 use super::facts::{Lease, LeaseFacts};
 
@@ -14,7 +15,7 @@ use super::facts::{Lease, LeaseFacts};
 pub(super) struct Leases {
     all: BTreeMap<Lease, LeaseFacts>,
     of_nodes: BTreeMap<NodeId, BTreeSet<Lease>>,
-    /// The number of leases in each run.
+    /// The number of leases in each run, except calls.
     runs: BTreeMap<RunKey, usize>,
 }
 
@@ -32,7 +33,9 @@ impl Leases {
         self.remove(lease);
         self.all.insert(lease, LeaseFacts::new(node, run, now));
         let key = (lease.0.kind.is_transfer(), lease.0.job, run);
-        *self.runs.entry(key).or_default() += 1;
+        if !lease.0.kind.is_call() {
+            *self.runs.entry(key).or_default() += 1;
+        }
         self.of_nodes.entry(node).or_default().insert(lease);
     }
 
@@ -46,6 +49,18 @@ impl Leases {
     pub(super) fn jobs_of_runs(&self, transfers: bool) -> impl Iterator<Item = JobId> {
         let runs = self.runs.keys().filter(move |key| key.0 == transfers);
         runs.map(|key| key.1)
+    }
+
+    /// Those of one stage of `job`.
+    pub(super) fn of_stage(
+        &self,
+        job: JobId,
+        stage: &JobStage,
+    ) -> impl Iterator<Item = (&Lease, &LeaseFacts)> {
+        let lease = move |kind, epoch| (TaskRef { job, kind }, Epoch(epoch));
+        let ends = stage.kinds().next().zip(stage.kinds().next_back());
+        ends.into_iter()
+            .flat_map(move |(first, last)| self.all.range(lease(first, 0)..=lease(last, u64::MAX)))
     }
 
     /// Those of one node.

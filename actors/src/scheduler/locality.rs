@@ -63,8 +63,16 @@ impl<'a> Locality<'a> {
         let is_understood = node.supports_stages || !matches!(kind, TaskKind::Auxiliary(_));
         let requirement = stage.requirement.as_ref();
         is_understood
-            && requirement
-                .is_none_or(|requirement| self.inventories.of(node.node).meets(requirement))
+            && requirement.is_none_or(|requirement| {
+                self.inventories
+                    .of(node.node)
+                    .serves(requirement, &job.workspace)
+            })
+    }
+
+    /// The concurrent requests that `node` sends to a service. `None`: its build does not announce that.
+    pub(super) fn concurrency(&self, node: NodeId, service: &str) -> Option<u32> {
+        Some(self.inventories.of(node).services.get(service)?.concurrency)
     }
 
     /// Free slots that could share a job with `node`.

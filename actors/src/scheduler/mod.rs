@@ -6,6 +6,7 @@
 //! from the next poll of each node.
 
 mod answer;
+mod calls;
 mod capacity;
 mod core;
 mod facts;

@@ -73,7 +73,7 @@ pub(super) fn select(
         concurrent_per_workspace,
     } = shares;
     let mut loads = Loads::new(state, capacity, concurrent_per_workspace);
-    let mut grants = transfers::select(state, ran, slots, transferring, &mut loads, locality);
+    let mut grants = transfers::select(state, ran, slots, transferring, &mut loads);
     let mut room: u32 = slots.iter().map(|node| node.free).sum();
     let mut queues = open_jobs(
         state,

@@ -1,4 +1,4 @@
-//! Which open transfers (fetches, ingests, deliveries, some auxiliary tasks) begin on which node. They take no slot;
+//! Which open transfers (fetches, ingests, deliveries) begin on which node. They take no slot;
 //! a node reports how many more it takes. Pure.
 //!
 //! A transfer cannot be taken back from a slow network, so room is kept for workspaces that
@@ -16,7 +16,6 @@ use cluster::state::Job;
 use super::capacity::FreeSlots;
 use super::failures::Failures;
 use super::load::Loads;
-use super::locality::Locality;
 
 /// Begins open transfers in the room that `nodes` have for them, as far as `loads` admits them.
 /// `busy`: transfers of each workspace that go on.
@@ -26,7 +25,6 @@ pub(super) fn select<'a>(
     nodes: &mut [FreeSlots],
     mut busy: BTreeMap<String, u32>,
     loads: &mut Loads<'a>,
-    locality: &Locality<'_>,
 ) -> Vec<Grant> {
     let mut grants = Vec::new();
     let room = |nodes: &[FreeSlots]| nodes.iter().map(|node| node.transfers).sum::<u32>();
@@ -43,7 +41,7 @@ pub(super) fn select<'a>(
             continue;
         }
         // None: it waits for a node that has not failed it.
-        let Some(node) = choose(job, kind, nodes, locality) else {
+        let Some(node) = choose(job, kind, nodes) else {
             continue;
         };
         node.transfers -= 1;
@@ -70,12 +68,7 @@ pub(super) fn open_transfers(state: &State, ran: RanTime, most: usize) -> Open<'
             task.is_some_and(|task| task.is_grantable(ran))
         };
         let kinds = [TaskKind::Fetch, TaskKind::Ingest, TaskKind::Deliver];
-        let stages = job
-            .stages
-            .iter()
-            .filter(|stage| stage.open > 0 && !stage.stage.takes_slot);
-        let auxiliary = stages.flat_map(|stage| stage.kinds().filter(is_open).take(most));
-        for kind in kinds.into_iter().filter(is_open).chain(auxiliary) {
+        for kind in kinds.into_iter().filter(is_open) {
             open.entry(&job.workspace)
                 .or_default()
                 .push_back((job, kind));
@@ -97,18 +90,13 @@ fn next<'a>(open: &Open<'a>, busy: &BTreeMap<String, u32>, room: u32) -> Option<
 }
 
 /// Of the nodes with room the one that failed the task least, then the one with most room.
-fn choose<'n>(
-    job: &Job,
-    kind: TaskKind,
-    nodes: &'n mut [FreeSlots],
-    locality: &Locality<'_>,
-) -> Option<&'n mut FreeSlots> {
+fn choose<'n>(job: &Job, kind: TaskKind, nodes: &'n mut [FreeSlots]) -> Option<&'n mut FreeSlots> {
     // None waits for another node: it was rather the server that failed.
     let failures = Failures::of(job, std::iter::once(kind), LogTime(0), RanTime(0));
     let (best, _) = nodes
         .iter()
         .enumerate()
-        .filter(|(_, node)| node.transfers > 0 && locality.is_capable(job, kind, node))
+        .filter(|(_, node)| node.transfers > 0)
         .min_by_key(|(_, node)| {
             let room = Reverse(node.transfers);
             (failures.count(kind, node.node), room, node.node)

@@ -30,7 +30,7 @@ pub struct JobStage {
 
 impl JobStage {
     /// Its tasks, in order.
-    pub fn kinds(&self) -> impl Iterator<Item = TaskKind> {
+    pub fn kinds(&self) -> impl DoubleEndedIterator<Item = TaskKind> {
         (0..self.stage.tasks).map(|index| {
             TaskKind::Auxiliary(StageTask {
                 stage: self.number,
@@ -55,6 +55,14 @@ impl Job {
         let open = self.stages.iter().filter(|stage| stage.open > 0);
         open.map(|stage| Cow::Borrowed(&stage.stage))
             .chain(self.speech_stage().map(Cow::Owned))
+    }
+
+    /// Its unfinished stages that call an external service.
+    #[doc(hidden)]
+    pub fn open_calls(&self) -> impl Iterator<Item = &JobStage> {
+        self.stages
+            .iter()
+            .filter(|stage| stage.open > 0 && !stage.stage.takes_slot)
     }
 
     /// The auxiliary tasks of all stages.

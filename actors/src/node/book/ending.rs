@@ -69,14 +69,19 @@ impl Book {
                 self.staged(id, Err(failure), now)
             });
         }
+        let is_refused = |run: &Run| run.is_call() && !run.close_billing();
+        if self.is_draining && self.runs.values().any(is_refused) {
+            effects.extend(self.stop_without_blame(is_refused));
+        }
         effects
     }
 
     /// Takes nothing new from now on. Transfers without a slot are handed back at once: a slow
-    /// source could use up any grace. They are done elsewhere, or after the next start.
+    /// source could use up any grace. They are done elsewhere, or after the next start. A call whose request
+    /// was sent continues, because it would be paid for twice.
     pub(crate) fn drain(&mut self) -> Vec<Effect> {
         self.is_draining = true;
-        self.stop_without_blame(|run| run.slot.is_none())
+        self.stop_without_blame(|run| run.slot.is_none() && !run.close_billing())
     }
 
     /// Hands back everything unfinished, without blame, and stops it.

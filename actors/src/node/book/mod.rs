@@ -6,12 +6,13 @@
 //!                               └─────────────────────────────────────┘
 //!                          each output: waiting ─► publishing ─► reported until confirmed
 //!                                          └─ revoked or handed back ─┘
-//! a transfer: assigned ─► transferring ─► reported (fetch, delivery)
+//! a transfer: assigned ─► transferring ─► reported (fetch, delivery, call)
 //!                                     └─► awaiting a slot ─► staging ─► ... (ingest)
 //! ```
 //! An output is held (and its lease renewed) until its report is confirmed; an output
 //! that is revoked leaves no report.
 
+mod calls;
 mod downloads;
 mod ending;
 mod lookups;
@@ -313,7 +314,9 @@ impl Book {
                 .retain(|report| (report.task, report.epoch) != (*task, *epoch));
             self.handed_back.retain(|lease| *lease != (*task, *epoch));
         }
+        let usage = self.usage_of(&reply.revoke);
         let mut effects = self.revoke(&reply.revoke);
+        self.reports.extend(usage);
         effects.extend(self.hand_back(&reply.hand_back));
         for run in reply.assign {
             effects.extend(self.begin(run, now));

@@ -33,7 +33,11 @@ impl Book {
         if self.is_draining {
             return 0;
         }
-        let under_way = self.runs.values().filter(|run| run.is_transfer()).count();
+        let under_way = self
+            .runs
+            .values()
+            .filter(|run| run.is_transfer() && !run.is_call())
+            .count();
         self.transfers.saturating_sub(under_way)
     }
 

@@ -14,7 +14,8 @@ use crate::ports::{Assignment, Transferred};
 impl Book {
     /// Begins to move the bytes of a transfer; `run` is that one task.
     pub(super) fn begin_transfer(&mut self, run: Vec<Assignment>, now: Instant) -> Option<Effect> {
-        if self.free_transfers() == 0 {
+        let is_call = run.iter().all(|one| one.granted.task.kind.is_call());
+        if self.free_transfers() == 0 && !is_call {
             return Some(self.refuse(&run));
         }
         let assignment = run.into_iter().next()?;

@@ -206,3 +206,43 @@ fn draining_hands_transfers_back_at_once() {
     assert_eq!(described(&book.hand_back_all()), ["abort"]);
     assert_eq!(book.handed_back(), [second, third, first]);
 }
+
+#[test]
+fn a_call_that_was_sent_outlasts_a_drain_and_is_counted_after_a_cancel() {
+    use cluster::model::{Label, Stage, StageTask};
+    const USAGE: (Label, u64) = (Label::TRANSCRIBE, 9);
+    let kind = TaskKind::Auxiliary(StageTask {
+        stage: 0,
+        index: 0,
+        takes_slot: false,
+    });
+    let now = Instant::now();
+    let mut book = Book::new(Timings::default(), 1, 1, 1);
+    let [waiting, refused, cancelled] = [1, 2, 3].map(|job| {
+        let mut reply = transfer(job, kind);
+        let extension = &mut reply.assign[0][0].extension;
+        extension.stage = Some(Stage::new(USAGE.0, object("payload", 1), 1));
+        let billing = extension.billing.clone();
+        book.reply(reply, now);
+        billing
+    });
+    assert_eq!((book.held().len(), book.free_transfers()), (3, 1));
+    assert!(refused.charge(USAGE) && cancelled.charge(USAGE));
+
+    book.drain();
+    assert_eq!(book.handed_back(), [lease(1, kind)]);
+    assert!(!waiting.charge(USAGE));
+    refused.refund();
+    book.tick(now);
+    assert_eq!(book.handed_back(), [lease(1, kind), lease(2, kind)]);
+
+    for _ in 0..2 {
+        book.reply(revoking(lease(3, kind)), now);
+        let [report] = book.reports() else {
+            panic!("one report, not {:?}", book.reports());
+        };
+        assert!(
+            matches!(&report.result, Ok(TaskOutput::Auxiliary { usage, .. }) if *usage == [USAGE])
+        );
+    }
+}
