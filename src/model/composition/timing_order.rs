@@ -52,9 +52,8 @@ pub(crate) fn scenes_of_followed<'a>(
     })
 }
 
-/// Each relative time after those that it needs, or one that is part of a cycle. The output's end comes as late as
-/// possible, so that it can be derived from all elements that do not depend on it.
-pub(crate) fn timing_order(composition: &Composition) -> Result<Vec<Unknown>, Unknown> {
+/// The times that each relative time is computed from.
+pub(crate) fn dependencies(composition: &Composition) -> BTreeMap<Unknown, Vec<Unknown>> {
     let index_of = |id: &String| Some(composition.element(id)?.index);
     let end_of = |index: Option<usize>| {
         index
@@ -102,6 +101,13 @@ pub(crate) fn timing_order(composition: &Composition) -> Result<Vec<Unknown>, Un
         };
         needs.insert(Unknown::Duration(element.index), inputs);
     }
+    needs
+}
+
+/// Each relative time after those that it needs, or one that is part of a cycle. The output's end comes as late as
+/// possible, so that it can be derived from all elements that do not depend on it.
+pub(crate) fn timing_order(composition: &Composition) -> Result<Vec<Unknown>, Unknown> {
+    let mut needs = dependencies(composition);
     let mut order = Vec::new();
     while let Some(&first) = needs.keys().next() {
         let blocker = |time: &Unknown| {

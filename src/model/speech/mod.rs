@@ -7,6 +7,7 @@ mod synthesis;
 #[cfg(test)]
 mod tests;
 mod transcript;
+mod unheard;
 
 use std::collections::BTreeMap;
 

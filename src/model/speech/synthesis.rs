@@ -108,6 +108,8 @@ pub enum Timing {
     Estimated,
     /// The words' lengths. The audio is silence that stands in for the speech in a preview.
     Pending,
+    /// The same for speech after the output's end, which is never synthesised.
+    Unheard,
 }
 
 /// Whether `url` stands for an utterance's audio, which is synthesised instead of fetched.
