@@ -5,6 +5,7 @@ use bytes::Bytes;
 use framelane_types::{Digest, JobId};
 use futures::{StreamExt as _, TryStreamExt as _};
 
+pub use crate::lock::Lock;
 use crate::segment_cache::record_use;
 use crate::{ObjectStore, Purpose, StoreError, keys};
 
@@ -100,11 +101,11 @@ impl Entries<'_> {
         self.store.put(self.used(name).await?, json).await.map(drop)
     }
 
-    /// Runs `fill`, which is to save the entry `name`, while no other caller in the cluster does so.
-    pub async fn exclusively<T>(&self, name: &str, fill: impl Future<Output = T>) -> T {
+    /// Waits until no other caller in the cluster is producing the entry `name`. `store` is that of the entries.
+    pub async fn lock(&self, store: std::sync::Arc<dyn ObjectStore>, name: &str) -> Option<Lock> {
         let [key, _] =
             keys::cached_segment(self.workspace, self.key(VERSION, &format!("lock-{name}")));
-        crate::lock::holding(self.store, key, fill).await
+        crate::lock::lock(store, key).await
     }
 
     /// Removes them all.

@@ -83,13 +83,19 @@ pub(super) fn step(
                 engine.mix_chunk(&chunk, &order.sources, &mut pcm, &mut summary, &progress)
             };
             write().map_err(|error| of_mix(&error, &plan))?;
-            run.made(&Made::Audio { file })
+            run.made(&Made::Auxiliary {
+                file,
+                is_partial: false,
+            })
         }
         AudioStep::Encode(encode, pcm) => {
             engine
                 .encode_chunk(&encode, &pcm, &file, &progress)
                 .map_err(|error| of_mix(&error, &plan))?;
-            run.made(&Made::Audio { file })
+            run.made(&Made::Auxiliary {
+                file,
+                is_partial: false,
+            })
         }
         AudioStep::Assemble { summaries, encoded } => {
             let summaries: Vec<_> = mix.mix_ranges().into_iter().zip(summaries).collect();

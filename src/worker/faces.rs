@@ -121,7 +121,9 @@ pub(super) fn task(
     let json = serde_json::to_vec(&analysis).map_err(std::io::Error::from);
     json.and_then(|json| fs::write(&file, json))
         .map_err(|error| failure::of_io(&error))?;
-    run.made(&Made::Faces { file, is_damaged })
+    // Another excerpt of the source may have the frames that this one lacks.
+    let is_partial = is_damaged && source.identity.is_some();
+    run.made(&Made::Auxiliary { file, is_partial })
 }
 
 /// The analysis, and whether it has met damage. A section may reach beyond what is played, so damage is no error here.

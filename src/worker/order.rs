@@ -300,9 +300,9 @@ pub enum Made {
     /// Prepare needs these sections analysed first, each with the digest of its source's object.
     #[doc(hidden)]
     FacesNeeded(Vec<(Digest, Section)>),
-    /// The JSON of an analysis, and whether some of its frames could not be decoded.
+    /// The result of an auxiliary task, and whether it lacks frames that the whole source may have.
     #[doc(hidden)]
-    Faces { file: PathBuf, is_damaged: bool },
+    Auxiliary { file: PathBuf, is_partial: bool },
     /// The answer to [`Order::Confirm`].
     Confirmed,
     /// What an upload or import is.

@@ -181,7 +181,7 @@ impl Golden<'_> {
                     | Made::Transcript { .. }
                     | Made::EncodesNeeded(_)
                     | Made::FacesNeeded(_)
-                    | Made::Faces { .. }
+                    | Made::Auxiliary { .. }
                     | Made::Confirmed => None,
                 })
             })

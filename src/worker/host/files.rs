@@ -20,7 +20,7 @@ use super::needs::Needs;
 use super::{Shared, sources};
 use crate::failure;
 use crate::scratch::RunDirs;
-use crate::store::{Purpose, StoreError};
+use crate::store::{Purpose, StoreError, keys};
 
 /// Bytes copied between two signs of progress.
 const COPY: u64 = 64 << 20;
@@ -130,7 +130,18 @@ impl<'a> Files<'a> {
         self.each(objects)
             .try_collect()
             .await
-            .map_err(|error| failure::of_store(&error))
+            .map_err(|error| match &error {
+                // Synthesised speech, which the next prepare writes again.
+                StoreError::NotFound(key) | StoreError::Damaged(key)
+                    if key.0.starts_with(keys::JOBS) =>
+                {
+                    Failure {
+                        path: Some(Failure::PLAN.to_owned()),
+                        ..failure::of_store(&error)
+                    }
+                }
+                _ => failure::of_store(&error),
+            })
     }
 
     /// A join's inputs. All that are gone or damaged are named by their places, so that their

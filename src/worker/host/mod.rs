@@ -6,6 +6,7 @@
 
 mod accept;
 mod audio;
+mod auxiliary;
 mod deliver;
 mod engine_memory;
 mod engine_process;
@@ -46,6 +47,8 @@ use framelane_model::capability::Capability;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 
+#[doc(hidden)]
+pub use auxiliary::auxiliary_labels;
 pub use deliver::Bucket;
 pub use framelane_model::preview::{Preview, PreviewError, PreviewRequest};
 pub use previews::{FetchedPreview, Previews};
@@ -271,7 +274,10 @@ impl TaskHost for Host {
     fn cached_output(&self, assignment: Assignment) -> BoxFuture<'static, Option<TaskOutput>> {
         let shared = Arc::clone(&self.shared);
         metered(assignment.extension.meter.clone(), async move {
-            segment_cache::restore(&shared, &assignment).await
+            match auxiliary::Driver::of(&shared, &assignment).await.ok()? {
+                Some(driver) => driver.reuse().await.ok()?,
+                None => segment_cache::restore(&shared, &assignment).await,
+            }
         })
     }
 

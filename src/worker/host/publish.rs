@@ -4,15 +4,15 @@ use std::path::{Path, PathBuf};
 
 use actors::ports::Assignment;
 use cluster::model::{
-    Artifact, Digest, Failure, FrameRate, Label, ObjectKey, ObjectRef, PlanFacts, Stage, TaskId,
-    TaskKind, TaskOutput,
+    Artifact, Digest, Failure, FrameRate, ObjectKey, ObjectRef, PlanFacts, Stage, TaskId, TaskKind,
+    TaskOutput,
 };
-use framelane_model::faces::FACES;
-use framelane_model::speech::{Chunk, Transcribed, Transcript};
+use framelane_model::speech::{Chunk, Transcript};
 
+use super::auxiliary::{Attempt, Driver};
 use super::ingest::Taken;
 use super::take::{TakeError, take};
-use super::{Shared, accept, audio, faces, mixed, segment_cache, speech, stage, stages, voices};
+use super::{Shared, accept, audio, faces, segment_cache, speech, stage, voices};
 use crate::composition::Warning;
 use crate::composition::time::MediaTime;
 use crate::failure;
@@ -42,7 +42,7 @@ pub(super) async fn publish(
         assignment,
         dirs,
     };
-    let label = stages::work(assignment).map(|(label, _)| label);
+    let unexpected = || failure::engine("unexpected worker output for this task type");
     // The kind of output must match the task.
     Ok(match (assignment.granted.task.kind, made) {
         (
@@ -61,18 +61,21 @@ pub(super) async fn publish(
         }
         (TaskKind::Prepare, Made::FacesNeeded(sections)) => {
             faces::deferred(
-                shared,
-                assignment,
+                output.attempt(),
                 &output.prepared().await?.sources,
                 sections,
             )
             .await?
         }
-        (_, Made::Faces { file, is_damaged }) if label == Some(FACES) => {
-            faces::publish(shared, assignment, &output.take(&file).await?, is_damaged).await?
+        (TaskKind::Auxiliary(_), Made::Auxiliary { file, is_partial }) => {
+            let driver = Driver::of(shared, assignment)
+                .await?
+                .ok_or_else(unexpected)?;
+            driver
+                .publish(&output.take(&file).await?, is_partial)
+                .await?
         }
-        (_, Made::Confirmed) if label == Some(Label::TRANSCRIBE) => output.words().await?,
-        (TaskKind::Prepare | TaskKind::Auxiliary(_), Made::Confirmed) => {
+        (TaskKind::Prepare | TaskKind::Auxiliary(_) | TaskKind::Transcribe(_), Made::Confirmed) => {
             accept::read_json(&stage::kept_order(&output.dirs)).await?
         }
         (
@@ -103,15 +106,7 @@ pub(super) async fn publish(
         },
         (TaskKind::Audio, Made::Confirmed) => audio::mix_stage(shared, assignment).await?,
         (TaskKind::Audio, Made::EncodesNeeded(encodes)) => {
-            let tasks = audio::encode_tasks(shared, assignment, &output.dirs, encodes).await?;
-            audio::deferred(
-                audio::ENCODE,
-                output.put_json(output.key("json"), &tasks).await?,
-                tasks.len(),
-            )
-        }
-        (_, Made::Audio { file }) if matches!(label, Some(audio::MIX | audio::ENCODE)) => {
-            output.audio_chunk(&file).await?
+            audio::encode_stages(output.attempt(), &output.dirs, encodes).await?
         }
         (TaskKind::Ingest, Made::Probed { probe, report }) => {
             let taken: Taken = accept::read_json(&stage::kept_order(&output.dirs)).await?;
@@ -134,11 +129,7 @@ pub(super) async fn publish(
             }
             TaskOutput::Published { artifact, findings }
         }
-        _ => {
-            return Err(failure::engine(
-                "unexpected worker output for this task type",
-            ));
-        }
+        _ => return Err(unexpected()),
     })
 }
 
@@ -207,17 +198,6 @@ impl Output<'_> {
                 object,
                 chunks: count,
             }
-        })
-    }
-
-    /// The words of a chunk, which staging has left.
-    async fn words(&self) -> Result<TaskOutput, Failure> {
-        let file = stage::kept_order(&self.dirs);
-        let (_, transcribed): (Digest, Transcribed) = accept::read_json(&file).await?;
-        let object = self.put(self.key("json"), &file, None).await?;
-        Ok(match self.assignment.granted.task.kind {
-            TaskKind::Transcribe(_) => TaskOutput::Transcribed(object),
-            _ => speech::output(object, &transcribed.chunk),
         })
     }
 
@@ -386,36 +366,25 @@ impl Output<'_> {
         keys::findings(granted.task.job, granted.epoch)
     }
 
+    fn attempt(&self) -> Attempt<'_> {
+        Attempt {
+            shared: self.shared,
+            assignment: self.assignment,
+        }
+    }
+
     fn key(&self, extension: &str) -> ObjectKey {
-        let granted = &self.assignment.granted;
-        let (job, kind) = (granted.task.job, granted.task.kind);
-        keys::attempt(job, kind, granted.epoch, extension)
+        self.attempt().key(extension)
     }
 
     async fn store(&self, file: &Path) -> Result<ObjectRef, Failure> {
         let taken = self.take(file).await?;
         let has_warnings = segment_cache::has_warnings(&taken);
         let object = self.put(self.key("mp4"), &taken, None).await?;
-        segment_cache::save(self.shared, self.assignment, &object, has_warnings).await;
+        let cache = self.assignment.granted.task.kind.name();
+        let key = segment_cache::key(self.shared, self.assignment).await;
+        segment_cache::save_as(self.attempt(), cache, key, &object, has_warnings).await;
         Ok(object)
-    }
-
-    async fn audio_chunk(&self, file: &Path) -> Result<TaskOutput, Failure> {
-        let taken = self.take(file).await?;
-        if let Some((audio::MIX, index)) = stages::work(self.assignment) {
-            let chunk = audio::chunk(self.shared, self.assignment, index).await?;
-            mixed::seal(&taken, chunk.stored())
-                .await
-                .map_err(|error| failure::of_io(&error))?;
-        }
-        let object = self.put(self.key("bin"), &taken, None).await?;
-        let has_warnings = false;
-        segment_cache::save(self.shared, self.assignment, &object, has_warnings).await;
-        Ok(TaskOutput::Auxiliary {
-            object,
-            from_cache: false,
-            usage: Vec::new(),
-        })
     }
 
     async fn take(&self, file: &Path) -> Result<PathBuf, Failure> {

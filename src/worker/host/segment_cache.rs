@@ -8,13 +8,14 @@ use actors::ports::Assignment;
 use cluster::model::{Digest, Fingerprint, ObjectRef, TaskKind, TaskOutput};
 use quick_cache::sync::Cache;
 
-use super::{Shared, audio, stages};
+use super::Shared;
+use super::auxiliary::Attempt;
 use crate::damage::Damage;
 use crate::plan::{ContentDigest, ContentHasher, Plan, Reads};
 use crate::segment::encode_settings;
 use crate::settings::WorkerSettings;
+use crate::store::digest;
 use crate::store::segment_cache::Entry;
-use crate::store::{digest, keys};
 use crate::telemetry::metrics;
 
 /// Parsed plans that stay in memory.
@@ -106,22 +107,16 @@ pub(super) async fn plan(shared: &Shared, object: &ObjectRef) -> Option<Arc<Know
         .inspect(|known| *known.used() = Instant::now())
 }
 
-async fn entry<'a>(shared: &Shared, assignment: &'a Assignment) -> Option<Entry<'a>> {
+/// What this node contributes to cache keys. `None`: it caches nothing.
+pub(super) fn salt(shared: &Shared) -> Option<(Fingerprint, bool, u64)> {
+    let cache = shared.segments.as_ref()?;
     // After a library upgrade, new workers no longer match the fingerprint.
-    let salt = shared
-        .segments
-        .as_ref()
-        .filter(|_| shared.libraries.replaced().is_none())?
-        .salt;
-    if stages::work(assignment).is_some() {
-        let key = audio::cache_key(shared, assignment, &salt).await?;
-        return Some(Entry {
-            workspace: &assignment.workspace,
-            job: assignment.granted.task.job,
-            key,
-            context: key,
-        });
-    }
+    shared.libraries.replaced().is_none().then_some(cache.salt)
+}
+
+/// The cache key of a segment or an audio mix.
+pub(super) async fn key(shared: &Shared, assignment: &Assignment) -> Option<ContentDigest> {
+    let salt = salt(shared)?;
     let (known, task) = (
         plan(shared, assignment.plan.as_ref()?).await?,
         assignment.granted.task,
@@ -156,56 +151,53 @@ async fn entry<'a>(shared: &Shared, assignment: &'a Assignment) -> Option<Entry<
         TaskKind::Audio => known.hasher.audio(&salt),
         _ => None,
     };
-    let ContentDigest { content, context } = tokio::task::spawn_blocking(hash).await.ok()??;
-    Some(Entry {
-        workspace: &assignment.workspace,
-        job: task.job,
-        key: content,
-        context,
-    })
+    tokio::task::spawn_blocking(hash).await.ok()?
 }
 
-/// The `cache` label of a task's metrics.
-fn cache_name(assignment: &Assignment) -> &'static str {
-    match stages::work(assignment) {
-        Some((audio::MIX, _)) => "audio_mix",
-        Some((audio::ENCODE, _)) => "audio_encode",
-        _ => assignment.granted.task.kind.name(),
+fn entry(assignment: &Assignment, key: ContentDigest) -> Entry<'_> {
+    Entry {
+        workspace: &assignment.workspace,
+        job: assignment.granted.task.job,
+        key: key.content,
+        context: key.context,
     }
 }
 
-/// The task's output from the cache. Any failure is a miss.
+/// A segment or an audio mix from the cache. Any failure is a miss.
 pub(super) async fn restore(shared: &Shared, assignment: &Assignment) -> Option<TaskOutput> {
     // A task that resumes after its stages has missed already.
-    if assignment.no_cache || !assignment.extension.finished.is_empty() {
+    if !assignment.extension.finished.is_empty() {
         return None;
     }
-    let (task, epoch) = (assignment.granted.task, assignment.granted.epoch);
-    let to = keys::attempt(task.job, task.kind, epoch, "mp4");
-    let restored = entry(shared, assignment)
-        .await?
-        .restore(&*shared.store, to)
+    let kind = assignment.granted.task.kind;
+    let key = key(shared, assignment).await;
+    let object = restore_as(Attempt { shared, assignment }, kind.name(), key).await?;
+    let from_cache = true;
+    Some(match kind {
+        TaskKind::Audio => TaskOutput::Audio { object, from_cache },
+        _ => TaskOutput::Segment { object, from_cache },
+    })
+}
+
+/// A copy of the entry `key` for an attempt. `cache` labels the metrics.
+pub(super) async fn restore_as(
+    attempt: Attempt<'_>,
+    cache: &'static str,
+    key: Option<ContentDigest>,
+) -> Option<ObjectRef> {
+    let entry = entry(
+        attempt.assignment,
+        key.filter(|_| !attempt.assignment.no_cache)?,
+    );
+    let restored = entry
+        .restore(&*attempt.shared.store, attempt.key("mp4"))
         .await;
     let Ok(Some(object)) = restored.inspect_err(|_| metrics::store_error("segment_cache")) else {
-        metrics::cache_miss(cache_name(assignment));
+        metrics::cache_miss(cache);
         return None;
     };
-    metrics::cache_hit(cache_name(assignment), object.size);
-    Some(match task.kind {
-        TaskKind::Audio => TaskOutput::Audio {
-            object,
-            from_cache: true,
-        },
-        TaskKind::Auxiliary(_) => TaskOutput::Auxiliary {
-            object,
-            from_cache: true,
-            usage: Vec::new(),
-        },
-        _ => TaskOutput::Segment {
-            object,
-            from_cache: true,
-        },
-    })
+    metrics::cache_hit(cache, object.size);
+    Some(object)
 }
 
 /// Whether a worker's output carries warnings about damaged sources.
@@ -214,20 +206,22 @@ pub(super) fn has_warnings(file: &Path) -> bool {
 }
 
 /// Caches a stored output. The task succeeds even if that fails.
-pub(super) async fn save(
-    shared: &Shared,
-    assignment: &Assignment,
+pub(super) async fn save_as(
+    attempt: Attempt<'_>,
+    cache: &'static str,
+    key: Option<ContentDigest>,
     output: &ObjectRef,
     has_warnings: bool,
 ) {
+    let Attempt { shared, assignment } = attempt;
     if shared
         .segments
         .as_ref()
         .is_some_and(|cache| output.size <= cache.max_bytes)
-        && let Some(entry) = entry(shared, assignment).await
+        && let Some(entry) = key.map(|key| entry(assignment, key))
     {
         match entry.save(&*shared.store, output, has_warnings).await {
-            Ok(()) => metrics::cache_filled(cache_name(assignment), output.size),
+            Ok(()) => metrics::cache_filled(cache, output.size),
             Err(error) => tracing::debug!(%error, job = %entry.job, "failed to cache an output"),
         }
     }

@@ -1,25 +1,23 @@
 //! The node's part in speech: the cache, the list of chunks that prepare asks for, and the transcription of one.
 
-use std::sync::atomic::AtomicU64;
-
 use actors::ports::Assignment;
+use async_trait::async_trait;
 use bytes::Bytes;
-use cluster::model::{Digest, Failure, JobId, Label, ObjectKey, ObjectRef, TaskOutput};
+use cluster::model::{Digest, Failure, JobId, Label, ObjectRef};
 use framelane_model::speech::{Chunk, SAMPLE_RATE, Speech, Transcribed};
 use futures::{StreamExt as _, TryStreamExt as _};
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::auxiliary::{Attempt, AuxiliaryTask, CacheKey};
 use super::take::take;
-use super::{Shared, accept, stages, with_progress};
+use super::{Shared, accept, stages};
 use crate::composition::Composition;
 use crate::failure;
 use crate::order::FetchedSource;
 use crate::scratch::RunDirs;
 use crate::speech::{Detected, REGIONS_FILE};
-use crate::store::digest;
 use crate::store::speech_cache::Entries;
-use crate::telemetry::metrics;
+use crate::store::{StoreError, digest};
 
 /// The start of the names of cached regions. Those of chunks start with their model's digest.
 const REGIONS: &str = "regions";
@@ -117,7 +115,7 @@ impl<'a> Cache<'a> {
             .filter_map(|element| Some(element.kind.source()?.0))
             .collect();
         let results = futures::stream::iter(transcribed.to_vec()).map(|object| async move {
-            read_json::<(Digest, Transcribed)>(self.shared, &object.key).await
+            stages::read_json::<(Digest, Transcribed)>(self.shared, &object).await
         });
         let results: Vec<_> = results.buffered(16).try_collect().await?;
         // Without a model of its own, a preview takes any model's words. A render leaves the lookup to its chunks' nodes.
@@ -177,92 +175,87 @@ pub(super) fn results(prepare: &Assignment) -> Vec<ObjectRef> {
     prepare.inputs.iter().chain(staged).cloned().collect()
 }
 
-/// The report of a chunk whose result is stored as `object`.
-pub(super) fn output(object: ObjectRef, chunk: &Chunk) -> TaskOutput {
-    TaskOutput::Auxiliary {
-        object,
-        from_cache: false,
-        usage: vec![(TRANSCRIBED_MS, chunk.span.1.abs_diff(chunk.span.0))],
-    }
+/// The `transcribe` task of one chunk. Its cache entry is a [`Speech`], and its result the source's digest with the words.
+pub(super) struct Transcribe {
+    source: Digest,
+    chunk: Chunk,
+    audio: ObjectRef,
+    /// The chunk's bytes in `audio`.
+    range: std::ops::Range<u64>,
 }
 
-/// The words of chunk `number` with their source, from the cache or the engine.
-pub(super) async fn transcribe(
-    shared: &Shared,
-    assignment: &Assignment,
-    number: u32,
-    progress: &AtomicU64,
-) -> Result<(Digest, Transcribed), Failure> {
-    let invalid = || failure::engine("the list of speech chunks is invalid");
-    let engine = shared
-        .speech
-        .as_ref()
-        .ok_or_else(|| failure::engine("this node has no speech model"))?;
-    let list: ChunkList =
-        read_json(shared, &assignment.plan.as_ref().ok_or_else(invalid)?.key).await?;
-    let index = (number as usize)
-        .checked_sub(list.first)
-        .ok_or_else(invalid)?;
-    let (source, chunk) = list.chunks.get(index).cloned().ok_or_else(invalid)?;
-    let work = async {
-        let cache = Cache::of(shared, assignment);
-        let model = cache
-            .model()
-            .await
-            .ok_or_else(|| failure::engine("failed to read the speech model"))?;
-        let name = format!("{model}-{}", digest(&json(&chunk)?));
-        if let Some(cached) = cache.read(source, |other| other == name).await.chunks.pop() {
-            metrics::cache_hit("transcribe", json(&cached)?.len() as u64);
-            return Ok(cached);
-        }
-        metrics::cache_miss("transcribe");
-        let start: u64 = list.chunks[..index]
-            .iter()
-            .filter_map(|(_, chunk)| bytes_of(chunk))
-            .sum();
+fn no_model() -> Failure {
+    failure::engine("this node has no readable speech model")
+}
+
+#[async_trait]
+impl AuxiliaryTask for Transcribe {
+    async fn load(attempt: Attempt<'_>, number: u32) -> Result<Self, Failure> {
+        let invalid = || failure::engine("the list of speech chunks is invalid");
+        let payload = attempt.assignment.plan.as_ref().ok_or_else(invalid)?;
+        let ChunkList {
+            first,
+            chunks,
+            audio,
+        } = stages::read_json(attempt.shared, payload).await?;
+        let index = (number as usize).checked_sub(first).ok_or_else(invalid)?;
+        let (source, chunk) = chunks.get(index).cloned().ok_or_else(invalid)?;
+        let earlier = chunks[..index].iter();
+        let start: u64 = earlier.filter_map(|(_, chunk)| bytes_of(chunk)).sum();
         let range = start..start + bytes_of(&chunk).ok_or_else(invalid)?;
+        Ok(Self {
+            source,
+            chunk,
+            audio,
+            range,
+        })
+    }
+
+    async fn cache_key(&self, attempt: Attempt<'_>) -> Result<CacheKey, Failure> {
+        let cache = Cache::of(attempt.shared, attempt.assignment);
+        let model = cache.model().await.ok_or_else(no_model)?;
+        let name = format!("{model}-{}", digest(&json(&self.chunk)?));
+        Ok(CacheKey::Model {
+            source: self.source,
+            name,
+        })
+    }
+
+    async fn run(&self, attempt: Attempt<'_>) -> Result<Option<Bytes>, Failure> {
+        let engine = attempt.shared.speech.as_ref().ok_or_else(no_model)?;
+        let key = &self.audio.key;
         let pcm = async {
-            shared
-                .store
-                .read(&list.audio.key, Some(range))
-                .await?
-                .map_ok(Vec::from)
-                .try_concat()
-                .await
+            let read = attempt.shared.store.read(key, Some(self.range.clone()));
+            let pcm: Vec<u8> = read.await?.map_ok(Vec::from).try_concat().await?;
+            let is_whole = pcm.len() as u64 == self.range.end - self.range.start;
+            is_whole
+                .then_some(pcm)
+                .ok_or_else(|| StoreError::Damaged(key.clone()))
         };
-        let pcm = pcm.await.map_err(|error| failure::of_store(&error))?;
-        let recognized = engine
-            .run(chunk.language.as_deref(), &chunk.prompt, &pcm)
-            .await
-            .map_err(failure::engine)?;
-        let transcribed = chunk.clone().align(recognized);
-        cache
-            .save(
-                source,
-                &name,
-                &Speech {
-                    chunks: vec![transcribed.clone()],
-                    ..Speech::default()
-                },
-            )
-            .await;
-        Ok(transcribed)
-    };
-    Ok((source, with_progress(progress, work).await?))
+        let pcm = pcm.await.map_err(|error| stages::lost(&error))?;
+        let recognized = engine.run(self.chunk.language.as_deref(), &self.chunk.prompt, &pcm);
+        let recognized = recognized.await.map_err(failure::engine)?;
+        let entry = Speech {
+            chunks: vec![self.chunk.clone().align(recognized)],
+            ..Speech::default()
+        };
+        json(&entry).map(Some)
+    }
+
+    fn parse(&self, _: Attempt<'_>, entry: &Bytes) -> Option<Bytes> {
+        let words = serde_json::from_slice::<Speech>(entry).ok()?.chunks.pop();
+        let words = words.filter(|words| words.chunk == self.chunk && !words.is_outdated())?;
+        json(&(self.source, words)).ok()
+    }
+
+    fn usage(&self) -> Option<(Label, u64)> {
+        let (start, end) = self.chunk.span;
+        Some((TRANSCRIBED_MS, end.abs_diff(start)))
+    }
 }
 
 pub(super) fn json(value: &impl Serialize) -> Result<Bytes, Failure> {
     serde_json::to_vec(value)
         .map(Bytes::from)
         .map_err(|error| failure::engine(error.to_string()))
-}
-
-async fn read_json<T: DeserializeOwned>(shared: &Shared, key: &ObjectKey) -> Result<T, Failure> {
-    let bytes = shared
-        .store
-        .get(key)
-        .await
-        .map_err(|error| failure::of_store(&error))?;
-    serde_json::from_slice(&bytes)
-        .map_err(|error| failure::engine(format!("{key} is invalid: {error}")))
 }

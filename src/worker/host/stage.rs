@@ -1,20 +1,19 @@
 //! Inputs of a run to files that its worker may read, and the order that names them.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, OnceLock};
 
 use actors::ports::{Assignment, Staged};
-use cluster::model::{AssetId, AssetKind, Failure, Label, ObjectRef, TaskKind, TaskOutput};
-use framelane_model::faces::FACES;
-use framelane_model::speech::SPEAK;
+use cluster::model::{AssetId, AssetKind, Failure, ObjectRef, TaskKind, TaskOutput};
 use futures::{FutureExt as _, StreamExt, TryStreamExt};
 
+use super::auxiliary::{Attempt, Driver};
 use super::files::Files;
 use super::ingest::Taken;
 use super::needs::Needs;
 use super::transfer::{self, FetchedSources, SOURCES_AT_ONCE};
-use super::{Shared, audio, faces, speech, stages, voices};
+use super::{Shared, audio, faces, speech, voices};
 use crate::composition::{Composition, Json, Limits, SourceUse, validate};
 use crate::failure;
 use crate::order::{
@@ -102,7 +101,7 @@ pub(super) fn kept_order(dirs: &RunDirs) -> PathBuf {
 }
 
 /// The order of a task that the node has done itself. Its `output` is reported once the worker has confirmed.
-pub(super) async fn finished(dirs: &RunDirs, output: TaskOutput) -> Result<Order, Failure> {
+async fn finished(dirs: &RunDirs, output: TaskOutput) -> Result<Order, Failure> {
     keep(dirs, &output).await.map(|()| Order::Confirm)
 }
 
@@ -147,20 +146,18 @@ async fn order(
     if first.granted.task.kind == TaskKind::Prepare {
         return Box::pin(prepare(files, first, out)).await;
     }
-    let work = stages::work(first);
-    if let Some((Label::TRANSCRIBE, index)) = work {
-        keep(
-            dirs,
-            &speech::transcribe(shared, first, index, progress).await?,
-        )
-        .await?;
-        return Ok(Order::Confirm);
+    if let Some(driver) = Driver::of(shared, first).await? {
+        return match driver.run(progress).await? {
+            Some(output) => finished(dirs, output).await,
+            None => driver.task.order(files, first).await,
+        };
     }
-    if let Some((SPEAK, _)) = work {
-        return finished(dirs, voices::tasks::speak(shared, first, progress).await?).await;
-    }
-    if let Some((FACES, _)) = work {
-        return faces::order(files, first, out).await;
+    if first.granted.task.kind == TaskKind::Audio {
+        let mut step = None;
+        if !first.extension.finished.is_empty() {
+            step = Some(audio::stage_assembly(shared, files, first, dirs).await?);
+        }
+        return audio_order(files, first, step).await;
     }
     if let Some(asset) = &first.ingest {
         let bytes = to_probe.ok_or_else(|| failure::engine("the ingest task has no file"))?;
@@ -174,10 +171,7 @@ async fn order(
             in_full: asset.id().kind == AssetKind::Probe,
         }));
     }
-    let Some(plan_object) = &first.plan else {
-        return Err(failure::engine("the task has no plan"));
-    };
-    let plan_file = files.one(plan_object).await?;
+    let plan_file = plan_file(files, first).await?;
     Ok(match first.granted.task.kind {
         TaskKind::Join => {
             let mut segments = files.inputs(&first.inputs).await?;
@@ -193,35 +187,6 @@ async fn order(
                 out,
             })
         }
-        TaskKind::Audio | TaskKind::Auxiliary(_) => {
-            let plan = read_plan(&plan_file).await?;
-            let step = match work {
-                Some((audio::MIX, index)) => Some(AudioStep::Mix(index as usize)),
-                Some((audio::ENCODE, index)) => {
-                    Some(audio::stage_encode(shared, files, first, index).await?)
-                }
-                Some((label, _)) => return Err(stages::unknown(label)),
-                None if !plan.parallel_audio => None,
-                None if first.extension.finished.is_empty() => return Ok(Order::Confirm),
-                None => Some(audio::stage_assembly(shared, files, first, dirs).await?),
-            };
-            let sources = match step {
-                None | Some(AudioStep::Mix(_)) => {
-                    files.needs = Needs::of_run(shared, run).await;
-                    files.all(&plan.sources).await?
-                }
-                Some(_) => Vec::new(),
-            };
-            let order = AudioOrder {
-                plan: plan_file,
-                sources,
-                out,
-            };
-            match step {
-                Some(step) => Order::AudioStep(order, step),
-                None => Order::Audio(order),
-            }
-        }
         _ => {
             let plan = read_plan(&plan_file).await?;
             files.needs = Needs::of_run(shared, run).await;
@@ -234,6 +199,38 @@ async fn order(
                 out,
             })
         }
+    })
+}
+
+async fn plan_file(files: &Files<'_>, assignment: &Assignment) -> Result<PathBuf, Failure> {
+    let missing = || failure::engine("the task has no plan");
+    files
+        .one(assignment.plan.as_ref().ok_or_else(missing)?)
+        .await
+}
+
+/// The order for the whole audio, or for a `step` of it.
+pub(super) async fn audio_order(
+    files: &mut Files<'_>,
+    assignment: &Assignment,
+    step: Option<AudioStep>,
+) -> Result<Order, Failure> {
+    let mut order = AudioOrder {
+        plan: plan_file(files, assignment).await?,
+        sources: Vec::new(),
+        out: files.dirs.output.clone(),
+    };
+    if matches!(step, None | Some(AudioStep::Mix(_))) {
+        let plan = read_plan(&order.plan).await?;
+        if plan.parallel_audio && step.is_none() {
+            return Ok(Order::Confirm);
+        }
+        files.needs = Needs::of_run(files.shared, std::slice::from_ref(assignment)).await;
+        order.sources = files.all(&plan.sources).await?;
+    }
+    Ok(match step {
+        Some(step) => Order::AudioStep(order, step),
+        None => Order::Audio(order),
     })
 }
 
@@ -253,9 +250,10 @@ async fn prepare(
 ) -> Result<Order, Failure> {
     let shared = files.shared;
     let (composition, is_transcription) = request(&*shared.store, &assignment.request).await?;
-    let unspoken = voices::tasks::missing(shared, assignment, &composition).await?;
-    if !unspoken.is_empty() {
-        return finished(files.dirs, TaskOutput::Deferred(unspoken)).await;
+    let attempt = Attempt { shared, assignment };
+    let recordings = voices::tasks::Recordings::of(attempt, &composition).await?;
+    if let Some(stages) = recordings.missing(attempt).await? {
+        return finished(files.dirs, stages).await;
     }
     let fetched = match assignment.fetched {
         Some(epoch) => {
@@ -268,12 +266,10 @@ async fn prepare(
         stored(url, &assignment.assets, fetched.as_ref())
     });
     let (files, uses) = (&*files, composition.source_urls());
-    let default_voice = OnceLock::new();
     let mut sources: Vec<_> = futures::stream::iter(uses)
         .map(|used| match composition.utterance_at(&used.url) {
             Some(utterance) => {
-                voices::source::of_render(files, assignment, (used, utterance), &default_voice)
-                    .boxed()
+                voices::source::of_render(files, assignment, (used, utterance), &recordings).boxed()
             }
             None => obtain(files, used, assignment, fetched.as_ref()).boxed(),
         })

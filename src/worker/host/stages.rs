@@ -1,14 +1,23 @@
-//! What the kinds of auxiliary work share on a node. A task's label selects the module that stages and publishes it.
+//! The payloads and outputs of stages, as the task that asks for them writes and reads them.
+
+use std::collections::BTreeMap;
 
 use actors::ports::Assignment;
-use cluster::model::{Failure, Label, ObjectRef, Stage, TaskKind};
+use cluster::model::{Failure, Label, ObjectRef, Stage, TaskKind, TaskOutput};
 use framelane_model::capability::Capability;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::Shared;
+use super::auxiliary::Attempt;
+use super::speech::json;
 use crate::failure;
-use crate::store::{StoreError, digest, keys};
+use crate::store::{StoreError, digest};
+
+/// The bytes of payload that a stage aims at. Each of its tasks reads all of them.
+const PAYLOAD_BYTES: usize = 64 << 10;
+/// The most stages that one list of tasks is split into. A job may have 1,000.
+const MAX_PARTS: usize = 200;
 
 /// The label of an auxiliary task, and its position in its stage.
 pub(super) fn work(assignment: &Assignment) -> Option<(Label, u32)> {
@@ -27,54 +36,80 @@ pub(super) fn outputs(parent: &Assignment, label: Label) -> impl Iterator<Item =
         .flat_map(|(_, outputs)| outputs)
 }
 
-pub(super) fn unknown(label: Label) -> Failure {
-    failure::engine(format!("this node cannot run `{label}` tasks; upgrade it"))
-}
-
-/// A stage of `parent` whose payload is the list of its `tasks`.
-pub(super) async fn of_tasks<T: Serialize + Sync>(
+/// The same for stages from [`of_tasks`], each output with its task.
+pub(super) async fn results<T: DeserializeOwned>(
     shared: &Shared,
     parent: &Assignment,
     label: Label,
-    needed: &Capability,
-    tasks: &[T],
-) -> Result<Stage, Failure> {
-    let granted = &parent.granted;
-    let key = keys::attempt(granted.task.job, granted.task.kind, granted.epoch, "json");
-    let payload = shared.store.put(key, super::speech::json(&tasks)?).await;
-    let payload = payload.map_err(|error| failure::of_store(&error))?;
-    let mut stage = Stage::new(
-        label,
-        payload,
-        u32::try_from(tasks.len()).unwrap_or(u32::MAX),
-    );
-    stage.requirement = Some(needed.requirement());
-    Ok(stage)
+) -> Result<Vec<(T, ObjectRef)>, Failure> {
+    let mut results = Vec::new();
+    for (stage, outputs) in &parent.extension.finished {
+        if stage.label == label {
+            let tasks: Vec<T> = read_json(shared, &stage.payload).await?;
+            results.extend(tasks.into_iter().zip(outputs.iter().cloned()));
+        }
+    }
+    Ok(results)
 }
 
-/// The assigned one of the tasks that [`of_tasks`] has stored.
+/// The stages for `tasks`, whose payloads are lists of them. `needs` gives what a task requires of its node.
+pub(super) async fn of_tasks<T: Serialize + Sync>(
+    parent: Attempt<'_>,
+    label: Label,
+    tasks: &[T],
+    needs: fn(&T) -> Option<Capability>,
+) -> Result<TaskOutput, Failure> {
+    let parts = json(&tasks)?.len().div_ceil(PAYLOAD_BYTES).min(MAX_PARTS);
+    let size = tasks.len().div_ceil(parts);
+    let mut groups: BTreeMap<Option<Capability>, Vec<&T>> = BTreeMap::new();
+    for task in tasks {
+        groups.entry(needs(task)).or_default().push(task);
+    }
+    let mut stages = Vec::new();
+    for (needed, group) in groups {
+        for part in group.chunks(size) {
+            let payload = parent
+                .shared
+                .store
+                .put(parent.key("json"), json(&part)?)
+                .await;
+            let payload = payload.map_err(|error| failure::of_store(&error))?;
+            let mut stage = Stage::new(
+                label,
+                payload,
+                u32::try_from(part.len()).unwrap_or(u32::MAX),
+            );
+            stage.requirement = needed.as_ref().map(Capability::requirement);
+            stage.takes_slot = !matches!(needed, Some(Capability::Provider(_)));
+            stages.push(stage);
+        }
+    }
+    Ok(TaskOutput::Deferred(stages))
+}
+
+/// One of the tasks that [`of_tasks`] has stored.
 pub(super) async fn task<T: DeserializeOwned>(
-    shared: &Shared,
-    assignment: &Assignment,
+    attempt: Attempt<'_>,
+    index: u32,
 ) -> Result<T, Failure> {
     let invalid = || failure::engine("the task is not in its stage");
-    let (_, index) = work(assignment).ok_or_else(invalid)?;
-    let tasks: Vec<T> = payload(
-        shared,
-        assignment.extension.stage.as_ref().ok_or_else(invalid)?,
-    )
-    .await?;
+    let stage = attempt
+        .assignment
+        .extension
+        .stage
+        .as_ref()
+        .ok_or_else(invalid)?;
+    let tasks: Vec<T> = read_json(attempt.shared, &stage.payload).await?;
     tasks.into_iter().nth(index as usize).ok_or_else(invalid)
 }
 
-/// The JSON payload of a stage.
-pub(super) async fn payload<T: DeserializeOwned>(
+/// A stage's JSON payload or output.
+pub(super) async fn read_json<T: DeserializeOwned>(
     shared: &Shared,
-    stage: &Stage,
+    object: &ObjectRef,
 ) -> Result<T, Failure> {
-    let bytes = verified(shared, &stage.payload).await?;
-    serde_json::from_slice(&bytes)
-        .map_err(|_| lost(&StoreError::Damaged(stage.payload.key.clone())))
+    let bytes = verified(shared, object).await?;
+    serde_json::from_slice(&bytes).map_err(|_| lost(&StoreError::Damaged(object.key.clone())))
 }
 
 /// The bytes of a stage's payload or output.

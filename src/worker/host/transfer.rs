@@ -7,13 +7,13 @@ use std::sync::atomic::AtomicU64;
 
 use actors::ports::{Assignment, LOST_SOURCES, Transferred};
 use cluster::model::{Digest, Epoch, Failure, JobId, ObjectRef, TaskKind, TaskOutput};
-use framelane_model::speech::SPEAK;
 use framelane_types::SizeLimit;
 use futures::{StreamExt, TryStreamExt};
 use serde::{Deserialize, Serialize};
 
+use super::auxiliary::Driver;
 use super::excerpts::{Excerpt, WantedSpans};
-use super::{Shared, deliver, ingest, stage, stages, voices};
+use super::{Shared, deliver, ingest, stage};
 use crate::composition::{SourceKind, SourceUse};
 use crate::plan::{self, Spans};
 use crate::store::fetch::Wanted;
@@ -62,8 +62,9 @@ pub(super) async fn transfer(
     assignment: &Assignment,
     progress: &Arc<AtomicU64>,
 ) -> Result<Transferred, Failure> {
-    if let Some((SPEAK, _)) = stages::work(assignment) {
-        let output = voices::tasks::speak(shared, assignment, progress).await?;
+    if let Some(driver) = Driver::of(shared, assignment).await?
+        && let Some(output) = driver.run(progress).await?
+    {
         return Ok(Transferred::Done(Box::new(output)));
     }
     let kind = assignment.granted.task.kind;

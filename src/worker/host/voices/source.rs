@@ -2,7 +2,6 @@
 
 use std::io::{self, SeekFrom};
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
 
 use actors::ports::Assignment;
 use cluster::model::{Failure, ObjectKey, ObjectRef, TaskId};
@@ -11,13 +10,14 @@ use tokio::fs::File;
 use tokio::io::{AsyncSeekExt as _, AsyncWriteExt as _};
 
 use super::recording::Recording;
-use super::tasks;
+use super::tasks::{self, Recordings};
 use crate::composition::{SourceUse, Utterance};
 use crate::failure;
 use crate::host::files::Files;
 use crate::host::speech::Cache;
+use crate::host::stages;
 use crate::order::FetchedSource;
-use crate::store::{ObjectAbout, hash_file, keys};
+use crate::store::{ObjectAbout, StoreError, hash_file, keys};
 
 /// The pace that a preview assumes.
 const CHARACTERS_PER_SECOND: f64 = 15.0;
@@ -25,24 +25,33 @@ const CHARACTERS_PER_SECOND: f64 = 15.0;
 const SILENCE_RATE: u32 = 8_000;
 const HEADER_BYTES: u32 = 44;
 
-/// The source of a render, which is stored with it. `default_voice` is shared by the render's utterances.
+/// The source of a render, which is stored with it.
 pub(in crate::host) async fn of_render(
     files: &Files<'_>,
     prepare: &Assignment,
     (used, utterance): (SourceUse, &Utterance),
-    default_voice: &OnceLock<String>,
+    recordings: &Recordings,
 ) -> Result<FetchedSource, Failure> {
     let shared = files.shared;
     let granted = &prepare.granted;
     let of_io = |error| failure::of_io(&error);
     let file = files.dirs.own.join(&used.url);
     let mut track = Track::create(&file).await.map_err(of_io)?;
-    for request in utterance.requests() {
-        let recording = tasks::stored(shared, granted.task.job, &request).await?;
-        let recording =
-            recording.ok_or_else(|| failure::engine("a recording is missing or damaged"))?;
+    let outputs = recordings.by_url.get(&used.url);
+    if outputs.is_none() {
+        track
+            .estimate(utterance, Timing::Unheard)
+            .await
+            .map_err(of_io)?;
+    }
+    for output in outputs.map_or(&[][..], Vec::as_slice) {
+        let damaged = || stages::lost(&StoreError::Damaged(output.key.clone()));
+        let bytes = stages::verified(shared, output).await?;
+        let recording = Recording::from_bytes(&bytes).ok_or_else(damaged)?;
         if utterance.is_local() && utterance.voice.is_none() {
-            let first = default_voice.get_or_init(|| recording.voice.clone());
+            let first = recordings
+                .default_voice
+                .get_or_init(|| recording.voice.clone());
             if *first != recording.voice {
                 let message = format!(
                     "render nodes have different default voices, {first} and {}; set voice, or the same speech.voice on all",
@@ -94,7 +103,7 @@ pub(in crate::host) async fn of_preview(
     let mut track = Track::create(&file).await?;
     for request in utterance.requests() {
         let Some(recording) = tasks::cached(cache, &request).await else {
-            track.estimate(utterance).await?;
+            track.estimate(utterance, Timing::Pending).await?;
             break;
         };
         track.append(recording).await?;
@@ -175,11 +184,11 @@ impl Track {
         clippy::cast_sign_loss,
         reason = "the text's length is limited"
     )]
-    async fn estimate(&mut self, utterance: &Utterance) -> io::Result<()> {
+    async fn estimate(&mut self, utterance: &Utterance, timing: Timing) -> io::Result<()> {
         let seconds = utterance.characters() as f64 / CHARACTERS_PER_SECOND / utterance.rate;
         self.sample_rate = Some(SILENCE_RATE);
         self.samples = (seconds * f64::from(SILENCE_RATE)) as u32;
-        self.result.timing = Timing::Pending;
+        self.result.timing = timing;
         self.result.words.clear();
         self.file.set_len(0).await
     }
@@ -205,7 +214,7 @@ impl Track {
             self.file.flush().await?;
         }
         let mut speech = Speech::default();
-        if self.result.timing == Timing::Pending {
+        if matches!(self.result.timing, Timing::Pending | Timing::Unheard) {
             // So that `remove_silence` leaves it whole.
             speech.regions.insert(0, vec![(0, self.millis())]);
         }
