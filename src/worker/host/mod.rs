@@ -62,7 +62,7 @@ pub use transfer::{SOURCES_AT_ONCE, fetched_sources};
 pub use transfers::Transfers;
 #[doc(hidden)]
 pub use voices::{LocalVoice, LocalVoices, Provider, Voices};
-pub use voices::{ProviderKind, ProviderSettings};
+pub use voices::{ProviderFormat, ProviderKind, ProviderSettings};
 
 use super::fingerprint::InstalledLibraries;
 use super::scratch::{RunDirs, Scratch};

@@ -4,10 +4,12 @@
 //! its recording with the render, so that no retry repeats it, and in the cache. The prepare then joins the recordings of each
 //! utterance into a WAV file, which is a [`source`] like any other.
 
+mod audio;
 mod local;
 mod protocols;
 mod provider;
 mod recording;
+mod settings;
 pub(super) mod source;
 pub(super) mod tasks;
 
@@ -18,7 +20,8 @@ use framelane_model::capability::Capability;
 use framelane_model::speech::SynthesisRequest;
 
 pub use local::{LocalVoice, LocalVoices};
-pub use provider::{Provider, ProviderKind, ProviderSettings};
+pub use provider::Provider;
+pub use settings::{ProviderFormat, ProviderKind, ProviderSettings};
 
 use self::recording::Recording;
 use crate::failure;

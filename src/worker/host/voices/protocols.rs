@@ -1,4 +1,4 @@
-//! The requests and responses of each kind of provider. Their audio is checked for its length here, and decoded by a worker.
+//! The requests and responses of each kind of provider.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use bytes::Bytes;
@@ -7,8 +7,9 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::ProviderKind;
+use super::audio::BadResponse;
 use super::recording::Recording;
+use super::settings::{ProviderFormat, ProviderKind, ProviderSettings};
 
 /// All but the unreserved characters of RFC 3986.
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
@@ -20,9 +21,6 @@ const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
 const PCM_RATE: u32 = 24_000;
 /// Milliseconds by which word times may pass the end of the audio.
 const MAX_OVERRUN: i64 = 1000;
-
-pub(super) const EMPTY: &str = "the response has no audio";
-pub(super) const TRUNCATED: &str = "the response is truncated";
 
 impl ProviderKind {
     pub(super) fn default_url(self) -> &'static str {
@@ -39,21 +37,19 @@ impl ProviderKind {
             Self::ElevenLabs => ("xi-api-key", key.to_owned()),
         }
     }
+}
 
+impl ProviderSettings {
     /// The path below the base URL, and the body.
-    pub(super) fn request(
-        self,
-        model: &str,
-        voice: &str,
-        request: &SynthesisRequest,
-    ) -> (String, Value) {
+    pub(super) fn request(&self, voice: &str, request: &SynthesisRequest) -> (String, Value) {
         let text = request.text();
-        match self {
-            Self::OpenAi => (
+        let model = &self.model;
+        match self.kind {
+            ProviderKind::OpenAi => (
                 "audio/speech".to_owned(),
-                json!({"model": model, "input": text, "voice": voice, "response_format": "wav", "speed": request.rate}),
+                json!({"model": model, "input": text, "voice": voice, "response_format": self.format, "speed": request.rate}),
             ),
-            Self::ElevenLabs => {
+            ProviderKind::ElevenLabs => {
                 let mut body = json!({"text": text, "model_id": model});
                 // They override the settings that are stored with the voice.
                 if request.rate != 1.0 {
@@ -70,38 +66,27 @@ impl ProviderKind {
 
     /// The recording in a successful response.
     pub(super) fn recording(
-        self,
+        &self,
         voice: &str,
         request: &SynthesisRequest,
         body: Bytes,
-    ) -> Result<Recording, &'static str> {
-        match self {
-            _ if body.is_empty() => Err(EMPTY),
-            Self::OpenAi => check_wav(&body).map(|()| Recording::new(voice, None, body)),
-            Self::ElevenLabs => with_timestamps(voice, request, &body),
+    ) -> Result<Recording, BadResponse> {
+        // Some servers ignore the format that they are asked for.
+        let is_file = self.format != ProviderFormat::Pcm
+            || body.starts_with(b"RIFF")
+            || body.starts_with(b"ID3");
+        match self.kind {
+            _ if body.is_empty() => Err(BadResponse::Empty),
+            ProviderKind::ElevenLabs => with_timestamps(voice, request, &body),
+            ProviderKind::OpenAi if is_file => Ok(Recording::new(voice, None, body)),
+            // An error page would play as noise.
+            ProviderKind::OpenAi if !body.contains(&0) && str::from_utf8(&body).is_ok() => {
+                Err(BadResponse::Foreign("PCM audio"))
+            }
+            ProviderKind::OpenAi if body.len() % 2 == 1 => Err(BadResponse::Truncated),
+            ProviderKind::OpenAi => Ok(Recording::new(voice, Some(self.sample_rate), body)),
         }
     }
-}
-
-/// Keeps error pages and partial files out of the cache.
-fn check_wav(body: &[u8]) -> Result<(), &'static str> {
-    /// A header, with the tags that an encoder adds.
-    const HEADER: usize = 128;
-    /// A streamed file has a placeholder for its length: 0, or at least this.
-    const UNKNOWN: usize = 1 << 30;
-    let [
-        [b'R', b'I', b'F', b'F'],
-        length,
-        [b'W', b'A', b'V', b'E'],
-        ..,
-    ] = body.as_chunks().0
-    else {
-        return Err("the response is not a WAV file");
-    };
-    if (body.len() + 1..UNKNOWN).contains(&(u32::from_le_bytes(*length) as usize)) {
-        return Err(TRUNCATED);
-    }
-    (body.len() > HEADER).then_some(()).ok_or(EMPTY)
 }
 
 #[derive(Deserialize)]
@@ -122,10 +107,15 @@ fn with_timestamps(
     voice: &str,
     request: &SynthesisRequest,
     body: &[u8],
-) -> Result<Recording, &'static str> {
-    const INVALID: &str = "the response is not JSON with audio_base64";
-    let response: WithTimestamps = serde_json::from_slice(body)
-        .map_err(|error| if error.is_eof() { TRUNCATED } else { INVALID })?;
+) -> Result<Recording, BadResponse> {
+    const INVALID: BadResponse = BadResponse::Foreign("JSON with audio_base64");
+    let response: WithTimestamps = serde_json::from_slice(body).map_err(|error| {
+        if error.is_eof() {
+            BadResponse::Truncated
+        } else {
+            INVALID
+        }
+    })?;
     let audio = BASE64_STANDARD
         .decode(response.audio_base64)
         .map_err(|_| INVALID)?;
@@ -136,13 +126,13 @@ fn with_timestamps(
         .map(|alignment| alignment.words(request))
         .unwrap_or_default();
     if length == 0 {
-        return Err(EMPTY);
+        return Err(BadResponse::Empty);
     }
     if words
         .last()
         .is_some_and(|last| last.end > 2 * length + MAX_OVERRUN)
     {
-        return Err(TRUNCATED);
+        return Err(BadResponse::Truncated);
     }
     // Some models repeat one time for the rest of a long text, or drift from their audio.
     let is_stuck = words
@@ -203,7 +193,7 @@ mod tests {
         );
         assert_eq!(words(0.05, 0.2), Ok(None), "stuck");
         assert_eq!(words(0.12, 9.0), Ok(None), "drifting");
-        assert_eq!(words(0.5, 9.0), Err(TRUNCATED));
+        assert_eq!(words(0.5, 9.0), Err(BadResponse::Truncated));
         let untimed = json!({"audio_base64": "A".repeat(640), "alignment": null}).to_string();
         assert_eq!(
             with_timestamps("", &request, untimed.as_bytes())

@@ -6,13 +6,13 @@ use bytes::Bytes;
 use cluster::model::{Digest, Failure};
 use framelane_model::speech::SynthesisRequest;
 use reqwest::header::{self, HeaderMap, HeaderValue};
-use reqwest::{Client, Response, StatusCode, Url, redirect};
-use serde::{Deserialize, Serialize};
+use reqwest::{Client, Response, StatusCode, redirect};
 use serde_json::Value;
 use tokio::sync::Semaphore;
 
-use super::protocols::{EMPTY, TRUNCATED};
+use super::audio::BadResponse;
 use super::recording::Recording;
+use super::settings::{ProviderFormat, ProviderSettings};
 use crate::failure;
 use crate::store::digest;
 
@@ -22,85 +22,6 @@ const MAX_RESPONSE: usize = 64 << 20;
 const BUSY_CALLS: u32 = 6;
 /// The longest `Retry-After` that is waited for.
 const MAX_DELAY: Duration = Duration::from_secs(120);
-
-/// A provider's protocol.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-#[non_exhaustive]
-pub enum ProviderKind {
-    /// `POST /v1/audio/speech`, of any compatible server.
-    OpenAi,
-    /// `POST /v1/text-to-speech/{voice}/with-timestamps`.
-    ElevenLabs,
-}
-
-/// `[speech.providers.NAME]`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-#[non_exhaustive]
-pub struct ProviderSettings {
-    /// The protocol.
-    pub kind: ProviderKind,
-    /// The base URL; one without a path gets `/v1`. Empty: the service's own.
-    #[serde(default)]
-    pub url: String,
-    /// The model's name.
-    pub model: String,
-    /// The default voice.
-    pub voice: String,
-    /// The environment variable that holds the API key; empty: none is sent.
-    #[serde(default)]
-    pub api_key_env: String,
-    /// The workspaces that may use it; empty: all.
-    #[serde(default)]
-    pub workspaces: Vec<String>,
-    /// The timeout of a call.
-    #[serde(default = "default_timeout", with = "humantime_serde")]
-    pub timeout: Duration,
-    /// Concurrent calls of one node.
-    #[serde(default = "default_concurrency")]
-    pub concurrency: u16,
-}
-
-fn default_timeout() -> Duration {
-    Duration::from_secs(300)
-}
-
-fn default_concurrency() -> u16 {
-    2
-}
-
-impl ProviderSettings {
-    /// Checks the values, and returns the base URL without a slash at its end.
-    ///
-    /// # Errors
-    /// The key that is invalid, and why.
-    pub fn check(&self) -> Result<String, &'static str> {
-        if self.model.is_empty() || matches!(&*self.voice, "" | "." | "..") {
-            return Err("model and voice must be names");
-        }
-        if self.concurrency == 0 || self.timeout.is_zero() {
-            return Err("concurrency and timeout must be greater than 0");
-        }
-        if !self
-            .workspaces
-            .iter()
-            .all(|name| framelane_types::is_workspace_name(name))
-        {
-            return Err("workspaces has an invalid name");
-        }
-        let is_base = |url: &Url| {
-            matches!(url.scheme(), "http" | "https")
-                && url.query().or(url.fragment()).or(url.password()).is_none()
-        };
-        match Url::parse(&self.url).ok().filter(is_base) {
-            _ if self.url.is_empty() => Ok(self.kind.default_url().to_owned()),
-            Some(url) if url.path() == "/" => Ok(format!("{url}v1")),
-            Some(url) => Ok(url.as_str().trim_end_matches('/').to_owned()),
-            None => Err("url must be an HTTP(S) URL without a password or query"),
-        }
-    }
-}
 
 /// A configured service.
 pub struct Provider {
@@ -178,11 +99,12 @@ impl Provider {
         let ProviderSettings {
             kind, model, voice, ..
         } = &self.settings;
-        digest(
-            serde_json::json!([kind, self.base, model, voice])
-                .to_string()
-                .as_bytes(),
-        )
+        let mut decisive = serde_json::json!([kind, self.base, model, voice]).to_string();
+        if self.settings.format != ProviderFormat::Wav {
+            decisive +=
+                &serde_json::json!([self.settings.format, self.settings.sample_rate]).to_string();
+        }
+        digest(decisive.as_bytes())
     }
 
     /// `path` is that of the `speech` field.
@@ -218,13 +140,12 @@ impl Provider {
     }
 
     async fn call(&self, request: &SynthesisRequest) -> Result<Recording, CallError> {
-        let kind = self.settings.kind;
         let voice = request
             .voice
             .as_ref()
             .unwrap_or(&self.settings.voice)
             .clone();
-        let (path, body) = kind.request(&self.settings.model, &voice, request);
+        let (path, body) = self.settings.request(&voice, request);
         let sent = self
             .client
             .post(format!("{}/{path}", self.base))
@@ -236,13 +157,18 @@ impl Provider {
         }
         let body = bounded(response).await?;
         let request = request.clone();
-        let parsed =
-            tokio::task::spawn_blocking(move || kind.recording(&voice, &request, body)).await;
+        let settings = self.settings.clone();
+        let parse = move || {
+            settings
+                .recording(&voice, &request, body)?
+                .checked(&request)
+        };
+        let parsed = tokio::task::spawn_blocking(parse).await;
         parsed
-            .unwrap_or(Err("the response is invalid"))
-            .map_err(|reason| match reason {
-                EMPTY | TRUNCATED => CallError::Transient(reason.to_owned()),
-                _ => CallError::Permanent(format!("{reason}; check its url and kind")),
+            .unwrap_or(Err(BadResponse::Undecodable))
+            .map_err(|error| match error {
+                BadResponse::Foreign(_) => CallError::Permanent(error.to_string()),
+                _ => CallError::Transient(error.to_string()),
             })
     }
 
@@ -288,7 +214,7 @@ fn of_network(error: &reqwest::Error) -> CallError {
     } else if error.is_connect() {
         "the connection failed; check its url"
     } else {
-        TRUNCATED
+        &BadResponse::Truncated.to_string()
     };
     CallError::Transient(reason.to_owned())
 }

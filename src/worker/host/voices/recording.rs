@@ -43,7 +43,7 @@ impl Recording {
         }
     }
 
-    /// Its duration in milliseconds; 0 for a WAV file, which only a worker parses.
+    /// Its duration in milliseconds; 0 for a WAV file.
     pub(super) fn millis(&self) -> i64 {
         let samples = i64::try_from(self.audio.len() / 2).unwrap_or(0);
         (samples * 1000)

@@ -124,7 +124,7 @@ impl AuxiliaryTask for Speak {
     }
 
     fn parse(&self, attempt: Attempt<'_>, entry: &Bytes) -> Option<Bytes> {
-        let mut recording = Recording::from_bytes(entry)?;
+        let mut recording = Recording::from_bytes(entry)?.checked(&self.request).ok()?;
         recording.can_transcribe = attempt.shared.speech.is_some();
         Some(recording.to_bytes())
     }
@@ -162,5 +162,7 @@ pub(super) async fn cached(cache: Cache<'_>, request: &SynthesisRequest) -> Opti
         Err(_) => Speaker::ENTRIES.to_owned(),
     };
     let found = entries.read(|name| name.starts_with(&wanted)).await;
-    found.iter().find_map(Recording::from_bytes)
+    found
+        .iter()
+        .find_map(|entry| Recording::from_bytes(entry)?.checked(request).ok())
 }
