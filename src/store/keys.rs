@@ -69,6 +69,12 @@ pub fn marker() -> ObjectKey {
     ObjectKey(format!("{MARKERS}time"))
 }
 
+/// An empty object that shows that the speech provider whose settings have this digest has responded at some time.
+#[doc(hidden)]
+pub fn provider_responded(settings: Digest) -> ObjectKey {
+    ObjectKey(format!("{MARKERS}provider-1-{settings}"))
+}
+
 /// An object that holds up to when the files of ended renders are cleaned; `files` says which.
 pub fn cleaned(files: &str) -> ObjectKey {
     ObjectKey(format!("{MARKERS}cleaned-{files}"))

@@ -209,6 +209,7 @@ pub(super) fn inventory(shared: &Shared) -> Inventory {
             .take(MAX_ANNOUNCED)
             .map(|(digest, _)| Inventory::source_id(*digest))
             .collect(),
+        services: shared.voices.services(),
         ..shared.inventory.clone()
     }
 }

@@ -12,6 +12,7 @@ mod recording;
 mod settings;
 pub(super) mod source;
 pub(super) mod tasks;
+mod throttle;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,6 +25,7 @@ pub use provider::Provider;
 pub use settings::{ProviderFormat, ProviderKind, ProviderSettings};
 
 use self::recording::Recording;
+use super::auxiliary::Attempt;
 use crate::failure;
 
 /// The voices and providers of a node.
@@ -55,6 +57,19 @@ impl Voices {
             }
         }
         names
+    }
+
+    /// The current state of its providers, by capability.
+    pub(super) fn services(&self) -> BTreeMap<String, actors::Service> {
+        let providers = self.providers.iter();
+        providers
+            .map(|(name, provider)| {
+                (
+                    Capability::Provider(name.clone()).name(),
+                    provider.service(),
+                )
+            })
+            .collect()
     }
 
     /// What speaks a request of `workspace` here.
@@ -97,13 +112,18 @@ impl Speaker<'_> {
     }
 
     /// `path` is that of the `speech` field.
-    async fn speak(self, request: &SynthesisRequest, path: &str) -> Result<Recording, Failure> {
+    async fn speak(
+        self,
+        attempt: Attempt<'_>,
+        request: &SynthesisRequest,
+        path: &str,
+    ) -> Result<Recording, Failure> {
         match self {
             Self::Local(engine, voice) => {
                 let spoken = engine.speak(voice, request).await;
                 spoken.map_err(|reason| failure::passing("engine_error", reason, Some(path)))
             }
-            Self::Provider(provider) => provider.speak(request, path).await,
+            Self::Provider(provider) => provider.speak(attempt, request, path).await,
         }
     }
 }

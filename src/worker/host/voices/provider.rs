@@ -1,27 +1,34 @@
 //! Calls of a text-to-speech service. Errors never quote a response or a URL, which may hold the key or the text.
 
-use std::time::{Duration, SystemTime};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant, SystemTime};
 
+use actors::Service;
 use bytes::Bytes;
 use cluster::model::{Digest, Failure};
 use framelane_model::speech::SynthesisRequest;
 use reqwest::header::{self, HeaderMap, HeaderValue};
 use reqwest::{Client, Response, StatusCode, redirect};
 use serde_json::Value;
-use tokio::sync::Semaphore;
 
 use super::audio::BadResponse;
 use super::recording::Recording;
 use super::settings::{ProviderFormat, ProviderSettings};
+use super::throttle::{MAX_BACKOFF, Refusal, Throttle};
 use crate::failure;
-use crate::store::digest;
+use crate::host::auxiliary::Attempt;
+use crate::store::{ObjectStore, digest, keys};
 
 const CODE: &str = "speech_provider_failed";
 const MAX_RESPONSE: usize = 64 << 20;
-/// Calls in one attempt while the provider is busy. Other failures may have been billed, so they end the attempt.
-const BUSY_CALLS: u32 = 6;
-/// The longest `Retry-After` that is waited for.
-const MAX_DELAY: Duration = Duration::from_secs(120);
+/// Server errors for one text, while other texts succeed, that end an attempt.
+const MAX_OWN_ERRORS: u32 = 2;
+/// Error codes of an account without credit, which may come with 401, 402 or 429.
+const NO_CREDIT: [&str; 3] = [
+    "insufficient_quota",
+    "quota_exceeded",
+    "insufficient_credits",
+];
 
 /// A configured service.
 pub struct Provider {
@@ -29,7 +36,8 @@ pub struct Provider {
     base: String,
     key: Option<String>,
     client: Client,
-    calls: Semaphore,
+    throttle: Throttle,
+    has_responded: AtomicBool,
 }
 
 impl std::fmt::Debug for Provider {
@@ -42,8 +50,13 @@ impl std::fmt::Debug for Provider {
 
 /// Why a call has failed.
 enum CallError {
-    /// It can be repeated after this time.
-    Busy(String, Duration),
+    /// It was not billed, and can be repeated.
+    Refused {
+        refusal: Refusal,
+        reason: String,
+        retry_after: Duration,
+    },
+    /// It may have been billed, so it ends the attempt.
     Transient(String),
     Permanent(String),
 }
@@ -83,7 +96,8 @@ impl Provider {
         Ok(Self {
             base: settings.check()?,
             client: client.build().map_err(|error| error.to_string())?,
-            calls: Semaphore::new(settings.concurrency.into()),
+            throttle: Throttle::new(settings.concurrency, settings.outage_timeout),
+            has_responded: AtomicBool::new(false),
             settings: settings.clone(),
             key,
         })
@@ -107,39 +121,107 @@ impl Provider {
         digest(decisive.as_bytes())
     }
 
-    /// `path` is that of the `speech` field.
+    /// Its entry in the node's inventory.
+    pub(super) fn service(&self) -> Service {
+        let mut service = Service::default();
+        service.concurrency = self.settings.concurrency.into();
+        service.workspaces.clone_from(&self.settings.workspaces);
+        service.waiting_reason = self.throttle.refusal().map(|refusal| match refusal {
+            Refusal::RateLimited => "provider_rate_limited".to_owned(),
+            Refusal::Unavailable | Refusal::Failed => "provider_unavailable".to_owned(),
+        });
+        service
+    }
+
+    /// Calls it until it accepts the request, or the outage times out. `path` is that of the `speech` field.
     pub(super) async fn speak(
         &self,
+        attempt: Attempt<'_>,
         request: &SynthesisRequest,
         path: &str,
     ) -> Result<Recording, Failure> {
         let name = request.provider.as_deref().unwrap_or_default();
         let message = |reason: &str| format!("the speech provider {name:?} failed: {reason}");
-        // Held while waiting too, so that a busy provider gets no further calls.
-        let _permit = self.calls.acquire().await;
-        let mut calls = 0;
+        let passing = |reason: &str| failure::passing(CODE, message(reason), Some(path));
+        let permanent = |reason: &str| failure::permanent(CODE, message(reason), Some(path));
+        let billing = &attempt.assignment.extension.billing;
+        let mut first_refusal = None;
+        let mut successes = None;
+        let mut own_errors = 0;
         loop {
-            calls += 1;
-            match self.call(request).await {
-                Ok(recording) => return Ok(recording),
-                Err(CallError::Busy(_, asked)) if calls < BUSY_CALLS && asked <= MAX_DELAY => {
-                    tokio::time::sleep(asked.max(Duration::from_millis(500 << calls))).await;
-                }
-                Err(CallError::Busy(reason, asked)) if !asked.is_zero() => {
-                    let reason = format!("{reason}; retry in {} s", asked.as_secs());
-                    return Err(failure::permanent(CODE, message(&reason), Some(path)));
-                }
-                Err(CallError::Busy(reason, _) | CallError::Transient(reason)) => {
-                    return Err(failure::passing(CODE, message(&reason), Some(path)));
-                }
-                Err(CallError::Permanent(reason)) => {
-                    return Err(failure::permanent(CODE, message(&reason), Some(path)));
-                }
+            let permit = self.throttle.acquire().await;
+            if !billing.charge(super::tasks::usage(request)) {
+                drop(permit);
+                // The node is handing the task back, and drops this future.
+                return std::future::pending().await;
+            }
+            let (refusal, reason, retry_after) =
+                match self.call(&*attempt.shared.store, request).await {
+                    Ok(recording) => {
+                        permit.succeeded();
+                        return Ok(recording);
+                    }
+                    Err(CallError::Refused {
+                        refusal,
+                        reason,
+                        retry_after,
+                    }) => (refusal, reason, retry_after),
+                    Err(CallError::Transient(reason)) => return Err(passing(&reason)),
+                    Err(CallError::Permanent(reason)) => return Err(permanent(&reason)),
+                };
+            billing.refund();
+            if self.throttle.refusal().is_none() {
+                tracing::warn!(
+                    provider = name,
+                    reason,
+                    ?retry_after,
+                    "speech provider refuses calls; backing off"
+                );
+            }
+            let waited = first_refusal.get_or_insert_with(Instant::now).elapsed();
+            if !permit.refused(refusal, retry_after) || waited > self.settings.outage_timeout {
+                return Err(if retry_after > MAX_BACKOFF {
+                    permanent(&format!("{reason}; retry in {} s", retry_after.as_secs()))
+                } else {
+                    passing(&format!(
+                        "{reason}; the outage has exceeded its outage_timeout"
+                    ))
+                });
+            }
+            let previous = successes.replace(self.throttle.successes());
+            own_errors += u32::from(
+                refusal == Refusal::Failed && previous.is_some() && previous != successes,
+            );
+            if own_errors == MAX_OWN_ERRORS {
+                return Err(passing(&format!(
+                    "{reason}, while it speaks other texts; check the text"
+                )));
             }
         }
     }
 
-    async fn call(&self, request: &SynthesisRequest) -> Result<Recording, CallError> {
+    /// Whether it has ever responded to a node, so that a failed connection is an outage rather than a wrong URL.
+    async fn has_responded(&self, store: &dyn ObjectStore) -> bool {
+        let marker = keys::provider_responded(self.digest());
+        self.has_responded.load(Ordering::Relaxed)
+            || matches!(store.head(&marker).await, Ok(Some(_)))
+    }
+
+    async fn record_response(&self, store: &dyn ObjectStore) {
+        if !self.has_responded.swap(true, Ordering::Relaxed)
+            && let Err(error) = store
+                .put(keys::provider_responded(self.digest()), Bytes::new())
+                .await
+        {
+            tracing::debug!(%error, "failed to record that a speech provider has responded");
+        }
+    }
+
+    async fn call(
+        &self,
+        store: &dyn ObjectStore,
+        request: &SynthesisRequest,
+    ) -> Result<Recording, CallError> {
         let voice = request
             .voice
             .as_ref()
@@ -151,7 +233,25 @@ impl Provider {
             .post(format!("{}/{path}", self.base))
             .body(body.to_string())
             .send();
-        let response = sent.await.map_err(|error| of_network(&error))?;
+        let response = match sent.await {
+            Ok(response) => response,
+            Err(error) if error.is_timeout() || !self.has_responded(store).await => {
+                return Err(of_network(&error));
+            }
+            // A proxy in front of a stopped server accepts the connection, and then closes it.
+            Err(error) => {
+                return Err(CallError::Refused {
+                    refusal: if error.is_connect() {
+                        Refusal::Unavailable
+                    } else {
+                        Refusal::Failed
+                    },
+                    reason: "the connection failed".to_owned(),
+                    retry_after: Duration::ZERO,
+                });
+            }
+        };
+        self.record_response(store).await;
         if !response.status().is_success() {
             return Err(self.rejection(response).await);
         }
@@ -174,13 +274,17 @@ impl Provider {
 
     async fn rejection(&self, response: Response) -> CallError {
         let status = response.status();
-        let delay = retry_after(response.headers()).unwrap_or_default();
+        let retry_after = retry_after(response.headers()).unwrap_or_default();
         let body: Value = serde_json::from_slice(&bounded(response).await.unwrap_or_default())
             .unwrap_or_default();
-        let code = body["error"]["code"]
-            .as_str()
-            .or(body["detail"]["status"].as_str());
-        let code = code.filter(|code| {
+        let codes = [
+            &body["error"]["code"],
+            &body["detail"]["status"],
+            &body["detail"]["code"],
+        ];
+        let mut codes = codes.into_iter().filter_map(Value::as_str);
+        let lacks_credit = codes.clone().any(|code| NO_CREDIT.contains(&code));
+        let code = codes.find(|code| {
             code.len() <= 40
                 && code
                     .bytes()
@@ -192,16 +296,21 @@ impl Provider {
             None => format!("it responded with {status}"),
         };
         let permanent = |advice: &str| CallError::Permanent(format!("{reason}; {advice}"));
+        let refused = |refusal| CallError::Refused {
+            refusal,
+            reason: reason.clone(),
+            retry_after,
+        };
         match status {
-            _ if matches!(code, Some("insufficient_quota" | "quota_exceeded")) => {
-                permanent("check the account's credit")
-            }
-            StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE => {
-                CallError::Busy(reason, delay)
-            }
+            _ if lacks_credit => permanent("check the account's credit"),
+            StatusCode::PAYMENT_REQUIRED => permanent("check the account's credit and plan"),
+            StatusCode::TOO_MANY_REQUESTS => refused(Refusal::RateLimited),
+            StatusCode::SERVICE_UNAVAILABLE => refused(Refusal::Unavailable),
             StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => permanent("check its API key"),
-            StatusCode::REQUEST_TIMEOUT | StatusCode::CONFLICT => CallError::Transient(reason),
-            _ if status.is_server_error() => CallError::Transient(reason),
+            StatusCode::REQUEST_TIMEOUT | StatusCode::CONFLICT | StatusCode::NOT_IMPLEMENTED => {
+                CallError::Transient(reason)
+            }
+            _ if status.is_server_error() => refused(Refusal::Failed),
             _ if status.is_redirection() => permanent("redirects are not followed: check its url"),
             _ => permanent("check the voice and the text, and its url and model"),
         }

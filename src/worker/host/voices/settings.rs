@@ -53,7 +53,10 @@ pub struct ProviderSettings {
     /// The timeout of a call.
     #[serde(default = "default_timeout", with = "humantime_serde")]
     pub timeout: Duration,
-    /// Concurrent calls of one node.
+    /// How long calls wait while the provider refuses them.
+    #[serde(default = "default_outage_timeout", with = "humantime_serde")]
+    pub outage_timeout: Duration,
+    /// The most concurrent calls of one node.
     #[serde(default = "default_concurrency")]
     pub concurrency: u16,
     /// The audio format of an `openai` provider.
@@ -70,6 +73,10 @@ fn default_sample_rate() -> u32 {
 
 fn default_timeout() -> Duration {
     Duration::from_secs(300)
+}
+
+fn default_outage_timeout() -> Duration {
+    Duration::from_mins(15)
 }
 
 fn default_concurrency() -> u16 {
@@ -94,6 +101,9 @@ impl ProviderSettings {
             .all(|name| framelane_types::is_workspace_name(name))
         {
             return Err("workspaces has an invalid name");
+        }
+        if self.outage_timeout > Duration::from_hours(24) {
+            return Err("outage_timeout must be at most 24h");
         }
         if self.kind != ProviderKind::OpenAi && self.format != ProviderFormat::Wav {
             return Err("format applies to the kind openai only");

@@ -117,7 +117,7 @@ impl AuxiliaryTask for Speak {
 
     async fn run(&self, attempt: Attempt<'_>) -> Result<Option<Bytes>, Failure> {
         let speaker = self.speaker(attempt)?;
-        let mut recording = speaker.speak(&self.request, &self.path).await?;
+        let mut recording = speaker.speak(attempt, &self.request, &self.path).await?;
         recording.job = attempt.assignment.granted.task.job.to_string();
         recording.can_transcribe = attempt.shared.speech.is_some();
         Ok(Some(recording.to_bytes()))
