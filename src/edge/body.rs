@@ -70,6 +70,9 @@ pub(crate) struct RenderBody {
     /// `downloading`, `speaking`, `transcribing`, `analysing`, `compositing` or `encoding` while processing; `uploading`
     /// during delivery to `destination`; otherwise null.
     pub(crate) progress_stage: Option<&'static str>,
+    /// `provider_unavailable` or `provider_rate_limited` while it waits for a speech provider that refuses calls.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) waiting_reason: Option<String>,
     /// `transcribe` or `speak` for a task; null for a render.
     pub(crate) task_type: Option<String>,
     /// The project that it was made from, if any.

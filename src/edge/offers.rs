@@ -4,17 +4,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use cluster::model::{Level, NodeState};
+use cluster::state::Job;
 use framelane_model::capability::Capability;
 
 use crate::admin::violation;
 use crate::composition::{Violation, ViolationCode};
-use crate::context::Edge;
+use crate::context::{Edge, Shared};
 use crate::error::ApiError;
 use crate::ports::{NodeDetails, NodeHealth};
 
 /// The capabilities of all nodes.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Offers(BTreeSet<String>);
+pub(crate) struct Offers {
+    names: BTreeSet<String>,
+    /// The `waiting_reason` of those that refuse calls.
+    outages: BTreeMap<String, String>,
+}
 
 impl Offers {
     fn of(nodes: &BTreeMap<u64, NodeDetails>) -> Self {
@@ -26,16 +31,23 @@ impl Offers {
         if nodes.values().any(|node| !node.speech_model.is_empty()) {
             names.insert(Capability::Transcription.name());
         }
-        Self(names)
+        let outages = nodes
+            .values()
+            .flat_map(|node| node.outages.clone())
+            .collect();
+        Self { names, outages }
     }
 
     fn named(&self, prefix: &str) -> Vec<String> {
-        let names = self.0.iter().filter_map(|name| name.strip_prefix(prefix));
+        let names = self
+            .names
+            .iter()
+            .filter_map(|name| name.strip_prefix(prefix));
         names.map(str::to_owned).collect()
     }
 
     pub(crate) fn has(&self, capability: &Capability) -> bool {
-        self.0.contains(&capability.name())
+        self.names.contains(&capability.name())
     }
 
     /// The local voices.
@@ -67,7 +79,18 @@ impl Offers {
     }
 }
 
-impl Edge {
+impl Shared {
+    /// Why a provider that `job` waits for refuses calls, if one does.
+    pub(crate) async fn provider_outage(&self, job: &Job) -> Option<String> {
+        job.open_calls().next()?;
+        let outages = self.recent_offers().await.outages;
+        job.open_calls().find_map(|call| {
+            outages
+                .get(&call.stage.requirement.as_ref()?.capability)
+                .cloned()
+        })
+    }
+
     /// The offers of up to a second ago, so that requests without an API key cannot load the leader.
     pub(crate) async fn recent_offers(&self) -> Offers {
         let mut recent = self.offers.lock().await;
@@ -81,7 +104,9 @@ impl Edge {
         *recent = Some((offers.clone(), Instant::now()));
         offers
     }
+}
 
+impl Edge {
     /// A violation at the path of each `needed` capability that no node offers to `workspace`.
     pub(crate) async fn missing_capabilities(
         &self,

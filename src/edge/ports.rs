@@ -107,6 +107,8 @@ pub struct NodeDetails {
     pub speech_model: String,
     /// Its voices, providers and other models.
     pub capabilities: Vec<String>,
+    /// The `waiting_reason` of each provider that refuses its calls, by capability.
+    pub outages: BTreeMap<String, String>,
 }
 
 /// Whether a node polls.

@@ -13,6 +13,7 @@ const WAITING: Record<string, string> = {
   no_node: "No render node is running",
   fingerprint: "No available node has its fingerprint",
   quota: "The workspace is at its concurrency limit",
+  provider: "It waits for a speech provider",
   no_slot: "All slots are busy",
 };
 

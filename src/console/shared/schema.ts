@@ -247,6 +247,7 @@ export type Render = {
   task_type?: string | null;
   timing: Timing;
   updated_at: string;
+  waiting_reason?: string | null;
   warnings: Warning[];
   workspace_id: string;
 };

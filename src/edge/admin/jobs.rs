@@ -60,7 +60,7 @@ pub(crate) struct JobBody {
     /// Render fingerprint that nodes must match.
     fingerprint: Option<String>,
     /// Why no task is running: `upload_pending`, `retry_delay`, `nodes_quarantined`,
-    /// `nodes_drained`, `no_node`, `fingerprint`, `quota` or `no_slot`.
+    /// `nodes_drained`, `no_node`, `fingerprint`, `quota`, `provider` or `no_slot`.
     waiting_reason: Option<&'static str>,
     /// Failure reason.
     error: Option<RenderErrorBody>,

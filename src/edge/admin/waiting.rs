@@ -18,6 +18,13 @@ pub(super) fn reason(
     concurrent: u32,
     sights: &BTreeMap<NodeId, NodeSight>,
 ) -> Option<&'static str> {
+    if job.open_calls().next().is_some()
+        && sights
+            .values()
+            .any(|sight| sight.health == NodeHealth::Live)
+    {
+        return Some("provider");
+    }
     if job.status.is_terminal() || job.tasks.values().any(|task| !task.live.is_empty()) {
         return None;
     }

@@ -13,6 +13,7 @@ pub(crate) fn as_of(body: &mut RenderBody, status: JobStatus) {
     body.progress = 0.0;
     body.progress_percent = 0;
     body.progress_stage = (status == JobStatus::Processing).then_some(FIRST_STAGE);
+    body.waiting_reason = None;
     body.eta_seconds = None;
     body.frames.done = 0;
     body.output = None;

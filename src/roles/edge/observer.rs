@@ -192,7 +192,14 @@ pub(crate) fn node_details(actors: &actors::Observer) -> BTreeMap<u64, NodeDetai
         .flat_map(|(inventory, _)| inventory.fonts.iter().cloned())
         .collect();
     let details = nodes.iter().map(|(inventory, node)| {
+        let services = inventory
+            .services
+            .iter()
+            .filter(|_| node.health == Health::Live);
+        let outages = services
+            .filter_map(|(name, service)| Some((name.clone(), service.waiting_reason.clone()?)));
         let details = NodeDetails {
+            outages: outages.collect(),
             name: inventory.name.clone(),
             backend: inventory.backend.clone(),
             warnings: inventory.warnings.clone(),
