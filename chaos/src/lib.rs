@@ -49,6 +49,7 @@ pub mod node;
 pub mod origin;
 pub mod peaks;
 pub mod process;
+pub mod provider;
 pub mod proxy;
 pub mod receiver;
 pub mod redis;

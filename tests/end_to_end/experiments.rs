@@ -1,4 +1,4 @@
-//! Three chaos experiments, once and under little load. `make chaos` runs them all at full size.
+//! Four chaos experiments, once and under little load. `make chaos` runs them all at full size.
 
 use std::path::Path;
 
@@ -33,4 +33,9 @@ async fn a_key_has_one_render_though_the_leader_dies() -> Result<()> {
 #[tokio::test]
 async fn all_goes_on_after_a_power_cut() -> Result<()> {
     once(Experiment::PowerOff).await
+}
+
+#[tokio::test]
+async fn a_narrated_batch_survives_its_provider() -> Result<()> {
+    once(Experiment::ProviderFails).await
 }

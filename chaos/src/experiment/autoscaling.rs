@@ -8,8 +8,8 @@ use futures::future::try_join_all;
 use serde_json::json;
 
 use super::kind::{Effect, Experiment, Measured};
-use super::recorded;
-use super::results::{Outcome, Results, Run};
+use super::results::{Results, Run};
+use super::{failed, recorded};
 use crate::api::Api;
 use crate::claim::Bench;
 use crate::client::{Client, Keys, Sent};
@@ -108,14 +108,8 @@ pub(super) async fn run(bench: &Bench, results: &mut Results) -> Result<()> {
             ..recorded(effect, None)
         }),
         Err(error) => {
-            let logs = results.logs(results.count());
-            std::fs::create_dir_all(&logs)?;
             let processes = servers.iter().chain(&scaler.stopped).chain(&scaler.pool);
-            for (number, process) in processes.enumerate() {
-                std::fs::write(logs.join(format!("process-{number}.log")), process.log())?;
-            }
-            results.push(Run::new(Outcome::Failed(format!("{error:#}"))))?;
-            Err(error.context(format!("logs are in {}", logs.display())))
+            failed(results, error, processes)
         }
     }
 }

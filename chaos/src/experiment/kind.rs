@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 use super::busy_cluster::{BusyCluster, Intensity};
 use super::surroundings::Surroundings;
 use super::{
-    autoscaling, bad_nodes, batches, connections, coordinators, members, partitions, processes,
-    render_nodes, store,
+    autoscaling, bad_nodes, batches, connections, coordinators, members, narration, partitions,
+    processes, render_nodes, store,
 };
 
 /// What is done in each run.
@@ -68,6 +68,8 @@ pub enum Experiment {
     BatchFailover,
     /// A scaler that reads `/metrics` takes the pool from no render node to three and back; one gets SIGTERM midway.
     Autoscaling,
+    /// The provider of a narrated batch limits concurrency, has an outage and lets a call hang; a node gets SIGTERM.
+    ProviderFails,
 }
 
 /// What a run measured, by what it is.
@@ -122,7 +124,7 @@ impl Experiment {
             Self::Upgrade => Surroundings::FormerBuild,
             Self::NodeKilled => Surroundings::CacheLookups,
             Self::BatchFailover => Surroundings::SmallQueue,
-            Self::Autoscaling => Surroundings::ScaleToZero,
+            Self::Autoscaling | Self::ProviderFails => Surroundings::ScaleToZero,
             _ => Surroundings::Plain,
         }
     }
@@ -150,7 +152,7 @@ impl Experiment {
     pub fn runs(self) -> usize {
         match self {
             Self::LeaderKilled => 100,
-            Self::Upgrade | Self::SecretChanged | Self::BatchFailover => 1,
+            Self::Upgrade | Self::SecretChanged | Self::BatchFailover | Self::ProviderFails => 1,
             Self::Restarts
             | Self::ClockSwitched
             | Self::PowerCut
@@ -197,6 +199,7 @@ impl Experiment {
 
     pub(super) fn bounds(self) -> Vec<Bound> {
         match self {
+            Self::ProviderFails => vec![bound(narration::NEIGHBOUR, 10, 10)],
             Self::LeaderKilled | Self::OneKey | Self::MembersReplaced | Self::DiskFilled => {
                 vec![bound(UNTIL_ACCEPTED, 5, 10)]
             }
@@ -256,7 +259,7 @@ impl Experiment {
             Self::RedisLost => store::redis_lost(busy).await,
             Self::MembersReplaced => members::replaced(busy).await,
             Self::BatchFailover => batches::failover(busy, random).await,
-            Self::Autoscaling => bail!("{self} needs an idle cluster"),
+            Self::Autoscaling | Self::ProviderFails => bail!("{self} needs an idle cluster"),
         }
     }
 }

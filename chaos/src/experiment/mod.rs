@@ -11,6 +11,7 @@ mod coordinators;
 mod kind;
 mod load;
 mod members;
+mod narration;
 mod partitions;
 mod processes;
 mod render_nodes;
@@ -67,6 +68,10 @@ pub async fn run(
     while results.held() < runs && results.count() < 2 * runs {
         if experiment == Experiment::Autoscaling {
             autoscaling::run(bench, &mut results).await?;
+            continue;
+        }
+        if experiment == Experiment::ProviderFails {
+            Box::pin(narration::run(bench, intensity, &mut results)).await?;
             continue;
         }
         let count = experiment.runs_per_cluster().min(runs - results.held());
@@ -138,6 +143,21 @@ async fn try_runs(
         effects,
         problem: None,
     }
+}
+
+/// Records a failed run with the logs of its `processes`, and returns its error.
+fn failed<'a>(
+    results: &mut Results,
+    error: Error,
+    processes: impl Iterator<Item = &'a crate::node::Node>,
+) -> Result<()> {
+    let logs = results.logs(results.count());
+    std::fs::create_dir_all(&logs)?;
+    for (number, process) in processes.enumerate() {
+        std::fs::write(logs.join(format!("process-{number}.log")), process.log())?;
+    }
+    results.push(Run::new(Outcome::Failed(format!("{error:#}"))))?;
+    Err(error.context(format!("logs are in {}", logs.display())))
 }
 
 /// A run on a cluster with which everything is right. `slowest` is the longest that clients took for a hundred
