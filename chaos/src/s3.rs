@@ -17,7 +17,7 @@ use s3s::auth::SimpleAuth;
 use s3s::service::{S3Service, S3ServiceBuilder};
 use s3s_fs::FileSystem;
 use tokio::net::TcpListener;
-use tokio::sync::watch;
+use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
 
 /// `s3s_fs` names an object's metadata file after its whole key. Beyond about this length, it stores the object and then
@@ -113,6 +113,17 @@ struct Shared {
     reads: Vec<(String, u64)>,
     /// Part of the paths whose reads are paused, and whether one has been.
     pause: Option<(String, watch::Sender<bool>)>,
+    /// Part of the path of the read to hold.
+    hold: Option<(String, oneshot::Sender<HeldRead>)>,
+    directory: PathBuf,
+}
+
+/// A read that starts when this is dropped.
+#[derive(Debug)]
+pub struct HeldRead {
+    /// The object's file.
+    pub file: PathBuf,
+    _release: oneshot::Sender<()>,
 }
 
 /// Paused reads continue when this is dropped.
@@ -139,7 +150,6 @@ pub struct S3Server {
     pub access_key: String,
     /// That key's secret.
     pub secret_key: String,
-    directory: PathBuf,
     shared: Arc<Mutex<Shared>>,
     accepting: JoinHandle<()>,
 }
@@ -168,13 +178,15 @@ impl S3Server {
         let service = service.build();
         let listener = TcpListener::bind(("127.0.0.1", 0)).await?;
         let endpoint = format!("http://{}", listener.local_addr()?);
-        let shared = Arc::new(Mutex::new(Shared::default()));
+        let shared = Arc::new(Mutex::new(Shared {
+            directory: directory.to_owned(),
+            ..Shared::default()
+        }));
         let accepting = tokio::spawn(accept(listener, service, Arc::clone(&shared)));
         Ok(Self {
             endpoint,
             access_key: access_key.to_owned(),
             secret_key: secret_key.to_owned(),
-            directory: directory.to_owned(),
             shared,
             accepting,
         })
@@ -239,13 +251,20 @@ impl S3Server {
         Pause(receiver)
     }
 
+    /// Holds the next read of an existing object whose path contains `part`.
+    pub fn hold_read(&self, part: &str) -> oneshot::Receiver<HeldRead> {
+        let (sender, receiver) = oneshot::channel();
+        lock(&self.shared).hold = Some((part.to_owned(), sender));
+        receiver
+    }
+
     /// Files that uploads in parts have left, unfinished.
     ///
     /// # Errors
     /// When the directory cannot be read.
     pub fn unfinished(&self) -> Result<Vec<String>> {
         let mut found = Vec::new();
-        for entry in std::fs::read_dir(&self.directory)? {
+        for entry in std::fs::read_dir(&lock(&self.shared).directory)? {
             let name = entry?.file_name().to_string_lossy().into_owned();
             if name.contains(".upload") || name.starts_with(".tmp.") {
                 found.push(name);
@@ -336,6 +355,19 @@ async fn answer(
         _ => {}
     }
     let (is_get, path) = (request.method() == "GET", request.uri().path().to_owned());
+    let file = lock(&shared).directory.join(path.trim_start_matches('/'));
+    let hold = lock(&shared)
+        .hold
+        .take_if(|(part, _)| is_get && path.contains(&*part) && file.is_file());
+    if let Some((_, holder)) = hold {
+        let (release, released) = oneshot::channel();
+        drop(holder.send(HeldRead {
+            file,
+            _release: release,
+        }));
+        // It only ever ends by a drop.
+        let _ = released.await;
+    }
     let is_long_put = request.method() == "PUT" && path.len() > LONG_PATH;
     let answer = service
         .call(request.map(s3s::Body::from))

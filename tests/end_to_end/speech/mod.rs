@@ -1,9 +1,11 @@
 //! Cuts, transcription and voices with the real detector, engine and `tiny` model.
 
+mod auxiliary;
 mod cluster;
 mod cuts;
 mod faces;
 mod models;
+mod provider_faults;
 mod providers;
 mod pull_voices;
 mod tasks;

@@ -109,7 +109,11 @@ async fn respond(
     let call = format!("{uri} {text}");
     let is_first = mock.count(&call) == 0;
     mock.calls.lock().expect("no holder panics").push(call);
-    let mut response = mock.wav.clone();
+    let mut wav = mock.wav.clone();
+    if text == "mute" || text == "muted once" && is_first {
+        wav[44..].fill(0);
+    }
+    let mut response = wav.clone();
     if is_openai {
         assert_eq!(headers["authorization"], format!("Bearer {KEY}"));
         assert_eq!(
@@ -130,7 +134,10 @@ async fn respond(
             "characters": Vec::from_iter(text.chars()),
             "character_start_times_seconds": times(0), "character_end_times_seconds": times(1),
         });
-        response = json!({"audio_base64": BASE64_STANDARD.encode(&mock.wav[44..]), "alignment": alignment}).to_string().into();
+        response =
+            json!({"audio_base64": BASE64_STANDARD.encode(&wav[44..]), "alignment": alignment})
+                .to_string()
+                .into();
     }
     match text {
         "unauthorised" => {
@@ -143,6 +150,12 @@ async fn respond(
         "throttled" => {
             return (StatusCode::TOO_MANY_REQUESTS, [("retry-after", "3600")]).into_response();
         }
+        "unpaid" => {
+            let error = json!({"detail": {"code": "paid_plan_required"}});
+            return (StatusCode::PAYMENT_REQUIRED, Json(error)).into_response();
+        }
+        // An unknown codec.
+        "undecodable once" if is_first => response[20] = 0x77,
         "moved" => {
             return (StatusCode::TEMPORARY_REDIRECT, [("location", "/elsewhere")]).into_response();
         }
@@ -172,6 +185,8 @@ async fn failures_are_named_without_the_key() -> Result<()> {
         ("unauthorised", "401 Unauthorized"),
         ("busy", "\"status\":\"completed\""),
         ("throttled", "retry in 3600 s"),
+        ("unpaid", "(paid_plan_required); check the account"),
+        ("mute", "is silent"),
         ("moved", "redirects are not followed"),
         ("slow", "timed out"),
         ("truncated", "is truncated"),
@@ -205,6 +220,11 @@ async fn failures_are_named_without_the_key() -> Result<()> {
     assert!(!server.log().contains(KEY));
     let untimed = spoken(api, &json!({"text": "Two words", "provider": "openai"})).await?;
     assert_eq!(warning_codes(&untimed), ["word_times_estimated"]);
+    for text in ["muted once", "undecodable once"] {
+        let task = spoken(api, &json!({"text": text, "provider": "openai"})).await?;
+        assert_eq!(task["status"], "completed", "{task}");
+        assert_eq!(mock.count(text), 2);
+    }
     Ok(())
 }
 
