@@ -28,6 +28,7 @@ mod reservations;
 mod retention;
 mod shared_rate;
 mod slips;
+mod speech_admission;
 mod uploads;
 mod webhooks;
 mod work;

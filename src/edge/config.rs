@@ -102,8 +102,8 @@ pub struct EdgeLimits {
     pub source_bytes: u64,
     /// Bytes a second that the body of an upload must bring; 0: any rate will do.
     pub min_rate: u64,
-    /// Renders of one workspace that may be queued, and uploads, imports and probes of it that
-    /// may be under way.
+    /// Renders of one workspace that may be queued or wait for speech, and uploads, imports and
+    /// probes of it that may be under way.
     pub queued_per_workspace: usize,
     /// Projects that one workspace may have.
     pub projects_per_workspace: u32,

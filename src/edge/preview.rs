@@ -11,6 +11,7 @@ use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
+use super::access::{Cost, strict_rejection};
 use super::body::WarningBody;
 use super::context::{Edge, Shared};
 use super::describe::merged_warnings;
@@ -19,7 +20,7 @@ use super::extract::{JsonBody, Workspace};
 use super::openapi::FileBytes;
 use super::params::Params;
 use crate::composition::time::MediaTime;
-use crate::composition::{Composition, Json, Violation, ViolationCode, Warning};
+use crate::composition::{Composition, Json, Outline, Violation, ViolationCode, Warning};
 use crate::output::{Container, Holds};
 use crate::plan::{Probe, asset_of, assets_used, placeholders};
 use crate::template::{Expanded, Missing, Template, Values};
@@ -180,7 +181,14 @@ pub(super) async fn respond(
         expanded,
         with_layout,
     } = match judged {
-        Judged::Findings(findings) => {
+        Judged::Findings { mut findings, cost } => {
+            // Not an error: clients preview only what is valid, and previews use no quota.
+            if let Some(cost) = cost
+                && let Some(error) = strict_rejection(edge, &workspace, cost).await?
+            {
+                let warning = Warning::new("", error.code().as_str(), error.reason());
+                findings.violations.push(warning.into());
+            }
             return Ok(JsonResponse(JsonResult::DryRun(findings)).into_response());
         }
         Judged::Frames(drawing) => *drawing,
@@ -374,7 +382,11 @@ fn refused(error: PreviewError) -> ApiError {
 
 /// What a request comes to.
 pub(super) enum Judged {
-    Findings(DryRunBody),
+    Findings {
+        findings: DryRunBody,
+        /// That of a valid composition under a strict quota.
+        cost: Option<Cost>,
+    },
     Frames(Box<Drawing>),
 }
 
@@ -472,15 +484,22 @@ pub(super) fn judge(
         }
     });
     if is_dry {
+        let cost = match &judged {
+            Ok((_, _, expanded)) if edge.config().quota.strict => {
+                Outline::of(expanded.json.value()).as_ref().map(Cost::of)
+            }
+            _ => None,
+        };
         let judged = match judged {
             Ok((_, warnings, _)) => Ok(warnings.into_iter().map(JudgedBody::from).collect()),
             Err(violations) => Err(violations.into_iter().map(JudgedBody::from).collect()),
         };
-        return Ok(Judged::Findings(DryRunBody {
+        let findings = DryRunBody {
             valid: judged.is_ok(),
             violations: judged.unwrap_or_else(|violations| violations),
             expanded: shown,
-        }));
+        };
+        return Ok(Judged::Findings { findings, cost });
     }
     let (composition, validated, expanded) = judged.map_err(ApiError::validation)?;
     if composition.output_format.facts().holds == Holds::Sound {

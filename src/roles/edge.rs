@@ -230,6 +230,7 @@ fn quota(quota: &crate::settings::Quota) -> edge::Quota {
         render_minutes: quota.render_minutes,
         bytes: quota.bytes.as_u64(),
         provider_characters: quota.provider_characters,
+        strict: quota.strict,
         workspaces: own
             .map(|(name, own)| {
                 let own = edge::WorkspaceQuota {

@@ -16,6 +16,8 @@ pub struct Quota {
     pub bytes: ByteSize,
     /// Characters that speech providers may speak for any workspace in thirty days; 0: no limit.
     pub provider_characters: u64,
+    /// Whether a request that would cross `render_minutes` or `provider_characters` is rejected.
+    pub strict: bool,
     /// Those of particular workspaces, by name.
     pub workspaces: BTreeMap<String, WorkspaceQuota>,
 }

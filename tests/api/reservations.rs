@@ -21,14 +21,14 @@ fn import() -> Value {
 }
 
 /// A server on which many requests are checked before the first of them is committed.
-fn slow(adjust: impl FnOnce(&mut EdgeConfig)) -> World {
+pub(super) fn slow(adjust: impl FnOnce(&mut EdgeConfig)) -> World {
     let world = World::with(adjust);
     world.coordinator.delay.store(50, Ordering::SeqCst);
     world
 }
 
 /// Sends all of `requests` at the same time.
-async fn race(world: &World, requests: Vec<(&'static str, Value)>) -> Vec<Answer> {
+pub(super) async fn race(world: &World, requests: Vec<(&'static str, Value)>) -> Vec<Answer> {
     let racing = requests.into_iter().map(|(uri, body)| {
         let world = world.clone();
         tokio::spawn(async move { world.post(uri, &body).await })
@@ -40,7 +40,7 @@ async fn race(world: &World, requests: Vec<(&'static str, Value)>) -> Vec<Answer
         .collect()
 }
 
-fn with_status(answers: &[Answer], status: StatusCode) -> usize {
+pub(super) fn with_status(answers: &[Answer], status: StatusCode) -> usize {
     answers
         .iter()
         .filter(|answer| answer.status == status)

@@ -7,9 +7,10 @@ use cluster::command::{Command, Grant, Outcome, Report, Round};
 use cluster::model::{
     Arrival, Artifact, AssetId, Digest, Epoch, Fingerprint, FrameRange, FrameRate, Generation,
     Incarnation, Ingested, JobId, LogTime, NodeId, NodeInfo, NodeState, ObjectKey, ObjectRef,
-    PlanFacts, Roles, TaskKind, TaskOutput, TaskRef,
+    PlanFacts, Roles, Stage, TaskKind, TaskOutput, TaskRef,
 };
 use framelane::store::{ObjectStore, keys};
+use framelane_model::speech::{PROVIDER_CHARACTERS, SPEAK};
 
 use super::world::{START, World};
 
@@ -18,6 +19,13 @@ const FINGERPRINT: Fingerprint = Fingerprint(Digest([7; 32]));
 pub(crate) const NODE: NodeId = NodeId(1);
 const INCARNATION: Incarnation = Incarnation(1);
 
+/// Who synthesises a job's speech.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(crate) enum Speaker {
+    Provider,
+    LocalVoice,
+}
+
 impl World {
     /// Takes the job from the queue to its finished file, of these bytes.
     pub(crate) async fn complete(&self, job: JobId, bytes: &'static [u8]) {
@@ -25,6 +33,32 @@ impl World {
         self.plan(job, 1).await;
         self.render(job, &[0]).await;
         self.join(job, bytes).await;
+    }
+
+    /// Has the running prepare ask for one recording, and returns that task.
+    pub(crate) async fn defer(&self, job: JobId, speaker: Speaker) -> TaskKind {
+        let mut stage = Stage::new(SPEAK, self.stored(job, "stage", b"[]").await, 1);
+        stage.takes_slot = speaker == Speaker::LocalVoice;
+        let epoch = self.live(job, TaskKind::Prepare);
+        let output = TaskOutput::Deferred(vec![stage]);
+        self.commit(vec![report(job, TaskKind::Prepare, epoch, 0, output)]);
+        let state = self.coordinator.state();
+        let mut tasks = state.jobs[&job].stages[0].kinds();
+        tasks.next().expect("one task")
+    }
+
+    /// Completes a queued job, for which a provider speaks `characters`.
+    pub(crate) async fn narrate(&self, job: JobId, characters: u64) {
+        self.begin(job).await;
+        let task = self.defer(job, Speaker::Provider).await;
+        let epoch = self.grant(job, task);
+        let output = TaskOutput::Auxiliary {
+            object: self.stored(job, "recording", b"audio").await,
+            from_cache: false,
+            usage: vec![(PROVIDER_CHARACTERS, characters)],
+        };
+        self.commit(vec![report(job, task, epoch, 0, output)]);
+        self.complete(job, b"video").await;
     }
 
     /// Reports the plan: 300 frames in so many equal segments.
@@ -122,7 +156,7 @@ impl World {
         self.grant(job, TaskKind::Prepare);
     }
 
-    fn grant(&self, job: JobId, kind: TaskKind) -> Epoch {
+    pub(crate) fn grant(&self, job: JobId, kind: TaskKind) -> Epoch {
         let grant = Grant {
             job,
             tasks: vec![kind],

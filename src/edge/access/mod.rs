@@ -2,9 +2,11 @@
 //! in applied state, so a key made or revoked anywhere counts here with its commit; rate
 //! buckets live in Redis or in this process, and may be lost.
 
+mod backlog;
 mod breaker;
 mod bucket;
 mod caller;
+mod cost;
 mod current;
 mod hold;
 mod holdings;
@@ -20,7 +22,9 @@ mod standing;
 mod token;
 mod usage;
 
+pub(super) use backlog::{awaits_provider, awaits_stage, will_call_provider};
 pub(super) use caller::{Client, client, operator};
+pub(super) use cost::Cost;
 pub(super) use current::{APPLIED_INDEX, current, latest, with_applied_index};
 pub(super) use hold::{NO_CONNECTION, hold};
 pub(super) use holdings::{ComingAsset, reserve_asset, reserve_body, within_bytes};
@@ -29,7 +33,7 @@ pub(super) use meter::{charge, meter};
 pub(super) use quota::within_minutes;
 pub use quota::{Quota, WorkspaceQuota};
 pub(super) use reservations::Reservations;
-pub(super) use reserve::{ComingRender, reserve};
+pub(super) use reserve::{ComingRender, reserve, strict_rejection, would_admit};
 pub use shared_buckets::{RedisAddress, RedisError};
 pub(super) use standing::Standing;
 pub use token::{DrawnKey, draw_key};

@@ -1,6 +1,6 @@
 //! How much a workspace may have rendered, minutes of video, finished in the last thirty days
 //! or admitted and under way; and how much it may keep, bytes in the store. The render that
-//! crosses a line is still made.
+//! crosses a line is still made, unless the quota is strict.
 
 use std::collections::BTreeMap;
 
@@ -8,6 +8,7 @@ use cluster::State;
 use cluster::model::{Day, LogTime};
 use framelane_model::speech::PROVIDER_CHARACTERS;
 
+use super::cost::Cost;
 use crate::context::Shared;
 use crate::error::{ApiError, Code};
 use crate::store::Purpose;
@@ -26,6 +27,8 @@ pub struct Quota {
     pub bytes: u64,
     /// Characters of speech providers in thirty days.
     pub provider_characters: u64,
+    /// Whether a request that would cross the minutes or the characters is rejected.
+    pub strict: bool,
     /// What is otherwise for particular workspaces.
     pub workspaces: BTreeMap<String, WorkspaceQuota>,
 }
@@ -42,6 +45,67 @@ pub struct WorkspaceQuota {
 }
 
 impl Quota {
+    /// Whether `cost` would be rejected even if the workspace had used nothing.
+    pub(crate) fn never_admits(&self, workspace: &str, cost: Cost) -> bool {
+        let minutes = self.minutes_of(workspace).unwrap_or(u64::MAX);
+        let characters = self.characters_of(workspace).unwrap_or(u64::MAX);
+        self.strict
+            && (cost.millis > minutes.saturating_mul(MILLIS_PER_MINUTE)
+                || cost.provider_characters > characters)
+    }
+
+    /// A 402 if the `used` characters leave no room for `cost` within `limit`.
+    pub(super) fn admit_characters(
+        &self,
+        limit: u64,
+        used: u64,
+        cost: Cost,
+    ) -> Result<(), ApiError> {
+        let left = limit.saturating_sub(used);
+        let needed = cost.provider_characters;
+        let message = if self.strict && needed > left {
+            format!(
+                "Speech quota exceeded: the request needs {needed} provider characters, and {left} of the \
+                 workspace's {limit} per {DAYS} days are left."
+            )
+        } else if left == 0 {
+            format!(
+                "Speech quota exceeded: the workspace's {limit} provider characters per {DAYS} days are spoken or in progress."
+            )
+        } else {
+            return Ok(());
+        };
+        Err(ApiError::new(Code::QuotaExceeded, message))
+    }
+
+    /// A 402 if `used_millis` leave no room for `cost` within `minutes`.
+    pub(super) fn admit_minutes(
+        &self,
+        minutes: u64,
+        used_millis: u64,
+        cost: Cost,
+    ) -> Result<(), ApiError> {
+        let left = minutes
+            .saturating_mul(MILLIS_PER_MINUTE)
+            .saturating_sub(used_millis);
+        let message = if self.strict && cost.millis > left {
+            format!(
+                "Render quota exceeded: the request needs {} seconds of video, and {} seconds of the \
+                 workspace's {minutes} minutes per {DAYS} days are left.",
+                cost.millis as f64 / 1000.0,
+                left as f64 / 1000.0
+            )
+        } else if left == 0 {
+            format!(
+                "Render quota exceeded: the workspace's {minutes} minutes of video per {DAYS} days \
+                 are rendered or in progress."
+            )
+        } else {
+            return Ok(());
+        };
+        Err(ApiError::new(Code::QuotaExceeded, message))
+    }
+
     /// The minutes of `workspace`; none: no limit.
     pub(crate) fn minutes_of(&self, workspace: &str) -> Option<u64> {
         let own = self.workspaces.get(workspace);
@@ -123,24 +187,10 @@ pub(super) fn finished_millis(state: &State, now: LogTime, workspace: &str) -> u
     state.usage_since(workspace, first).output_millis
 }
 
-/// A 402 if the characters that providers have spoken for the workspace, and those that are `pending`, use up its `limit`.
-pub(super) fn within_characters(
-    edge: &Shared,
-    workspace: &str,
-    pending: u64,
-    limit: u64,
-) -> Result<(), ApiError> {
-    let counters = edge
-        .state()
-        .counters_since(workspace, first_day(Day::of(edge.now()), DAYS));
-    let spoken = counters.get(&PROVIDER_CHARACTERS).copied().unwrap_or(0);
-    if spoken.saturating_add(pending) < limit {
-        return Ok(());
-    }
-    let message = format!(
-        "Speech quota exceeded: the workspace's {limit} provider characters per {DAYS} days are spoken or in progress."
-    );
-    Err(ApiError::new(Code::QuotaExceeded, message))
+/// Characters that providers have spoken for the workspace in the days that a quota is for.
+pub(super) fn spoken_characters(state: &State, now: LogTime, workspace: &str) -> u64 {
+    let counters = state.counters_since(workspace, first_day(Day::of(now), DAYS));
+    counters.get(&PROVIDER_CHARACTERS).copied().unwrap_or(0)
 }
 
 /// A 402 if `seconds` more of video would exceed the workspace's quota.
@@ -159,17 +209,6 @@ pub(crate) fn within_minutes(edge: &Shared, workspace: &str, seconds: f64) -> Re
         return Err(ApiError::new(Code::QuotaExceeded, message));
     }
     Ok(())
-}
-
-/// The refusal of a workspace that has had its `minutes`.
-pub(super) fn exceeded(minutes: u64) -> ApiError {
-    ApiError::new(
-        Code::QuotaExceeded,
-        format!(
-            "Render quota exceeded: the workspace's {minutes} minutes of video per {DAYS} days \
-             are rendered or in progress."
-        ),
-    )
 }
 
 /// The first of `days` days of which `today` is the last.
@@ -192,6 +231,7 @@ mod tests {
             render_minutes: 10,
             bytes: 1000,
             provider_characters: 0,
+            strict: false,
             workspaces: BTreeMap::from([
                 ("big".to_owned(), own(Some(500), None)),
                 ("free".to_owned(), own(Some(0), Some(0))),

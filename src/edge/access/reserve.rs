@@ -12,8 +12,10 @@ use cluster::model::{IdempotencyRow, JobId};
 use cluster::state::Job;
 use futures::{StreamExt, TryStreamExt};
 
+use super::backlog::backlog;
+use super::cost::Cost;
 use super::holdings::within_bytes;
-use super::quota::{MILLIS_PER_MINUTE, exceeded, finished_millis, within_characters, within_share};
+use super::quota::{finished_millis, spoken_characters, within_share};
 use super::reservations::Reserved;
 use crate::context::Edge;
 use crate::creation::is_replayable;
@@ -29,10 +31,8 @@ pub(crate) struct ComingRender {
     pub(crate) job: JobId,
     /// Whose it is.
     pub(crate) workspace: String,
-    /// Milliseconds of video, as far as the request determines them.
-    pub(crate) millis: u64,
-    /// Characters that it asks of speech providers.
-    pub(crate) provider_characters: u64,
+    /// What it needs of the quotas.
+    pub(crate) cost: Cost,
     /// Its idempotency key: of several submissions with one key one makes a render.
     pub(crate) key: Option<IdempotencyRow>,
 }
@@ -47,6 +47,49 @@ pub(crate) async fn reserve(
     edge: &Edge,
     wanted: ComingRender,
 ) -> Result<Reserved<ComingRender>, ApiError> {
+    let add = |edge: &Edge, wanted: ComingRender| edge.coming_renders.add(wanted.job.0, wanted);
+    if_admitted(edge, wanted, add).await
+}
+
+/// The error that [`reserve`] would return. It reserves nothing, so it never causes another request's rejection.
+pub(crate) async fn would_admit(edge: &Edge, workspace: &str, cost: Cost) -> Result<(), ApiError> {
+    let wanted = ComingRender {
+        job: edge.fresh_job_id(),
+        workspace: workspace.to_owned(),
+        cost,
+        key: None,
+    };
+    if_admitted(edge, wanted, |_, _| ()).await
+}
+
+/// The 402 that `cost` would get, if the quota is strict.
+///
+/// # Errors
+/// 503 if the requests in progress cannot be read.
+pub(crate) async fn strict_rejection(
+    edge: &Edge,
+    workspace: &str,
+    cost: Cost,
+) -> Result<Option<ApiError>, ApiError> {
+    if !edge.config().quota.strict {
+        return Ok(None);
+    }
+    let Err(error) = would_admit(edge, workspace, cost).await else {
+        return Ok(None);
+    };
+    match error.code() {
+        Code::QuotaExceeded => Ok(Some(error)),
+        Code::QueueFull | Code::StorageFull => Ok(None),
+        _ => Err(error),
+    }
+}
+
+/// Checks every limit, and calls `then` in the same turn of the workspace.
+async fn if_admitted<T: Send + 'static>(
+    edge: &Edge,
+    wanted: ComingRender,
+    then: fn(&Edge, ComingRender) -> T,
+) -> Result<T, ApiError> {
     let workspace = wanted.workspace.clone();
     let known = match edge.config().quota.minutes_of(&workspace) {
         Some(_) => planned_millis(edge, &workspace).await?,
@@ -62,7 +105,7 @@ pub(crate) async fn reserve(
             .try_collect::<()>()
             .await?;
     }
-    let reserve = move |edge: &Edge| {
+    let check = move |edge: &Edge| {
         within_bytes(edge, &wanted.workspace)?;
         within_share(edge, &wanted.workspace)?;
         let own = |other: &ComingRender| other.workspace == wanted.workspace;
@@ -77,9 +120,9 @@ pub(crate) async fn reserve(
         if !is_made {
             admits(edge, &state, &reserved, &wanted, &known)?;
         }
-        Ok(edge.coming_renders.add(wanted.job.0, wanted))
+        Ok(then(edge, wanted))
     };
-    edge.in_turn(&workspace, reserve).await?
+    edge.in_turn(&workspace, check).await?
 }
 
 /// Whether the workspace may have one more render.
@@ -90,40 +133,52 @@ fn admits(
     wanted: &ComingRender,
     known: &BTreeMap<JobId, u64>,
 ) -> Result<(), ApiError> {
-    let mut keys: BTreeSet<&str> = wanted.key.iter().map(|row| row.key.as_str()).collect();
+    let mut keys: BTreeSet<_> = wanted
+        .key
+        .iter()
+        .map(|row| (&row.scope, &row.key))
+        .collect();
     let coming: Vec<&ComingRender> = reserved
         .values()
         .filter(|other| !state.jobs.contains_key(&other.job))
-        .filter(|other| other.key.as_ref().is_none_or(|row| keys.insert(&row.key)))
+        .filter(|other| {
+            other
+                .key
+                .as_ref()
+                .is_none_or(|row| keys.insert((&row.scope, &row.key)))
+        })
         .collect();
-    if let Some(minutes) = edge.config().quota.minutes_of(&wanted.workspace) {
+    let quota = &edge.config().quota;
+    if let Some(minutes) = quota.minutes_of(&wanted.workspace) {
         let millis_of = |job: &Job| {
             let remembered = || edge.details.planned_millis(job.id);
-            let reserved = reserved.get(&job.id).map(|other| other.millis);
+            let reserved = reserved.get(&job.id).map(|other| other.cost.millis);
             known.get(&job.id).copied().or(reserved).or_else(remembered)
         };
         let under_way = active(state, &wanted.workspace).filter_map(|job| millis_of(job));
-        let admitted = under_way.chain(coming.iter().map(|other| other.millis));
+        let admitted = under_way.chain(coming.iter().map(|other| other.cost.millis));
         let finished = finished_millis(state, edge.now(), &wanted.workspace);
         let counted = admitted.fold(finished, u64::saturating_add);
-        if counted >= minutes.saturating_mul(MILLIS_PER_MINUTE) {
-            return Err(exceeded(minutes));
-        }
+        quota.admit_minutes(minutes, counted, wanted.cost)?;
     }
     if let Some(limit) = character_limit(edge, wanted) {
         let admitted = unplanned(state, &wanted.workspace).filter_map(|job| {
-            let reserved = reserved.get(&job.id).map(|other| other.provider_characters);
+            let reserved = reserved
+                .get(&job.id)
+                .map(|other| other.cost.provider_characters);
             reserved.or_else(|| edge.details.provider_characters(job.id))
         });
-        let pending = admitted
-            .chain(coming.iter().map(|other| other.provider_characters))
-            .sum();
-        within_characters(edge, &wanted.workspace, pending, limit)?;
+        let spoken = spoken_characters(state, edge.now(), &wanted.workspace);
+        let counted = admitted
+            .chain(coming.iter().map(|other| other.cost.provider_characters))
+            .fold(spoken, u64::saturating_add);
+        quota.admit_characters(limit, counted, wanted.cost)?;
     }
     let limit = edge.config().limits.queued_per_workspace;
-    let queued = state.queued_of(&wanted.workspace) + coming.len();
+    let queued = backlog(edge, state, &wanted.workspace) + coming.len();
     if queued >= limit {
-        return Err(queue_full(queued, "queued renders", limit)?);
+        let what = "renders that are queued or wait for speech";
+        return Err(queue_full(queued, what, limit)?);
     }
     Ok(())
 }
@@ -131,7 +186,7 @@ fn admits(
 /// The quota of provider characters, if `wanted` needs any.
 fn character_limit(edge: &Edge, wanted: &ComingRender) -> Option<u64> {
     let limit = edge.config().quota.characters_of(&wanted.workspace);
-    limit.filter(|_| wanted.provider_characters > 0)
+    limit.filter(|_| wanted.cost.provider_characters > 0)
 }
 
 /// The workspace's renders and tasks that may still call a speech provider.

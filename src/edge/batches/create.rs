@@ -17,7 +17,7 @@ use utoipa::ToSchema;
 use super::read::BatchBody;
 use super::validate::Totals;
 use super::{Details, Input, Loaded};
-use crate::access::{within_bytes, within_minutes};
+use crate::access::{Cost, strict_rejection, within_bytes, within_minutes};
 use crate::composition::{Json, Limits, Violation, ViolationCode, Warning, validate};
 use crate::context::Edge;
 use crate::creation::{Creation, Prologue, conflict, created, replayed};
@@ -295,9 +295,11 @@ pub(crate) async fn create(
     let (violations, mut assets) = (totals.violations, totals.assets);
     warnings.extend(totals.warnings);
     let rows = loaded.input.table.rows.len();
+    let quota = exceeded_quota(&edge, &workspace, totals.seconds, totals.cost.total).await?;
     if is_dry {
-        let quota = exceeded_quota(&edge, &workspace, totals.seconds).await?;
         let others = quota
+            .map(|error| Warning::new("rows", error.code().as_str(), error.reason()))
+            .map(JudgedBody::error)
             .into_iter()
             .chain(warnings.into_iter().map(JudgedBody::from));
         return dry_run(rows, violations, others.collect());
@@ -305,7 +307,9 @@ pub(crate) async fn create(
     if !violations.is_empty() {
         return Err(ApiError::validation(violations));
     }
-    within_minutes(&edge, &workspace, totals.seconds)?;
+    if let Some(error) = quota {
+        return Err(error);
+    }
     named_assets(&loaded.input.document.render_request, &mut assets);
     let id = BatchId(edge.fresh_ulid().0);
     let details = Details {
@@ -333,20 +337,21 @@ pub(crate) async fn create(
     propose(&edge, new).await
 }
 
-/// The 402 that a batch of `seconds` would get, as a finding of its dry run.
+/// The 402 that a batch of `seconds` and `cost` gets.
 async fn exceeded_quota(
     edge: &Edge,
     workspace: &str,
     seconds: f64,
-) -> Result<Option<JudgedBody>, ApiError> {
+    cost: Cost,
+) -> Result<Option<ApiError>, ApiError> {
+    if edge.config().quota.strict {
+        return strict_rejection(edge, workspace, cost).await;
+    }
     let owner = workspace.to_owned();
     let check = move |edge: &Edge| {
         within_minutes(edge, &owner, seconds).and_then(|()| within_bytes(edge, &owner))
     };
-    let error = edge.in_turn(workspace, check).await?.err();
-    Ok(error.map(|error| {
-        JudgedBody::error(Warning::new("rows", error.code().as_str(), error.reason()))
-    }))
+    Ok(edge.in_turn(workspace, check).await?.err())
 }
 
 async fn store(

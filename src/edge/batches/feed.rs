@@ -1,35 +1,31 @@
 //! The leader admits the rows of batches a few at a time. Queuing all of them would fill the workspace's queue, and start
 //! every render's deadline.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use actors::ports::Leadership;
 use cluster::State;
 use cluster::command::Command;
-use cluster::model::{JobError, JobStatus, NodeState, Origin};
+use cluster::model::{BatchId, JobError, Origin};
 use cluster::state::RenderBatch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::hold::{hold, waiting_rows};
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
 use crate::renders::admit;
 use crate::telemetry::metrics;
 
-/// A workspace's unfinished rows: twice the cluster's slots, but at least this many.
-const MIN_WINDOW: usize = 16;
 /// The pause after a row was not admitted, and the longest wait for a change.
 const RETRY: Duration = Duration::from_secs(1);
-/// The only reason for a [`hold`] that more slots do not shorten.
-const FIRST_ROW: &str = "first_row";
 
 /// Feeds batches whenever this process leads, until `stop` is cancelled.
 pub async fn feed_batches(edge: Edge, stop: CancellationToken) {
     let mut applied = edge.parts.coordinator.applied();
-    let mut paused = BTreeMap::<String, Instant>::new();
-    loop {
+    let mut paused = BTreeMap::<BatchId, Instant>::new();
+    while !stop.is_cancelled() {
         applied.mark_unchanged();
         let state = edge.state();
         let library = &state.library;
@@ -39,36 +35,22 @@ pub async fn feed_batches(edge: Edge, stop: CancellationToken) {
                 .get(id)
                 .is_some_and(|batch| !batch.is_purged)
         });
+        edge.inputs.next_rows.evict_finished(&state);
         let waiting = library.unfinished().map(|batch| waiting_rows(batch));
         metrics::operations::library(
             library.projects.len(),
             library.open_batches.len(),
             waiting.sum(),
         );
-        paused.retain(|_, since| since.elapsed() < RETRY);
+        paused.retain(|id, _| library.open_batches.contains_key(id));
         let leads = matches!(
             *edge.parts.coordinator.leadership().borrow(),
             Leadership::Leader { .. }
         );
-        // One row for each workspace, from its oldest batch that can take one.
-        let mut next = BTreeMap::new();
-        for batch in library
-            .unfinished()
-            .filter(|batch| leads && batch.has_waiting_rows())
-        {
-            let workspace = &batch.new.workspace;
-            if !paused.contains_key(workspace)
-                && !next.contains_key(workspace)
-                && hold(&edge, &state, batch).is_none()
-            {
-                next.insert(workspace, batch);
-            }
-        }
-        for (workspace, batch) in next {
-            if let Err(error) = admit_row(&edge, batch).await {
-                fail_if_lasting(&edge, batch, &error).await;
-                paused.insert(workspace.clone(), Instant::now());
-            }
+        if leads && feed_round(&edge, &state, &mut paused).await {
+            // A rejected row changes no state, and the next batch must not wait for a change.
+            tokio::task::yield_now().await;
+            continue;
         }
         drop(state);
         tokio::select! {
@@ -79,88 +61,62 @@ pub async fn feed_batches(edge: Edge, stop: CancellationToken) {
     }
 }
 
-/// The rows that have no render yet.
-fn waiting_rows(batch: &RenderBatch) -> usize {
-    (batch.new.rows as usize).saturating_sub(batch.rows.len())
-}
-
-/// The rows that more slots would admit sooner.
-pub(crate) fn rows_awaiting_capacity(edge: &Edge, state: &State, batch: &RenderBatch) -> usize {
-    match hold(edge, state, batch) {
-        None | Some(FIRST_ROW) => 0,
-        Some(_) => waiting_rows(batch),
-    }
-}
-
-/// Why the batch's next row has to wait for other rows.
-pub(super) fn hold(edge: &Edge, state: &State, batch: &RenderBatch) -> Option<&'static str> {
-    // Concurrent cache misses would each render the segments that all rows share.
-    if batch.completed == 0 && !batch.running.is_empty() {
-        return Some(FIRST_ROW);
-    }
-    let own = || {
-        state
-            .library
-            .unfinished()
-            .filter(|other| other.new.workspace == batch.new.workspace)
-    };
-    let running = || {
-        own()
-            .flat_map(|batch| &batch.running)
-            .filter_map(|id| state.jobs.get(id))
-    };
-    let slots = state
-        .nodes
-        .values()
-        .filter(|node| node.state == NodeState::Ready)
-        .map(|node| node.slots as usize);
-    let is_full = running().count() >= MIN_WINDOW.max(2 * slots.sum::<usize>())
-        || running()
-            .filter(|job| job.status == JobStatus::Queued)
-            .count()
-            >= (edge.config().limits.queued_per_workspace / 2).max(1);
-    let has_earlier = || own().any(|other| other.new.id < batch.new.id && other.has_waiting_rows());
-    is_full.then(|| {
-        if has_earlier() {
-            "earlier_batch"
-        } else {
-            "capacity"
+/// Tries up to two rows for each workspace: one of the batch that has been `paused` longest, and one of the oldest that
+/// is not paused. So no number of paused batches holds up the others. Returns whether any row was tried.
+async fn feed_round(edge: &Edge, state: &State, paused: &mut BTreeMap<BatchId, Instant>) -> bool {
+    let mut due: Vec<&RenderBatch> = Vec::new();
+    let mut others: Vec<&RenderBatch> = Vec::new();
+    for batch in state.library.unfinished() {
+        match paused.get(&batch.new.id) {
+            None => others.push(batch),
+            Some(since) if since.elapsed() >= RETRY => due.push(batch),
+            Some(_) => {}
         }
-    })
+    }
+    due.sort_by_key(|batch| paused.get(&batch.new.id).copied());
+    let mut has_tried = false;
+    for batches in [due, others] {
+        let mut served = BTreeSet::new();
+        for batch in batches {
+            if !batch.has_waiting_rows()
+                || served.contains(&batch.new.workspace)
+                || hold(edge, state, batch).is_some()
+            {
+                continue;
+            }
+            served.insert(&batch.new.workspace);
+            has_tried = true;
+            paused.remove(&batch.new.id);
+            if let Err(error) = admit_row(edge, batch).await {
+                fail_if_lasting(edge, batch, &error).await;
+                paused.insert(batch.new.id, Instant::now());
+            }
+        }
+    }
+    has_tried
 }
 
-async fn admit_row(edge: &Edge, batch: &Arc<RenderBatch>) -> Result<(), ApiError> {
-    let (new, index) = (Arc::clone(&batch.new), batch.next_row);
-    let window = edge.window(batch, index).await?;
-    let shared = edge.clone();
-    let check = move || {
-        let row = window.row(index).ok_or_else(ApiError::internal)?;
-        let mut checked = shared.check_render(
-            &new.workspace,
-            &window.template,
-            &[row, &window.values],
-            window.base.clone(),
-        )?;
-        let composition = &mut checked.composition;
-        composition.priority = window.priority;
-        composition.webhook_url = composition
-            .webhook_url
-            .take()
-            .or_else(|| new.webhook_url.clone());
-        Ok::<_, ApiError>(checked)
-    };
+/// Submits the next row, unless it turns out to be held.
+async fn admit_row(edge: &Edge, batch: &RenderBatch) -> Result<(), ApiError> {
+    if edge.inputs.next_rows.get(batch).is_some() {
+        edge.would_admit_next_row(batch).await?;
+    }
+    let checked = edge.expand_next_row(batch).await?;
+    // Only now is it known whether the row calls a provider.
+    if hold(edge, &edge.state(), batch).is_some() {
+        return Ok(());
+    }
     let new = &batch.new;
-    let checked = edge.pool.run(&new.workspace, check).await??;
     let origin = Origin {
         project: new.project,
-        batch: Some((new.id, index)),
+        batch: Some((new.id, batch.next_row)),
     };
     admit(edge, &new.workspace, checked, None, Some(origin))
         .await
         .map(drop)
 }
 
-/// Fails a batch whose input is lost, or whose rows are invalid under changed settings.
+/// Fails a batch whose input is lost, or whose next row is invalid or exceeds a whole quota under changed settings.
 async fn fail_if_lasting(edge: &Edge, batch: &RenderBatch, error: &ApiError) {
     let (id, message) = (
         batch.new.id,
@@ -170,7 +126,17 @@ async fn fail_if_lasting(edge: &Edge, batch: &RenderBatch, error: &ApiError) {
             error.reason()
         ),
     );
-    if !matches!(error.code(), Code::ValidationFailed | Code::Internal) {
+    let is_lasting = match error.code() {
+        Code::ValidationFailed | Code::Internal => true,
+        // Failing cancels the rows in progress, whose speech may be paid for.
+        Code::QuotaExceeded if batch.running.is_empty() => {
+            let quota = &edge.config().quota;
+            let row = edge.inputs.next_rows.get(batch);
+            row.is_some_and(|row| quota.never_admits(&batch.new.workspace, row.cost))
+        }
+        _ => false,
+    };
+    if !is_lasting {
         return tracing::debug!(batch = %id, message, "batch paused");
     }
     tracing::warn!(batch = %id, message, "batch failed");

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use cluster::model::BatchId;
 use cluster::state::RenderBatch;
 
+use super::next_row::NextRows;
 use super::{Input, Loaded};
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
@@ -107,11 +108,12 @@ impl<T> Recent<T> {
     }
 }
 
-/// Recently used inputs and windows.
+/// Recently used inputs, windows and rows.
 #[derive(Debug, Default)]
 pub(crate) struct Inputs {
     whole: Recent<Loaded>,
     windows: Recent<Window>,
+    pub(super) next_rows: NextRows,
 }
 
 impl Inputs {

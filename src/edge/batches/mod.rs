@@ -1,8 +1,11 @@
 //! `/v1/batches`: one render for each row. The template and rows are one stored object, which the leader feeds from.
 
+mod cost;
 pub(super) mod create;
 mod feed;
+mod hold;
 mod inputs;
+mod next_row;
 pub(super) mod read;
 pub(super) mod rows;
 pub(super) mod stop;
@@ -16,7 +19,7 @@ use cluster::state::RenderBatch;
 use serde::{Deserialize, Serialize};
 
 pub use feed::feed_batches;
-pub(super) use feed::rows_awaiting_capacity;
+pub(super) use hold::rows_awaiting_capacity;
 pub(super) use inputs::Inputs;
 
 use crate::composition::Warning;

@@ -12,8 +12,8 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::Details;
-use super::feed::hold;
-use crate::access::{ComingRender, Standing, reserve};
+use super::hold::{Hold, hold};
+use crate::access::{Cost, Standing, would_admit};
 use crate::body::{ProjectRefBody, RenderErrorBody, WarningBody, status_schema};
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
@@ -48,8 +48,8 @@ pub(crate) struct BatchBody {
     /// The fraction of rows that have finished.
     #[schema(minimum = 0, maximum = 1)]
     progress: f64,
-    /// Why the next row is not submitted yet: `first_row`, `capacity`, `earlier_batch`, `quota_exceeded`, `queue_full` or
-    /// `storage_full`.
+    /// Why the next row is not submitted yet: `first_row`, `capacity`, `earlier_batch`, `speech_provider`,
+    /// `quota_exceeded`, `queue_full` or `storage_full`.
     waiting_reason: Option<&'static str>,
     /// Row counts.
     rows: CountsBody,
@@ -174,18 +174,18 @@ impl Edge {
         if !batch.has_waiting_rows() {
             return None;
         }
-        let held = hold(self, &self.state(), batch);
-        if held.is_some() {
-            return held;
-        }
-        let row = ComingRender {
-            job: self.fresh_job_id(),
-            workspace: batch.new.workspace.clone(),
-            millis: 0,
-            provider_characters: details.calls_providers.into(),
-            key: None,
+        let held = || hold(self, &self.state(), batch);
+        let depends_on_row = details.calls_providers || self.config().quota.strict;
+        let admitted = match held() {
+            Some(hold) if hold == Hold::FirstRow || !depends_on_row => return Some(hold.name()),
+            _ if depends_on_row => self.would_admit_next_row(batch).await,
+            _ => would_admit(self, &batch.new.workspace, Cost::default()).await,
         };
-        Some(reserve(self, row).await.err()?.code().as_str())
+        match admitted.err().map(|error| error.code()) {
+            // It outlasts any hold by the rows of other batches.
+            Some(code @ Code::QuotaExceeded) => Some(code.as_str()),
+            code => held().map(Hold::name).or(code.map(Code::as_str)),
+        }
     }
 }
 

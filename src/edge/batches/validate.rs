@@ -8,6 +8,7 @@ use cluster::model::AssetId;
 use framelane_model::capability::Capability;
 
 use super::Loaded;
+use super::cost::BatchCost;
 use crate::admin::violation;
 use crate::composition::{Outline, Violation, ViolationCode, Warning, validate};
 use crate::context::Edge;
@@ -32,6 +33,8 @@ pub(super) struct Totals {
     pub(super) assets: BTreeSet<AssetId>,
     /// Seconds of output, as far as the requests determine them.
     pub(super) seconds: f64,
+    /// Counted only under a strict quota.
+    pub(super) cost: BatchCost,
     /// What they need of render nodes, each with a path in the template.
     pub(super) capabilities: BTreeMap<Capability, String>,
     rows: usize,
@@ -146,9 +149,14 @@ impl Totals {
                 .into_iter()
                 .map(|(asset, _)| asset),
         );
-        if edge.config().quota.minutes_of(workspace).is_some() {
-            self.seconds +=
-                Outline::of(expanded.json.value()).map_or(0.0, |outline| outline.planned_seconds);
+        let quota = &edge.config().quota;
+        if (quota.strict || quota.minutes_of(workspace).is_some())
+            && let Some(outline) = Outline::of(expanded.json.value())
+        {
+            self.seconds += outline.planned_seconds;
+            if quota.strict {
+                self.cost.add(&composition, &outline);
+            }
         }
         // Common file systems ignore case.
         let file = composition.output_filename.map(|name| {

@@ -12,7 +12,7 @@ use cluster::model::{
 use cluster::state::Job;
 
 use crate::accepted::AcceptedRequest;
-use crate::access::{ComingRender, reserve};
+use crate::access::{ComingRender, Cost, reserve};
 use crate::composition::{Composition, Violation, canonical_bytes};
 use crate::context::Edge;
 use crate::creation::conflict;
@@ -40,6 +40,17 @@ pub(crate) struct Checked {
     accepted: AcceptedRequest,
     /// `None`: a render.
     task_type: Option<Label>,
+}
+
+impl Checked {
+    /// What it needs of the quotas. A task uses no minutes.
+    pub(crate) fn cost(&self) -> Cost {
+        let cost = Cost::of(&self.accepted.composition);
+        match self.task_type {
+            Some(_) => Cost { millis: 0, ..cost },
+            None => cost,
+        }
+    }
 }
 
 impl Edge {
@@ -134,6 +145,7 @@ pub(crate) async fn admit(
     idempotency: Option<IdempotencyRow>,
     origin: Option<Origin>,
 ) -> Result<Admitted, ApiError> {
+    let cost = request.cost();
     let Checked {
         composition,
         bytes,
@@ -156,8 +168,7 @@ pub(crate) async fn admit(
     let wanted = ComingRender {
         job: id,
         workspace: workspace.to_owned(),
-        millis: accepted.planned_millis(),
-        provider_characters: accepted.composition.provider_characters,
+        cost,
         key: idempotency.clone(),
     };
     let reserved = reserve(edge, wanted).await?;

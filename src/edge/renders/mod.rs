@@ -11,7 +11,7 @@ mod purge;
 mod read;
 mod submit;
 
-pub(super) use admit::admit;
+pub(super) use admit::{Checked, admit};
 pub(super) use as_of::as_of;
 pub(super) use cancel::{__path_cancel, cancel, end};
 pub(super) use download::{__path_download, download, download_job, expired, output_expired};

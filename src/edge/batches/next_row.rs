@@ -1,0 +1,96 @@
+//! The row that a batch submits next. Its cost is cached, so that a batch can wait for days without its input being read.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use cluster::State;
+use cluster::model::BatchId;
+use cluster::state::RenderBatch;
+
+use crate::access::{Cost, would_admit};
+use crate::context::Edge;
+use crate::error::{ApiError, Code};
+use crate::renders::Checked;
+
+/// What this server knows of a batch's next row.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct NextRow {
+    index: u32,
+    pub(super) cost: Cost,
+    /// The result of the latest check.
+    is_over_quota: bool,
+}
+
+/// The next rows of unfinished batches.
+#[derive(Debug, Default)]
+pub(super) struct NextRows(Mutex<BTreeMap<BatchId, NextRow>>);
+
+impl NextRows {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<BatchId, NextRow>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn get(&self, batch: &RenderBatch) -> Option<NextRow> {
+        let row = self.lock().get(&batch.new.id).copied();
+        row.filter(|row| row.index == batch.next_row)
+    }
+
+    pub(super) fn is_over_quota(&self, batch: &RenderBatch) -> bool {
+        self.get(batch).is_some_and(|row| row.is_over_quota)
+    }
+
+    pub(super) fn evict_finished(&self, state: &State) {
+        self.lock()
+            .retain(|id, _| state.library.open_batches.contains_key(id));
+    }
+}
+
+impl Edge {
+    /// Expands and validates the next row.
+    pub(super) async fn expand_next_row(&self, batch: &RenderBatch) -> Result<Checked, ApiError> {
+        let new = Arc::clone(&batch.new);
+        let index = batch.next_row;
+        let window = self.window(batch, index).await?;
+        let shared = self.clone();
+        let check = move || {
+            let row = window.row(index).ok_or_else(ApiError::internal)?;
+            let mut checked = shared.check_render(
+                &new.workspace,
+                &window.template,
+                &[row, &window.values],
+                window.base.clone(),
+            )?;
+            let composition = &mut checked.composition;
+            composition.priority = window.priority;
+            composition.webhook_url = composition
+                .webhook_url
+                .take()
+                .or_else(|| new.webhook_url.clone());
+            Ok::<_, ApiError>(checked)
+        };
+        let checked = self.pool.run(&batch.new.workspace, check).await??;
+        let row = NextRow {
+            index,
+            cost: checked.cost(),
+            is_over_quota: false,
+        };
+        self.inputs.next_rows.lock().insert(batch.new.id, row);
+        Ok(checked)
+    }
+
+    /// The error that submitting the next row would get now.
+    pub(super) async fn would_admit_next_row(&self, batch: &RenderBatch) -> Result<(), ApiError> {
+        let cost = match self.inputs.next_rows.get(batch) {
+            Some(row) => row.cost,
+            None => self.expand_next_row(batch).await?.cost(),
+        };
+        let result = would_admit(self, &batch.new.workspace, cost).await;
+        let row = NextRow {
+            index: batch.next_row,
+            cost,
+            is_over_quota: matches!(&result, Err(error) if error.code() == Code::QuotaExceeded),
+        };
+        self.inputs.next_rows.lock().insert(batch.new.id, row);
+        result
+    }
+}
