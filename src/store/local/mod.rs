@@ -1,6 +1,7 @@
 //! The embedded store: objects are files below one directory. A put is durable when it
 //! returns: written aside, synced, renamed to its place, and the directory synced.
 
+mod directories;
 mod verified;
 mod walk;
 mod write;
@@ -317,7 +318,8 @@ impl ObjectStore for LocalStore {
         let key = key.clone();
         self.blocking(move |shared| {
             shared.verified.forget(&key);
-            fine_if_missing(fs::remove_file(shared.path(&key)?))
+            let path = shared.path(&key)?;
+            fine_if_missing(fs::remove_file(&path).map(|()| shared.prune_above(&path)))
         })
     }
 
@@ -352,7 +354,8 @@ impl ObjectStore for LocalStore {
         let prefix = prefix.to_owned();
         self.blocking(move |shared| {
             let directory = ObjectKey(prefix.trim_end_matches('/').to_owned());
-            fine_if_missing(fs::remove_dir_all(shared.path(&directory)?))
+            let path = shared.path(&directory)?;
+            fine_if_missing(fs::remove_dir_all(&path).map(|()| shared.prune_above(&path)))
         })
     }
 }

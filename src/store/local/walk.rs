@@ -1,4 +1,4 @@
-//! Listing: the files below a directory as objects.
+//! Listing: the files below a directory as objects. It also removes the abandoned directories that it passes.
 
 use std::fs;
 use std::io;
@@ -8,6 +8,7 @@ use std::time::SystemTime;
 use framelane_types::{LogTime, ObjectKey};
 
 use super::Shared;
+use super::directories::unless_gone;
 use crate::{Listed, StoreError, from_io};
 
 impl Shared {
@@ -43,7 +44,11 @@ impl Shared {
                 continue;
             };
             if about.is_dir() {
+                let before = found.len();
                 self.walk(&path, found)?;
+                if found.len() == before {
+                    self.prune_if_abandoned(&path, &about);
+                }
                 continue;
             }
             let Some(key) = path.strip_prefix(&self.root).ok().and_then(Path::to_str) else {
@@ -58,13 +63,5 @@ impl Shared {
             });
         }
         Ok(())
-    }
-}
-
-/// Objects come and go while others are listed.
-fn unless_gone<T>(result: io::Result<T>) -> io::Result<Option<T>> {
-    match result {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        result => result.map(Some),
     }
 }

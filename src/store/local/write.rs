@@ -11,6 +11,7 @@ use framelane_types::{Digest, ObjectKey, ObjectRef};
 use futures::StreamExt as _;
 use futures::stream::BoxStream;
 
+use super::directories::is_gone;
 use super::{CHUNK, LocalStore, Shared, fine_if_missing};
 use crate::landing::{Landed, Landing};
 use crate::sha256::Sha256;
@@ -69,11 +70,14 @@ impl Shared {
         landing: Landing,
         path: &Path,
     ) -> Result<(Digest, u64), StoreError> {
-        let Landed { file, sha256, size } = landing.finish();
+        let Landed {
+            mut file,
+            sha256,
+            size,
+        } = landing.finish();
         file.as_file().sync_all().map_err(from_io)?;
-        let parent = make_parent(&self.root, path)?;
-        file.persist(path).map_err(|error| from_io(error.error))?;
-        sync_directory(&parent)?;
+        self.place(path, || fs::rename(file.path(), path))?;
+        file.disable_cleanup(true);
         Ok((sha256, size))
     }
 
@@ -81,17 +85,25 @@ impl Shared {
     pub(super) fn persist_new(&self, landing: Landing, path: &Path) -> Result<bool, StoreError> {
         let Landed { file, .. } = landing.finish();
         file.as_file().sync_all().map_err(from_io)?;
-        let parent = make_parent(&self.root, path)?;
-        if let Err(error) = file.persist_noclobber(path) {
-            if path.try_exists().map_err(from_io)? {
+        let mut unplaced = Some(file);
+        let rename = || {
+            let file = unplaced.take().ok_or(io::ErrorKind::InvalidInput)?;
+            let Err(failed) = file.persist_noclobber(path) else {
+                return Ok(true);
+            };
+            let file = unplaced.insert(failed.file);
+            if is_gone(&failed.error) {
+                return Err(failed.error);
+            }
+            if path.try_exists()? {
                 return Ok(false);
             }
             // Some file systems know neither a rename that replaces nothing nor a second name.
-            let persisted = error.file.persist(path);
-            persisted.map_err(|error| from_io(error.error))?;
-        }
-        sync_directory(&parent)?;
-        Ok(true)
+            fs::rename(file.path(), path)?;
+            file.disable_cleanup(true);
+            Ok(true)
+        };
+        self.place(path, rename).map_err(from_io)
     }
 
     /// Moves `file` to `path`, or copies it there from another file system. It is hashed unless its digest and length
@@ -102,12 +114,11 @@ impl Shared {
         path: &Path,
         known: Option<(Digest, u64)>,
     ) -> Result<(Digest, u64), StoreError> {
-        let parent = make_parent(&self.root, path)?;
         let (sha256, size) = known.map_or_else(|| hash_file(file), Ok).map_err(from_io)?;
         File::open(file)
             .and_then(|file| file.sync_all())
             .map_err(from_io)?;
-        match fs::rename(file, path) {
+        match self.place(path, || fs::rename(file, path)) {
             Err(error) if error.kind() == io::ErrorKind::CrossesDevices => {
                 let copied = self.copy_in(file, path)?;
                 fine_if_missing(fs::remove_file(file))?;
@@ -115,14 +126,12 @@ impl Shared {
             }
             renamed => renamed.map_err(from_io)?,
         }
-        sync_directory(&parent)?;
         Ok((sha256, size))
     }
 
     /// Gives the bytes at `source` a second name; where the file system has no such thing,
     /// copies them.
     pub(super) fn link_or_copy(&self, source: &Path, path: &Path) -> Result<(), StoreError> {
-        let parent = make_parent(&self.root, path)?;
         let file = File::open(source).map_err(StoreError::Io)?;
         // While it is locked, the sweep of files that a crash left skips it.
         file.lock_shared().map_err(from_io)?;
@@ -133,8 +142,8 @@ impl Shared {
         match name {
             Ok(name) => {
                 // Dropped, the passing name goes: a rename leaves it when both are one file.
-                fs::rename(name.path(), path).map_err(from_io)?;
-                sync_directory(&parent)
+                self.place(path, || fs::rename(name.path(), path))
+                    .map_err(from_io)
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => Err(StoreError::Io(error)),
             Err(_) => self.copy_in(source, path).map(|_| ()),
@@ -194,30 +203,4 @@ pub fn hash_file(path: &Path) -> io::Result<(Digest, u64)> {
         hasher.update(&buffer[..read]);
         size += read as u64;
     }
-}
-
-/// Makes the directories above `path` down from `root`, syncing each that is new.
-fn make_parent(root: &Path, path: &Path) -> Result<PathBuf, StoreError> {
-    let parent = path.parent().unwrap_or(root);
-    let mut missing = Vec::new();
-    let mut at = parent;
-    while at != root && !at.try_exists().map_err(from_io)? {
-        missing.push(at.to_owned());
-        at = at.parent().unwrap_or(root);
-    }
-    for directory in missing.into_iter().rev() {
-        match fs::create_dir(&directory) {
-            Err(error) if error.kind() != io::ErrorKind::AlreadyExists => {
-                return Err(from_io(error));
-            }
-            _ => sync_directory(directory.parent().unwrap_or(root))?,
-        }
-    }
-    Ok(parent.to_owned())
-}
-
-fn sync_directory(directory: &Path) -> Result<(), StoreError> {
-    File::open(directory)
-        .and_then(|directory| directory.sync_all())
-        .map_err(from_io)
 }
