@@ -80,6 +80,12 @@ pub fn cleaned(files: &str) -> ObjectKey {
     ObjectKey(format!("{MARKERS}cleaned-{files}"))
 }
 
+/// An empty object that records the removal of a workspace's unmarked speech cache entries.
+#[doc(hidden)]
+pub fn speech_swept(workspace: &str) -> ObjectKey {
+    ObjectKey(format!("{MARKERS}speech-swept-v1/{workspace}"))
+}
+
 /// How the keys begin that [`cluster()`] gives.
 pub const CLUSTERS: &str = "markers/cluster-";
 

@@ -4,6 +4,8 @@
 pub mod blocks;
 mod bulk;
 pub mod fetch;
+#[doc(hidden)]
+pub mod job_objects;
 pub mod keys;
 mod landing;
 mod local;
@@ -22,6 +24,8 @@ pub mod source_cache;
 pub mod speech_cache;
 #[doc(hidden)]
 pub mod traffic;
+#[doc(hidden)]
+pub mod unmarked_speech;
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};

@@ -3,6 +3,7 @@
 use framelane_types::JobId;
 use futures::{StreamExt as _, TryStreamExt as _};
 
+use crate::job_objects::JobObject;
 use crate::{ObjectStore, StoreError, keys, segment_cache};
 
 const CONCURRENT_DELETES: usize = 16;
@@ -18,17 +19,10 @@ pub async fn render(
     job: JobId,
 ) -> Result<(), StoreError> {
     segment_cache::purge(store, workspace, job).await?;
-    let kept = [
-        keys::composition(job).0,
-        keys::findings_prefix(job),
-        keys::findings_of_level_0(job).0,
-        // A cancelled attempt may have cached a segment just now. The next call needs its record.
-        keys::cache_uses(job),
-        // The leader deletes these downloads once nothing else uses them.
-        keys::source_uses(job),
-    ];
     let mut objects = store.list(&keys::job_prefix(job)).await?;
-    objects.retain(|object| !kept.iter().any(|prefix| object.key.0.starts_with(prefix)));
+    // Markers stay: a cancelled attempt may have cached a segment just now, which the next call removes, and the leader
+    // deletes the downloads once nothing else uses them.
+    objects.retain(|object| JobObject::of(job, &object.key) == JobObject::File);
     futures::stream::iter(objects)
         .map(Ok)
         .try_for_each_concurrent(CONCURRENT_DELETES, |object| async move {

@@ -9,10 +9,13 @@
 
 mod deletions;
 mod ended;
+#[cfg(test)]
+mod late_purges;
 mod overuse;
 mod relief;
 mod segments;
 mod sources;
+mod speech_sweep;
 #[cfg(test)]
 pub(super) mod tests;
 
@@ -29,6 +32,7 @@ use tokio_util::sync::CancellationToken;
 pub(super) use relief::{Relief, run as run_relief};
 
 use self::ended::{EndedRenders, Files};
+use self::speech_sweep::SpeechSweep;
 use super::orphans::{Barrier, Orphans};
 use super::rounds::{Rounds, leads};
 use crate::settings::Settings;
@@ -53,6 +57,7 @@ pub(super) struct Janitor {
     swept: Option<Instant>,
     working_files: EndedRenders,
     finished_files: EndedRenders,
+    speech: SpeechSweep,
     jobs: Duration,
 }
 
@@ -78,6 +83,7 @@ impl Janitor {
             swept: None,
             working_files: EndedRenders::new(Files::Working, retention.attempt_files),
             finished_files: EndedRenders::new(Files::Finished, retention.artifacts),
+            speech: SpeechSweep::default(),
             jobs: retention.jobs,
         }
     }
@@ -91,9 +97,11 @@ impl Janitor {
         // Each goes on for itself: what is in the way of one must not keep the disk full.
         let working = self.working_files.clean(&*self.store, &state, now).await;
         let finished = self.finished_files.clean(&*self.store, &state, now).await;
+        // Before retention drops the records that show who has purged.
+        let speech = self.speech.run(&*self.store, &*self.coordinator).await;
         let retained = self.retain().await;
         let swept = self.sweep_orphans().await;
-        working.and(finished).and(retained).and(swept)
+        working.and(finished).and(speech).and(retained).and(swept)
     }
 
     async fn sweep_orphans(&mut self) -> Result<(), StoreError> {

@@ -12,6 +12,7 @@ use cluster::state::Job;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 
 use super::before;
+use crate::store::job_objects::JobObject;
 use crate::store::{ObjectStore, StoreError, keys};
 
 /// Renders that are cleaned at one time.
@@ -122,8 +123,8 @@ impl Files {
     }
 }
 
-/// Removes what the attempts of an ended render left, without the request and what its record
-/// names: files of joins whose report came too late go too.
+/// Removes what the attempts of an ended render left, without the request, the markers and what its
+/// record names: files of joins whose report came too late go too.
 pub(super) async fn remove_working_files(
     store: &dyn ObjectStore,
     job: &Job,
@@ -134,6 +135,9 @@ pub(super) async fn remove_working_files(
         .collect();
     let mut directories = BTreeSet::new();
     for left in store.list(&keys::job_prefix(job.id)).await? {
+        if JobObject::of(job.id, &left.key) == JobObject::Marker {
+            continue;
+        }
         let Some(directory) = keys::directory_in_job(&left.key) else {
             continue;
         };
