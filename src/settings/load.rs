@@ -238,7 +238,7 @@ fn is_redis(url: &str) -> bool {
         .is_ok_and(|url| matches!(url.scheme(), "redis" | "rediss") && url.has_host())
 }
 
-/// Sets the key that `FRAMELANE__A__B` names. The type of the default decides how the
+/// Sets the key that `FRAMELANE__A__B` names. The setting's type decides how the
 /// text is read: lists are JSON.
 fn override_one(
     table: &mut toml::Table,
@@ -262,27 +262,122 @@ fn override_one(
             .as_table_mut()
             .ok_or_else(|| bad("names a key under a setting that is not a table"))?;
     }
+    let list = || {
+        serde_json::from_str::<Vec<String>>(text)
+            .map(toml::Value::from)
+            .map_err(|_| bad("is not a JSON list of strings"))
+    };
     let value = match default.and_then(|table| table.get(key)) {
         Some(toml::Value::Integer(_)) => {
             toml::Value::Integer(text.parse().map_err(|_| bad("is not an integer"))?)
         }
-        Some(toml::Value::Array(_)) => {
-            let list: Vec<String> =
-                serde_json::from_str(text).map_err(|_| bad("is not a JSON list of strings"))?;
-            toml::Value::Array(list.into_iter().map(toml::Value::String).collect())
+        Some(toml::Value::Array(_)) => list()?,
+        None if accepts(path, toml::Value::Array(Vec::new())) => list()?,
+        // A boolean, a setting that is unset by default, or one of a named entry, such as a provider.
+        Some(toml::Value::Boolean(_)) | None => {
+            let boolean = text.parse().ok().map(toml::Value::Boolean);
+            let integer = text.parse().ok().map(toml::Value::Integer);
+            let string = toml::Value::from(text);
+            match boolean.or(integer) {
+                Some(typed) if accepts(path, typed.clone()) || !accepts(path, string.clone()) => {
+                    typed
+                }
+                _ => string,
+            }
         }
-        // A boolean by default, or one that is unset by default.
-        Some(toml::Value::Boolean(_)) | None => match text {
-            "true" => toml::Value::Boolean(true),
-            "false" => toml::Value::Boolean(false),
-            // An entry of a table without defaults has no known type: its spelling decides.
-            _ => text.parse().map_or_else(
-                |_| toml::Value::String(text.to_owned()),
-                toml::Value::Integer,
-            ),
-        },
         Some(_) => toml::Value::String(text.to_owned()),
     };
     target.insert(key.to_owned(), value);
     Ok(())
+}
+
+/// Whether the setting at `path` can have `value`. Serde reports an invalid value before its entry's missing fields.
+fn accepts(path: &str, value: toml::Value) -> bool {
+    let error = with_only(path, value).err();
+    error.is_none_or(|error| error.message().starts_with("missing field"))
+}
+
+/// The settings of a file that has only `value`, at `path`.
+fn with_only(path: &str, mut value: toml::Value) -> Result<Settings, toml::de::Error> {
+    let steps: Vec<&str> = path.split("__").collect();
+    for step in steps.into_iter().rev() {
+        value = toml::Value::Table(toml::Table::from_iter([(step.to_owned(), value)]));
+    }
+    value.try_into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn variable(path: &str, text: &str) -> (String, String) {
+        (
+            format!("FRAMELANE__{}", path.to_uppercase()),
+            text.to_owned(),
+        )
+    }
+
+    /// The paths of the lists under `prefix`. Serde's errors reveal the types, including those without a default.
+    fn lists(prefix: &str) -> Vec<String> {
+        let error = with_only(&format!("{prefix}any"), toml::Value::Float(0.5)).unwrap_err();
+        let message = error.message();
+        if let Some(expected) = message.strip_prefix("unknown field `any`") {
+            let fields = expected.split('`').skip(1).step_by(2);
+            fields
+                .flat_map(|field| lists(&format!("{prefix}{field}__")))
+                .collect()
+        } else if message.starts_with("invalid type: floating point") {
+            lists(&format!("{prefix}any__"))
+        } else if message == "invalid type: map, expected a sequence" {
+            vec![prefix.trim_end_matches('_').to_owned()]
+        } else {
+            Vec::new()
+        }
+    }
+
+    #[test]
+    fn every_list_is_read_from_a_variable_as_from_the_file() {
+        let lists = lists("");
+        for known in [
+            "roles",
+            "webhooks__retries",
+            "destinations__any__workspaces",
+            "speech__providers__any__workspaces",
+        ] {
+            assert!(lists.iter().any(|path| path == known), "{known}: {lists:?}");
+        }
+        let file = tempfile::NamedTempFile::new().unwrap();
+        for path in lists {
+            for text in ["[]", r#"["edge", "render"]"#, r#"["5s"]"#] {
+                std::fs::write(&file, format!("{} = {text}", path.replace("__", "."))).unwrap();
+                let from_file = Settings::load(Some(file.path()), []);
+                let from_variable = Settings::load(None, [variable(&path, text)]);
+                assert_eq!(
+                    format!("{from_variable:?}"),
+                    format!("{from_file:?}"),
+                    "{path}"
+                );
+            }
+            let error = Settings::load(None, [variable(&path, "a,b")]).unwrap_err();
+            assert!(error.to_string().contains(&path.to_uppercase()), "{error}");
+        }
+    }
+
+    #[test]
+    fn the_variables_of_a_provider_are_read_by_type_and_not_by_spelling() {
+        let variables = [
+            ("workspaces", r#"["films"]"#),
+            ("kind", "openai"),
+            ("model", "[]"),
+            ("voice", "007"),
+            ("concurrency", "7"),
+        ]
+        .map(|(key, text)| variable(&format!("speech__providers__own__{key}"), text));
+        let settings = Settings::load(None, variables).unwrap();
+        let provider = &settings.speech.providers["own"];
+        assert_eq!(provider.workspaces, ["films"]);
+        assert_eq!(provider.model, "[]");
+        assert_eq!(provider.voice, "007");
+        assert_eq!(provider.concurrency, 7);
+    }
 }
