@@ -1,8 +1,10 @@
 //! Requests to a model hub, with its token and with retries.
 
+use std::cmp::Reverse;
 use std::time::{Duration, SystemTime};
 
 use anyhow::{Context as _, bail, ensure};
+use reqwest::header::HeaderMap;
 use reqwest::{Client, Response, StatusCode, header, redirect};
 use serde_json::Value;
 use url::Url;
@@ -10,7 +12,7 @@ use url::Url;
 /// Of one request, in a row without progress.
 const ATTEMPTS: u32 = 6;
 const MAX_REDIRECTS: u32 = 10;
-/// The longest `Retry-After` that is waited for. Hugging Face counts requests in windows of five minutes.
+/// The longest requested delay that is waited for. Hugging Face counts requests in windows of five minutes.
 const MAX_DELAY: Duration = Duration::from_secs(600);
 
 pub(super) struct Hub {
@@ -75,7 +77,7 @@ impl Hub {
                     status.is_success(),
                     Rejected {
                         status,
-                        retry_after: retry_after(&response)
+                        retry_after: requested_delay(status, response.headers())
                     }
                 );
                 return Ok(response);
@@ -104,8 +106,33 @@ impl Hub {
     }
 }
 
-fn retry_after(response: &Response) -> Option<Duration> {
-    let text = response.headers().get(header::RETRY_AFTER)?.to_str().ok()?;
+/// `RateLimit` may accompany any response, but explains only a 429.
+fn requested_delay(status: StatusCode, headers: &HeaderMap) -> Option<Duration> {
+    let reset = rate_limit_reset(headers).filter(|_| status == StatusCode::TOO_MANY_REQUESTS);
+    retry_after(headers).or(reset)
+}
+
+/// The time until the limit with the fewest remaining requests is reset. Each is `"NAME";r=REMAINING;t=SECONDS`:
+/// <https://huggingface.co/docs/hub/rate-limits>.
+fn rate_limit_reset(headers: &HeaderMap) -> Option<Duration> {
+    let parameter = |limit: &str, prefix: &str| {
+        let mut parameters = limit.split(';');
+        parameters.find_map(|text| text.trim().strip_prefix(prefix)?.parse::<u64>().ok())
+    };
+    let tightest = headers
+        .get_all("ratelimit")
+        .iter()
+        .filter_map(|value| value.to_str().ok())
+        .flat_map(|list| list.split(','))
+        .min_by_key(|limit| {
+            let remaining = parameter(limit, "r=").unwrap_or(u64::MAX);
+            (remaining, Reverse(parameter(limit, "t=")))
+        })?;
+    parameter(tightest, "t=").map(Duration::from_secs)
+}
+
+fn retry_after(headers: &HeaderMap) -> Option<Duration> {
+    let text = headers.get(header::RETRY_AFTER)?.to_str().ok()?;
     match text.parse() {
         Ok(seconds) => Some(Duration::from_secs(seconds)),
         Err(_) => httpdate::parse_http_date(text)
@@ -145,5 +172,45 @@ impl Backoff {
         errln!("{error:#}; retrying in {} s", delay.as_secs());
         tokio::time::sleep(delay).await;
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_rate_limit_delays_the_retry_until_its_reset() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let hub = Hub::new(&format!("http://{}", listener.local_addr().unwrap())).unwrap();
+        for (status, header, seconds) in [
+            (429, r#""resolvers";r=0;t=55"#, Some(55)),
+            (429, r#""api"; t=55; r=0"#, Some(55)),
+            (429, r#""a";r=9;t=900, "b";r=0;t=5, "c";r=0;t=55"#, Some(55)),
+            (429, "\"a\";r=9;t=900\r\nRateLimit: \"b\";r=0;t=5", Some(5)),
+            (429, "\"api\";r=0;t=55\r\nRetry-After: 7", Some(7)),
+            (429, r#""api";r=0;t=-1"#, None),
+            (429, "", None),
+            (503, r#""api";r=499;t=55"#, None),
+        ] {
+            let serve = async {
+                let mut stream = BufReader::new(listener.accept().await.unwrap().0);
+                while stream.read_line(&mut String::new()).await.unwrap() > 2 {}
+                let response = format!(
+                    "HTTP/1.1 {status} -\r\nConnection: close\r\nRateLimit: {header}\r\n\r\n"
+                );
+                stream.write_all(response.as_bytes()).await.unwrap();
+            };
+            let (response, ()) = tokio::join!(hub.get("file", 0), serve);
+            let rejected: Rejected = response.unwrap_err().downcast().unwrap();
+            assert_eq!(
+                rejected.retry_after,
+                seconds.map(Duration::from_secs),
+                "{header}"
+            );
+        }
     }
 }
