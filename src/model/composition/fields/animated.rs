@@ -7,7 +7,7 @@ use super::misfit::{Misfit, keep};
 use super::names::Choice;
 use super::nested::Nested;
 use super::numbers::{Number, Seconds};
-use super::object::{Described, Kind, Object, Part, read};
+use super::object::{Described, Kind, Object, Part, read, reader_except};
 use super::percentages::percentage;
 use super::report::{Report, item, member};
 use super::schema::{object_schema, reference};
@@ -157,13 +157,10 @@ impl<K: Kind> Kind for KeyframeOf<K> {
     type Given = Keyframe<K::Given>;
 
     fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<Self::Given> {
-        let mut timing = value.clone();
-        let value = timing
-            .as_object_mut()
-            .and_then(|fields| fields.shift_remove("value"));
-        let at = read::<KeyTime>(&timing, path, report)?;
+        let mut timing = reader_except(Some("value"), KeyTime::TABLE, &[], value, path, report)?;
+        let at = KeyTime::read(&mut timing);
         let path = member(path, "value");
-        let Some(value) = value else {
+        let Some(value) = value.get("value") else {
             report.violation(
                 &path,
                 ViolationCode::Required,
@@ -172,7 +169,7 @@ impl<K: Kind> Kind for KeyframeOf<K> {
             return None;
         };
         Some(Keyframe {
-            value: self.1.read(&value, &path, report)?,
+            value: self.1.read(value, &path, report)?,
             at: KeyTime::build(at)?,
         })
     }

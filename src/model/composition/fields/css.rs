@@ -1,5 +1,7 @@
 //! Notations from CSS: viewport units, shorthands and hyphenated keywords.
 
+use std::borrow::Cow;
+
 use serde_json::{Map, Value, json};
 
 use super::misfit::{Misfit, keep};
@@ -71,13 +73,13 @@ impl<K: Kind, const N: usize> Kind for Shorthand<K, N> {
     type Given = [K::Given; N];
 
     fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<Self::Given> {
-        let parts: Vec<Value> = match value.as_str() {
+        let parts: Vec<Cow<'_, Value>> = match value.as_str() {
             Some(text) => text
                 .split_whitespace()
                 .take(N + 1)
-                .map(Value::from)
+                .map(|part| Cow::Owned(part.into()))
                 .collect(),
-            None => vec![value.clone()],
+            None => vec![Cow::Borrowed(value)],
         };
         if !(1..=N).contains(&parts.len()) {
             let expected = format!("1 to {N} lengths, such as \"8px 16px\"");

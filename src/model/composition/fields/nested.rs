@@ -18,6 +18,8 @@ const MAX_LABELS: usize = 50;
 const MAX_LABEL_KEY: usize = 40;
 /// Characters in a value of it.
 const MAX_LABEL_VALUE: usize = 500;
+/// Items of a list for which memory is reserved before any has proved valid.
+const MAX_RESERVED: usize = 10_000;
 
 /// The object `T`.
 pub(crate) struct Nested<T>(PhantomData<fn() -> T>);
@@ -122,7 +124,7 @@ pub(crate) fn each<T>(
     let Value::Array(items) = value else {
         return keep(Err(Misfit::of_type("an array", value)), path, report);
     };
-    let mut list = Vec::with_capacity(items.len());
+    let mut list = Vec::with_capacity(items.len().min(MAX_RESERVED));
     for (index, value) in items.iter().enumerate() {
         if report.is_full() {
             break;

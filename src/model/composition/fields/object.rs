@@ -365,12 +365,27 @@ pub(crate) fn reader<'a, 'r, 'l>(
     path: &'a str,
     report: &'r mut Report<'l>,
 ) -> Option<Reader<'a, 'r, 'l>> {
+    reader_except(None, table, overrides, value, path, report)
+}
+
+/// The same for an object with an `extra` field, which the caller reads.
+pub(super) fn reader_except<'a, 'r, 'l>(
+    extra: Option<&str>,
+    table: &'static Table,
+    overrides: &'a [Change],
+    value: &'a Value,
+    path: &'a str,
+    report: &'r mut Report<'l>,
+) -> Option<Reader<'a, 'r, 'l>> {
     let Value::Object(map) = value else {
         let message = format!("must be an object, not {}", type_name(value));
         report.violation(path, ViolationCode::Type, message);
         return None;
     };
-    for name in map.keys().filter(|name| !table.has(name)) {
+    for name in map
+        .keys()
+        .filter(|name| !table.has(name) && extra != Some(name.as_str()))
+    {
         if report.is_full() {
             return None;
         }
