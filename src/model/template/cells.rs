@@ -33,6 +33,8 @@ impl Target<'_> {
 
 /// A column of a variable, with what all its cells tell about their notation.
 pub(super) struct Column<'a> {
+    /// Its position in a row.
+    pub(super) index: usize,
     pub(super) target: Target<'a>,
     delimiter: u8,
     /// The decimal marks that its own numbers prove, and those of all number columns.
@@ -45,24 +47,22 @@ pub(super) struct Column<'a> {
 impl<'a> Column<'a> {
     pub(super) fn all(
         delimiter: u8,
-        targets: Vec<Option<Target<'a>>>,
+        targets: BTreeMap<usize, Target<'a>>,
         rows: &[(usize, Vec<String>)],
-    ) -> Vec<Option<Self>> {
-        let mut columns: Vec<Option<Self>> = Vec::from_iter(targets.into_iter().map(|target| {
-            Some(Self {
-                target: target?,
-                delimiter,
-                own_marks: BTreeSet::new(),
-                file_marks: BTreeSet::new(),
-                is_checkbox: false,
-            })
+    ) -> Vec<Self> {
+        let mut columns = Vec::from_iter(targets.into_iter().map(|(index, target)| Self {
+            index,
+            target,
+            delimiter,
+            own_marks: BTreeSet::new(),
+            file_marks: BTreeSet::new(),
+            is_checkbox: false,
         }));
         for (_, cells) in rows {
-            for (column, cell) in columns
-                .iter_mut()
-                .zip(cells)
-                .filter_map(|(column, cell)| Some((column.as_mut()?, cell)))
-            {
+            for column in &mut columns {
+                let Some(cell) = cells.get(column.index) else {
+                    break;
+                };
                 match column.target.variable.kind {
                     Kind::Number { .. } => column.own_marks.extend(notation::proven_mark(cell)),
                     Kind::Boolean => {
@@ -74,12 +74,10 @@ impl<'a> Column<'a> {
         }
         let marks: BTreeSet<Mark> = columns
             .iter()
-            .flatten()
             .flat_map(|column| column.own_marks.clone())
             .collect();
         columns
             .iter_mut()
-            .flatten()
             .for_each(|column| column.file_marks.clone_from(&marks));
         columns
     }
@@ -242,52 +240,53 @@ fn unknown_column(variables: &Variables, header: &str, path: &str) -> Violation 
     )
 }
 
-/// The variable of each column. Others pass through, unless they look like a misspelt variable.
+/// The variables of columns, by index. Others pass through, unless they look like a misspelt variable.
 pub(super) fn targets<'a>(
     variables: &'a Variables,
     columns: &[String],
-) -> Result<Vec<Option<Target<'a>>>, Vec<Violation>> {
-    let mut targets: Vec<_> = columns
-        .iter()
-        .map(|header| target(variables, header))
-        .collect();
-    let mut taken: BTreeSet<String> = targets.iter().flatten().map(Target::path).collect();
-    for (header, found) in columns
-        .iter()
-        .zip(&mut targets)
-        .filter(|(_, found)| found.is_none())
-    {
-        *found = target(variables, &undecorated(header)).filter(|found| taken.insert(found.path()));
-    }
-    let (mut seen, mut errors) = (BTreeMap::new(), Vec::new());
-    for (header, target) in columns
-        .iter()
-        .zip(&targets)
-        .filter_map(|(header, target)| Some((header, target.as_ref()?)))
-    {
-        let key = (
-            target.variable.name.as_str(),
-            target
-                .list
-                .map(|(list, number)| (list.name.as_str(), number)),
-        );
-        if let Some(other) = seen.insert(key, header) {
+    ignored: &[usize],
+) -> Result<BTreeMap<usize, Target<'a>>, Vec<Violation>> {
+    let headers = || {
+        columns
+            .iter()
+            .enumerate()
+            .filter(|(index, _)| !ignored.contains(index))
+    };
+    let mut targets = BTreeMap::new();
+    let mut taken = BTreeMap::new();
+    let mut errors = Vec::new();
+    for (index, header) in headers() {
+        let Some(found) = target(variables, header) else {
+            continue;
+        };
+        if let Some(other) = taken.insert(found.path(), header) {
             errors.push(violation(
                 "rows",
                 ViolationCode::Conflict,
                 format!("the columns {other:?} and {header:?} name the same variable"),
             ));
         }
+        if errors.len() >= MAX_VIOLATIONS {
+            return Err(errors);
+        }
+        targets.insert(index, found);
+    }
+    for (index, header) in headers() {
+        if !targets.contains_key(&index)
+            && let Some(found) = target(variables, &undecorated(header))
+            && taken.insert(found.path(), header).is_none()
+        {
+            targets.insert(index, found);
+        }
     }
     let has_column = |name: &str| {
-        seen.keys()
-            .any(|(field, list)| list.map_or(*field, |(list, _)| list) == name)
+        targets
+            .values()
+            .any(|target| target.list.map_or(target.variable, |(list, _)| list).name == name)
     };
     let absent: Vec<_> = variables.names().filter(|name| !has_column(name)).collect();
-    for (header, _) in columns
-        .iter()
-        .zip(&targets)
-        .filter(|(header, target)| target.is_none() && header.len() <= 200)
+    for (_, header) in headers()
+        .filter(|(index, header)| !targets.contains_key(index) && header.len() <= 200)
         .take(1000)
     {
         let name = normalised(header.split('.').next().unwrap_or_default());
@@ -332,6 +331,7 @@ pub(super) fn values_of<'a>(
                     .insert(name.clone(), value);
             }
             (Ok(value), None) => _ = values.insert(name.clone(), value),
+            (Err(_), _) if errors.len() >= MAX_VIOLATIONS => break,
             (Err(problem), _) => {
                 let cell: String = cell.chars().take(64).collect();
                 errors.push(violation(

@@ -10,6 +10,7 @@ const FALSE: &str = "false no n 0 off unchecked falsch nein faux non falso não 
                      nepravda hamis yanliş yanlış ложь нет";
 /// Thousands separators that are never decimal marks.
 const SPACERS: [char; 5] = [' ', '\u{a0}', '\u{202f}', '\'', '’'];
+const MAX_RATIO_BYTES: usize = 64;
 
 /// A decimal mark.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,6 +28,10 @@ pub(super) fn boolean(text: &str) -> Option<bool> {
 /// Whether `cell` is `ratio` after a spreadsheet has taken it for a time: `16:9` becomes `16:09` or `16:09:00`.
 pub(super) fn is_ratio_as_time(ratio: &str, cell: &str) -> bool {
     let numbers = |text: &str| -> Option<Vec<u8>> {
+        // Every row that matches gets a copy of the option.
+        if text.len() > MAX_RATIO_BYTES {
+            return None;
+        }
         text.splitn(3, ':').map(|part| part.parse().ok()).collect()
     };
     match (numbers(ratio).as_deref(), numbers(cell).as_deref()) {
@@ -70,20 +75,21 @@ fn plain(cell: &str, mark: Mark) -> Option<String> {
         (',', '.')
     };
     let (integer, fraction) = cell.split_at(cell.find(decimal).unwrap_or(cell.len()));
-    let groups: Vec<&str> = integer
-        .split(|character| character == separator || SPACERS.contains(&character))
-        .collect();
-    if let [first, middle @ .., last] = &groups[..] {
+    let groups = integer.split(|character| character == separator || SPACERS.contains(&character));
+    let mut middle = groups.clone();
+    if let Some(first) = middle.next()
+        && let Some(last) = middle.next_back()
+    {
         let first = first.trim_start_matches(['-', '+']);
         // India groups by two before the last three.
         let is_grouped = (1..=3).contains(&first.len())
             && !first.starts_with('0')
-            && middle.iter().all(|group| (2..=3).contains(&group.len()))
+            && middle.all(|group| (2..=3).contains(&group.len()))
             && last.len() == 3
             && last.bytes().all(|byte| byte.is_ascii_digit());
         is_grouped.then_some(())?;
     }
-    Some(groups.concat() + &fraction.replacen(decimal, ".", 1))
+    Some(groups.collect::<String>() + &fraction.replacen(decimal, ".", 1))
 }
 
 /// The number in a cell, if `mark` is its decimal mark.

@@ -62,7 +62,7 @@ pub(super) fn drops_quotes(mut raw: &str, cells: &[String], delimiter: u8) -> bo
 /// The rows below a header, each with its number.
 pub(super) struct Sheet<'a> {
     pub(super) header: &'a [String],
-    pub(super) columns: &'a [Option<Column<'a>>],
+    pub(super) columns: &'a [Column<'a>],
     pub(super) rows: &'a [(usize, Vec<String>)],
     /// The numbers of the rows that have lost quotes, in order.
     pub(super) unquoted: &'a [usize],
@@ -100,12 +100,10 @@ impl Sheet<'_> {
                     .or_default()
                     .push(index);
             }
-            for (column, cell) in self
-                .columns
-                .iter()
-                .zip(cells)
-                .filter_map(|(column, cell)| Some((column.as_ref()?, cell)))
-            {
+            for column in self.columns {
+                let Some(cell) = cells.get(column.index) else {
+                    break;
+                };
                 let message = match column.target.variable.kind {
                     Kind::Text { .. } if notation::text_formula(cell).is_some() => {
                         "the cell is a formula of the form =\"…\", and is used with those characters"

@@ -109,9 +109,7 @@ impl Table {
             },
         ) = find_header(&text, variables)?;
         let results = result_columns(&columns);
-        let mut names = columns.clone();
-        results.iter().for_each(|index| names[*index].clear());
-        let targets = targets(variables, &names)?;
+        let targets = targets(variables, &columns, &results)?;
         let (mut rows, mut errors) = (Vec::new(), Vec::new());
         let below = records(text, delimiter).skip_while(|record| record.number <= header);
         let below: Vec<Record> = below.take(Self::MAX_ROWS + 1).collect();
@@ -163,16 +161,10 @@ impl Table {
                 );
                 found.push(violation("values", ViolationCode::Type, message));
             }
-            let pairs = targets.iter().zip(
-                cells
-                    .iter()
-                    .map(String::as_str)
-                    .chain(std::iter::repeat("")),
-            );
-            let values = values_of(
-                pairs.filter_map(|(target, cell)| Some((target.as_ref()?, cell))),
-                &mut found,
-            );
+            let pairs = targets
+                .iter()
+                .map(|column| (column, cells.get(column.index).map_or("", String::as_str)));
+            let values = values_of(pairs, &mut found);
             let row = Row {
                 values,
                 csv: Some((number, cells)),
