@@ -5,6 +5,9 @@ use serde_json::Value;
 
 use crate::composition::{Typed, Violation, ViolationCode, member, nearest, type_name};
 
+/// Characters of a name or an option that a message quotes: the length of the longest valid ID.
+pub(super) const MAX_QUOTED: usize = 255;
+
 /// A JSON object that is being read. Null counts as absent.
 #[derive(Debug)]
 pub struct Fields<'a> {
@@ -108,14 +111,21 @@ pub(super) fn unknown<'a>(
     name: &str,
     names: impl Iterator<Item = &'a str> + Clone,
 ) -> Violation {
-    let same_letters = names.clone().find(|known| known.eq_ignore_ascii_case(name));
-    let suggestion = same_letters.or_else(|| nearest(name, names.clone()));
+    let short = names
+        .clone()
+        .filter(|known| known.len() <= MAX_QUOTED * size_of::<char>());
+    let same_letters = short.clone().find(|known| known.eq_ignore_ascii_case(name));
+    let suggestion = same_letters.or_else(|| nearest(name, short));
     let remedy = match suggestion {
         Some(meant) => format!("; did you mean {meant:?}?"),
         None if names.clone().next().is_none() => String::new(),
         None => format!(
             "; expected one of {}",
-            names.take(20).collect::<Vec<_>>().join(", ")
+            names
+                .take(20)
+                .map(|known| format!("{known:.MAX_QUOTED$}"))
+                .collect::<Vec<_>>()
+                .join(", ")
         ),
     };
     let name: String = name.chars().take(64).collect();

@@ -105,7 +105,7 @@ fn match_keys(variables: &Variables, mut objects: Vec<&mut Values>) -> Vec<Value
         }
         others.push(other);
     }
-    for variable in &variables.0 {
+    for variable in variables.0.iter() {
         if let Kind::List(fields) = &variable.kind {
             let items = objects
                 .iter_mut()

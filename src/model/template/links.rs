@@ -1,9 +1,12 @@
 //! References by ID in a composition's JSON, after elements were copied or dropped.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use serde_json::{Map, Value, json};
 
+use super::budget::{Budget, ENTRY_BYTES, object_bytes};
+use super::fields::MAX_QUOTED;
 use crate::composition::{Warning, clip_id_fields, item, member};
 
 /// Keys that mark objects during expansion: the template's path with the copy's index, and a dropped element's stand-in.
@@ -48,6 +51,11 @@ pub(super) fn ids(container: &Value) -> Vec<&str> {
     ids
 }
 
+/// The ID of a copy. `format!` would double its capacity.
+fn numbered(id: &str, number: usize) -> String {
+    [id, ".", &number.to_string()].concat()
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Links {
     /// The IDs of each repeated element's copies.
@@ -60,10 +68,12 @@ pub(super) struct Links {
     /// Dropped elements whose start is referred to.
     anchors: BTreeSet<String>,
     /// Why elements were dropped, by their ID in the template.
-    pub(super) reasons: BTreeMap<String, String>,
+    pub(super) reasons: BTreeMap<String, Rc<str>>,
     /// The path and ID of each repeated element whose copies have one time and position.
     pub(super) piles: Vec<(String, Value)>,
     notes: Notes,
+    /// What the expansion has left, while references are resolved.
+    budget: Budget,
 }
 
 /// What linking has found, by the template's paths.
@@ -76,13 +86,14 @@ pub(super) struct Notes {
 
 impl Links {
     /// Appends `.number` to the IDs in one copy, and to its references to them.
-    pub(super) fn number(&mut self, copy: &mut [Value], number: usize) {
+    pub(super) fn number(&mut self, copy: &mut [Value], number: usize, budget: &mut Budget) {
         let ids = copy.iter().flat_map(ids);
         let copies = ids
-            .map(|id| (id.to_owned(), vec![format!("{id}.{number}")]))
+            .map(|id| (id.to_owned(), vec![numbered(id, number)]))
             .collect();
         let mut inner = Self {
             copies,
+            budget: *budget,
             ..Self::default()
         };
         for element in copy {
@@ -91,13 +102,23 @@ impl Links {
                 inner.relink(object);
             });
         }
+        *budget = inner.budget;
         for (id, copies) in inner.copies {
             self.copies.entry(id).or_default().extend(copies);
         }
     }
 
-    /// Resolves the remaining references, and removes the marks and the stubs that nothing refers to.
-    pub(super) fn finish(mut self, composition: &mut Value) -> (Origins, Notes) {
+    /// Resolves the remaining references, and removes the marks and the stubs that nothing refers to. `None`: the
+    /// `budget` is exhausted.
+    pub(super) fn finish(
+        mut self,
+        composition: &mut Value,
+        budget: Budget,
+    ) -> Option<(Origins, Notes)> {
+        if budget.is_exhausted() {
+            return None;
+        }
+        self.budget = budget;
         for (path, id) in &self.piles {
             let mut groups = composition["groups"].as_array().into_iter().flatten();
             if !groups.any(|group| {
@@ -116,7 +137,7 @@ impl Links {
             }
         }
         if let Some(Value::Array(groups)) = composition.get_mut("groups") {
-            self.repeat_groups(groups);
+            self.repeat_groups(groups)?;
         }
         let mut live = BTreeSet::new();
         walk(composition, &mut |element| {
@@ -141,11 +162,11 @@ impl Links {
         walk_mut(composition, &mut |object| self.relink(object));
         let mut origins = Origins::new();
         self.unmark(composition, "", &mut origins);
-        (origins, self.notes)
+        (!self.budget.is_exhausted()).then_some((origins, self.notes))
     }
 
-    /// Copies each group whose members are in a repeated scene: a group cannot span scenes.
-    fn repeat_groups(&mut self, groups: &mut Vec<Value>) {
+    /// Copies each group whose members are in a repeated scene: a group cannot span scenes. `None`: the budget is exhausted.
+    fn repeat_groups(&mut self, groups: &mut Vec<Value>) -> Option<()> {
         loop {
             let count_of = |group: &Value| {
                 let members = group["member_ids"].as_array()?.iter();
@@ -158,11 +179,11 @@ impl Links {
                 .enumerate()
                 .filter_map(|(index, group)| Some((index, count_of(group)?)));
             let Some((index, count)) = counts.next().filter(|_| groups.len() <= MAX_GROUPS) else {
-                return;
+                return Some(());
             };
             let group = groups[index].take();
             let copy = |number| {
-                let mut copy = group.clone();
+                let mut copy = self.budget.copy(&group)?;
                 for (name, value) in copy.as_object_mut().into_iter().flatten() {
                     let ids = match (name.as_str(), value) {
                         ("id", id) => std::slice::from_mut(id),
@@ -170,17 +191,21 @@ impl Links {
                         _ => continue,
                     };
                     for id in ids.iter_mut().filter(|id| id.is_string()) {
-                        *id = format!("{}.{number}", id.as_str().unwrap_or_default()).into();
+                        *id = numbered(id.as_str().unwrap_or_default(), number).into();
                     }
                 }
-                copy
+                Some(copy)
             };
-            groups.splice(index..=index, (1..=count.min(MAX_GROUPS + 1)).map(copy));
+            let copies: Option<Vec<_>> = (1..=count.min(MAX_GROUPS + 1)).map(copy).collect();
+            groups.splice(index..=index, copies?);
             if let Some(id) = group["id"].as_str() {
+                if !self.budget.spend((count + 2) * (ENTRY_BYTES + id.len())) {
+                    return None;
+                }
                 self.nested.insert(id.to_owned());
                 self.copies.insert(
                     id.to_owned(),
-                    (1..=count).map(|number| format!("{id}.{number}")).collect(),
+                    (1..=count).map(|number| numbered(id, number)).collect(),
                 );
             }
         }
@@ -229,6 +254,7 @@ impl Links {
     fn explain(&mut self, path: &str, field: &str, id: &str) {
         let original = id.rsplit_once('.').map_or(id, |(original, _)| original);
         if let Some(reason) = self.reasons.get(id).or(self.reasons.get(original)) {
+            let id = format!("{id:.MAX_QUOTED$}");
             let message =
                 format!("refers to {id:?}, but {reason}; give this element the same condition");
             self.notes.causes.insert(member(path, field), message);
@@ -276,7 +302,11 @@ impl Links {
         if let Some(duration) = object.get_mut("duration") {
             let offset = duration["offset"].as_f64().unwrap_or(0.0);
             if let Some(id) = self.point(duration.get_mut("until"), true) {
-                duration["offset"] = json!(offset - STUB_SECONDS);
+                // A new field can double the object's capacity.
+                let fields = duration.as_object().map_or(0, Map::len);
+                if self.budget.spend(object_bytes(2 * fields)) {
+                    duration["offset"] = json!(offset - STUB_SECONDS);
+                }
                 self.anchors.insert(id);
             } else if let Some(id) = self.point(duration.get_mut("of"), false) {
                 self.explain(&path, "duration", &id);
@@ -319,17 +349,34 @@ impl Links {
     }
 
     /// Replaces each ID of a list by those of its copies. Returns whether the list is still needed.
-    fn members(&self, list: Option<&mut Value>) -> bool {
+    fn members(&mut self, list: Option<&mut Value>) -> bool {
         let Some(list) = list
             .and_then(Value::as_array_mut)
             .filter(|list| !list.is_empty())
         else {
             return true;
         };
-        for id in std::mem::take(list) {
-            match id.as_str().and_then(|id| self.copies.get(id)) {
-                Some(copies) => list.extend(copies.iter().map(|copy| json!(copy))),
-                None => list.push(id),
+        let copies_of = |id: &Value| {
+            let copies = self.copies.get(id.as_str()?)?;
+            Some(copies.iter().filter(|copy| !self.dropped.contains(*copy)))
+        };
+        if list.iter().any(|id| copies_of(id).is_some()) {
+            let mut count = list.iter().filter(|id| copies_of(id).is_none()).count();
+            self.budget.spend(count * size_of::<Value>());
+            for copy in list.iter().filter_map(copies_of).flatten() {
+                count += 1;
+                if !self.budget.spend(size_of::<Value>() + copy.len()) {
+                    break;
+                }
+            }
+            if self.budget.is_exhausted() {
+                return true;
+            }
+            for id in std::mem::replace(list, Vec::with_capacity(count)) {
+                match copies_of(&id) {
+                    Some(copies) => list.extend(copies.map(|copy| json!(copy))),
+                    None => list.push(id),
+                }
             }
         }
         list.retain(|id| id.as_str().is_none_or(|id| !self.dropped.contains(id)));

@@ -1,5 +1,6 @@
 //! Templates: compositions with `variables`. They are expanded before validation, so workers and caches never see one.
 
+mod budget;
 mod cells;
 mod edit;
 mod expand;
@@ -10,6 +11,7 @@ mod json_rows;
 mod links;
 mod notation;
 mod placeholders;
+mod record;
 mod row_slips;
 mod scope;
 mod slips;
@@ -76,7 +78,7 @@ pub struct Expanded {
     /// The composition, not yet validated.
     pub json: Json,
     origins: Origins,
-    filled: Vec<Filled>,
+    filled: Filled,
     notes: Notes,
     fuel: u64,
 }
@@ -111,32 +113,22 @@ impl Template {
         let mut warnings = Vec::new();
         slips::literal_placeholders(&body, "", variables.as_ref(), &mut warnings);
         let mut drawn = BTreeSet::new();
-        let mut expressions = Expressions::new();
+        let mut expressions = Expressions::default();
         if let Some(variables) = variables.as_ref().filter(|_| errors.is_empty()) {
             let samples = variables.samples();
-            let mut check = Expansion::new(variables, &samples, Cow::default(), None);
+            let mut check = Expansion::new(&samples, Cow::default(), None);
             check.sampled = variables.names().collect();
             let mut whole = check.composition(&body);
-            errors = check.errors;
-            expressions = check.expressions.into_owned();
-            let texts = check.filled.iter().filter(|filled| {
-                !filled.is_computed
-                    && slips::DRAWN
-                        .iter()
-                        .any(|field| filled.field.ends_with(field))
-            });
-            drawn.extend(
-                texts
-                    .filter_map(|filled| filled.value.as_deref())
-                    .map(slips::unindexed),
-            );
-            if errors.is_empty() {
+            errors = std::mem::take(&mut check.errors);
+            // The samples may exceed the budget where the values do not. Field names are then validated after expansion.
+            if errors.is_empty()
+                && let Ok((origins, notes)) = check.link(&mut whole)
+            {
                 // Other violations depend on the values, or on which elements are kept.
-                let (origins, notes) = check.links.finish(&mut whole);
                 let whole = Expanded {
                     json: Json::new(whole),
                     origins,
-                    filled: Vec::new(),
+                    filled: Filled::new(),
                     fuel: 0,
                     notes,
                 };
@@ -149,6 +141,8 @@ impl Template {
                 });
                 errors = whole.blame(found);
             }
+            expressions = check.expressions.into_owned();
+            drawn = check.drawn;
         }
         if errors.is_empty() {
             Ok(Self {
@@ -195,7 +189,7 @@ impl Template {
             return Ok(Expanded {
                 json: self.body.clone(),
                 origins: Origins::new(),
-                filled: Vec::new(),
+                filled: Filled::new(),
                 fuel: 0,
                 notes: Notes {
                     warnings: self.warnings.clone(),
@@ -204,7 +198,6 @@ impl Template {
             });
         };
         let mut expansion = Expansion::new(
-            variables,
             &values,
             Cow::Borrowed(&self.expressions.0),
             Some((max_elements, max_bytes)),
@@ -216,7 +209,9 @@ impl Template {
         if !expansion.errors.is_empty() {
             return Err(expansion.errors);
         }
-        let (origins, mut notes) = expansion.links.finish(&mut composition);
+        let (origins, mut notes) = expansion
+            .link(&mut composition)
+            .map_err(|error| vec![error])?;
         notes.warnings.extend_from_slice(&self.warnings);
         self.check_values(variables, &given, "values", &mut notes.warnings);
         Ok(Expanded {
@@ -306,12 +301,7 @@ impl Expanded {
             if let Some(cause) = self.notes.causes.get(&field) {
                 violation.message.clone_from(cause);
             }
-            violation.path = match self
-                .filled
-                .iter()
-                .find(|filled| filled.field == field && filled.copy == copy)
-                .and_then(|filled| filled.value.as_ref())
-            {
+            violation.path = match self.filled.get(&field).and_then(Option::as_ref) {
                 Some(value) => {
                     let is_null = violation.code == ViolationCode::Required;
                     let remedy = if is_null {
@@ -320,7 +310,7 @@ impl Expanded {
                         ""
                     };
                     violation.message = format!("{field}: {}{remedy}", violation.message);
-                    value.clone()
+                    value.in_copy(copy)
                 }
                 None => field,
             };

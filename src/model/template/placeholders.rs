@@ -1,8 +1,10 @@
 //! Placeholders in one string: their syntax, where each type may stand, and how its value is escaped there.
 
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use serde_json::Value;
+use std::borrow::Cow;
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
+use super::record::Datum;
 use super::variables::Kind;
 use crate::composition::is_media_field;
 
@@ -15,24 +17,32 @@ const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
 pub(super) enum Part<'a> {
     Literal(&'a str),
     Placeholder(&'a str),
+    /// A placeholder without its end.
+    Unclosed,
 }
 
-/// Splits `text` at its placeholders. `None`: one is not closed.
-pub(super) fn parts(mut text: &str) -> Option<Vec<Part<'_>>> {
-    let mut parts = Vec::new();
-    while let Some((before, after)) = text.split_once("{{") {
-        if let Some(before) = before.strip_suffix('\\') {
-            parts.extend([Part::Literal(before), Part::Literal("{{")]);
-            text = after;
+/// Splits `text` at its placeholders.
+pub(super) fn parts(mut text: &str) -> impl Iterator<Item = Part<'_>> {
+    std::iter::from_fn(move || {
+        let (part, rest) = if text.is_empty() {
+            return None;
+        } else if let Some(rest) = text.strip_prefix(r"\{{") {
+            (Part::Literal("{{"), rest)
+        } else if let Some(inside) = text.strip_prefix("{{") {
+            match split_at_closing(inside) {
+                Some((name, rest)) => (Part::Placeholder(name.trim()), rest),
+                None => (Part::Unclosed, ""),
+            }
         } else {
-            let (name, rest) = split_at_closing(after)?;
-            parts.extend([Part::Literal(before), Part::Placeholder(name.trim())]);
-            text = rest;
-        }
-    }
-    parts.push(Part::Literal(text));
-    parts.retain(|part| !matches!(part, Part::Literal("")));
-    Some(parts)
+            let literal = match text.split_once("{{") {
+                Some((before, _)) => before.strip_suffix('\\').unwrap_or(before),
+                None => text,
+            };
+            (Part::Literal(literal), &text[literal.len()..])
+        };
+        text = rest;
+        Some(part)
+    })
 }
 
 /// Splits `text` at the first `}}` outside string literals.
@@ -135,19 +145,20 @@ impl Place {
         self,
         text: &mut String,
         kind: &Kind,
-        value: &Value,
+        value: &Datum,
     ) -> Result<(), String> {
         let value = match value {
-            Value::Null => return Ok(()),
-            Value::String(value) => value.clone(),
-            Value::Number(number) if number.is_f64() => {
-                number.as_f64().unwrap_or_default().to_string()
+            Datum::Null | Datum::List(_) => return Ok(()),
+            Datum::Text(value) => Cow::Borrowed(&**value),
+            Datum::Number(number) if number.is_f64() => {
+                number.as_f64().unwrap_or_default().to_string().into()
             }
-            other => other.to_string(),
+            Datum::Number(number) => number.to_string().into(),
+            Datum::Boolean(flag) => flag.to_string().into(),
         };
         let is_untrusted = matches!(kind, Kind::Text { .. } | Kind::Color);
-        let is_path = self == Self::Name || self.is_url() && !text.contains('?');
-        if is_untrusted && is_path && matches!(value.as_str(), "." | "..") {
+        let is_path = || self == Self::Name || self.is_url() && !text.contains('?');
+        if is_untrusted && matches!(&*value, "." | "..") && is_path() {
             return Err(format!("{value:?} cannot be part of a file name or path"));
         }
         match self {

@@ -1,6 +1,9 @@
 //! The names that a placeholder or condition can use.
 
+use std::sync::Arc;
+
 use super::fields::unknown;
+use super::record::Record;
 use super::variables::Variables;
 use crate::composition::{Violation, ViolationCode};
 
@@ -10,6 +13,7 @@ pub(super) struct Repeat<'a> {
     pub(super) list: &'a str,
     pub(super) alias: &'a str,
     pub(super) fields: &'a Variables,
+    pub(super) items: &'a [Arc<Record>],
     pub(super) index: usize,
 }
 

@@ -130,7 +130,7 @@ impl Template {
         path: &str,
         warnings: &mut Vec<Warning>,
     ) {
-        for variable in &variables.0 {
+        for variable in variables.0.iter() {
             let path = || member(path, &variable.name);
             let value = given
                 .iter()

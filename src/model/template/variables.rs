@@ -1,15 +1,20 @@
 //! Declarations of variables, and the values that they accept.
 
+use std::sync::Arc;
+
 use icu_properties::CodePointSetData;
 use icu_properties::props::XidContinue;
 use serde_json::{Map, Value, json};
 
 use super::fields::{Fields, unknown, violation, wrong_type};
+use super::record::{Datum, Entry, Fallback, Record};
 use super::{Missing, notation};
 use crate::composition::{Violation, ViolationCode, item, member};
 
 const MAX_VARIABLES: usize = 100;
 pub(super) const MAX_ITEMS: usize = 1000;
+/// Violations after which no further declaration or list item is read.
+const MAX_ERRORS: usize = 1000;
 pub(crate) const TYPES: [&str; 7] = ["text", "number", "boolean", "color", "url", "enum", "list"];
 
 #[derive(Debug, Clone)]
@@ -28,13 +33,15 @@ pub(super) struct Variable {
     pub(super) name: String,
     pub(super) kind: Kind,
     /// `None`: it is required.
-    pub(super) default: Option<Value>,
-    example: Option<Value>,
+    pub(super) default: Option<Datum>,
+    pub(super) example: Option<Datum>,
+    /// Any value of its type.
+    pub(super) sample: Datum,
 }
 
 /// The variables of a template, or the fields of a list's items.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Variables(pub(super) Vec<Variable>);
+pub(super) struct Variables(pub(super) Arc<[Variable]>);
 
 pub(super) fn is_name(name: &str) -> bool {
     name.len() <= 64
@@ -63,6 +70,9 @@ impl Variables {
             return Self::default();
         }
         let read = |(name, declaration): (&String, _)| {
+            if errors.len() >= MAX_ERRORS {
+                return None;
+            }
             Variable::read(name, declaration, &member(path, name), errors)
         };
         Self(declared.iter().filter_map(read).collect())
@@ -83,7 +93,7 @@ impl Variables {
         missing: Missing,
         path: &str,
         errors: &mut Vec<Violation>,
-    ) -> Value {
+    ) -> Record {
         let names = given.iter().flat_map(|values| values.keys());
         for name in names
             .filter(|name| self.get(name).is_none())
@@ -97,60 +107,52 @@ impl Variables {
                 self.names(),
             ));
         }
-        // A preview with values shows what their render would.
-        let prefers_example = given.iter().all(|values| values.is_empty());
-        let value_of = |variable: &Variable| {
-            let (name, default) = (&variable.name, variable.default.as_ref());
-            let example = variable
-                .example
-                .as_ref()
-                .filter(|_| missing != Missing::Reject);
-            let fallback = if prefers_example {
-                example.or(default)
-            } else {
-                default.or(example)
-            };
-            let value = match given.iter().find_map(|values| {
-                values
-                    .get(name)
-                    .filter(|value| !variable.kind.is_absent(value))
-            }) {
-                Some(value) => variable
-                    .kind
-                    .accept(value, missing, &member(path, name), errors),
-                None => fallback.cloned().unwrap_or_else(|| {
-                    if missing != Missing::Sample {
-                        errors.push(violation(
-                            &member(path, name),
-                            ViolationCode::Required,
-                            format!("{name} is required"),
-                        ));
-                    }
-                    variable.kind.sample()
-                }),
-            };
-            (name.clone(), value)
+        let fallback = if missing == Missing::Reject {
+            Fallback::Default
+        } else if given.iter().all(|values| values.is_empty()) {
+            Fallback::ExampleOrDefault
+        } else {
+            // A preview with values shows what their render would.
+            Fallback::DefaultOrExample
         };
-        Value::Object(self.0.iter().map(value_of).collect())
+        let mut entries = Vec::new();
+        for (index, variable) in self.0.iter().enumerate() {
+            let Variable { name, kind, .. } = variable;
+            let mut values = given.iter().filter_map(|values| values.get(name));
+            if let Some(value) = values.find(|value| !kind.is_absent(value)) {
+                let value = kind.accept(value, missing, &member(path, name), errors);
+                entries.push(Entry { index, value });
+            } else if missing != Missing::Sample && fallback.of(variable).is_none() {
+                errors.push(violation(
+                    &member(path, name),
+                    ViolationCode::Required,
+                    format!("{name} is required"),
+                ));
+            }
+        }
+        Record {
+            variables: self.clone(),
+            given: entries.into(),
+            fallback,
+        }
     }
 
     /// The variables that have no value in `given`, no example, and no default but null.
     pub(super) fn unset(&self, given: &[&Map<String, Value>]) -> Vec<&str> {
         let unset = self.0.iter().filter(|variable| {
-            let values = given.iter().filter_map(|values| values.get(&variable.name));
-            values
-                .chain(&variable.example)
-                .chain(&variable.default)
-                .all(|value| variable.kind.is_absent(value))
+            let mut values = given.iter().filter_map(|values| values.get(&variable.name));
+            let mut declared = variable.example.iter().chain(&variable.default);
+            values.all(|value| variable.kind.is_absent(value)) && declared.all(Datum::is_null)
         });
         unset.map(|variable| variable.name.as_str()).collect()
     }
 
-    pub(super) fn samples(&self) -> Value {
-        self.0
-            .iter()
-            .map(|variable| (variable.name.clone(), variable.kind.sample()))
-            .collect()
+    pub(super) fn samples(&self) -> Record {
+        Record {
+            variables: self.clone(),
+            given: Box::default(),
+            fallback: Fallback::Nothing,
+        }
     }
 }
 
@@ -224,9 +226,10 @@ impl Variable {
                 .map(|value| kind.accept(value, Missing::Reject, &member(path, field), errors))
         });
         errors.extend(fields.finish().err().unwrap_or_default());
-        let default = default.or_else(|| declaration.get("default").cloned());
+        let default = default.or_else(|| declaration.get("default").map(|_| Datum::Null));
         Some(Self {
             name: name.to_owned(),
+            sample: kind.sample(),
             kind,
             default,
             example,
@@ -268,21 +271,21 @@ impl Kind {
                 notation::boolean(&number.to_string()).map(Value::from)
             }
             (Self::Url, Value::String(text)) => notation::attachment(text).map(Value::from),
-            (Self::List(_), Value::String(text)) => {
+            (Self::List(_), Value::String(text)) if !exceeds_any_list(text) => {
                 serde_json::from_str(text).ok().filter(Value::is_array)
             }
             _ => None,
         }
     }
 
-    /// `value`, with the defaults of a list's items. URLs are validated in the fields that they fill.
+    /// `value` in this type. URLs are validated in the fields that they fill.
     pub(super) fn accept(
         &self,
         value: &Value,
         missing: Missing,
         path: &str,
         errors: &mut Vec<Violation>,
-    ) -> Value {
+    ) -> Datum {
         let converted = self.converted(value);
         let value = converted.as_ref().unwrap_or(value);
         let range = |message: String| Some(violation(path, ViolationCode::Range, message));
@@ -325,30 +328,43 @@ impl Kind {
                 Some(violation(path, ViolationCode::LimitExceeded, message))
             }
             (Self::List(fields), Value::Array(items)) => {
-                let before = errors.len();
-                let accepted = items.iter().enumerate().map_while(|(index, value)| {
+                let max_errors = MAX_ERRORS.min(errors.len() + MAX_VARIABLES);
+                let mut accepted = Vec::with_capacity(items.len());
+                for (index, value) in items.iter().enumerate() {
+                    if errors.len() >= max_errors {
+                        break;
+                    }
                     let path = item(path, index);
-                    let accepted = match value.as_object() {
-                        Some(given) => fields.complete(&[given], missing, &path, errors),
-                        None => {
-                            errors.push(wrong_type(&path, "an object", value));
-                            Value::Null
+                    match value.as_object() {
+                        Some(given) => {
+                            accepted.push(Arc::new(fields.complete(
+                                &[given],
+                                missing,
+                                &path,
+                                errors,
+                            )));
                         }
-                    };
-                    (errors.len() - before < MAX_VARIABLES).then_some(accepted)
-                });
-                return accepted.collect();
+                        None => errors.push(wrong_type(&path, "an object", value)),
+                    }
+                }
+                return Datum::List(accepted.into());
+            }
+            (Self::List(_), Value::String(text)) if exceeds_any_list(text) => {
+                let message = format!(
+                    "the list exceeds the limit of {MAX_ITEMS} items with {MAX_VARIABLES} fields"
+                );
+                Some(violation(path, ViolationCode::LimitExceeded, message))
             }
             (Self::Number { .. }, _) => Some(wrong_type(path, "a number", value)),
             (Self::Boolean, _) => Some(wrong_type(path, "true or false", value)),
             (Self::List(_), _) => Some(wrong_type(path, "an array", value)),
             _ => Some(wrong_type(path, "a string", value)),
         });
-        value.clone()
+        Datum::from_scalar(value)
     }
 
-    pub(super) fn sample(&self) -> Value {
-        match self {
+    pub(super) fn sample(&self) -> Datum {
+        Datum::from_scalar(&match self {
             Self::Text { .. } => json!("A"),
             Self::Number { min, max } => {
                 json!(min.unwrap_or(1.0).max(1.0).min(max.unwrap_or(f64::MAX)))
@@ -357,7 +373,26 @@ impl Kind {
             Self::Color => json!("gray"),
             Self::Url => json!("https://sample.invalid/file"),
             Self::Enum(options) => json!(options.first()),
-            Self::List(fields) => json!([fields.samples()]),
+            Self::List(fields) => return Datum::List([Arc::new(fields.samples())].into()),
+        })
+    }
+}
+
+/// Whether JSON text has more values than a valid list. Its tree could take over 100 times the memory of the text.
+fn exceeds_any_list(json: &str) -> bool {
+    /// The capacity that an array or object starts with.
+    const CONTAINER_SLOTS: usize = 4;
+    let mut slots = 0;
+    let mut is_quoted = false;
+    let mut bytes = json.bytes();
+    while let Some(byte) = bytes.next() {
+        match byte {
+            b'"' => is_quoted = !is_quoted,
+            b'\\' => _ = bytes.next(),
+            b',' if !is_quoted => slots += 1,
+            b'[' | b'{' if !is_quoted => slots += CONTAINER_SLOTS,
+            _ => {}
         }
     }
+    slots > (MAX_ITEMS + 1) * (MAX_VARIABLES + CONTAINER_SLOTS)
 }

@@ -6,30 +6,40 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use super::Expansion;
+use super::substitute::ValuePath;
 use crate::composition::{Violation, ViolationCode};
 use crate::template::expression::{Context, Expression, Input, to_json};
 use crate::template::fields::wrong_type;
 use crate::template::format::parse_locale;
 use crate::template::placeholders::Place;
+use crate::template::record::Datum;
 use crate::template::scope::Scope;
 use crate::template::variables::Kind;
 
-/// A template's expressions, by the list and alias of their repeat and by their source.
-pub(in crate::template) type Expressions = HashMap<[String; 3], Arc<Expression>>;
+/// The memory of a template's cached expressions. Further ones are compiled at each use.
+const MAX_CACHE_BYTES: usize = 16 << 20;
+
+/// A template's compiled expressions.
+#[derive(Debug, Clone, Default)]
+pub(in crate::template) struct Expressions {
+    /// By the list and alias of their repeat and by their source.
+    cached: HashMap<[String; 3], Arc<Expression>>,
+    bytes: usize,
+}
 
 /// The result of a placeholder's expression.
 pub(super) struct Computed {
     pub(super) kind: Kind,
-    pub(super) value: Value,
+    pub(super) value: Datum,
     /// The path of the value to blame if the result is invalid.
-    pub(super) source: Option<String>,
+    pub(super) source: Option<ValuePath>,
     pub(super) varies_by_copy: bool,
 }
 
 impl<'a> Expansion<'a> {
     pub(super) fn scope(&self) -> Scope<'a> {
         Scope {
-            variables: self.variables,
+            variables: &self.values.variables,
             repeat: self.repeat,
         }
     }
@@ -75,10 +85,10 @@ impl<'a> Expansion<'a> {
             Ok(value) if sampled.is_some() && (value.is_null() || value == 0 || value == "") => {
                 kind.sample()
             }
-            Ok(value) => value,
+            Ok(value) => Datum::from_scalar(&value),
             Err(_) if sampled.is_some() => kind.sample(),
             // The condition may be what guards this expression.
-            Err(_) if self.is_dropping => 0.into(),
+            Err(_) if self.is_dropping => Datum::Number(0.into()),
             Err(error) => return self.fail(error, source, path),
         };
         let inputs = &expression.inputs;
@@ -102,14 +112,16 @@ impl<'a> Expansion<'a> {
                 [repeat.list, repeat.alias, source]
             })
             .map(str::to_owned);
-        if let Some(expression) = self.expressions.get(&key) {
+        if let Some(expression) = self.expressions.cached.get(&key) {
             return Some(Arc::clone(expression));
         }
         match Expression::compile(source, self.scope()).map(Arc::new) {
             Ok(expression) => {
-                self.expressions
-                    .to_mut()
-                    .insert(key, Arc::clone(&expression));
+                if self.expressions.bytes < MAX_CACHE_BYTES {
+                    let expressions = self.expressions.to_mut();
+                    expressions.bytes += expression.memory();
+                    expressions.cached.insert(key, Arc::clone(&expression));
+                }
                 Some(expression)
             }
             Err(error) => self.fail(error, source, path),
@@ -119,7 +131,7 @@ impl<'a> Expansion<'a> {
     fn evaluate(&mut self, expression: &Expression) -> Result<minijinja::Value, Violation> {
         let context = self
             .context
-            .get_or_insert_with(|| Context::new(self.variables, self.values, self.locale.clone()));
+            .get_or_insert_with(|| Context::new(self.values, self.locale.clone()));
         expression.evaluate(context.within(self.repeat), &mut self.fuel)
     }
 
@@ -133,23 +145,21 @@ impl<'a> Expansion<'a> {
         })
     }
 
-    fn path_of(&self, input: &Input) -> Option<String> {
-        let item = || {
-            self.repeat
-                .map(|repeat| format!("values.{}[{}]", repeat.list, repeat.index))
-        };
-        match input {
-            Input::Variable(name) => Some(format!("values.{name}")),
-            Input::Field(name) => Some(format!("{}.{name}", item()?)),
-            Input::Repeat => item(),
-        }
+    fn path_of(&self, input: &Input) -> Option<ValuePath> {
+        Some(match input {
+            Input::Variable(name) => ValuePath::variable(name),
+            Input::Field(name) => ValuePath::field(self.repeat?.list, name),
+            Input::Repeat => ValuePath::item(self.repeat?.list),
+        })
     }
 
     fn fail<T>(&mut self, mut error: Violation, source: &str, path: &str) -> Option<T> {
         // The message of an unknown name quotes it.
         if error.code != ViolationCode::UnknownReference {
             let item = self.path_of(&Input::Repeat).filter(|_| !self.keeps_all);
-            let item = item.map_or_else(String::new, |item| format!(" for {item}"));
+            let item = item.map_or_else(String::new, |item| {
+                format!(" for {}", item.in_copy(self.copy()))
+            });
             error.message = format!("{{{{ {source:.100} }}}}{item}: {}", error.message);
         }
         error.path = path.to_owned();

@@ -4,19 +4,24 @@ mod evaluate;
 mod substitute;
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
+use std::rc::Rc;
 
 use icu_locale_core::Locale;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 pub(super) use evaluate::Expressions;
+pub(super) use substitute::Filled;
 
+use super::budget::{Budget, ENTRY_BYTES, object_bytes};
 use super::expression::Context;
 use super::fields::{Fields, violation, wrong_type};
 use super::format::DEFAULT_LOCALE;
-use super::links::{self, Links, ORIGIN, STUB};
+use super::links::{self, Links, Notes, ORIGIN, Origins, STUB};
 use super::placeholders::{Place, sole_placeholder};
+use super::record::{Datum, Record};
 use super::scope::Repeat;
-use super::variables::{Kind, Variable, Variables, is_name, is_word_character};
+use super::variables::{Kind, Variable, is_name, is_word_character};
 use super::{MAX_VIOLATIONS, slips};
 use crate::composition::{Violation, ViolationCode, item, member};
 
@@ -24,25 +29,20 @@ use crate::composition::{Violation, ViolationCode, item, member};
 const MAX_DROPPED: usize = 500_000;
 /// For all expressions of one expansion.
 const MAX_FUEL: u64 = 1_000_000;
-
-/// A field of the template that a value went into.
-#[derive(Debug)]
-pub(super) struct Filled {
-    pub(super) field: String,
-    pub(super) copy: Option<usize>,
-    /// The value's path, unless an expression combined several.
-    pub(super) value: Option<String>,
-    pub(super) is_computed: bool,
-    /// Whether it read `loop` or the item.
-    varies_by_copy: bool,
-}
+/// A stub's fields, with `time` and [`ORIGIN`].
+const STUB_FIELDS: usize = 7;
 
 pub(super) struct Expansion<'a> {
-    variables: &'a Variables,
-    values: &'a Value,
+    values: &'a Record,
     /// Checks the template itself: no element is dropped.
     keeps_all: bool,
     repeat: Option<Repeat<'a>>,
+    /// The path of the repeated element's `time`.
+    time_path: String,
+    /// Whether that `time` has read `loop` or the item in this copy.
+    has_own_time: bool,
+    /// When it is exhausted, an expansion fails, and a check continues without building a tree.
+    budget: Budget,
     /// Elements and bytes: so far, and at most.
     size: (usize, usize),
     limit: (usize, usize),
@@ -54,29 +54,32 @@ pub(super) struct Expansion<'a> {
     locale: Locale,
     /// Built for the first expression.
     context: Option<Context>,
-    /// Checking the template compiles them all.
+    /// Checking the template fills this cache.
     pub(super) expressions: Cow<'a, Expressions>,
     /// The variables whose values are stand-ins.
     pub(super) sampled: Vec<&'a str>,
     pub(super) fuel: u64,
-    pub(super) links: Links,
-    pub(super) filled: Vec<Filled>,
+    links: Links,
+    pub(super) filled: Filled,
+    /// From a check: the paths of the values that are drawn as text, without list indices.
+    pub(super) drawn: BTreeSet<String>,
     pub(super) errors: Vec<Violation>,
 }
 
 impl<'a> Expansion<'a> {
     /// Without a `limit` of elements and bytes, it checks the template.
     pub(super) fn new(
-        variables: &'a Variables,
-        values: &'a Value,
+        values: &'a Record,
         expressions: Cow<'a, Expressions>,
         limit: Option<(usize, usize)>,
     ) -> Self {
         Self {
-            variables,
             values,
             keeps_all: limit.is_none(),
             repeat: None,
+            time_path: String::new(),
+            has_own_time: false,
+            budget: limit.map_or(Budget::CHECK, |(_, bytes)| Budget::for_expansion(bytes)),
             size: (0, 0),
             dropped: 0,
             dropped_time: None,
@@ -88,7 +91,8 @@ impl<'a> Expansion<'a> {
             fuel: 0,
             limit: limit.unwrap_or((usize::MAX, usize::MAX)),
             links: Links::default(),
-            filled: Vec::new(),
+            filled: Filled::new(),
+            drawn: BTreeSet::new(),
             errors: Vec::new(),
         }
     }
@@ -98,11 +102,17 @@ impl<'a> Expansion<'a> {
             || self.size.1 > self.limit.1
             || self.dropped > MAX_DROPPED
             || self.fuel > MAX_FUEL
+            || self.budget.is_exhausted() && !self.keeps_all
             || self.errors.len() >= MAX_VIOLATIONS
             || self
                 .errors
                 .last()
                 .is_some_and(|error| error.code == ViolationCode::LimitExceeded)
+    }
+
+    /// The index of the copy that is being expanded.
+    fn copy(&self) -> Option<usize> {
+        self.repeat.map(|repeat| repeat.index)
     }
 
     fn reject(&mut self, path: &str, code: ViolationCode, message: impl Into<String>) {
@@ -144,9 +154,23 @@ impl<'a> Expansion<'a> {
         expanded
     }
 
+    /// Resolves the references of a composition without violations.
+    pub(super) fn link(&mut self, composition: &mut Value) -> Result<(Origins, Notes), Violation> {
+        let links = std::mem::take(&mut self.links);
+        links.finish(composition, self.budget).ok_or_else(|| {
+        let message = format!(
+            "the expanded template exceeds the limit of {} MiB of memory; shorten the lists or the repeated elements",
+            self.budget.limit >> 20
+        );
+        violation("", ViolationCode::LimitExceeded, message)
+    })
+    }
+
     /// The composition or an element.
     fn container(&mut self, template: &'a Value, path: &str) -> Value {
-        let mut object = Map::new();
+        // It may also get `ORIGIN` and `time`.
+        let capacity = template.as_object().map_or(0, |fields| fields.len() + 2);
+        let mut object = self.budget.object(capacity).unwrap_or_default();
         for (key, value) in template.as_object().into_iter().flatten() {
             let at = member(path, key);
             let expanded = match (key.as_str(), value) {
@@ -156,31 +180,31 @@ impl<'a> Expansion<'a> {
                     Some(self.elements(template, elements, &at).into())
                 }
                 ("transitions" | "groups", Value::Array(items)) => {
-                    let expand = |(index, one)| {
-                        let path = item(&at, index);
-                        let one = self.fill(one, Place::Other, &path)?;
-                        Some(self.tagged(one, &path))
-                    };
-                    Some(items.iter().enumerate().filter_map(expand).collect())
+                    Some(self.array(items, &at, |this, one, path| {
+                        let one = this.fill_reserving(one, Place::Other, path, 1)?;
+                        this.tagged(one, path)
+                    }))
                 }
                 // An empty text styles and boosts nothing.
                 ("words" | "word_boost", Value::Array(items)) => {
-                    let expand = |(index, template): (usize, &Value)| {
-                        let one =
-                            self.fill(template, Place::Other.child(key), &item(&at, index))?;
+                    Some(self.array(items, &at, |this, template, path| {
+                        let one = this.fill(template, Place::Other.child(key), path)?;
                         let word = if one.is_object() { &one["word"] } else { &one };
                         let written = template.get("word").unwrap_or(template);
                         let is_emptied = written.is_string()
                             && written != word
                             && (word.is_null() || word == "");
                         (!is_emptied).then_some(one)
-                    };
-                    Some(items.iter().enumerate().filter_map(expand).collect())
+                    }))
                 }
                 _ => self.fill(value, Place::Other.child(key), &at),
             };
             self.size.1 += key.len();
-            object.extend(expanded.map(|value| (key.clone(), value)));
+            if let Some(value) = expanded
+                && self.budget.spend(key.len())
+            {
+                object.insert(key.clone(), value);
+            }
         }
         object.into()
     }
@@ -191,19 +215,24 @@ impl<'a> Expansion<'a> {
         let mut last_kept: Option<&Value> = None;
         let mut vacant = None;
         for (index, template) in templates.iter().enumerate() {
+            if self.must_stop() {
+                break;
+            }
             let start = list.len();
             self.repeated(template, &item(path, index), &mut list);
             if list.len() > start + 1 && slips::pile_up(container, &list[start..]) {
                 self.links
                     .piles
-                    .push((item(path, index), template["id"].clone()));
+                    .push((item(path, index), template["id"].as_str().into()));
             }
             let dropped_time = self.dropped_time.take();
             if template["type"] != "scene" {
                 continue;
             }
             for scene in &mut list[start..] {
-                if let Some(time) = vacant.as_ref().filter(|_| scene["time"].is_null()) {
+                if let Some(time) = vacant.as_ref().filter(|_| scene["time"].is_null())
+                    && let Some(time) = self.budget.copy(time)
+                {
                     start_at(scene, time, path);
                 }
                 if scene["visible"] != false {
@@ -218,11 +247,20 @@ impl<'a> Expansion<'a> {
         list
     }
 
-    fn tagged(&self, mut object: Value, path: &str) -> Value {
+    fn tagged(&mut self, mut object: Value, path: &str) -> Option<Value> {
         if object.is_object() {
-            object[ORIGIN] = json!([path, self.repeat.map(|repeat| repeat.index)]);
+            object[ORIGIN] = json!([path, self.copy()]);
+            // The tag, and the entry of `Origins` that it becomes.
+            self.budget
+                .spend(2 * (size_of::<Value>() + path.len()) + ENTRY_BYTES);
         }
-        object
+        (!self.budget.is_exhausted()).then_some(object)
+    }
+
+    fn push(&mut self, element: Value, path: &str, list: &mut Vec<Value>) {
+        // The list's capacity doubles.
+        self.budget.spend(2 * size_of::<Value>());
+        list.extend(self.tagged(element, path));
     }
 
     /// Appends an element, or a copy of it for each item of its list.
@@ -233,7 +271,8 @@ impl<'a> Expansion<'a> {
         let Some(repeat) = self.repeat_of(&element["repeat"], &member(path, "repeat")) else {
             return;
         };
-        let count = self.values[repeat.list].as_array().map_or(0, Vec::len);
+        let count = repeat.items.len();
+        self.time_path = member(path, "time");
         self.repeat = Some(repeat);
         let children = element["elements"].as_array().into_iter().flatten();
         self.links
@@ -256,22 +295,19 @@ impl<'a> Expansion<'a> {
                 break;
             }
             self.repeat = Some(Repeat { index, ..repeat });
-            let (start, mut copy) = (self.filled.len(), Vec::new());
+            self.has_own_time = false;
+            let mut copy = Vec::new();
             self.conditional(element, path, &mut copy);
-            let time = member(path, "time");
-            let has_own_time = self.filled[start..]
-                .iter()
-                .any(|filled| filled.field.starts_with(&time) && filled.varies_by_copy);
             if element["type"] == "scene"
                 && let Some(Value::Object(scene)) = copy.first_mut()
                 && !scene.contains_key(STUB)
             {
-                if follows && !has_own_time {
+                if follows && !self.has_own_time {
                     scene.shift_remove("time");
                 }
                 follows = true;
             }
-            self.links.number(&mut copy, index + 1);
+            self.links.number(&mut copy, index + 1, &mut self.budget);
             list.append(&mut copy);
         }
         self.repeat = None;
@@ -297,11 +333,14 @@ impl<'a> Expansion<'a> {
                 ViolationCode::Range,
                 "must be a name of letters, digits and underscores",
             );
-        } else if let Kind::List(fields) = &self.lookup(list, &member(path, "over"))?.0.kind {
+        } else if let (variable, value) = self.lookup(list, &member(path, "over"))?
+            && let Kind::List(fields) = &variable.kind
+        {
             return Some(Repeat {
                 list,
                 alias,
                 fields,
+                items: value.items(),
                 index: 0,
             });
         } else {
@@ -338,9 +377,9 @@ impl<'a> Expansion<'a> {
         let expanded = if element.is_object() {
             self.container(element, path)
         } else {
-            element.clone()
+            self.budget.copy(element).unwrap_or_default()
         };
-        list.push(self.tagged(expanded, path));
+        self.push(expanded, path, list);
     }
 
     /// Appends an invisible scene for each ID in a dropped element. It marks the start that references inherit.
@@ -356,20 +395,32 @@ impl<'a> Expansion<'a> {
             .fill(&element["time"], Place::Other, &member(path, "time"))
             .filter(|time| !time.is_null());
         self.is_dropping = false;
-        self.dropped_time.clone_from(&time);
-        let time = time.or_else(|| (element["type"] != "scene").then(|| json!(0)));
+        let zero = (element["type"] != "scene").then(|| json!(0));
+        let mut shared_reason: Option<Rc<str>> = None;
         for id in links::ids(element) {
-            self.size.1 += id.len() + 64;
-            self.links
-                .reasons
-                .entry(id.to_owned())
-                .or_insert_with(|| format!("{path} is dropped because {}", reason()));
-            let mut stub = json!({"type": "scene", "id": id, "visible": false, "duration": links::STUB_SECONDS, STUB: true});
-            if let Some(time) = &time {
-                stub["time"] = time.clone();
+            if self.must_stop() {
+                break;
             }
-            list.push(self.tagged(stub, path));
+            self.size.1 += id.len() + 64;
+            // The stub, and its ID among the copies and the dropped elements.
+            self.budget
+                .spend(object_bytes(STUB_FIELDS) + 3 * (ENTRY_BYTES + id.len()));
+            if !self.links.reasons.contains_key(id) {
+                let reason = shared_reason.get_or_insert_with(|| {
+                    let reason = format!("{path} is dropped because {}", reason());
+                    self.budget.spend(reason.len());
+                    reason.into()
+                });
+                self.budget.spend(ENTRY_BYTES + id.len());
+                self.links.reasons.insert(id.to_owned(), Rc::clone(reason));
+            }
+            let mut stub = json!({"type": "scene", "id": id, "visible": false, "duration": links::STUB_SECONDS, STUB: true});
+            if let Some(time) = time.as_ref().or(zero.as_ref()) {
+                stub["time"] = self.budget.copy(time).unwrap_or_default();
+            }
+            self.push(stub, path, list);
         }
+        self.dropped_time = time;
     }
 
     fn condition(&mut self, condition: &Value, path: &str, field: &str) -> Option<bool> {
@@ -378,13 +429,13 @@ impl<'a> Expansion<'a> {
             Value::Null => None,
             Value::String(text) => {
                 let source = sole_placeholder(text).unwrap_or(text.trim());
-                let Some((_, value, _)) = self.declared(source) else {
+                let Some((_, value)) = self.declared(source) else {
                     return self.holds(source, &path());
                 };
                 Some(match value {
-                    Value::Null | Value::Bool(false) => false,
-                    Value::String(text) => !text.is_empty(),
-                    Value::Array(items) => !items.is_empty(),
+                    Datum::Null | Datum::Boolean(false) => false,
+                    Datum::Text(text) => !text.is_empty(),
+                    Datum::List(items) => !items.is_empty(),
                     _ => true,
                 })
             }
@@ -392,14 +443,16 @@ impl<'a> Expansion<'a> {
                 let mut holds = true;
                 for (name, expected) in expected {
                     let path = member(&path(), name);
-                    let (Variable { kind, .. }, value, _) = self.lookup(name, &path)?;
+                    let (Variable { kind, .. }, value) = self.lookup(name, &path)?;
                     let converted = kind.converted(expected);
                     let expected = converted.as_ref().unwrap_or(expected);
                     if self.keeps_all && !expected.is_null() {
                         kind.accept(expected, super::Missing::Sample, &path, &mut self.errors);
                     }
-                    holds &= value == expected
-                        || value.is_number() && value.as_f64() == expected.as_f64();
+                    holds &= match value {
+                        Datum::Number(number) => number.as_f64() == expected.as_f64(),
+                        _ => value.equals(expected),
+                    };
                 }
                 Some(holds)
             }
@@ -438,9 +491,9 @@ fn first_name(condition: &str) -> &str {
 }
 
 /// Gives a `time` to a scene of the list at `path`. Its motions keep counting from its start.
-fn start_at(scene: &mut Value, time: &Value, path: &str) {
-    scene["time"] = time.clone();
+fn start_at(scene: &mut Value, time: Value, path: &str) {
     let start = time.as_f64().filter(|_| path == "elements");
+    scene["time"] = time;
     for motion in scene
         .get_mut("motion")
         .and_then(Value::as_array_mut)

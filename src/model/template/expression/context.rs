@@ -3,14 +3,15 @@
 use std::sync::Arc;
 
 use icu_locale_core::Locale;
-use minijinja::value::{Object, ValueKind};
+use minijinja::value::{Enumerator, Object, ValueKind};
 use minijinja::{State, Value};
 use serde_json::Value as Json;
 
 use crate::template::format::DEFAULT_LOCALE;
 use crate::template::notation::denoised;
+use crate::template::record::{Datum, Record};
 use crate::template::scope::Repeat;
-use crate::template::variables::{Kind, Variable, Variables};
+use crate::template::variables::{Kind, Variable};
 
 pub(super) const VALUES: &str = "values";
 pub(super) const ITEM: &str = "item";
@@ -34,7 +35,7 @@ impl Object for SharedLocale {}
 
 /// An empty URL fails a condition, and gives this default if it is chosen.
 #[derive(Debug)]
-struct EmptyUrl(Json);
+struct EmptyUrl(Arc<str>);
 
 impl Object for EmptyUrl {
     fn is_true(self: &Arc<Self>) -> bool {
@@ -43,9 +44,12 @@ impl Object for EmptyUrl {
 }
 
 impl Context {
-    pub(in crate::template) fn new(variables: &Variables, values: &Json, locale: Locale) -> Self {
+    pub(in crate::template) fn new(values: &Record, locale: Locale) -> Self {
+        let pairs = values
+            .fields()
+            .map(|(variable, value)| (variable.name.as_str(), shared(variable, value)));
         Self {
-            values: record(variables, values),
+            values: Value::from_pairs(pairs),
             locale: Value::from_object(SharedLocale(locale)),
             items: Value::UNDEFINED,
             index: 0,
@@ -86,27 +90,31 @@ pub(super) fn locale(state: &State<'_, '_>) -> Locale {
         .map_or(DEFAULT_LOCALE, |shared| shared.0.clone())
 }
 
-fn record(variables: &Variables, values: &Json) -> Value {
-    Value::from_pairs(variables.0.iter().map(|variable| {
-        (
-            variable.name.as_str(),
-            from_json(variable, &values[&variable.name]),
-        )
-    }))
+impl Object for Record {
+    fn get_value(self: &Arc<Self>, key: &Value) -> Option<Value> {
+        let (variable, value) = self.get(key.as_str()?)?;
+        Some(shared(variable, value))
+    }
+
+    fn enumerate(self: &Arc<Self>) -> Enumerator {
+        Enumerator::Values(self.variables.names().map(Value::from).collect())
+    }
+
+    fn enumerator_len(self: &Arc<Self>) -> Option<usize> {
+        Some(self.variables.0.len())
+    }
 }
 
-fn from_json(variable: &Variable, value: &Json) -> Value {
+fn shared(variable: &Variable, value: &Datum) -> Value {
     match (&variable.kind, value) {
-        (Kind::List(fields), Json::Array(items)) => {
-            items.iter().map(|item| record(fields, item)).collect()
-        }
-        (Kind::Url, Json::String(url)) if url.is_empty() => match &variable.default {
-            Some(default @ Json::String(_)) => Value::from_object(EmptyUrl(default.clone())),
+        (_, Datum::List(items)) => items.iter().cloned().map(Value::from_dyn_object).collect(),
+        (Kind::Url, Datum::Text(url)) if url.is_empty() => match &variable.default {
+            Some(Datum::Text(default)) => Value::from_object(EmptyUrl(Arc::clone(default))),
             _ => Value::UNDEFINED,
         },
-        (_, Json::String(text)) => text.as_str().into(),
-        (_, Json::Bool(flag)) => (*flag).into(),
-        (_, Json::Number(number)) => match number.as_i64() {
+        (_, Datum::Text(text)) => Arc::clone(text).into(),
+        (_, Datum::Boolean(flag)) => (*flag).into(),
+        (_, Datum::Number(number)) => match number.as_i64() {
             Some(integer) => integer.into(),
             None => number.as_f64().unwrap_or_default().into(),
         },
@@ -130,6 +138,6 @@ pub(in crate::template) fn to_json(value: &Value) -> Json {
         ),
         _ => value
             .downcast_object_ref::<EmptyUrl>()
-            .map_or(Json::Null, |url| url.0.clone()),
+            .map_or(Json::Null, |url| Json::from(&*url.0)),
     }
 }

@@ -12,7 +12,7 @@ mod types;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use minijinja::machinery::{self, CodeGenerator, Instructions, ast::Expr};
+use minijinja::machinery::{self, CodeGenerator, Instruction, Instructions, ast::Expr};
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, Value};
 
 pub(super) use context::{Context, to_json};
@@ -20,6 +20,7 @@ pub(super) use filters::printed;
 pub use literals::chosen_literals;
 
 use self::check::Checker;
+use super::budget::ENTRY_BYTES;
 use super::fields::violation;
 use super::scope::Scope;
 use super::variables::Kind;
@@ -101,6 +102,26 @@ impl Expression {
             kind: checked.ty.kind(),
             inputs: checker.inputs,
         })
+    }
+
+    /// An estimate of its memory, in bytes.
+    pub(super) fn memory(&self) -> usize {
+        /// The capacity that `minijinja` reserves, and then doubles.
+        const MIN_INSTRUCTIONS: u32 = 256;
+        /// Its line table, literals and cache entry.
+        const OTHER_BYTES: usize = 2048;
+        let mut capacity = MIN_INSTRUCTIONS;
+        while self.instructions.get(capacity).is_some() {
+            capacity *= 2;
+        }
+        let sample = match &self.kind {
+            Ok(Kind::Enum(options)) => options.iter().map(String::capacity).sum(),
+            _ => 0,
+        };
+        capacity as usize * size_of::<Instruction<'_>>()
+            + self.inputs.len() * ENTRY_BYTES
+            + sample
+            + OTHER_BYTES
     }
 
     /// Evaluates it, and adds its cost to `fuel`.

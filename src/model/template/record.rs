@@ -1,0 +1,139 @@
+//! Accepted values. Clones share their content, and a default is stored only in its declaration.
+
+use std::sync::Arc;
+
+use serde_json::{Number, Value};
+
+use super::variables::{Variable, Variables};
+
+/// The value of a variable, a field or an expression.
+#[derive(Debug, Clone)]
+pub(super) enum Datum {
+    Null,
+    Boolean(bool),
+    Number(Number),
+    Text(Arc<str>),
+    List(Arc<[Arc<Record>]>),
+}
+
+impl Datum {
+    /// Null for an array or an object.
+    pub(super) fn from_scalar(value: &Value) -> Self {
+        match value {
+            Value::Bool(flag) => Self::Boolean(*flag),
+            Value::Number(number) => Self::Number(number.clone()),
+            Value::String(text) => Self::Text(text.as_str().into()),
+            _ => Self::Null,
+        }
+    }
+
+    /// `None` for null and for a list.
+    pub(super) fn to_scalar(&self) -> Option<Value> {
+        match self {
+            Self::Boolean(flag) => Some(Value::Bool(*flag)),
+            Self::Number(number) => Some(Value::Number(number.clone())),
+            Self::Text(text) => Some(Value::from(&**text)),
+            Self::Null | Self::List(_) => None,
+        }
+    }
+
+    pub(super) fn is_null(&self) -> bool {
+        matches!(self, Self::Null)
+    }
+
+    pub(super) fn is_empty_text(&self) -> bool {
+        matches!(self, Self::Text(text) if text.is_empty())
+    }
+
+    pub(super) fn items(&self) -> &[Arc<Record>] {
+        match self {
+            Self::List(items) => items,
+            _ => &[],
+        }
+    }
+
+    /// Whether it is this JSON, with the defaults of its items written out.
+    pub(super) fn equals(&self, json: &Value) -> bool {
+        match (self, json) {
+            (Self::Null, Value::Null) => true,
+            (Self::Boolean(flag), Value::Bool(other)) => flag == other,
+            (Self::Number(number), Value::Number(other)) => number == other,
+            (Self::Text(text), Value::String(other)) => **text == **other,
+            (Self::List(items), Value::Array(others)) => {
+                let mut pairs = items.iter().zip(others);
+                items.len() == others.len() && pairs.all(|(item, other)| item.equals(other))
+            }
+            _ => false,
+        }
+    }
+}
+
+/// What a variable without a value takes from its declaration.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Fallback {
+    Default,
+    DefaultOrExample,
+    ExampleOrDefault,
+    Nothing,
+}
+
+impl Fallback {
+    pub(super) fn of(self, variable: &Variable) -> Option<&Datum> {
+        let default = variable.default.as_ref();
+        let example = variable.example.as_ref();
+        match self {
+            Self::Default => default,
+            Self::DefaultOrExample => default.or(example),
+            Self::ExampleOrDefault => example.or(default),
+            Self::Nothing => None,
+        }
+    }
+}
+
+/// A value that was given for the variable at `index`.
+#[derive(Debug)]
+pub(super) struct Entry {
+    pub(super) index: usize,
+    pub(super) value: Datum,
+}
+
+/// The values of a template's variables, or of an item's fields: those given, or else their fallbacks, or else samples.
+#[derive(Debug)]
+pub(super) struct Record {
+    pub(super) variables: Variables,
+    /// In the order of the variables.
+    pub(super) given: Box<[Entry]>,
+    pub(super) fallback: Fallback,
+}
+
+impl Record {
+    /// The declaration and value of a variable.
+    pub(super) fn get(&self, name: &str) -> Option<(&Variable, &Datum)> {
+        let index = self.variables.names().position(|known| known == name)?;
+        Some(self.at(index))
+    }
+
+    pub(super) fn fields(&self) -> impl Iterator<Item = (&Variable, &Datum)> {
+        (0..self.variables.0.len()).map(|index| self.at(index))
+    }
+
+    fn at(&self, index: usize) -> (&Variable, &Datum) {
+        let variable = &self.variables.0[index];
+        let value = match self.given.binary_search_by_key(&index, |entry| entry.index) {
+            Ok(position) => &self.given[position].value,
+            Err(_) => self.fallback.of(variable).unwrap_or(&variable.sample),
+        };
+        (variable, value)
+    }
+
+    fn equals(&self, json: &Value) -> bool {
+        json.as_object().is_some_and(|object| {
+            object.len() == self.variables.0.len()
+                && self.fields().all(|(variable, value)| {
+                    object
+                        .get(&variable.name)
+                        .is_some_and(|other| value.equals(other))
+                })
+        })
+    }
+}

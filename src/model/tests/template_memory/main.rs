@@ -1,0 +1,218 @@
+//! Checking and expanding a template of up to 2 MiB takes at most 128 MiB beyond its parsed JSON. `FRAMELANE_CASES` sets
+//! the number of random templates. It is a program of its own because it replaces the allocator.
+#![cfg(test)]
+
+mod request;
+mod stressors;
+
+use framelane_model::composition::{Dialect, Json, Limits, Violation, validate};
+use framelane_model::template::{Expanded, Missing, Table, Template};
+use proptest::prelude::*;
+use proptest::sample::select;
+use serde_json::json;
+
+use request::{Request, Size, text_with};
+use stressors::{CONTENTS, EXPRESSIONS, FIELDS, STRESSORS, Stressor};
+
+const MAX_BYTES: usize = 2 << 20;
+const MAX_MEMORY: u64 = 128 << 20;
+/// The bytes of a request that its random parts share.
+const PART_BYTES: usize = 1_970_000;
+/// The most bytes × copies of a random part. Empty placeholders take time, but reach no limit.
+const MAX_PRODUCT: usize = 20 << 20;
+
+/// Runs `work`, and asserts its peak memory.
+fn bounded<T>(name: &str, work: impl FnOnce() -> T) -> T {
+    let mut result = None;
+    let peak = allocation_counter::measure(|| result = Some(work())).bytes_max;
+    assert!(peak <= MAX_MEMORY, "{name} takes {} MiB", peak >> 20);
+    result.unwrap()
+}
+
+fn expand(name: &str, request: &Request, missing: Missing) -> Result<Expanded, Vec<Violation>> {
+    let bytes = serde_json::to_vec(&request.body).unwrap();
+    assert!(bytes.len() <= MAX_BYTES, "{name} has {} bytes", bytes.len());
+    let body = Json::parse(&bytes).unwrap().into_value();
+    bounded(name, || {
+        Template::new(body, Dialect::Native)?.expand(
+            &[],
+            missing,
+            Limits::default().elements,
+            MAX_BYTES,
+        )
+    })
+}
+
+/// The violations of a dry run. Validating the expansion has the same bound.
+fn dry_run(name: &str, request: &Request, missing: Missing) -> Result<(), Vec<Violation>> {
+    let expanded = expand(name, request, missing)?;
+    bounded(&format!("validating {name}"), || {
+        validate(&expanded.json, &Limits::default())
+            .map(drop)
+            .map_err(|found| expanded.blame(found))
+    })
+}
+
+#[test]
+fn every_stressor_is_bounded_and_valid_ones_are_accepted() {
+    for Stressor {
+        name,
+        size,
+        violation,
+        add,
+    } in STRESSORS
+    {
+        let mut request = Request::new();
+        add(&mut request, *size);
+        let found = dry_run(name, &request, Missing::Reject)
+            .err()
+            .unwrap_or_default();
+        let is_expected = match violation {
+            Some(text) => found.iter().any(|one| one.message.contains(text)),
+            None => found.is_empty(),
+        };
+        assert!(is_expected, "{name}: {:?}", found.first());
+    }
+}
+
+#[test]
+fn placeholders_are_checked_after_the_samples_have_become_too_large() {
+    let mut request = Request::new();
+    request.element(text_with("text", "{{long}}".repeat(1000)));
+    request.element(json!({"type": "text", "if": "no", "words": [{"word": "{{undeclared}}"}]}));
+    let found = Template::new(request.body, Dialect::Native).unwrap_err();
+    assert_eq!(found[0].path, "elements[1].words[0].word");
+}
+
+#[test]
+fn expressions_beyond_the_cache_have_their_values() {
+    let mut request = Request::new();
+    let text: String = (0..3000)
+        .map(|index| format!("{{{{n + {index}}}}} "))
+        .collect();
+    request.element(text_with("text", text));
+    let expanded = expand("sums", &request, Missing::Reject).unwrap();
+    let sums: String = (1..=3000).map(|sum| format!("{sum} ")).collect();
+    assert_eq!(expanded.json.value()["elements"][0]["text"], sums);
+}
+
+#[test]
+fn the_largest_list_is_accepted_as_a_string() {
+    let mut request = Request::new();
+    let items = json!(vec![request::fields(100, &json!("\",[")); 1000]);
+    request.list(
+        &request::fields(100, &json!({"type": "text"})),
+        items.to_string(),
+    );
+    dry_run("the largest list", &request, Missing::Reject).unwrap();
+}
+
+#[test]
+fn csv_columns_and_options_do_not_multiply() {
+    let ratio = "0".repeat(200_000) + "16:9";
+    let variables = json!({"a": {"type": "enum", "options": [ratio]}});
+    let template = Template::new(json!({"variables": variables}), Dialect::Native).unwrap();
+    for (name, csv, rows) in [
+        (
+            "a wide header",
+            format!("sep=,\na{}\n1", ",".repeat(1_000_000)),
+            1,
+        ),
+        (
+            "a long option",
+            format!("a{}", "\n16:09".repeat(1000)),
+            1000,
+        ),
+    ] {
+        let (table, _) =
+            bounded(name, || Table::from_csv(csv.as_bytes(), None, &template)).unwrap();
+        assert_eq!(table.rows.len(), rows);
+    }
+}
+
+/// What a random template is made of.
+#[derive(Debug, Clone)]
+enum Part {
+    Stressor(Stressor),
+    Field {
+        path: &'static str,
+        content: usize,
+        expression: &'static str,
+        is_dropped: bool,
+    },
+}
+
+impl Part {
+    fn add(&self, request: &mut Request, size: Size) {
+        match *self {
+            Self::Stressor(stressor) => (stressor.add)(request, size),
+            Self::Field {
+                path,
+                content,
+                expression,
+                is_dropped,
+            } => {
+                let mut element = text_with(path, CONTENTS[content](size, expression));
+                if is_dropped {
+                    element["unless"] = json!("n");
+                }
+                if size.copies == 1 {
+                    request.element(element);
+                } else {
+                    request.repeated(element, size.copies);
+                }
+            }
+        }
+    }
+}
+
+fn part() -> impl Strategy<Value = Part> {
+    let choices = (
+        select(FIELDS),
+        0..CONTENTS.len(),
+        select(EXPRESSIONS),
+        prop::bool::weighted(0.2),
+    );
+    let field = choices.prop_map(|(path, content, expression, is_dropped)| Part::Field {
+        path,
+        content,
+        expression,
+        is_dropped,
+    });
+    prop_oneof![select(STRESSORS).prop_map(Part::Stressor), field]
+}
+
+fn size() -> impl Strategy<Value = Size> {
+    let copies = prop_oneof![Just(1), 0..=10_usize, 0..=160_usize, 0..=1000_usize];
+    let bytes = prop_oneof![Just(PART_BYTES), 0..=PART_BYTES];
+    (copies, bytes).prop_map(|(copies, bytes)| Size {
+        bytes: bytes.min(MAX_PRODUCT / copies.max(1)),
+        copies,
+    })
+}
+
+fn config() -> ProptestConfig {
+    ProptestConfig {
+        cases: std::env::var("FRAMELANE_CASES").map_or(4, |cases| cases.parse().unwrap()),
+        max_shrink_iters: 16,
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    }
+}
+
+proptest! {
+    #![proptest_config(config())]
+
+    #[test]
+    fn random_templates_are_bounded(
+        parts in prop::collection::vec((part(), size()), 1..=3),
+        missing in select(&[Missing::Reject, Missing::Example, Missing::Sample][..]),
+    ) {
+        let mut request = Request::new();
+        for (part, size) in &parts {
+            part.add(&mut request, size.divided(parts.len()));
+        }
+        prop_assume!(request.body.to_string().len() <= MAX_BYTES);
+        _ = dry_run(&format!("{parts:?}"), &request, missing);
+    }
+}
