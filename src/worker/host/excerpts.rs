@@ -4,13 +4,17 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
+use std::time::Duration;
 
 use cluster::model::{Digest, ObjectRef};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use quick_cache::sync::Cache;
+use tokio::time::{Instant, timeout_at};
 
+use super::previews::PreviewWorker;
 use super::stage::Unfinished;
+use super::turns::Contention;
 use super::{Shared, previews};
 use crate::order::{self, Made, Order};
 use crate::plan::Spans;
@@ -23,6 +27,33 @@ use crate::store::source_cache::Pinned;
 const CAPACITY: usize = 1000;
 /// Block indexes that stay in memory, each of up to 512 KiB.
 const INDEXES: usize = 32;
+/// How long a render's range lookup waits behind previews, before the source is read whole.
+const MAX_WAIT: Duration = Duration::from_secs(2);
+/// How long a failed excerpt is not retried. Its cause, such as a busy worker, may pass.
+const RETRY_AFTER: Duration = Duration::from_secs(60);
+
+/// Who needs an excerpt.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+enum Reader {
+    Render,
+    /// It needs the preview worker in any case, so reading the whole source would not shorten its wait.
+    Preview,
+}
+
+tokio::task_local! {
+    static READER: Reader;
+}
+
+impl Reader {
+    fn current() -> Self {
+        READER.try_with(|reader| *reader).unwrap_or(Self::Render)
+    }
+}
+
+/// Runs `read`, whose range lookups then wait for the preview worker without a timeout.
+pub(super) fn for_preview<F: Future>(read: F) -> impl Future<Output = F::Output> {
+    READER.scope(Reader::Preview, Box::pin(read))
+}
 
 /// What an excerpt holds.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -65,36 +96,71 @@ impl Wanted for WantedSpans<'_> {
     fn missing<'a>(&'a self, excerpt: &'a Path) -> BoxFuture<'a, Option<Vec<Range<u64>>>> {
         async move {
             let single = self.0.single.get()?.upgrade()?;
-            let (_turn, contention) = single.turns.worker().await;
-            let dirs = self.0.scratch.fresh(single.slot, "ranges").ok()?;
-            let (file, _removed) = (dirs.input.join("excerpt"), Unfinished(Some(dirs)));
-            std::fs::hard_link(excerpt, &file).ok()?;
-            let order = order::encode(&Order::Ranges {
-                file,
-                spans: self.1.spans.clone(),
-            })
-            .ok()?;
-            let outputs = single
-                .worker
-                .carry_out(order, contention, previews::LIMIT)
-                .await;
-            let outputs = outputs.inspect_err(|failure| {
-                tracing::debug!(reason = failure.message, "fetching the whole source");
-            });
-            match order::decode(outputs.ok()?.first()?) {
-                Ok(Made::Ranges(ranges)) => Some(ranges),
-                _ => None,
+            if Reader::current() == Reader::Preview {
+                let (_turn, contention) = single.turns.worker().await;
+                return self.look_up(&single, contention, excerpt).await;
             }
+            let deadline = Instant::now() + MAX_WAIT;
+            // Renders alone never cause a fallback: a free worker is taken even after the deadline.
+            let _first = single.turns.first_of_renders().await;
+            let free = async {
+                let turn = single.turns.worker().await;
+                single.worker.idle().await;
+                turn
+            };
+            let Ok((_turn, contention)) = timeout_at(deadline, free).await else {
+                tracing::debug!("the preview worker is busy; fetching the whole source");
+                return None;
+            };
+            self.look_up(&single, contention, excerpt).await
         }
         .boxed()
     }
 }
 
+impl WantedSpans<'_> {
+    /// Asks the worker for the missing ranges, during the caller's turn.
+    async fn look_up(
+        &self,
+        single: &PreviewWorker,
+        contention: Contention,
+        excerpt: &Path,
+    ) -> Option<Vec<Range<u64>>> {
+        let dirs = self.0.scratch.fresh(single.slot, "ranges").ok()?;
+        let (file, _removed) = (dirs.input.join("excerpt"), Unfinished(Some(dirs)));
+        std::fs::hard_link(excerpt, &file).ok()?;
+        let order = order::encode(&Order::Ranges {
+            file,
+            spans: self.1.spans.clone(),
+        })
+        .ok()?;
+        let outputs = single
+            .worker
+            .carry_out(order, contention, previews::LIMIT)
+            .await;
+        let outputs = outputs.inspect_err(|failure| {
+            tracing::debug!(reason = failure.message, "fetching the whole source");
+        });
+        match order::decode(outputs.ok()?.first()?) {
+            Ok(Made::Ranges(ranges)) => Some(ranges),
+            _ => None,
+        }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+struct Key {
+    source: Digest,
+    excerpt: Excerpt,
+    /// A render does not join a preview's read, which may wait long. Finished excerpts are shared.
+    reader: Reader,
+}
+
 /// The excerpts of stored sources that this node has made.
 #[derive(Debug)]
 pub(super) struct Excerpts {
-    /// By the source's digest. `None`: the whole source is needed.
-    made: Cache<(Digest, Excerpt), Option<ObjectRef>>,
+    /// An error is the time until which the whole source is read instead.
+    made: Cache<Key, Result<ObjectRef, Instant>>,
     indexes: Cache<Digest, Arc<BlockIndex>>,
 }
 
@@ -110,13 +176,11 @@ impl Default for Excerpts {
 /// A file in the source cache that has all that is `wanted` of `object`.
 pub(super) fn find(shared: &Shared, object: &ObjectRef, wanted: &Excerpt) -> Option<ObjectRef> {
     let cache = shared.fetcher.cache()?;
-    shared
-        .excerpts
-        .made
-        .iter()
-        .find_map(|((source, excerpt), file)| {
-            file.filter(|file| source == object.sha256 && excerpt.covers(wanted) && cache.has(file))
+    shared.excerpts.made.iter().find_map(|(key, file)| {
+        file.ok().filter(|file| {
+            key.source == object.sha256 && key.excerpt.covers(wanted) && cache.has(file)
         })
+    })
 }
 
 /// An excerpt of `object` in the source cache, read from the store if necessary. All start from one with the index.
@@ -146,12 +210,20 @@ async fn make(
 ) -> Option<Pinned> {
     let Excerpts { made, indexes } = &shared.excerpts;
     let cache = shared.fetcher.cache()?;
-    let key = (object.sha256, wanted.clone());
-    made.remove_if(&key, |excerpt| {
-        excerpt.as_ref().is_some_and(|excerpt| !cache.has(excerpt))
+    if let Some(file) = find(shared, object, wanted) {
+        return cache.get(&shared.store, &file).await.ok();
+    }
+    let key = Key {
+        source: object.sha256,
+        excerpt: wanted.clone(),
+        reader: Reader::current(),
+    };
+    made.remove_if(&key, |excerpt| match excerpt {
+        Ok(excerpt) => !cache.has(excerpt),
+        Err(until) => *until <= Instant::now(),
     });
     let guard = match made.get_value_or_guard_async(&key).await {
-        Ok(excerpt) => return cache.get(&shared.store, &excerpt?).await.ok(),
+        Ok(excerpt) => return cache.get(&shared.store, &excerpt.ok()?).await.ok(),
         Err(guard) => guard,
     };
     let load = async {
@@ -172,6 +244,6 @@ async fn make(
             .extend_excerpt(object, &index, base, &wanted, scratch.path(), progress);
     let (excerpt, pinned) = read.await.unzip();
     // It fails only if the entry was removed meanwhile.
-    let _ = guard.insert(excerpt);
+    let _ = guard.insert(excerpt.ok_or_else(|| Instant::now() + RETRY_AFTER));
     pinned
 }

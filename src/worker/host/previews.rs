@@ -18,7 +18,7 @@ use super::stage::{Unfinished, asset_object, stored};
 use super::take::take;
 use super::transfer::Fetched;
 use super::turns::{Ticket, Turns};
-use super::{Host, Shared, accept, faces, speech, transfer, voices};
+use super::{Host, Shared, accept, excerpts, faces, speech, transfer, voices};
 use crate::composition::SourceUse;
 use crate::failure;
 use crate::order::{self, FetchedSource, Made, Order, PreviewOrder};
@@ -136,8 +136,9 @@ impl Previews {
                     voices::source::of_preview(cache, (used, utterance), files.next_path());
                 source.await.map_err(|error| failure::of_io(&error))?
             } else {
-                let fetched = self.object(&request, &used, &dirs.own, &progress).await?;
-                let file = files.one(fetched.object()).await?;
+                let fetched = self.object(&request, &used, &dirs.own, &progress);
+                let fetched = excerpts::for_preview(fetched).await?;
+                let file = excerpts::for_preview(files.one(fetched.object())).await?;
                 FetchedSource::new(used, fetched.into_parts(), file)
             };
             faces::give_cached(cache, &request.composition, &source).await?;

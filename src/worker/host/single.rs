@@ -14,7 +14,7 @@ use actors::protocol::{
     FromWorker, ProtocolError, SLOT_VARIABLE, ToWorker, read_reply, write_message,
 };
 use cluster::model::Failure;
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 
 use super::turns::Contention;
 use crate::{failure, program};
@@ -30,12 +30,15 @@ struct Job {
     order: Vec<u8>,
     contention: Contention,
     answer: oneshot::Sender<Answer>,
+    unfinished: watch::Receiver<()>,
 }
 
 /// The way to the process.
 #[derive(Debug)]
 pub(super) struct SingleWorker {
     jobs: Sender<Job>,
+    /// Each unfinished order holds a receiver.
+    unfinished: watch::Sender<()>,
     running: Running,
 }
 
@@ -61,7 +64,16 @@ impl SingleWorker {
         thread::Builder::new()
             .name("preview".to_owned())
             .spawn(move || thread.serve(&inbox))?;
-        Ok(Self { jobs, running })
+        Ok(Self {
+            jobs,
+            unfinished: watch::Sender::new(()),
+            running,
+        })
+    }
+
+    /// Waits until no order is in progress. One whose caller has gone still finishes its current frame.
+    pub(super) async fn idle(&self) {
+        self.unfinished.closed().await;
     }
 
     /// Carries out one order within `limit`; a process that takes longer is killed. Under `contention`, it stops after
@@ -82,6 +94,7 @@ impl SingleWorker {
                 order,
                 contention,
                 answer,
+                unfinished: self.unfinished.subscribe(),
             })
             .map_err(|_| gone())?;
         match tokio::time::timeout(limit, outputs).await {
@@ -138,6 +151,7 @@ impl Thread {
                     }
                     let answer =
                         answer.unwrap_or_else(|error| Err(failure::engine(error.to_string())));
+                    drop(job.unfinished);
                     // Whoever asked may have gone.
                     let _ = job.answer.send(answer);
                 }

@@ -11,6 +11,8 @@ use tokio::sync::{Mutex as Queue, MutexGuard as Head};
 pub(super) struct Turns {
     workspaces: Mutex<HashMap<String, Weak<Queue<()>>>>,
     worker: Queue<()>,
+    /// The range lookups of all renders, which take turns like one workspace.
+    renders: Queue<()>,
     /// One reference for each workspace that waits for the worker, and this one.
     waiting: Arc<()>,
 }
@@ -39,6 +41,11 @@ impl Turns {
         let queue = known.upgrade().unwrap_or_default();
         *known = Arc::downgrade(&queue);
         Some(Ticket(queue))
+    }
+
+    /// Waits for the earlier range lookups of renders.
+    pub(super) async fn first_of_renders(&self) -> Head<'_, ()> {
+        self.renders.lock().await
     }
 
     /// Waits for the worker.
