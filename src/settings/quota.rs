@@ -36,3 +36,56 @@ pub struct WorkspaceQuota {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub provider_characters: Option<u64>,
 }
+
+/// [`Quota`] as coordinators send it. bincode has no field names, so no field can be added or skipped.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(super) struct SharedQuota {
+    render_minutes: u64,
+    bytes: ByteSize,
+    provider_characters: u64,
+    workspaces: BTreeMap<String, SharedOverrides>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+struct SharedOverrides {
+    render_minutes: Option<u64>,
+    bytes: Option<ByteSize>,
+    provider_characters: Option<u64>,
+}
+
+impl SharedQuota {
+    pub(super) fn of(quota: &Quota) -> Self {
+        let workspaces = quota.workspaces.iter().map(|(name, own)| {
+            let own = SharedOverrides {
+                render_minutes: own.render_minutes,
+                bytes: own.bytes,
+                provider_characters: own.provider_characters,
+            };
+            (name.clone(), own)
+        });
+        Self {
+            render_minutes: quota.render_minutes,
+            bytes: quota.bytes,
+            provider_characters: quota.provider_characters,
+            workspaces: workspaces.collect(),
+        }
+    }
+
+    pub(super) fn into_quota(self, strict: bool) -> Quota {
+        let workspaces = self.workspaces.into_iter().map(|(name, own)| {
+            let own = WorkspaceQuota {
+                render_minutes: own.render_minutes,
+                bytes: own.bytes,
+                provider_characters: own.provider_characters,
+            };
+            (name, own)
+        });
+        Quota {
+            render_minutes: self.render_minutes,
+            bytes: self.bytes,
+            provider_characters: self.provider_characters,
+            strict,
+            workspaces: workspaces.collect(),
+        }
+    }
+}

@@ -7,7 +7,8 @@ use std::time::Duration;
 use cluster::coordinator::Timing;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{DestinationSettings, Limits, Quota, Role, Settings, SettingsError};
+use super::quota::SharedQuota;
+use super::{DestinationSettings, Limits, Role, Settings, SettingsError};
 
 /// A job's deadline: no wait for a node or for a task can be longer.
 const MAX_TIMEOUT: Duration = Duration::from_secs(24 * 3600);
@@ -21,7 +22,7 @@ pub struct SharedSettings {
     destinations: BTreeMap<String, [String; 5]>,
     segment_frames: u32,
     segment_pixels: u64,
-    quota: Quota,
+    quota: SharedQuota,
     artifacts: Duration,
     /// Left out at its defaults, so older builds can join exactly while there is nothing that they would fail to enforce.
     #[serde(
@@ -53,7 +54,18 @@ struct LaterRender {
         skip_serializing_if = "is_default",
         deserialize_with = "empty_if_absent"
     )]
+    flags: LaterFlags,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+struct LaterFlags {
     parallel_audio: bool,
+    #[serde(
+        default,
+        skip_serializing_if = "is_default",
+        deserialize_with = "empty_if_absent"
+    )]
+    strict_quota: bool,
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -101,12 +113,15 @@ impl Settings {
                 access,
                 render: LaterRender {
                     encoder_threads: self.render.encoder_threads,
-                    parallel_audio: self.render.parallel_audio,
+                    flags: LaterFlags {
+                        parallel_audio: self.render.parallel_audio,
+                        strict_quota: self.quota.strict,
+                    },
                 },
             },
             segment_frames: self.render.segment_frames,
             segment_pixels: self.render.segment_pixels,
-            quota: self.quota.clone(),
+            quota: SharedQuota::of(&self.quota),
             artifacts: self.retention.artifacts,
         }
     }
@@ -141,8 +156,10 @@ impl Settings {
         self.render.segment_frames = shared.segment_frames;
         self.render.segment_pixels = shared.segment_pixels;
         self.render.encoder_threads = shared.later.render.encoder_threads;
-        self.render.parallel_audio = shared.later.render.parallel_audio;
-        self.quota = shared.quota;
+        self.render.parallel_audio = shared.later.render.flags.parallel_audio;
+        self.quota = shared
+            .quota
+            .into_quota(shared.later.render.flags.strict_quota);
         self.retention.artifacts = shared.artifacts;
     }
 
@@ -326,6 +343,9 @@ mod tests {
         coordinator.render.segment_frames = 12;
         coordinator.render.slots = 9;
         coordinator.quota.render_minutes = 5;
+        coordinator.quota.strict = true;
+        let films = coordinator.quota.workspaces.entry("films".into());
+        films.or_default().provider_characters = Some(9);
         coordinator.retention.artifacts = Duration::from_secs(60);
         let bucket = DestinationSettings::default();
         coordinator.destinations.insert("films".into(), bucket);
@@ -333,17 +353,19 @@ mod tests {
         let mut node = render_node();
         node.adopt(cluster::codec::decode(&sent).unwrap());
         assert_eq!(node.shared(), coordinator.shared());
+        assert_eq!(node.quota, coordinator.quota);
         assert_eq!(node.render.slots, 0, "its slots are its own");
     }
 
     #[test]
     fn older_builds_read_the_shared_settings_unless_a_destination_has_rules() {
+        type OlderQuota = (u64, ByteSize, u64, BTreeMap<String, ()>);
         type Older = (
             Limits,
             BTreeMap<String, [String; 5]>,
             u32,
             u64,
-            Quota,
+            OlderQuota,
             Duration,
         );
         for prefix in ["", "{workspace}/"] {
