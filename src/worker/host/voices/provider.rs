@@ -14,7 +14,7 @@ use serde_json::Value;
 use super::audio::BadResponse;
 use super::recording::Recording;
 use super::settings::{ProviderFormat, ProviderSettings};
-use super::throttle::{MAX_BACKOFF, Refusal, Throttle};
+use super::throttle::{MAX_BACKOFF, Refusal, Throttle, Totals};
 use crate::failure;
 use crate::host::auxiliary::Attempt;
 use crate::store::{ObjectStore, digest, keys};
@@ -23,6 +23,8 @@ const CODE: &str = "speech_provider_failed";
 const MAX_RESPONSE: usize = 64 << 20;
 /// Server errors for one text, while other texts succeed, that end an attempt.
 const MAX_OWN_ERRORS: u32 = 2;
+/// How long a text is repeated that gets a 500 while no other call shows whether the provider is down.
+const LONE_ERROR_TIMEOUT: Duration = Duration::from_secs(60);
 /// Error codes of an account without credit, which may come with 401, 402 or 429.
 const NO_CREDIT: [&str; 3] = [
     "insufficient_quota",
@@ -128,7 +130,9 @@ impl Provider {
         service.workspaces.clone_from(&self.settings.workspaces);
         service.waiting_reason = self.throttle.refusal().map(|refusal| match refusal {
             Refusal::RateLimited => "provider_rate_limited".to_owned(),
-            Refusal::Unavailable | Refusal::Failed => "provider_unavailable".to_owned(),
+            Refusal::Unavailable | Refusal::Failed | Refusal::Internal => {
+                "provider_unavailable".to_owned()
+            }
         });
         service
     }
@@ -146,8 +150,9 @@ impl Provider {
         let permanent = |reason: &str| failure::permanent(CODE, message(reason), Some(path));
         let billing = &attempt.assignment.extension.billing;
         let mut first_refusal = None;
-        let mut successes = None;
+        let mut previous: Option<Totals> = None;
         let mut own_errors = 0;
+        let mut is_alone = true;
         loop {
             let permit = self.throttle.acquire().await;
             if !billing.charge(super::tasks::usage(request)) {
@@ -188,14 +193,19 @@ impl Provider {
                     ))
                 });
             }
-            let previous = successes.replace(self.throttle.successes());
-            own_errors += u32::from(
-                refusal == Refusal::Failed && previous.is_some() && previous != successes,
-            );
+            let totals = self.throttle.totals();
+            is_alone &= refusal == Refusal::Internal;
+            if let Some(previous) = previous.replace(totals) {
+                is_alone &= totals.refusals == previous.refusals + 1;
+                let is_suspect = matches!(refusal, Refusal::Internal | Refusal::Failed);
+                own_errors += u32::from(is_suspect && totals.successes > previous.successes);
+            }
+            let reason = format!("{reason} repeatedly; check the text and the voice");
+            if is_alone && waited > LONE_ERROR_TIMEOUT {
+                return Err(permanent(&reason));
+            }
             if own_errors == MAX_OWN_ERRORS {
-                return Err(passing(&format!(
-                    "{reason}, while it speaks other texts; check the text"
-                )));
+                return Err(passing(&reason));
             }
         }
     }
@@ -305,6 +315,7 @@ impl Provider {
             _ if lacks_credit => permanent("check the account's credit"),
             StatusCode::PAYMENT_REQUIRED => permanent("check the account's credit and plan"),
             StatusCode::TOO_MANY_REQUESTS => refused(Refusal::RateLimited),
+            StatusCode::INTERNAL_SERVER_ERROR => refused(Refusal::Internal),
             StatusCode::SERVICE_UNAVAILABLE => refused(Refusal::Unavailable),
             StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => permanent("check its API key"),
             StatusCode::REQUEST_TIMEOUT | StatusCode::CONFLICT | StatusCode::NOT_IMPLEMENTED => {

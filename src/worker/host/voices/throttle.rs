@@ -21,8 +21,17 @@ const IDLE: Duration = Duration::from_secs(120);
 pub(super) enum Refusal {
     RateLimited,
     Unavailable,
-    /// A server error, which may be due to the text.
+    /// A gateway's error or a closed connection. The text may have crashed the server.
     Failed,
+    /// A 500, with which many servers also reject a text.
+    Internal,
+}
+
+/// The calls that have ended so far.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Totals {
+    pub(super) successes: u64,
+    pub(super) refusals: u64,
 }
 
 #[derive(Debug)]
@@ -38,7 +47,7 @@ pub(super) struct Throttle {
 #[derive(Debug)]
 struct State {
     in_flight: u64,
-    successes: u64,
+    totals: Totals,
     /// The limit at `lowered_at`.
     limit: u64,
     lowered_at: Instant,
@@ -73,7 +82,7 @@ impl Throttle {
         let now = Instant::now();
         let state = State {
             in_flight: 0,
-            successes: 0,
+            totals: Totals::default(),
             limit: concurrency.into(),
             lowered_at: now,
             retry_at: now,
@@ -134,9 +143,8 @@ impl Throttle {
         state.outage(now).map(|outage| outage.refusal).or(paused)
     }
 
-    /// The number of calls that have succeeded.
-    pub(super) fn successes(&self) -> u64 {
-        self.state().successes
+    pub(super) fn totals(&self) -> Totals {
+        self.state().totals
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -147,7 +155,7 @@ impl Throttle {
 impl Permit<'_> {
     pub(super) fn succeeded(self) {
         let mut state = self.0.state();
-        state.successes += 1;
+        state.totals.successes += 1;
         state.outage = None;
     }
 
@@ -159,6 +167,7 @@ impl Permit<'_> {
         }
         let now = Instant::now();
         let mut state = throttle.state();
+        state.totals.refusals += 1;
         if refusal == Refusal::RateLimited {
             state.limit = state.limit(now).min(state.in_flight - 1).max(1);
             state.lowered_at = now;
