@@ -475,7 +475,7 @@ pub(super) fn judge(
     let mut shown = None;
     let judged = template.and_then(|template| {
         let expanded = edge.expand(&template, values, Missing::Example)?;
-        shown = (is_dry && template.has_variables()).then(|| expanded.json.value().clone());
+        shown = (is_dry && template.has_variables()).then(|| expanded.json.clone());
         match edge.validate(workspace, &expanded.json) {
             Ok((composition, warnings)) => {
                 Ok((composition, expanded.all_warnings(warnings), expanded))
@@ -490,14 +490,14 @@ pub(super) fn judge(
             }
             _ => None,
         };
-        let judged = match judged {
-            Ok((_, warnings, _)) => Ok(warnings.into_iter().map(JudgedBody::from).collect()),
+        let judged = match judged.map(|(_, warnings, _)| warnings) {
+            Ok(warnings) => Ok(warnings.into_iter().map(JudgedBody::from).collect()),
             Err(violations) => Err(violations.into_iter().map(JudgedBody::from).collect()),
         };
         let findings = DryRunBody {
             valid: judged.is_ok(),
             violations: judged.unwrap_or_else(|violations| violations),
-            expanded: shown,
+            expanded: shown.map(Json::into_value),
         };
         return Ok(Judged::Findings { findings, cost });
     }
