@@ -118,7 +118,8 @@ async fn restarts_of_the_node_and_the_provider_cost_nothing() -> Result<()> {
 async fn any_format_becomes_a_wav_file_with_its_true_length() -> Result<()> {
     let turn = shared_turn().await?;
     let provider = Provider::start().await?;
-    let server = options(&provider, &[("FORMAT", "mp3")]).start().await?;
+    // It is asked for PCM, and ignores that.
+    let server = options(&provider, &[]).start().await?;
     let api = server.api()?;
     for (name, encoding, copies) in [
         ("mono.mp3", "-ac 1 -ar 24000", 1),

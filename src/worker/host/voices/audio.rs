@@ -114,6 +114,26 @@ impl Recording {
     }
 }
 
+/// Whether what should be raw PCM is an audio file, which would play as noise.
+pub(super) fn is_file(audio: &[u8]) -> bool {
+    const SIGNATURES: [&[u8]; 4] = [b"RIFF", b"ID3", b"OggS", b"fLaC"];
+    // MP3 and ADTS have no signature, and samples can resemble a few of their frames.
+    let consists_of_frames = |contents: container::Contents| {
+        let packets = contents.tracks.iter().flat_map(|track| &track.packets);
+        let bytes: usize = packets.map(|packet| packet.size as usize).sum();
+        bytes > audio.len() / 2
+            && contents
+                .findings
+                .iter()
+                .all(|finding| *finding == Finding::Truncated)
+    };
+    SIGNATURES
+        .iter()
+        .any(|signature| audio.starts_with(signature))
+        || container::read_input(&mut Input::from_bytes(audio.to_vec()))
+            .is_ok_and(consists_of_frames)
+}
+
 /// Whether a WAV file has a placeholder for its length, which no response can reach.
 fn is_streamed(file: &[u8]) -> bool {
     matches!(file.as_chunks().0, [[b'R', b'I', b'F', b'F'], length, ..] if u32::from_le_bytes(*length) > 64 << 20)

@@ -72,9 +72,7 @@ impl ProviderSettings {
         body: Bytes,
     ) -> Result<Recording, BadResponse> {
         // Some servers ignore the format that they are asked for.
-        let is_file = self.format != ProviderFormat::Pcm
-            || body.starts_with(b"RIFF")
-            || body.starts_with(b"ID3");
+        let is_file = self.format != ProviderFormat::Pcm || super::audio::is_file(&body);
         match self.kind {
             _ if body.is_empty() => Err(BadResponse::Empty),
             ProviderKind::ElevenLabs => with_timestamps(voice, request, &body),
