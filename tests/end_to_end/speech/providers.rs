@@ -154,6 +154,11 @@ async fn respond(
             let error = json!({"detail": {"code": "paid_plan_required"}});
             return (StatusCode::PAYMENT_REQUIRED, Json(error)).into_response();
         }
+        "gateway" => {
+            let message = "OpenAIException - You exceeded your current quota";
+            let error = json!({"error": {"code": "429", "message": message}});
+            return (StatusCode::TOO_MANY_REQUESTS, Json(error)).into_response();
+        }
         // An unknown codec.
         "undecodable once" if is_first => response[20] = 0x77,
         "moved" => {
@@ -186,6 +191,7 @@ async fn failures_are_named_without_the_key() -> Result<()> {
         ("busy", "\"status\":\"completed\""),
         ("throttled", "retry in 3600 s"),
         ("unpaid", "(paid_plan_required); check the account"),
+        ("gateway", "check the account"),
         ("mute", "is silent"),
         ("moved", "redirects are not followed"),
         ("slow", "timed out"),

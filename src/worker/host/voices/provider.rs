@@ -293,7 +293,11 @@ impl Provider {
             &body["detail"]["code"],
         ];
         let mut codes = codes.into_iter().filter_map(Value::as_str);
-        let lacks_credit = codes.clone().any(|code| NO_CREDIT.contains(&code));
+        // A gateway such as LiteLLM keeps only the upstream message. Google uses the same sentence for a rate limit.
+        let message = body["error"]["message"].as_str().unwrap_or_default();
+        let lacks_credit = codes.clone().any(|code| NO_CREDIT.contains(&code))
+            || message.contains("OpenAIException")
+                && message.contains("exceeded your current quota");
         let code = codes.find(|code| {
             code.len() <= 40
                 && code
