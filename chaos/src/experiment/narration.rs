@@ -108,18 +108,14 @@ async fn narrate(
         "/v1/batches/{}",
         client.make("/v1/batches", &batch(size.rows)).await?
     );
+    let read = async || anyhow::Ok(client.call("GET", &path, None).await?.body);
     let accepted = || provider.account().accepted.len();
     let mut measured = Measured::new();
 
     until("rows are spoken", async || Ok(accepted() > size.rows / 5)).await?;
     provider.account().outage = Some(502);
-    let has_reason = async || {
-        let renders = client.list("/v1/renders").await?;
-        Ok(renders
-            .iter()
-            .any(|render| render["waiting_reason"] == "provider_unavailable"))
-    };
-    let waited = until("a render shows the outage", has_reason).await?;
+    let has_reason = async || Ok(read().await?["waiting_reason"] == "provider_unavailable");
+    let waited = until("the batch shows the outage", has_reason).await?;
     tokio::time::sleep(size.outage.saturating_sub(waited)).await;
     provider.account().hangs = 1;
     provider.account().outage = None;
@@ -136,7 +132,6 @@ async fn narrate(
     node.stop(TIMEOUT).await?;
     measured.insert(DRAIN, signalled.elapsed());
 
-    let read = async || anyhow::Ok(client.call("GET", &path, None).await?.body);
     until("the batch finishes", async || {
         Ok(!read().await?["finished_at"].is_null())
     })

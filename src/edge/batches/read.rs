@@ -50,7 +50,8 @@ pub(crate) struct BatchBody {
     progress: f64,
     /// Why the next row is not submitted yet: `first_row`, `capacity`, `earlier_batch`, `speech_provider`,
     /// `quota_exceeded`, `queue_full` or `storage_full`.
-    waiting_reason: Option<&'static str>,
+    /// `provider_unavailable` or `provider_rate_limited` while a speech provider refuses the calls of its rows.
+    waiting_reason: Option<String>,
     /// Row counts.
     rows: CountsBody,
     /// Segments of the rows that it has completed.
@@ -158,7 +159,13 @@ impl Edge {
             created_at: rfc3339(batch.created_at),
             finished_at: batch.finished_at.map(rfc3339),
             progress: f64::from(ended + cancelled) / f64::from(new.rows),
-            waiting_reason: self.waiting_reason(batch, &details).await,
+            waiting_reason: match self.outage_of_rows(batch).await {
+                None => self
+                    .waiting_reason(batch, &details)
+                    .await
+                    .map(str::to_owned),
+                outage => outage,
+            },
             rows,
             segments: batch.segments,
             segments_from_cache: batch.segments_from_cache,
@@ -168,6 +175,24 @@ impl Edge {
             error: batch.error.as_ref().map(RenderErrorBody::from),
             purged: batch.is_purged,
         }
+    }
+
+    async fn outage_of_rows(&self, batch: &RenderBatch) -> Option<String> {
+        let state = self.state();
+        let library = &state.library;
+        library.open_batches.get(&batch.new.id)?;
+        let calling = state.queues.begun().find_map(|id| {
+            library
+                .origins
+                .get(&id)?
+                .batch
+                .filter(|(own, _)| *own == batch.new.id)?;
+            state
+                .jobs
+                .get(&id)
+                .filter(|job| job.open_calls().next().is_some())
+        });
+        self.provider_outage(calling?).await
     }
 
     async fn waiting_reason(&self, batch: &RenderBatch, details: &Details) -> Option<&'static str> {
