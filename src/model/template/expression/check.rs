@@ -1,5 +1,5 @@
 //! One walk over an expression checks its names, infers its types and builds the tree that is run. That tree borrows no
-//! source text, and has a filter wherever Jinja would print `2.0` or `True`, or order a null.
+//! source text, and has a filter wherever Jinja would print `2.0` or `True`, order a null, or calculate with floats.
 
 use std::collections::BTreeSet;
 
@@ -11,9 +11,9 @@ use minijinja::machinery::ast::{
 use minijinja::value::ValueKind;
 
 use super::context::{ITEM, LOOP_FIELDS, VALUES};
-use super::filters::{CONTAINS, INDEX, NEGATE, OPERAND, STRING};
+use super::filters::{CALCULATE, CONTAINS, INDEX, NEGATE, OPERAND, ROUNDED, STRING};
 use super::types::Type;
-use super::{Input, type_error};
+use super::{Input, arithmetic, type_error};
 use crate::composition::{Violation, ViolationCode};
 use crate::template::fields::{unknown, violation};
 use crate::template::scope::Scope;
@@ -260,6 +260,10 @@ impl<'a> Checker<'a> {
     }
 
     fn binary(&mut self, operation: &ast::BinOp<'_>) -> Checked<'a> {
+        if let Some(symbol) = arithmetic::symbol(operation.op) {
+            let exact = self.formula(operation, symbol)?;
+            return Ok(Typed::new(apply(ROUNDED, exact.expr, Vec::new()), exact.ty));
+        }
         let comparison = match operation.op {
             BinOpKind::Eq => CompareOpKind::Eq,
             BinOpKind::Ne => CompareOpKind::Ne,
@@ -277,6 +281,24 @@ impl<'a> Checker<'a> {
             }
         };
         self.compare(&operation.left, &[(comparison, &operation.right)])
+    }
+
+    /// An arithmetic operation whose result is not rounded yet.
+    fn formula(&mut self, operation: &ast::BinOp<'_>, symbol: &str) -> Checked<'a> {
+        calculation(
+            self.term(&operation.left)?,
+            symbol,
+            self.term(&operation.right)?,
+        )
+    }
+
+    fn term(&mut self, expr: &Expr<'_>) -> Checked<'a> {
+        if let Expr::BinOp(operation) = expr
+            && let Some(symbol) = arithmetic::symbol(operation.op)
+        {
+            return self.formula(operation, symbol);
+        }
+        self.check(expr)
     }
 
     /// A comparison, or a chain such as `0 < n <= 9`.
@@ -360,13 +382,10 @@ impl<'a> Checker<'a> {
     }
 }
 
-/// Applies `and`, `or`, `~` or arithmetic.
+/// Applies `and`, `or` or `~`.
 fn combine<'a>(op: BinOpKind, left: Typed<'a>, right: Typed<'a>) -> Checked<'a> {
     let binary = |left, right| Expr::BinOp(node(ast::BinOp { op, left, right }));
     Ok(match op {
-        BinOpKind::ScAnd | BinOpKind::ScOr => {
-            Typed::new(binary(left.expr, right.expr), left.ty.or(right.ty))
-        }
         BinOpKind::Concat => {
             let left = left.string("`~`")?;
             let right = right.string("`~`")?;
@@ -376,15 +395,22 @@ fn combine<'a>(op: BinOpKind, left: Typed<'a>, right: Typed<'a>) -> Checked<'a> 
             };
             Typed::new(binary(left.expr, right.expr), ty)
         }
-        _ if left.ty.is_string() || right.ty.is_string() => {
-            return Err(type_error(
-                "arithmetic needs numbers, not strings; join strings with `~`, and format a result like `(a * b)|number`",
-            ));
-        }
-        // On lists it would be lazy, and escape the fuel limit.
-        _ => Typed::new(
-            binary(left.number("arithmetic")?, right.number("arithmetic")?),
-            Type::Number,
-        ),
+        _ => Typed::new(binary(left.expr, right.expr), left.ty.or(right.ty)),
     })
+}
+
+fn calculation<'a>(left: Typed<'a>, symbol: &str, right: Typed<'a>) -> Checked<'a> {
+    if left.ty.is_string() || right.ty.is_string() {
+        return Err(type_error(
+            "arithmetic needs numbers, not strings; join strings with `~`, and format a result like `(a * b)|number`",
+        ));
+    }
+    // On lists it would be lazy, and escape the fuel limit.
+    left.ty.require_number("arithmetic")?;
+    right.ty.require_number("arithmetic")?;
+    let arguments = vec![CallArg::Pos(constant(symbol)), CallArg::Pos(right.expr)];
+    Ok(Typed::new(
+        apply(CALCULATE, left.expr, arguments),
+        Type::Number,
+    ))
 }

@@ -8,15 +8,18 @@ use minijinja::value::{Rest, ValueKind};
 use minijinja::{Environment, Error, ErrorKind, State, UndefinedBehavior, Value, filters, tests};
 use serde_json::Value as Json;
 
+use super::arithmetic;
 use super::context::{locale, to_json};
 use crate::template::format;
 use crate::template::notation::denoised;
 
 // Filters that only the checker inserts.
+pub(super) const CALCULATE: &str = "calculate";
 pub(super) const CONTAINS: &str = "contains";
 pub(super) const INDEX: &str = "index";
 pub(super) const NEGATE: &str = "negate";
 pub(super) const OPERAND: &str = "operand";
+pub(super) const ROUNDED: &str = "rounded";
 pub(super) const STRING: &str = "string";
 
 pub(super) const PLURAL_FORMS: [&str; 6] = ["one", "other", "zero", "two", "few", "many"];
@@ -26,16 +29,18 @@ const FORMAT_FUEL: u64 = 20;
 /// As for the built-in filters.
 const BYTES_PER_FUEL: usize = 64;
 
-type Outcome<T = Value> = Result<T, Error>;
+pub(super) type Outcome<T = Value> = Result<T, Error>;
 
 pub(super) fn environment(fuel: u64) -> Environment<'static> {
     let mut environment = Environment::empty();
     environment.set_fuel(Some(fuel));
     environment.set_undefined_behavior(UndefinedBehavior::Chainable);
+    environment.add_filter(CALCULATE, arithmetic::calculate);
     environment.add_filter(CONTAINS, contains);
     environment.add_filter(INDEX, index);
     environment.add_filter(NEGATE, negate);
     environment.add_filter(OPERAND, operand);
+    environment.add_filter(ROUNDED, arithmetic::rounded);
     environment.add_filter(STRING, string);
     environment.add_filter("abs", filters::abs);
     environment.add_filter("currency", currency);
@@ -56,7 +61,7 @@ pub(super) fn environment(fuel: u64) -> Environment<'static> {
     environment.add_filter("plural", plural);
     environment.add_filter("round", round);
     environment.add_filter("selectattr", filters::selectattr);
-    environment.add_filter("sum", filters::sum);
+    environment.add_filter("sum", sum);
     environment.add_filter("trim", trim);
     environment.add_filter("upper", upper);
     environment.add_test("eq", tests::is_eq);
@@ -66,7 +71,7 @@ pub(super) fn environment(fuel: u64) -> Environment<'static> {
     environment
 }
 
-fn invalid(message: impl Into<String>) -> Error {
+pub(super) fn invalid(message: impl Into<String>) -> Error {
     Error::new(ErrorKind::InvalidOperation, message.into())
 }
 
@@ -91,7 +96,7 @@ pub(super) fn finite(value: &Value) -> Outcome<f64> {
     Ok(number)
 }
 
-fn operand(value: &Value) -> Outcome {
+pub(super) fn operand(value: &Value) -> Outcome {
     if value.is_number() {
         finite(value)?;
     }
@@ -215,6 +220,14 @@ fn join(
     )?;
     let parts: Outcome<Vec<_>> = pairs.iter().map(|(key, _)| text(key)).collect();
     Ok(parts?.join(&separator))
+}
+
+fn sum(state: &State<'_, '_>, list: &Value, attribute: Option<&str>) -> Outcome {
+    let mut total = Value::from(0);
+    for (term, _) in keyed(state, list, attribute)? {
+        total = arithmetic::calculate(&total, "+", &term)?;
+    }
+    Ok(arithmetic::rounded(&total))
 }
 
 fn extreme(pairs: Vec<(Value, Value)>, wanted: Ordering) -> Value {

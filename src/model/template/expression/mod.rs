@@ -1,5 +1,6 @@
 //! Jinja expressions. `minijinja` parses and runs them; in between, [`check`] infers their types without values.
 
+mod arithmetic;
 mod calls;
 mod check;
 mod context;

@@ -36,7 +36,7 @@ fn unvalidated(request: &Value, values: &Value) -> Result<Expanded, Vec<Violatio
 }
 
 /// What a field becomes, or the code and message of its violation.
-fn outcome(locale: &str, field: &str, text: &str) -> Result<Value, String> {
+pub(super) fn outcome(locale: &str, field: &str, text: &str) -> Result<Value, String> {
     let kind = if field == "source_url" {
         "image"
     } else {

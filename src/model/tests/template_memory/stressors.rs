@@ -12,6 +12,7 @@ pub(crate) const EXPRESSIONS: &[&str] = &[
     "long",
     "choice",
     "n+@",
+    "(n/7+0.1)**@",
     "long or '@'",
     "long ~ long ~ @",
     "long|upper|lower|trim",
