@@ -1,6 +1,6 @@
 //! Numbers, currencies, percentages, dates and plurals in a locale, by ICU4X.
 
-use fixed_decimal::{Decimal, SignedRoundingMode, UnsignedRoundingMode};
+use fixed_decimal::{Decimal, Sign, SignedRoundingMode, UnsignedRoundingMode};
 use icu_datetime::FixedCalendarDateTimeFormatter;
 use icu_datetime::fieldsets::YMD;
 use icu_datetime::input::Date;
@@ -69,9 +69,12 @@ pub(super) fn decimal(number: f64) -> Decimal {
         .unwrap_or_default()
 }
 
-/// With exactly `decimals`, or else with as many as it needs, up to three.
+/// With exactly `decimals`, or else with as many as it needs, up to three. Zero has no sign.
 fn rounded(mut value: Decimal, decimals: Option<i16>) -> Decimal {
     value.round_with_mode(-decimals.unwrap_or(DEFAULT_DECIMALS), HALF_EXPAND);
+    if value.absolute.is_zero() {
+        value.sign = Sign::None;
+    }
     value.absolute.trim_start();
     value.absolute.trim_end();
     value.absolute.pad_end(-decimals.unwrap_or(0));
@@ -92,11 +95,38 @@ pub(super) fn number(locale: &Locale, value: f64, decimals: Option<i16>) -> Resu
     digits(locale, &rounded(decimal(value), decimals))
 }
 
-pub(super) fn currency(locale: &Locale, value: f64, code: &str) -> Result<String, String> {
+/// With exactly `decimals`, or else with those of the currency.
+pub(super) fn currency(
+    locale: &Locale,
+    value: f64,
+    code: &str,
+    decimals: Option<i16>,
+) -> Result<String, String> {
     let formatter =
         CurrencyFormatter::try_new_symbol(locale.into(), parse_currency(code)?, Default::default())
             .map_err(no_data)?;
-    Ok(formatter.format_fixed_decimal(&decimal(value)).to_string())
+    let format = |amount: f64| formatter.format_fixed_decimal(&decimal(amount)).to_string();
+    if decimals.is_none() {
+        let is_negative_zero = value < 0.0 && format(-value) == format(0.0);
+        return Ok(format(if is_negative_zero { 0.0 } else { value }));
+    }
+    // ICU4X always rounds to the currency's decimals, so the amount replaces the digits of a formatted 1 or -1.
+    let amount = rounded(decimal(value), decimals);
+    let unit = format(if amount.sign == Sign::Negative {
+        -1.0
+    } else {
+        1.0
+    });
+    let one_and_zero = digits(locale, &decimal(10.0))?;
+    let mut affixes = unit.split(|character| one_and_zero.contains(character));
+    let prefix = affixes.next().unwrap_or_default();
+    let suffix = affixes.next_back().unwrap_or_default();
+    Ok([
+        prefix,
+        &digits(locale, &amount.with_sign(Sign::None))?,
+        suffix,
+    ]
+    .concat())
 }
 
 pub(super) fn percent(locale: &Locale, ratio: f64, decimals: i16) -> Result<String, String> {

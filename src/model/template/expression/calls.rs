@@ -20,7 +20,7 @@ type Signature = (
 
 const FILTERS: &[Signature] = &[
     ("number", &["decimals"], &[]),
-    ("currency", &["code"], &["code"]),
+    ("currency", &["code", "decimals"], &["code"]),
     ("percent", &["decimals"], &[]),
     ("date", &["style"], &[]),
     ("plural", &PLURAL_FORMS, &["other"]),

@@ -297,10 +297,17 @@ fn percent(state: &State<'_, '_>, value: &Value, digits: Option<&Value>) -> Outc
     })
 }
 
-fn currency(state: &State<'_, '_>, value: &Value, code: &Value) -> Outcome<String> {
+fn currency(
+    state: &State<'_, '_>,
+    value: &Value,
+    code: &Value,
+    digits: Option<&Value>,
+) -> Outcome<String> {
     let value = finite(value)?;
     let code = present(code)?.as_str().unwrap_or_default();
-    localised(state, |locale| format::currency(locale, value, code))
+    localised(state, |locale| {
+        format::currency(locale, value, code, digits.map(decimals).transpose()?)
+    })
 }
 
 fn date(state: &State<'_, '_>, value: &Value, style: Option<&str>) -> Outcome<String> {

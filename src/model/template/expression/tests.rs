@@ -94,6 +94,23 @@ fn formats_match_intl() {
 }
 
 #[test]
+fn explicit_decimals_keep_the_currency_pattern() {
+    for locale in "en de de-AT de-CH fr fr-CH nl es pt-PT hi ja he ar-EG fa bn".split(' ') {
+        for amount in ["0", "1234.5", "-1234567.891"] {
+            for (code, decimals) in [("EUR", 2), ("JPY", 0), ("KWD", 3)] {
+                let implicit = format!("{{{{ {amount}|currency('{code}') }}}}");
+                let explicit = format!("{{{{ {amount}|currency('{code}', {decimals}) }}}}");
+                assert_eq!(
+                    outcome(locale, "text", &explicit).unwrap(),
+                    outcome(locale, "text", &implicit).unwrap(),
+                    "{locale}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
 fn the_locale_is_checked_and_may_be_an_enum() {
     let elements = json!([{"type": "text", "text": "{{ 1234.5|number }}", "duration": 1}]);
     let mut request = request(&elements);

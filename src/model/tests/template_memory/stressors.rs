@@ -26,6 +26,7 @@ pub(crate) const EXPRESSIONS: &[&str] = &[
     "1e300|plural(other=long)",
     "1e300|number(20)",
     "1e300|currency('EUR')",
+    "1e300|currency('EUR', 20)",
     "1e300|percent",
     "long|date",
     "long|int",
