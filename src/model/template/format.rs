@@ -145,25 +145,46 @@ pub(super) fn percent(locale: &Locale, ratio: f64, decimals: i16) -> Result<Stri
     })
 }
 
-/// Formats an ISO 8601 date. A timestamp gives its date as written, in no other time zone.
-pub(super) fn date(locale: &Locale, text: &str, style: &str) -> Result<String, String> {
-    let parse = || {
-        let (year, rest) = text.trim().split_once('-')?;
-        let (month, rest) = rest.split_once('-')?;
-        let (day, time) = rest.split_once(['T', ' ']).unwrap_or((rest, ""));
-        let is_time = time
-            .chars()
-            .all(|c| c.is_ascii_digit() || ":.+-Z".contains(c));
-        if year.len() != 4 || !is_time {
-            return None;
-        }
-        Date::try_new_gregorian(year.parse().ok()?, month.parse().ok()?, day.parse().ok()?).ok()
-    };
-    let date = parse().ok_or_else(|| format!("'{text:.40}' is not a date such as 2026-03-05"))?;
+/// A Gregorian date. It is displayed as in ISO 8601.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct CivilDate {
+    pub(super) year: i32,
+    pub(super) month: u8,
+    pub(super) day: u8,
+}
+
+impl std::fmt::Display for CivilDate {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(
+            formatter,
+            "{:04}-{:02}-{:02}",
+            self.year, self.month, self.day
+        )
+    }
+}
+
+pub(super) fn date(locale: &Locale, date: CivilDate, style: &str) -> Result<String, String> {
+    let date = Date::try_new_gregorian(date.year, date.month, date.day)
+        .map_err(|error| format!("{date} is not a date: {error}"))?;
     let formatter =
         FixedCalendarDateTimeFormatter::try_new(locale.into(), parse_date_style(style)?)
             .map_err(no_data)?;
     Ok(formatter.format(&date).to_string())
+}
+
+/// For each month, a text with its names: one of its dates in the medium and long styles.
+pub(super) fn month_names(locale: &Locale) -> Vec<String> {
+    let names = |month| {
+        let first = CivilDate {
+            year: 2000,
+            month,
+            day: 1,
+        };
+        ["medium", "long"]
+            .map(|style| date(locale, first, style).unwrap_or_default())
+            .join(" ")
+    };
+    (1..=12).map(names).collect()
 }
 
 /// The CLDR category of a count as [`number`] shows it.

@@ -4,6 +4,7 @@ use minijinja::Value;
 use minijinja::machinery::ast::{self, CallArg, Expr};
 
 use super::check::{Checked, Checker, Typed, apply, constant, node, string_literal};
+use super::dates::parse_order;
 use super::filters::{PLURAL_FORMS, decimals, precision};
 use super::type_error;
 use super::types::Type;
@@ -22,7 +23,7 @@ const FILTERS: &[Signature] = &[
     ("number", &["decimals"], &[]),
     ("currency", &["code", "decimals"], &["code"]),
     ("percent", &["decimals"], &[]),
-    ("date", &["style"], &[]),
+    ("date", &["style", "order"], &[]),
     ("plural", &PLURAL_FORMS, &["other"]),
     ("abs", &[], &[]),
     ("default", &["default_value", "boolean"], &["default_value"]),
@@ -211,7 +212,7 @@ fn check_argument(parameter: &str, argument: &Typed<'_>) -> Result<(), Violation
         "attribute" | "test" if string_literal(&argument.expr).is_none() => {
             return Err(type_error(format!("{parameter} must be a name in quotes")));
         }
-        "code" | "style" | "method" if !ty.is_string() => {
+        "code" | "style" | "order" | "method" if !ty.is_string() => {
             return Err(ty.mismatch(parameter, "a string"));
         }
         // A `#` in a value must stay text.
@@ -231,6 +232,7 @@ fn check_argument(parameter: &str, argument: &Typed<'_>) -> Result<(), Violation
         "precision" => precision(&literal.value).err(),
         "code" => format::parse_currency(text).err(),
         "style" => format::parse_date_style(text).err(),
+        "order" => parse_order(text).err(),
         "method" => format::parse_rounding(text).err(),
         _ => None,
     };

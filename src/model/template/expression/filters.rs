@@ -8,8 +8,8 @@ use minijinja::value::{Rest, ValueKind};
 use minijinja::{Environment, Error, ErrorKind, State, UndefinedBehavior, Value, filters, tests};
 use serde_json::Value as Json;
 
-use super::arithmetic;
 use super::context::{locale, to_json};
+use super::{arithmetic, dates};
 use crate::template::format;
 use crate::template::notation::denoised;
 
@@ -26,6 +26,8 @@ pub(super) const PLURAL_FORMS: [&str; 6] = ["one", "other", "zero", "two", "few"
 const MAX_DECIMALS: i16 = 20;
 /// The cost of loading a locale's data.
 const FORMAT_FUEL: u64 = 20;
+/// The cost of formatting each month in two styles.
+const MONTH_NAMES_FUEL: u64 = 24 * FORMAT_FUEL;
 /// As for the built-in filters.
 const BYTES_PER_FUEL: usize = 64;
 
@@ -310,10 +312,21 @@ fn currency(
     })
 }
 
-fn date(state: &State<'_, '_>, value: &Value, style: Option<&str>) -> Outcome<String> {
-    let value = text(value)?;
+fn date(
+    state: &State<'_, '_>,
+    value: &Value,
+    style: Option<&str>,
+    order: Option<&str>,
+) -> Outcome<String> {
+    let order = order.map(dates::parse_order).transpose().map_err(invalid)?;
+    let mut fuel = 0;
+    let date = dates::parse(&text(value)?, order, || {
+        fuel = MONTH_NAMES_FUEL;
+        format::month_names(&locale(state))
+    });
+    state.consume_fuel(fuel)?;
     localised(state, |locale| {
-        format::date(locale, &value, style.unwrap_or("medium"))
+        format::date(locale, date?, style.unwrap_or("medium"))
     })
 }
 

@@ -4,6 +4,7 @@ mod arithmetic;
 mod calls;
 mod check;
 mod context;
+mod dates;
 mod filters;
 mod literals;
 #[cfg(test)]
