@@ -6,6 +6,7 @@ use minijinja::machinery::ast::{self, CallArg, Expr};
 use super::check::{Checked, Checker, Typed, apply, constant, node, string_literal};
 use super::dates::parse_order;
 use super::filters::{PLURAL_FORMS, decimals, precision};
+use super::strings::parse_count;
 use super::type_error;
 use super::types::Type;
 use crate::composition::{Violation, ViolationCode};
@@ -44,9 +45,19 @@ const FILTERS: &[Signature] = &[
     ),
     ("sum", &["attribute"], &[]),
     ("upper", &[], &[]),
-    ("trim", &[], &[]),
+    ("trim", &["chars"], &[]),
     ("list", &[], &[]),
+    ("capitalize", &[], &[]),
+    ("graphemes", &[], &[]),
+    ("initials", &["count"], &[]),
+    ("replace", &["old", "new", "count"], &["old", "new"]),
+    ("striptags", &[], &[]),
+    ("title", &[], &[]),
+    ("truncate", &["length", "killwords", "end", "leeway"], &[]),
+    ("wordcount", &[], &[]),
 ];
+/// The parameters that are printed like the input of a string filter, and restrict its result as that does.
+const STRING_PARAMETERS: [&str; 4] = ["chars", "old", "new", "end"];
 const TESTS: &[Signature] = &[
     ("even", &[], &[]),
     ("odd", &[], &[]),
@@ -194,10 +205,16 @@ impl<'a> Call<'a> {
                 }
                 input.ty
             }
-            // `lower`, `upper` and `trim`.
+            // The string filters.
             _ => {
                 input = input.string(name)?;
-                input.ty
+                match name {
+                    "wordcount" => Type::Number,
+                    "graphemes" => Type::List(Box::new(input.ty)),
+                    _ => STRING_PARAMETERS
+                        .iter()
+                        .fold(input.ty, |ty, parameter| ty.or(self.type_of(parameter))),
+                }
             }
         };
         Ok(Typed::new(apply(name, input.expr, self.positional()), ty))
@@ -208,7 +225,9 @@ impl<'a> Call<'a> {
 fn check_argument(parameter: &str, argument: &Typed<'_>) -> Result<(), Violation> {
     let ty = &argument.ty;
     match parameter {
-        "decimals" | "precision" => ty.require_number(parameter)?,
+        "decimals" | "precision" | "count" | "length" | "leeway" => ty.require_number(parameter)?,
+        // Liquid's second argument is the ellipsis.
+        "killwords" if ty.is_string() => return Err(ty.mismatch(parameter, "a boolean")),
         "attribute" | "test" if string_literal(&argument.expr).is_none() => {
             return Err(type_error(format!("{parameter} must be a name in quotes")));
         }
@@ -230,6 +249,7 @@ fn check_argument(parameter: &str, argument: &Typed<'_>) -> Result<(), Violation
     let problem = match parameter {
         "decimals" => decimals(&literal.value).err(),
         "precision" => precision(&literal.value).err(),
+        "count" | "length" | "leeway" => parse_count(&literal.value, parameter).err(),
         "code" => format::parse_currency(text).err(),
         "style" => format::parse_date_style(text).err(),
         "order" => parse_order(text).err(),
@@ -291,7 +311,11 @@ impl<'a> Checker<'a> {
             let Some((parameter, slot @ None)) = call.arguments.get_mut(index) else {
                 return Err(usage("too many arguments"));
             };
-            check_argument(parameter, slot.insert(self.check(expr)?))?;
+            let mut checked = self.check(expr)?;
+            if STRING_PARAMETERS.contains(parameter) {
+                checked = checked.string(name)?;
+            }
+            check_argument(parameter, slot.insert(checked))?;
         }
         match required
             .iter()

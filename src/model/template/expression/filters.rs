@@ -9,7 +9,7 @@ use minijinja::{Environment, Error, ErrorKind, State, UndefinedBehavior, Value, 
 use serde_json::Value as Json;
 
 use super::context::{locale, to_json};
-use super::{arithmetic, dates};
+use super::{arithmetic, dates, strings};
 use crate::template::format;
 use crate::template::notation::denoised;
 
@@ -64,8 +64,16 @@ pub(super) fn environment(fuel: u64) -> Environment<'static> {
     environment.add_filter("round", round);
     environment.add_filter("selectattr", filters::selectattr);
     environment.add_filter("sum", sum);
-    environment.add_filter("trim", trim);
     environment.add_filter("upper", upper);
+    environment.add_filter("capitalize", strings::capitalize);
+    environment.add_filter("graphemes", strings::graphemes);
+    environment.add_filter("initials", strings::initials);
+    environment.add_filter("replace", strings::replace);
+    environment.add_filter("striptags", strings::striptags);
+    environment.add_filter("title", strings::title);
+    environment.add_filter("trim", strings::trim);
+    environment.add_filter("truncate", strings::truncate);
+    environment.add_filter("wordcount", strings::wordcount);
     environment.add_test("eq", tests::is_eq);
     environment.add_test("even", tests::is_even);
     environment.add_test("none", tests::is_undefined);
@@ -77,7 +85,7 @@ pub(super) fn invalid(message: impl Into<String>) -> Error {
     Error::new(ErrorKind::InvalidOperation, message.into())
 }
 
-fn charge_bytes(state: &State<'_, '_>, bytes: usize) -> Outcome<()> {
+pub(super) fn charge_bytes(state: &State<'_, '_>, bytes: usize) -> Outcome<()> {
     state.consume_fuel((bytes / BYTES_PER_FUEL) as u64)
 }
 
@@ -155,10 +163,6 @@ fn lower(state: &State<'_, '_>, text: Option<&str>) -> Value {
     text.map_or(Value::UNDEFINED, |text| {
         Value::from(&*CaseMapper::new().lowercase_to_string(text, &locale(state).id))
     })
-}
-
-fn trim(text: Option<&str>) -> Value {
-    text.map_or(Value::UNDEFINED, |text| text.trim().into())
 }
 
 fn int(value: &Value) -> Outcome {

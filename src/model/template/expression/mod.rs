@@ -7,6 +7,7 @@ mod context;
 mod dates;
 mod filters;
 mod literals;
+mod strings;
 #[cfg(test)]
 mod tests;
 mod types;

@@ -306,6 +306,16 @@ fn fuel_bounds_an_expression_and_an_expansion() {
             "elements[0].text",
             "10000 fuel",
         ),
+        (
+            text("1e300|replace(0, 1e300)|replace(0, 1e300|replace(0, 1e300))"),
+            "elements[0].text",
+            "10000 fuel",
+        ),
+        (
+            text("1e300|replace(0, 1e300)|graphemes|length"),
+            "elements[0].text",
+            "10000 fuel",
+        ),
         (text("note|list|length"), "elements[0].text", "10000 fuel"),
         (
             text("note in [note, note]"),
@@ -362,7 +372,11 @@ fn the_files_of_a_choice_are_found() {
 }
 
 /// Expressions that return their operand `$`, by every operation that can carry a string.
-const IDENTITIES: [&str; 17] = [
+const IDENTITIES: [&str; 21] = [
+    "'a'|replace('a', $)",
+    "$|replace('a', 'a')",
+    "$|truncate(9999)",
+    "$|graphemes|join",
     "$ ~ ''",
     "note ~ $",
     "$ if n else 'a'",

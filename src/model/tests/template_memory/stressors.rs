@@ -16,6 +16,13 @@ pub(crate) const EXPRESSIONS: &[&str] = &[
     "long or '@'",
     "long ~ long ~ @",
     "long|upper|lower|trim",
+    "long|title|capitalize",
+    "long|trim(choice)",
+    "long|truncate(@, end=choice)",
+    "long|replace('', long)",
+    "long|striptags|wordcount",
+    "long|graphemes|first",
+    "long|initials(@)",
     "long[@:]",
     "long|list|first",
     "e|default(long, true)",
@@ -151,6 +158,18 @@ pub(crate) const STRESSORS: &[Stressor] = &[
         violation: None,
         add: |request, size| {
             request.element(text_with("text", placeholders(size, "e and @")));
+        },
+    },
+    Stressor {
+        name: "a long replacement for every character",
+        size: Size {
+            bytes: 30_000,
+            copies: 1,
+        },
+        violation: Some("10000 fuel"),
+        add: |request, size| {
+            let name = request.variable(json!({"type": "text"}), json!(size.text("x")));
+            request.element(text_with("if", format!("{name}|replace('x', {name})")));
         },
     },
     Stressor {
