@@ -190,12 +190,26 @@ pub(super) fn month_names(locale: &Locale) -> Vec<String> {
 /// The CLDR category of a count as [`number`] shows it.
 pub(super) fn plural_category(locale: &Locale, count: f64) -> Result<&'static str, String> {
     let rules = PluralRules::try_new_cardinal(locale.into()).map_err(no_data)?;
-    Ok(match rules.category_for(&rounded(decimal(count), None)) {
+    Ok(category_name(
+        rules.category_for(&rounded(decimal(count), None)),
+    ))
+}
+
+pub(super) fn lacks_plural_category(locale: &Locale, name: &str) -> bool {
+    PluralRules::try_new_cardinal(locale.into()).is_ok_and(|rules| {
+        rules
+            .categories()
+            .all(|category| category_name(category) != name)
+    })
+}
+
+fn category_name(category: PluralCategory) -> &'static str {
+    match category {
         PluralCategory::Zero => "zero",
         PluralCategory::One => "one",
         PluralCategory::Two => "two",
         PluralCategory::Few => "few",
         PluralCategory::Many => "many",
         PluralCategory::Other => "other",
-    })
+    }
 }

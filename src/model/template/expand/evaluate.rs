@@ -45,6 +45,7 @@ impl<'a> Expansion<'a> {
     }
 
     pub(super) fn read_locale(&mut self, written: &Value) {
+        self.locale_varies = written.as_str().is_some_and(|tag| tag.contains("{{"));
         let Some(tag) = self.fill(written, Place::Other, "locale") else {
             return;
         };
@@ -79,6 +80,7 @@ impl<'a> Expansion<'a> {
             Ok(kind) => kind,
             Err(error) => return self.fail(error, source, path),
         };
+        self.lint_plural_forms(&expression, path);
         let sampled = self.sampled_input(&expression);
         let value = match self.evaluate(&expression).map(|value| to_json(&value)) {
             // Samples are all alike: `end - start` is 0, `rows[1]` is null, and no text is a date.
@@ -161,6 +163,10 @@ impl<'a> Expansion<'a> {
                 format!(" for {}", item.in_copy(self.copy()))
             });
             error.message = format!("{{{{ {source:.100} }}}}{item}: {}", error.message);
+        }
+        if error.code == ViolationCode::Type && (source.starts_with("- ") || source.ends_with('-'))
+        {
+            error.message += "; Jinja's {{- and -}} are not supported";
         }
         error.path = path.to_owned();
         self.errors.push(error);

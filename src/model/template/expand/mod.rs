@@ -1,6 +1,7 @@
 //! One pass over a template: substitutes values, evaluates conditions and copies repeated elements.
 
 mod evaluate;
+mod lints;
 mod substitute;
 
 use std::borrow::Cow;
@@ -23,7 +24,7 @@ use super::record::{Datum, Record};
 use super::scope::Repeat;
 use super::variables::{Kind, Variable, is_name, is_word_character};
 use super::{MAX_VIOLATIONS, slips};
-use crate::composition::{Violation, ViolationCode, item, member};
+use crate::composition::{Violation, ViolationCode, Warning, item, member};
 
 /// Elements that conditions may drop: 500 for each item of the longest list. They take work, but count towards no size.
 const MAX_DROPPED: usize = 500_000;
@@ -52,6 +53,9 @@ pub(super) struct Expansion<'a> {
     /// Whether that `time` is being filled.
     is_dropping: bool,
     locale: Locale,
+    /// Whether the locale comes from a placeholder.
+    locale_varies: bool,
+    warnings: Vec<Warning>,
     /// Built for the first expression.
     context: Option<Context>,
     /// Checking the template fills this cache.
@@ -85,6 +89,8 @@ impl<'a> Expansion<'a> {
             dropped_time: None,
             is_dropping: false,
             locale: DEFAULT_LOCALE,
+            locale_varies: false,
+            warnings: Vec::new(),
             context: None,
             expressions,
             sampled: Vec::new(),
@@ -157,13 +163,15 @@ impl<'a> Expansion<'a> {
     /// Resolves the references of a composition without violations.
     pub(super) fn link(&mut self, composition: &mut Value) -> Result<(Origins, Notes), Violation> {
         let links = std::mem::take(&mut self.links);
-        links.finish(composition, self.budget).ok_or_else(|| {
+        let (origins, mut notes) = links.finish(composition, self.budget).ok_or_else(|| {
         let message = format!(
             "the expanded template exceeds the limit of {} MiB of memory; shorten the lists or the repeated elements",
             self.budget.limit >> 20
         );
         violation("", ViolationCode::LimitExceeded, message)
-    })
+    })?;
+        notes.warnings.append(&mut self.warnings);
+        Ok((origins, notes))
     }
 
     /// The composition or an element.
@@ -430,7 +438,9 @@ impl<'a> Expansion<'a> {
             Value::String(text) => {
                 let source = sole_placeholder(text).unwrap_or(text.trim());
                 let Some((_, value)) = self.declared(source) else {
-                    return self.holds(source, &path());
+                    let path = path();
+                    self.lint_whitespace_control(text, source, &path);
+                    return self.holds(source, &path);
                 };
                 Some(match value {
                     Datum::Null | Datum::Boolean(false) => false,

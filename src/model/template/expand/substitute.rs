@@ -180,6 +180,7 @@ impl<'a> Expansion<'a> {
                         });
                         (&variable.kind, default.unwrap_or(value))
                     } else {
+                        self.lint_whitespace_control(template, name, path);
                         computed = self.compute(name, path)?;
                         varies_by_copy = computed.varies_by_copy;
                         source = computed.source;

@@ -311,6 +311,9 @@ impl<'a> Checker<'a> {
             let Some((parameter, slot @ None)) = call.arguments.get_mut(index) else {
                 return Err(usage("too many arguments"));
             };
+            if name == "plural" && !matches!(*parameter, "one" | "other") {
+                self.rare_plural_forms.insert(*parameter);
+            }
             let mut checked = self.check(expr)?;
             if STRING_PARAMETERS.contains(parameter) {
                 checked = checked.string(name)?;

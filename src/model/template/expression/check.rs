@@ -110,6 +110,7 @@ impl<'a> Typed<'a> {
 pub(super) struct Checker<'a> {
     pub(super) scope: Scope<'a>,
     pub(super) inputs: BTreeSet<Input>,
+    pub(super) rare_plural_forms: BTreeSet<&'static str>,
 }
 
 impl<'a> Checker<'a> {

@@ -56,6 +56,8 @@ pub(super) struct Expression {
     /// The type of variable that the result counts as, or why it is only a condition.
     pub(super) kind: Result<Kind, Violation>,
     pub(super) inputs: BTreeSet<Input>,
+    /// The forms other than `one` and `other` that it passes to `plural`.
+    pub(super) rare_plural_forms: BTreeSet<&'static str>,
 }
 
 fn type_error(message: impl Into<String>) -> Violation {
@@ -96,6 +98,7 @@ impl Expression {
         let mut checker = Checker {
             scope,
             inputs: BTreeSet::new(),
+            rare_plural_forms: BTreeSet::new(),
         };
         let checked = checker.check(&parse(source)?)?;
         let mut generator = CodeGenerator::new("", "");
@@ -104,6 +107,7 @@ impl Expression {
             instructions: generator.finish().0,
             kind: checked.ty.kind(),
             inputs: checker.inputs,
+            rare_plural_forms: checker.rare_plural_forms,
         })
     }
 
@@ -122,7 +126,7 @@ impl Expression {
             _ => 0,
         };
         capacity as usize * size_of::<Instruction<'_>>()
-            + self.inputs.len() * ENTRY_BYTES
+            + (self.inputs.len() + self.rare_plural_forms.len()) * ENTRY_BYTES
             + sample
             + OTHER_BYTES
     }

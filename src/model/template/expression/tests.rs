@@ -270,6 +270,37 @@ fn only_unformatted_numbers_and_unread_jinja_are_reported() {
 }
 
 #[test]
+fn whitespace_control_and_unused_plural_forms_warn_once() {
+    let zero = "{{ n|plural(zero='none', other='#') }}";
+    let few = "{{ n|plural(few='some', other='#') }}";
+    let varying = "{{ 'en' if n else 'pl' }}";
+    for (locale, field, text, expected) in [
+        ("en", "text", "a {{- n }} {{- n }}", Some("negates")),
+        ("en", "if", "{{- n > 0 }}", Some("negates")),
+        ("en", "text", r"{{ -n }} {{-n}} {{ - n }} \{{- n }}", None),
+        ("en", "text", zero, Some("form zero")),
+        ("en", "text", few, Some("form few")),
+        ("ar", "text", zero, None),
+        ("ja", "text", "{{ n|plural('#', '#') }}", None),
+        (varying, "text", zero, Some("form zero")),
+        (varying, "text", few, None),
+    ] {
+        let element = json!({"type": "text", "time": "{{ loop.index }}", field: text});
+        let mut request = request(&json!([repeated(element)]));
+        request["locale"] = locale.into();
+        let expanded = unvalidated(&request, &rows(3)).unwrap();
+        match (expanded.warnings(), expected) {
+            ([], None) => {}
+            ([warning], Some(words)) if warning.message.contains(words) => {
+                assert_eq!(warning.code, "suspicious_expression");
+                assert_eq!(warning.path, format!("elements[0].{field}"));
+            }
+            (warnings, _) => panic!("{locale} {text}: {warnings:?}"),
+        }
+    }
+}
+
+#[test]
 fn map_gives_the_lengths_of_strings() {
     for (list, expected) in [
         ("rows|map(attribute='name')", "5 5 6"),
