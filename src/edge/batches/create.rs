@@ -250,13 +250,16 @@ pub(crate) async fn create(
         .unwrap_or(-1);
     let load = move || -> Result<_, Vec<Violation>> {
         let template = document.template()?;
+        let values = request.values.unwrap_or_default();
         let (table, warnings) = match request.rows {
-            Rows::Json(rows) => (Table::from_json_for(rows, &template)?, Vec::new()),
-            Rows::Csv(bytes, charset) => Table::from_csv(&bytes, charset.as_deref(), &template)?,
+            Rows::Json(rows) => Table::read_json(rows, &template, &values)?,
+            Rows::Csv(bytes, charset) => {
+                Table::read_csv(&bytes, charset.as_deref(), &template, &values)?
+            }
         };
         let input = Input {
             document,
-            values: request.values.unwrap_or_default(),
+            values,
             priority,
             base,
             table,

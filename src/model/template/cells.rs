@@ -4,15 +4,20 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
+use super::blank_items::{is_blank_item, is_false};
 use super::fields::{unknown, violation};
 use super::notation::{self, Mark};
 use super::variables::{Kind, MAX_ITEMS, Variable, Variables};
-use super::{MAX_VIOLATIONS, Template, Values};
+use super::{MAX_VIOLATIONS, Template, Values, units};
 use crate::composition::{Violation, ViolationCode};
 
 /// What spreadsheets show for a failed formula, in their most common languages.
 const FORMULA_ERRORS: &str = "#N/A #REF! #VALUE! #DIV/0! #NAME? #NUM! #NULL! #SPILL! #CALC! #ERROR! #NV #WERT! #BEZUG! \
                               #ZAHL! #VALEUR! #NOM? #N/D #¡VALOR! #¡REF! #VALOR! #NOME?";
+
+pub(super) fn is_rejected_error(cell: &str) -> bool {
+    cell.starts_with('#') && FORMULA_ERRORS.split(' ').any(|error| error == cell)
+}
 
 /// The variable that a column or `--set` names.
 pub(super) struct Target<'a> {
@@ -22,6 +27,11 @@ pub(super) struct Target<'a> {
 }
 
 impl Target<'_> {
+    /// The variable, or the list whose field it is.
+    pub(super) fn root(&self) -> &Variable {
+        self.list.map_or(self.variable, |(list, _)| list)
+    }
+
     /// Such as `values.slides[0].photo`.
     pub(super) fn path(&self) -> String {
         let list = self.list.map_or_else(String::new, |(list, number)| {
@@ -82,6 +92,16 @@ impl<'a> Column<'a> {
         columns
     }
 
+    /// Whether no number in the file proves a decimal mark.
+    pub(super) fn lacks_proof(&self) -> bool {
+        self.file_marks.is_empty()
+    }
+
+    /// Whether the locale's mark may decide an ambiguous number. Semicolons speak against a decimal point.
+    fn admits(&self, mark: Mark) -> bool {
+        self.lacks_proof() && (self.delimiter != b';' || mark == Mark::Comma)
+    }
+
     /// The decimal mark of a number in it. `None`: it is ambiguous.
     pub(super) fn mark(&self, cell: &str) -> Option<Mark> {
         if !notation::is_ambiguous(cell) {
@@ -121,14 +141,16 @@ impl Template {
             let value = match variable.kind {
                 Kind::Text { .. } => Ok(text.as_str().into()),
                 _ if text.trim().is_empty() => Ok(Value::Null),
-                // As a string, it gets the warning about its zeros.
+                // As a string, it is read by the locale, and gets the warnings about its zeros and unit.
                 Kind::Number { .. }
-                    if notation::lone_number(text).is_some()
-                        && notation::has_padding(text, Mark::Point) =>
+                    if notation::is_ambiguous(text)
+                        || notation::lone_number(text).is_some()
+                            && (notation::has_padding(text, Mark::Point)
+                                || units::of(text).is_some()) =>
                 {
                     Ok(text.as_str().into())
                 }
-                _ => parse(&variable.kind, text.trim(), None),
+                _ => parse(&variable.kind, text.trim(), None, &|| None),
             };
             let value = value.map_err(|problem| {
                 vec![violation(
@@ -211,6 +233,30 @@ pub(super) fn target<'a>(variables: &'a Variables, header: &str) -> Option<Targe
     })
 }
 
+/// The variable of a header that is a path into nested data: `customer.name` for `customer_name`.
+fn nested_target<'a>(variables: &'a Variables, header: &str) -> Option<Target<'a>> {
+    let header = undecorated(header);
+    let flat = |path: &str| path.replace(['.', '/'], "_");
+    target(variables, &flat(&header)).or_else(|| {
+        let (list, rest) = header.split_once('.')?;
+        let (number, field) = rest.split_once('.')?;
+        target(variables, &format!("{list}.{number}.{}", flat(field)))
+    })
+}
+
+fn decorated_target<'a>(variables: &'a Variables, header: &str) -> Option<Target<'a>> {
+    target(variables, &undecorated(header))
+}
+
+/// The variable of a header in any accepted spelling.
+pub(super) fn loose_target<'a>(variables: &'a Variables, header: &str) -> Option<Target<'a>> {
+    decorated_target(variables, header).or_else(|| {
+        header
+            .contains(['.', '/'])
+            .then(|| nested_target(variables, header))?
+    })
+}
+
 fn unknown_column(variables: &Variables, header: &str, path: &str) -> Violation {
     let name = header.split('.').next().unwrap_or_default();
     if let Some(Variable {
@@ -271,19 +317,17 @@ pub(super) fn targets<'a>(
         }
         targets.insert(index, found);
     }
-    for (index, header) in headers() {
-        if !targets.contains_key(&index)
-            && let Some(found) = target(variables, &undecorated(header))
-            && taken.insert(found.path(), header).is_none()
-        {
-            targets.insert(index, found);
+    for resolve in [decorated_target, loose_target] {
+        for (index, header) in headers() {
+            if !targets.contains_key(&index)
+                && let Some(found) = resolve(variables, header)
+                && taken.insert(found.path(), header).is_none()
+            {
+                targets.insert(index, found);
+            }
         }
     }
-    let has_column = |name: &str| {
-        targets
-            .values()
-            .any(|target| target.list.map_or(target.variable, |(list, _)| list).name == name)
-    };
+    let has_column = |name: &str| targets.values().any(|target| target.root().name == name);
     let absent: Vec<_> = variables.names().filter(|name| !has_column(name)).collect();
     for (_, header) in headers()
         .filter(|(index, header)| !targets.contains_key(index) && header.len() <= 200)
@@ -307,10 +351,14 @@ pub(super) fn targets<'a>(
 /// The values of one row. Empty cells mean the default.
 pub(super) fn values_of<'a>(
     cells: impl Iterator<Item = (&'a Column<'a>, &'a str)>,
+    locale_mark: &dyn Fn() -> Option<Mark>,
     errors: &mut Vec<Violation>,
 ) -> Values {
     let (mut values, mut items) = (Values::new(), BTreeMap::<_, Values>::new());
     let mut unchecked = Vec::new();
+    let mut lists = BTreeMap::new();
+    // A `FALSE` of the wrong type is an error only if its item is kept.
+    let mut deferred = Vec::new();
     for (column, cell) in cells {
         let target = &column.target;
         let Variable { name, kind, .. } = target.variable;
@@ -323,7 +371,17 @@ pub(super) fn values_of<'a>(
             unchecked.extend(column.is_checkbox.then_some(target));
             continue;
         }
-        match (parse(kind, cell, Some(column)), target.list) {
+        let mut parsed = parse(kind, cell, Some(column), locale_mark);
+        if let Some((list, number)) = target.list {
+            lists.insert(&list.name, &list.kind);
+            if let Err(problem) = parsed
+                && is_false(cell)
+            {
+                deferred.push(((&list.name, number), invalid_cell(target, cell, problem)));
+                parsed = Ok(Value::Null);
+            }
+        }
+        match (parsed, target.list) {
             (Ok(value), Some((list, number))) => {
                 _ = items
                     .entry((&list.name, number))
@@ -332,14 +390,7 @@ pub(super) fn values_of<'a>(
             }
             (Ok(value), None) => _ = values.insert(name.clone(), value),
             (Err(_), _) if errors.len() >= MAX_VIOLATIONS => break,
-            (Err(problem), _) => {
-                let cell: String = cell.chars().take(64).collect();
-                errors.push(violation(
-                    &target.path(),
-                    ViolationCode::Type,
-                    format!("{cell:?} {problem}"),
-                ));
-            }
+            (Err(problem), _) => errors.push(invalid_cell(target, cell, problem)),
         }
     }
     for target in unchecked {
@@ -350,6 +401,14 @@ pub(super) fn values_of<'a>(
             owner.insert(target.variable.name.clone(), false.into());
         }
     }
+    items.retain(
+        |(list, _), item| !matches!(lists[list], Kind::List(fields) if is_blank_item(fields, item)),
+    );
+    for (item, error) in deferred {
+        if items.contains_key(&item) && errors.len() < MAX_VIOLATIONS {
+            errors.push(error);
+        }
+    }
     for ((list, _), item) in items {
         if let Value::Array(list) = values.entry(list).or_insert_with(|| json!([])) {
             list.push(item.into());
@@ -358,12 +417,23 @@ pub(super) fn values_of<'a>(
     values
 }
 
+fn invalid_cell(target: &Target<'_>, cell: &str, problem: &str) -> Violation {
+    let cell: String = cell.chars().take(64).collect();
+    violation(
+        &target.path(),
+        ViolationCode::Type,
+        format!("{cell:?} {problem}"),
+    )
+}
+
 /// `column` is that of a CSV file.
-fn parse(kind: &Kind, cell: &str, column: Option<&Column<'_>>) -> Result<Value, &'static str> {
-    if column.is_some()
-        && cell.starts_with('#')
-        && FORMULA_ERRORS.split(' ').any(|error| error == cell)
-    {
+fn parse(
+    kind: &Kind,
+    cell: &str,
+    column: Option<&Column<'_>>,
+    locale_mark: &dyn Fn() -> Option<Mark>,
+) -> Result<Value, &'static str> {
+    if column.is_some() && is_rejected_error(cell) {
         return Err("is the error of a spreadsheet formula");
     }
     match kind {
@@ -371,10 +441,15 @@ fn parse(kind: &Kind, cell: &str, column: Option<&Column<'_>>) -> Result<Value, 
             let ambiguous =
                 "is ambiguous: remove a thousands separator, or append a 0 to a decimal";
             let number = match column {
-                Some(column) => notation::number(cell, column.mark(cell).ok_or(ambiguous)?),
+                Some(column) => {
+                    let by_locale = || locale_mark().filter(|mark| column.admits(*mark));
+                    notation::number(cell, column.mark(cell).or_else(by_locale).ok_or(ambiguous)?)
+                }
                 None => notation::lone_number(cell),
             };
-            number.ok_or("is not a number such as 1234.5, without units")
+            number.ok_or(
+                "is not a number such as 1234.5, 38% or 19.90 USD, or a duration such as 0:12:30",
+            )
         }
         Kind::Boolean => notation::boolean(cell)
             .map(Value::from)
@@ -382,12 +457,9 @@ fn parse(kind: &Kind, cell: &str, column: Option<&Column<'_>>) -> Result<Value, 
         Kind::Url => notation::attachment(cell)
             .map(Value::from)
             .ok_or("has several attachments; leave one"),
-        Kind::Enum(options) if !options.iter().any(|option| option == cell) => {
-            let option = options.iter().find(|option| {
-                option.eq_ignore_ascii_case(cell) || notation::is_ratio_as_time(option, cell)
-            });
-            Ok(option.map_or(cell, String::as_str).into())
-        }
+        Kind::Enum(options) => Ok(notation::option(options, cell)
+            .map_or(cell, String::as_str)
+            .into()),
         _ => Ok(cell.into()),
     }
 }

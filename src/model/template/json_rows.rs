@@ -4,11 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use super::blank_items::{is_blank_item, is_blank_or_false};
 use super::cells::{find, is_near, undecorated};
 use super::fields::violation;
+use super::row_slips::{FORMULA_ERROR, is_formula_error};
+use super::slips::SUSPICIOUS;
+use super::unused::Unused;
 use super::variables::{Kind, Variables};
-use super::{Table, Template, Values};
-use crate::composition::{Json, Violation, ViolationCode};
+use super::{Row, Table, Template, Values, notation};
+use crate::composition::{Json, Violation, ViolationCode, Warning};
 
 /// Keys that are compared with the variables. Further ones pass through.
 const MAX_KEYS: usize = 1000;
@@ -19,24 +23,41 @@ impl Table {
     /// # Errors
     /// As [`Self::from_json`].
     pub fn from_json_for(rows: Value, template: &Template) -> Result<Self, Vec<Violation>> {
+        Ok(Self::read_json(rows, template, &Values::new())?.0)
+    }
+
+    /// Like [`Self::from_json_for`], with the warnings for a batch that has `shared` values for all rows.
+    #[doc(hidden)]
+    pub fn read_json(
+        rows: Value,
+        template: &Template,
+        shared: &Values,
+    ) -> Result<(Self, Vec<Warning>), Vec<Violation>> {
         let mut table = Self::from_json(rows)?;
+        let mut warnings = Vec::new();
         if let Some(variables) = &template.variables {
+            let mut unused = Unused::new(template, shared);
             let others = match_keys(
                 variables,
                 table.rows.iter_mut().map(|row| &mut row.values).collect(),
+                "",
+                &mut unused,
             );
             for (row, other) in table.rows.iter_mut().zip(others) {
                 row.other = other;
             }
+            warnings.extend(unused.warning());
+            warnings.extend(
+                variables
+                    .names()
+                    .filter_map(|name| formula_error(name, &table.rows)),
+            );
         }
-        Ok(table)
+        Ok((table, warnings))
     }
 
     /// `None`: the first line is no JSON object.
-    pub(super) fn from_json_lines(
-        text: &str,
-        template: &Template,
-    ) -> Option<Result<Self, Vec<Violation>>> {
+    pub(super) fn json_lines(text: &str) -> Option<Result<Value, Vec<Violation>>> {
         let lines = text
             .trim_end_matches('\0')
             .lines()
@@ -56,22 +77,47 @@ impl Table {
         });
         let mut rows = rows.peekable();
         rows.peek()?.as_ref().ok()?.as_object()?;
-        Some(
-            rows.collect::<Result<Value, _>>()
-                .and_then(|rows| Self::from_json_for(rows, template)),
-        )
+        Some(rows.collect())
     }
+}
+
+/// The first row in which a variable, or a field of its items, has the error of a spreadsheet formula.
+fn formula_error(name: &str, rows: &[Row]) -> Option<Warning> {
+    let is_error = |value: &Value| {
+        value
+            .as_str()
+            .is_some_and(|text| is_formula_error(text.trim()))
+    };
+    let index = rows.iter().position(|row| match row.values.get(name) {
+        Some(Value::Array(items)) => items
+            .iter()
+            .filter_map(Value::as_object)
+            .flat_map(Values::values)
+            .any(is_error),
+        value => value.is_some_and(is_error),
+    })?;
+    Some(Warning::new(
+        format!("rows[{index}].{name}"),
+        SUSPICIOUS,
+        format!("first in rows[{index}]: {FORMULA_ERROR}"),
+    ))
 }
 
 /// Renames and removes keys, and returns those of each object. A probable misspelling stays in the first object that has
 /// it, for expansion to report; so does every key if none names a variable.
-fn match_keys(variables: &Variables, mut objects: Vec<&mut Values>) -> Vec<Values> {
+fn match_keys(
+    variables: &Variables,
+    mut objects: Vec<&mut Values>,
+    prefix: &str,
+    unused: &mut Unused<'_>,
+) -> Vec<Values> {
     let mut renamed: BTreeMap<String, Option<&str>> = BTreeMap::new();
     for key in objects.iter().flat_map(|values| values.keys()) {
         if renamed.len() < MAX_KEYS && key.len() <= 200 && !renamed.contains_key(key) {
             renamed.insert(
                 key.clone(),
-                find(variables, &undecorated(key)).map(|variable| &*variable.name),
+                find(variables, &undecorated(key).replace(['.', '/'], "_"))
+                    .map(|variable| &*variable.name),
             );
         }
     }
@@ -98,21 +144,58 @@ fn match_keys(variables: &Variables, mut objects: Vec<&mut Values>) -> Vec<Value
             .into_iter()
             .partition(|(key, _)| variables.get(key).is_some() || misspelt.remove(key));
         **values = own;
-        for (key, value) in &other {
+        // As among columns, a path such as `customer.name` comes last.
+        let mut keys = Vec::from_iter(&other);
+        keys.sort_by_key(|(key, _)| key.contains(['.', '/']));
+        for (key, value) in keys {
             if let Some(Some(name)) = renamed.get(key) {
                 values.entry(*name).or_insert_with(|| value.clone());
             }
         }
         others.push(other);
     }
+    unused.add_keys(variables, prefix, &objects, &others, &renamed);
     for variable in variables.0.iter() {
-        if let Kind::List(fields) = &variable.kind {
-            let items = objects
-                .iter_mut()
-                .filter_map(|values| values.get_mut(&variable.name)?.as_array_mut())
-                .flatten();
-            match_keys(fields, items.filter_map(Value::as_object_mut).collect());
+        let values = objects
+            .iter_mut()
+            .filter_map(|values| values.get_mut(&variable.name));
+        match &variable.kind {
+            Kind::List(fields) => {
+                let lists = values.filter_map(Value::as_array_mut).collect();
+                match_items(fields, lists, &format!("{}.", variable.name), unused);
+            }
+            Kind::Enum(options) => {
+                for value in values {
+                    if let Value::String(text) = value
+                        && let Some(option) = notation::option(options, text)
+                    {
+                        text.clone_from(option);
+                    }
+                }
+            }
+            _ => {}
         }
     }
     others
+}
+
+/// Matches the keys of the items in every row's list, and drops the blank items.
+fn match_items(
+    fields: &Variables,
+    mut lists: Vec<&mut Vec<Value>>,
+    prefix: &str,
+    unused: &mut Unused<'_>,
+) {
+    let items = lists.iter_mut().flat_map(|list| list.iter_mut());
+    let items = items.filter_map(Value::as_object_mut).collect();
+    let mut others = match_keys(fields, items, prefix, unused).into_iter();
+    for list in lists {
+        list.retain(|item| {
+            let Value::Object(item) = item else {
+                return true;
+            };
+            let other = others.next().unwrap_or_default();
+            !(is_blank_item(fields, item) && other.values().all(is_blank_or_false))
+        });
+    }
 }

@@ -1,5 +1,6 @@
 //! Templates: compositions with `variables`. They are expanded before validation, so workers and caches never see one.
 
+mod blank_items;
 mod budget;
 mod cells;
 mod edit;
@@ -10,14 +11,20 @@ mod format;
 mod json_rows;
 mod links;
 mod notation;
+mod number_uses;
+mod numbers;
 mod placeholders;
 mod record;
 mod row_slips;
+#[cfg(test)]
+mod row_tests;
 mod scope;
 mod slips;
 mod table;
 #[cfg(test)]
 mod tests;
+mod units;
+mod unused;
 #[cfg(test)]
 mod value_tests;
 mod variables;
@@ -25,6 +32,7 @@ mod variables;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::panic::AssertUnwindSafe;
+use std::sync::OnceLock;
 
 use serde_json::{Map, Value};
 
@@ -37,6 +45,8 @@ pub use table::{Row, Table, manifest_line};
 use self::expand::{Expansion, Expressions, Filled};
 use self::fields::wrong_type;
 use self::links::{Notes, Origins};
+use self::number_uses::NumberUses;
+use self::numbers::NumberReader;
 use self::variables::{Kind, Variables};
 use crate::composition::{
     Dialect, Json, Limits, Named, Violation, ViolationCode, Warning, validate,
@@ -67,6 +77,8 @@ pub struct Template {
     values: Values,
     /// The paths of the values that are drawn as text, without list indices.
     drawn: BTreeSet<String>,
+    /// Built for the first number that has a unit.
+    number_uses: OnceLock<NumberUses>,
     /// Immutable, so a panic cannot leave them inconsistent.
     expressions: AssertUnwindSafe<Expressions>,
     warnings: Vec<Warning>,
@@ -150,6 +162,7 @@ impl Template {
                 variables,
                 values,
                 drawn,
+                number_uses: OnceLock::new(),
                 expressions: AssertUnwindSafe(expressions),
                 warnings,
             })
@@ -176,8 +189,15 @@ impl Template {
     ) -> Result<Expanded, Vec<Violation>> {
         let (given, mut errors) = ([values, &[&self.values]].concat(), Vec::new());
         let none = Variables::default();
-        let values = self.variables.as_ref().unwrap_or(&none).complete(
-            &given,
+        let declared = self.variables.as_ref().unwrap_or(&none);
+        let reader = NumberReader {
+            template: self,
+            given: &given,
+        };
+        let mut number_warnings = Vec::new();
+        let localized = reader.localized(declared, &given, "values", &mut number_warnings);
+        let values = declared.complete(
+            &[&[&localized], &given[..]].concat(),
             missing,
             "values",
             &mut errors,
@@ -213,6 +233,7 @@ impl Template {
             .link(&mut composition)
             .map_err(|error| vec![error])?;
         notes.warnings.extend_from_slice(&self.warnings);
+        notes.warnings.append(&mut number_warnings);
         self.check_values(variables, &given, "values", &mut notes.warnings);
         Ok(Expanded {
             json: Json::new(composition),

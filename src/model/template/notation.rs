@@ -1,16 +1,18 @@
 //! Numbers, booleans and attachments as spreadsheets write them.
 
-use icu_properties::CodePointMapData;
-use icu_properties::props::GeneralCategory;
+use icu_normalizer::DecomposingNormalizerBorrowed;
 use serde_json::Value;
 
-const TRUE: &str = "true yes y 1 on checked x ✓ ✔ ✅ wahr ja vrai oui verdadero sí si vero sì verdadeiro sim waar sant sand \
+use super::units;
+
+const TRUE: &str = "true t yes y 1 on checked x ✓ ✔ ✅ wahr ja vrai oui verdadero sí si vero sì verdadeiro sim waar sant sand \
                     sann tosi prawda pravda igaz doğru истина да";
-const FALSE: &str = "false no n 0 off unchecked falsch nein faux non falso não onwaar nee falskt falsk usann epätosi fałsz \
+const FALSE: &str = "false f no n 0 off unchecked falsch nein faux non falso não onwaar nee falskt falsk usann epätosi fałsz \
                      nepravda hamis yanliş yanlış ложь нет";
 /// Thousands separators that are never decimal marks.
 const SPACERS: [char; 5] = [' ', '\u{a0}', '\u{202f}', '\'', '’'];
 const MAX_RATIO_BYTES: usize = 64;
+const MAX_OPTION_BYTES: usize = 256;
 
 /// A decimal mark.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,8 +27,32 @@ pub(super) fn boolean(text: &str) -> Option<bool> {
     (is_among(TRUE) || is_among(FALSE)).then(|| is_among(TRUE))
 }
 
+/// The option that a cell names, whatever its case and Unicode normalization form.
+pub(super) fn option<'a>(options: &'a [String], cell: &str) -> Option<&'a String> {
+    let nfd = DecomposingNormalizerBorrowed::new_nfd();
+    let is_equivalent = |option: &&String| {
+        let [option, cell] = [option.as_str(), cell].map(|text| {
+            nfd.normalize_iter(text.chars())
+                .flat_map(char::to_uppercase)
+        });
+        option.eq(cell)
+    };
+    let is_similar =
+        |option: &&String| option.eq_ignore_ascii_case(cell) || is_ratio_as_time(option, cell);
+    let exact = options.iter().find(|option| *option == cell);
+    exact
+        .or_else(|| options.iter().find(is_similar))
+        .or_else(|| {
+            // Normalization buffers a whole run of combining marks.
+            let mut short = options
+                .iter()
+                .filter(|option| option.len().max(cell.len()) <= MAX_OPTION_BYTES);
+            short.find(is_equivalent)
+        })
+}
+
 /// Whether `cell` is `ratio` after a spreadsheet has taken it for a time: `16:9` becomes `16:09` or `16:09:00`.
-pub(super) fn is_ratio_as_time(ratio: &str, cell: &str) -> bool {
+fn is_ratio_as_time(ratio: &str, cell: &str) -> bool {
     let numbers = |text: &str| -> Option<Vec<u8>> {
         // Every row that matches gets a copy of the option.
         if text.len() > MAX_RATIO_BYTES {
@@ -58,13 +84,13 @@ pub(super) fn attachment(cell: &str) -> Option<&str> {
     }
 }
 
-/// A number in Rust's syntax: without its currency symbol and thousands separators.
+/// A number in Rust's syntax: without its unit and thousands separators.
 fn plain(cell: &str, mark: Mark) -> Option<String> {
-    let is_currency = |character| {
-        CodePointMapData::<GeneralCategory>::new().get(character) == GeneralCategory::CurrencySymbol
-    };
-    let cell = text_formula(cell).unwrap_or(cell).trim().replace('−', "-");
-    let cell = match cell.split_once(is_currency) {
+    let mut cell = text_formula(cell).unwrap_or(cell).trim().replace('−', "-");
+    if let Some((before, after)) = units::affix(&cell).and_then(|affix| cell.split_once(affix)) {
+        cell = [before.trim_end(), after.trim_start()].concat();
+    }
+    let cell = match cell.split_once(units::is_symbol) {
         Some((sign @ ("" | "-" | "+"), amount)) => format!("{sign}{}", amount.trim_start()),
         Some(("R" | "US" | "A" | "CA", amount) | (amount, "")) => amount.trim().to_owned(),
         _ => cell,
@@ -92,8 +118,32 @@ fn plain(cell: &str, mark: Mark) -> Option<String> {
     Some(groups.collect::<String>() + &fraction.replacen(decimal, ".", 1))
 }
 
+/// The seconds of `H:MM:SS`, with an optional fraction. `12:30` could be minutes or hours, and is none.
+fn duration(cell: &str) -> Option<Value> {
+    let is_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
+    let integer = |text: &str| {
+        text.parse::<u32>()
+            .ok()
+            .filter(|_| is_digits(text))
+            .map(u64::from)
+    };
+    let sixtieths = |text: &str| integer(text).filter(|count| text.len() == 2 && *count < 60);
+    let (hours, rest) = cell.trim().split_once(':')?;
+    let (minutes, rest) = rest.split_once(':')?;
+    let (seconds, fraction) = rest.split_once(['.', ',']).unwrap_or((rest, ""));
+    let total = integer(hours)? * 3600 + sixtieths(minutes)? * 60 + sixtieths(seconds)?;
+    if fraction.is_empty() {
+        return Some(total.into());
+    }
+    let exact: f64 = format!("{total}.{fraction}").parse().ok()?;
+    is_digits(fraction).then(|| exact.into())
+}
+
 /// The number in a cell, if `mark` is its decimal mark.
 pub(super) fn number(cell: &str, mark: Mark) -> Option<Value> {
+    if cell.contains(':') {
+        return duration(cell);
+    }
     let text = plain(cell, mark)?;
     let float = || {
         text.parse()
@@ -116,6 +166,7 @@ pub(super) fn proven_mark(cell: &str) -> Option<Mark> {
 /// Whether a number reads differently with either mark, like `1.234`.
 pub(super) fn is_ambiguous(cell: &str) -> bool {
     cell.contains(['.', ','])
+        && !cell.contains(':')
         && [Mark::Point, Mark::Comma]
             .iter()
             .all(|mark| number(cell, *mark).is_some())
@@ -125,16 +176,17 @@ pub(super) fn is_ambiguous(cell: &str) -> bool {
 pub(super) fn lone_number(text: &str) -> Option<Value> {
     number(
         text,
-        proven_mark(text).or((!text.contains(',')).then_some(Mark::Point))?,
+        proven_mark(text).or((!text.contains(',') || text.contains(':')).then_some(Mark::Point))?,
     )
 }
 
 /// Whether a number is written with leading or trailing zeros, which its value lacks.
 pub(super) fn has_padding(cell: &str, mark: Mark) -> bool {
-    plain(cell, mark).is_some_and(|text| {
-        text.contains('.') && text.ends_with('0')
-            || matches!(text.as_bytes(), [b'0', b'0'..=b'9', ..])
-    })
+    !cell.contains(':')
+        && plain(cell, mark).is_some_and(|text| {
+            text.contains('.') && text.ends_with('0')
+                || matches!(text.as_bytes(), [b'0', b'0'..=b'9', ..])
+        })
 }
 
 /// `7.000000000000001` as 7: what is only the rounding error of a formula is dropped.

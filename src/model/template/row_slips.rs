@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::cells::Column;
+use super::cells::{Column, is_rejected_error};
 use super::notation::{self, Mark};
 use super::slips::{PADDED, SUSPICIOUS, unindexed};
 use super::variables::Kind;
@@ -13,6 +13,9 @@ use crate::composition::Warning;
 const FORMULA_ERRORS: &str = "Н/Д ЗНАЧ ССЫЛКА ДЕЛ/0 ИМЯ ЧИСЛО ПУСТО N/B WAARDE VERW DEEL/0 NAAM GETAL VALORE RIF NOMBRE DIV/0 NÚM NUM \
                               NULO N/D ARG ADR DZIEL/0 NAZWA LICZBA SAKNAS VÄRDEFEL REFERENS DIVISION/0 NAMN I/T VÆRDI VERDI NAVN \
                               PUUTTUU ARVO YOK DEĞER BAŞV HODNOTA ODKAZ HIÁNYZIK ÉRTÉK ÜBERLAUF GETTING_DATA ERROR";
+/// Those that count only with their `!`, because the words are common hashtags.
+const EXCLAIMED_ERRORS: &str = "#UNKNOWN! #FIELD! #BLOCKED! #CONNECT! #BUSY! #PYTHON! #EXTERNAL! #TIMEOUT! #UNBEKANNT! #FELD! #KALK!";
+pub(super) const FORMULA_ERROR: &str = "the cell looks like the error of a spreadsheet formula";
 const TOTALS: [&str; 8] = [
     "total",
     "totals",
@@ -26,11 +29,13 @@ const TOTALS: [&str; 8] = [
 /// Rows that are named for one finding in one column.
 const MAX_ROWS: usize = 10;
 
-fn is_formula_error(cell: &str) -> bool {
+pub(super) fn is_formula_error(cell: &str) -> bool {
     let is_named = cell.strip_prefix('#').is_some_and(|name| {
-        FORMULA_ERRORS
-            .split(' ')
-            .any(|error| error == name.trim_matches(['!', '?', '¡', '¿']))
+        is_rejected_error(cell)
+            || EXCLAIMED_ERRORS.split(' ').any(|error| error == cell)
+            || FORMULA_ERRORS
+                .split(' ')
+                .any(|error| error == name.trim_matches(['!', '?', '¡', '¿']))
     });
     let is_numbered = cell.split_once(':').is_some_and(|(word, code)| {
         ["Err", "Fehler", "Ошибка"].contains(&word.trim_end()) && code.parse::<u16>().is_ok()
@@ -111,9 +116,7 @@ impl Sheet<'_> {
                     Kind::Text { .. } if !cell.is_empty() && cell.trim().is_empty() => {
                         "the cell has only spaces, so it is not empty for defaults and conditions"
                     }
-                    Kind::Text { .. } if is_formula_error(cell.trim()) => {
-                        "the cell looks like the error of a spreadsheet formula"
-                    }
+                    Kind::Text { .. } if is_formula_error(cell.trim()) => FORMULA_ERROR,
                     Kind::Number { .. }
                         if has_decimal_commas
                             && cell.contains('.')
@@ -123,7 +126,8 @@ impl Sheet<'_> {
                             Some(Mark::Comma) => {
                                 "the point is read as a thousands separator, because other numbers have decimal commas"
                             }
-                            _ => {
+                            None => continue,
+                            Some(Mark::Point) => {
                                 "the point is read as a decimal mark, although other cells have decimal commas"
                             }
                         }

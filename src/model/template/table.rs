@@ -1,16 +1,19 @@
 //! The rows of a batch: reads them from CSV as spreadsheets save it, and writes the manifest's CSV.
 
+use std::cell::LazyCell;
 use std::cmp::Reverse;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use unicode_segmentation::UnicodeSegmentation as _;
 
-use super::cells::{Column, target, targets, undecorated, values_of};
+use super::cells::{Column, loose_target, targets, values_of};
 use super::fields::{violation, wrong_type};
+use super::numbers::{NumberReader, cell_warnings};
 use super::row_slips::{Sheet, drops_quotes};
 use super::slips::unindexed;
-use super::variables::{Variables, is_word_character};
+use super::unused::Unused;
+use super::variables::{Kind, Variables, is_word_character};
 use super::{MAX_VIOLATIONS, Template, Values};
 use crate::charset;
 use crate::composition::{Violation, ViolationCode, Warning, item};
@@ -92,12 +95,25 @@ impl Table {
         charset: Option<&str>,
         template: &Template,
     ) -> Result<(Self, Vec<Warning>), Vec<Violation>> {
+        Self::read_csv(bytes, charset, template, &Values::new())
+    }
+
+    /// Like [`Self::from_csv`], for a batch that has `shared` values for all rows.
+    #[doc(hidden)]
+    pub fn read_csv(
+        bytes: &[u8],
+        charset: Option<&str>,
+        template: &Template,
+        shared: &Values,
+    ) -> Result<(Self, Vec<Warning>), Vec<Violation>> {
         let none = Variables::default();
         let variables = template.variables.as_ref().unwrap_or(&none);
         let (text, mut warnings) = decode(bytes, charset)
             .map_err(|message| vec![violation("rows", ViolationCode::Type, message)])?;
-        if let Some(table) = Self::from_json_lines(&text, template) {
-            return Ok((table?, warnings));
+        if let Some(rows) = Self::json_lines(&text) {
+            let (table, found) = Self::read_json(rows?, template, shared)?;
+            warnings.extend(found);
+            return Ok((table, warnings));
         }
         let (
             text,
@@ -146,6 +162,9 @@ impl Table {
             unquoted: &unquoted,
         };
         warnings.extend(sheet.warnings(template));
+        let mut unused = Unused::new(template, shared);
+        unused.add_columns(variables, &columns[..named], &targets, &results, &below);
+        warnings.extend(unused.warning());
         for (number, cells) in below {
             let mut found = Vec::new();
             if cells.last().is_some_and(|cell| cell.ends_with('\0')) {
@@ -164,7 +183,18 @@ impl Table {
             let pairs = targets
                 .iter()
                 .map(|column| (column, cells.get(column.index).map_or("", String::as_str)));
-            let values = values_of(pairs, &mut found);
+            let values = {
+                let locale_mark = LazyCell::new(|| {
+                    // The row may choose its locale.
+                    let texts = pairs.clone().filter(|(column, _)| {
+                        matches!(column.target.root().kind, Kind::Enum(_) | Kind::Text { .. })
+                    });
+                    let own = values_of(texts, &|| None, &mut Vec::new());
+                    let given = &[&own, shared, &template.values];
+                    NumberReader { template, given }.locale_mark()
+                });
+                values_of(pairs.clone(), &|| *locale_mark, &mut found)
+            };
             let row = Row {
                 values,
                 csv: Some((number, cells)),
@@ -183,6 +213,7 @@ impl Table {
         if !errors.is_empty() {
             return Err(errors);
         }
+        warnings.extend(cell_warnings(template, shared, &targets, &rows));
         Ok((Self { columns, rows }, warnings))
     }
 
@@ -303,7 +334,7 @@ fn find_header<'a>(
     let matches = |cells: &[String]| {
         cells
             .iter()
-            .filter(|cell| target(variables, &undecorated(cell)).is_some())
+            .filter(|cell| loose_target(variables, cell).is_some())
             .count()
     };
     let headers = delimiters.into_iter().filter_map(|delimiter| {

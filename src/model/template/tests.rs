@@ -358,7 +358,7 @@ fn spreadsheet_exports_give_the_values_of_the_clean_file() {
 fn csv_that_could_be_misread_is_rejected() {
     for (text, path, message) in [
         (
-            "first_name,price\nA,1\n\nB,\"1,500\"",
+            "first_name,price\nA,1\n\nB,\"1,50,0\"",
             "rows[1].price",
             "row 4",
         ),

@@ -64,7 +64,7 @@ fn cells_are_read_by_their_whole_column() {
         );
     }
     for (text, path, message) in [
-        ("price\n15%", "rows[0].price", "not a number"),
+        ("price\n15 kg", "rows[0].price", "not a number"),
         ("price\n1.2.2026", "rows[0].price", "not a number"),
         (
             "logo\n\"a (http://a/a),b (http://a/b)\"",
@@ -140,7 +140,7 @@ fn json_values_of_another_type_are_converted() {
         );
     }
     assert_violation(
-        expand(&card(), &json!({"city": "A", "price": "1,234"})),
+        expand(&card(), &json!({"city": "A", "price": "1,23,4"})),
         "values.price",
         "a number",
     );

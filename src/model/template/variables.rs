@@ -12,6 +12,8 @@ use super::{Missing, notation};
 use crate::composition::{Violation, ViolationCode, item, member};
 
 const MAX_VARIABLES: usize = 100;
+// A set of variables is kept in the bits of a `u128`.
+const _: () = assert!(MAX_VARIABLES <= 128);
 pub(super) const MAX_ITEMS: usize = 1000;
 /// Violations after which no further declaration or list item is read.
 const MAX_ERRORS: usize = 1000;
@@ -118,8 +120,7 @@ impl Variables {
         let mut entries = Vec::new();
         for (index, variable) in self.0.iter().enumerate() {
             let Variable { name, kind, .. } = variable;
-            let mut values = given.iter().filter_map(|values| values.get(name));
-            if let Some(value) = values.find(|value| !kind.is_absent(value)) {
+            if let Some(value) = variable.value_in(given) {
                 let value = kind.accept(value, missing, &member(path, name), errors);
                 entries.push(Entry { index, value });
             } else if missing != Missing::Sample && fallback.of(variable).is_none() {
@@ -157,6 +158,12 @@ impl Variables {
 }
 
 impl Variable {
+    /// Its value in the first object that has one.
+    pub(super) fn value_in<'a>(&self, given: &[&'a Map<String, Value>]) -> Option<&'a Value> {
+        let mut values = given.iter().filter_map(|values| values.get(&self.name));
+        values.find(|value| !self.kind.is_absent(value))
+    }
+
     fn read(
         name: &str,
         declaration: &Value,

@@ -1,0 +1,260 @@
+//! Numbers in text whose meaning depends on the template: on its locale, or on the unit that it shows.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use super::cells::Column;
+use super::format::{self, parse_locale};
+use super::notation::{self, Mark};
+use super::number_uses::{NumberUses, Unit};
+use super::placeholders::sole_placeholder;
+use super::record::Datum;
+use super::slips::{SUSPICIOUS, unindexed};
+use super::unused::UNUSED;
+use super::variables::{Kind, Variables};
+use super::{MAX_VIOLATIONS, Row, Template, Values, units};
+use crate::composition::{Warning, item, member};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Lint {
+    OtherCurrency,
+    PercentTwice,
+    ByLocale(Mark),
+    AgainstLocale,
+}
+
+impl Lint {
+    fn warning(self, path: &str) -> Warning {
+        let message = match self {
+            Self::OtherCurrency => {
+                "the number's currency or percent sign is dropped, and the template shows the amount in another currency"
+            }
+            Self::PercentTwice => {
+                "a number such as 38% is read as 38, which the filter percent shows as 3,800%; divide it by 100 in the template"
+            }
+            Self::ByLocale(Mark::Point) => {
+                "the number is ambiguous, and is read by the template's locale, in which a comma separates thousands and a point decimals"
+            }
+            Self::ByLocale(Mark::Comma) => {
+                "the number is ambiguous, and is read by the template's locale, in which a point separates thousands and a comma decimals"
+            }
+            Self::AgainstLocale => {
+                "the number is read with a decimal point, although the template's locale has a decimal comma; remove a thousands separator"
+            }
+        };
+        let code = if self == Self::OtherCurrency {
+            UNUSED
+        } else {
+            SUSPICIOUS
+        };
+        Warning::new(path, code, message)
+    }
+}
+
+/// A template with the values of one render, of which earlier objects take precedence.
+pub(super) struct NumberReader<'a> {
+    pub(super) template: &'a Template,
+    pub(super) given: &'a [&'a Values],
+}
+
+impl NumberReader<'_> {
+    /// The value or default of a text or enum.
+    fn text(&self, name: &str) -> Option<&str> {
+        let variable = self.template.variables.as_ref()?.get(name)?;
+        match (variable.value_in(self.given), &variable.default) {
+            (Some(value), _) => value.as_str(),
+            (None, Some(Datum::Text(default))) => Some(default),
+            _ => None,
+        }
+    }
+
+    /// The locale's decimal mark. `None`: the locale is invalid, or an expression computes it.
+    pub(super) fn locale_mark(&self) -> Option<Mark> {
+        let mut tag = self.template.body.value()["locale"].as_str();
+        if let Some(name) = tag.and_then(sole_placeholder) {
+            self.template.variables.as_ref()?.get(name)?;
+            tag = self.text(name);
+        }
+        let locale = tag.map_or(Some(format::DEFAULT_LOCALE), parse_locale)?;
+        let half = format::number(&locale, 0.5, None).ok()?;
+        Some(if half.contains(',') {
+            Mark::Comma
+        } else {
+            Mark::Point
+        })
+    }
+
+    /// Compares a `written` unit with those of the value at `path`. `field` looks up a field of its list item.
+    fn unit_lint<'f>(
+        &self,
+        written: &str,
+        path: &str,
+        field: impl Fn(&str) -> Option<&'f str>,
+    ) -> Option<Lint> {
+        let template = self.template;
+        let uses = template
+            .number_uses
+            .get_or_init(|| NumberUses::of(template.body.value()));
+        let shown = uses.0.get(&unindexed(path))?;
+        if written == "%" && shown.contains(&Unit::Percent) {
+            return Some(Lint::PercentTwice);
+        }
+        let mut lint = None;
+        for unit in shown {
+            let currency = match unit {
+                Unit::Percent => continue,
+                Unit::Currency(currency) => currency.as_str(),
+                Unit::CurrencyVariable(name) => self.text(name)?,
+                Unit::CurrencyField(name) => field(name)?,
+            };
+            // The filter rejects a longer code.
+            if currency.len() > 8 || units::agree(written, &currency.trim().to_ascii_uppercase()) {
+                return None;
+            }
+            lint = Some(Lint::OtherCurrency);
+        }
+        lint
+    }
+
+    /// Replacements for the values in `given` that only the locale makes numbers. Also warns about the other strings.
+    pub(super) fn localized(
+        &self,
+        variables: &Variables,
+        given: &[&Values],
+        path: &str,
+        warnings: &mut Vec<Warning>,
+    ) -> Values {
+        let mut replacements = Values::new();
+        for variable in variables.0.iter() {
+            if !matches!(variable.kind, Kind::Number { .. } | Kind::List(_)) {
+                continue;
+            }
+            let path = || member(path, &variable.name);
+            let replacement = match (&variable.kind, variable.value_in(given)) {
+                (Kind::Number { .. }, Some(Value::String(text))) => {
+                    self.localized_number(text, given, &path(), warnings)
+                }
+                (Kind::List(fields), Some(Value::Array(items))) => {
+                    self.localized_list(fields, items, &path(), warnings)
+                }
+                _ => None,
+            };
+            if let Some(value) = replacement {
+                replacements.insert(variable.name.clone(), value);
+            }
+        }
+        replacements
+    }
+
+    fn localized_number(
+        &self,
+        text: &str,
+        given: &[&Values],
+        path: &str,
+        warnings: &mut Vec<Warning>,
+    ) -> Option<Value> {
+        let mut warn = |lint: Lint| {
+            if warnings.len() < MAX_VIOLATIONS {
+                warnings.push(lint.warning(path));
+            }
+        };
+        let field = |name: &str| given.first()?.get(name)?.as_str();
+        if let Some(lint) = units::of(text).and_then(|unit| self.unit_lint(unit, path, field)) {
+            warn(lint);
+        }
+        if !notation::is_ambiguous(text) {
+            return None;
+        }
+        let mark = self.locale_mark()?;
+        // A point is decimal, as in JSON, unless a `%` or currency code shows that the number is formatted.
+        if text.contains(',') || units::affix(text).is_some() {
+            warn(Lint::ByLocale(mark));
+            return notation::number(text, mark);
+        }
+        if mark == Mark::Comma {
+            warn(Lint::AgainstLocale);
+        }
+        None
+    }
+
+    fn localized_list(
+        &self,
+        fields: &Variables,
+        items: &[Value],
+        path: &str,
+        warnings: &mut Vec<Warning>,
+    ) -> Option<Value> {
+        let mut copy: Option<Vec<Value>> = None;
+        for (index, value) in items.iter().enumerate() {
+            for (name, number) in
+                self.localized(fields, &[value.as_object()?], &item(path, index), warnings)
+            {
+                copy.get_or_insert_with(|| items.to_vec())[index][name] = number;
+            }
+        }
+        copy.map(Value::Array)
+    }
+}
+
+/// The same warnings for CSV, whose cells are numbers before expansion: each once for a column, with its first row.
+pub(super) fn cell_warnings(
+    template: &Template,
+    shared: &Values,
+    columns: &[Column<'_>],
+    rows: &[Row],
+) -> Vec<Warning> {
+    let positions = BTreeMap::from_iter(
+        columns
+            .iter()
+            .map(|column| (column.target.path(), column.index)),
+    );
+    let mut warnings = BTreeMap::new();
+    for (index, row) in rows.iter().enumerate() {
+        let Some((number, cells)) = &row.csv else {
+            continue;
+        };
+        let reader = NumberReader {
+            template,
+            given: &[&row.values, shared, &template.values],
+        };
+        for column in columns {
+            let Some(cell) = cells.get(column.index) else {
+                break;
+            };
+            if !matches!(column.target.variable.kind, Kind::Number { .. }) {
+                continue;
+            }
+            let field = |name: &str| {
+                let path = member(column.target.path().rsplit_once('.')?.0, name);
+                let cell = cells.get(*positions.get(&path)?)?;
+                (!cell.is_empty()).then_some(cell.as_str())
+            };
+            let of_unit = units::of(cell)
+                .and_then(|unit| reader.unit_lint(unit, &column.target.path(), field));
+            let of_mark = if column.lacks_proof() && notation::is_ambiguous(cell) {
+                match (column.mark(cell.trim()), reader.locale_mark()) {
+                    (None, Some(mark)) => Some(Lint::ByLocale(mark)),
+                    (Some(Mark::Point), Some(Mark::Comma)) => Some(Lint::AgainstLocale),
+                    _ => None,
+                }
+            } else {
+                None
+            };
+            for lint in of_unit.into_iter().chain(of_mark) {
+                if warnings.len() < MAX_VIOLATIONS {
+                    warnings.entry((column.index, lint)).or_insert_with(|| {
+                        let path = column
+                            .target
+                            .path()
+                            .replacen("values", &item("rows", index), 1);
+                        let mut warning = lint.warning(&path);
+                        warning.message = format!("first in row {number}: {}", warning.message);
+                        warning
+                    });
+                }
+            }
+        }
+    }
+    warnings.into_values().collect()
+}

@@ -1,0 +1,64 @@
+//! The percent sign or currency that is written beside a number.
+
+use icu_properties::CodePointMapData;
+use icu_properties::props::GeneralCategory;
+
+/// ISO 4217 codes, each followed by its currency symbols. Other letters, as in `3 MIO`, may change the amount.
+const CURRENCIES: &str = "USD$＄ EUR€ GBP£￡ JPY¥￥ CNY¥￥ INR₹₨ AED AFN؋ ALL AMD֏ ANG AOA ARS$ AUD$ AWG AZN₼ BAM BBD$ BDT৳ BGN \
+    BHD BIF BMD$ BND$ BOB BRL$ BSD$ BTN BWP BYN BZD$ CAD$ CDF CHF CLP$ COP$ CRC₡ CUP$ CVE$ CZK DJF DKK DOP$ DZD EGP£ ERN ETB \
+    FJD$ FKP£ GEL₾ GHS₵ GIP£ GMD GNF GTQ GYD$ HKD$ HNL HTG HUF IDR ILS₪ IQD IRR﷼ ISK JMD$ JOD KES KGS KHR៛ KMF KPW₩ KRW₩￦ KWD \
+    KYD$ KZT₸ LAK₭ LBP£ LKR₨ LRD$ LSL LYD MAD MDL MGA MKD MMK MNT₮ MOP$ MRU MUR₨ MVR MWK MXN$ MYR MZN NAD$ NGN₦ NIO$ NOK NPR₨ \
+    NZD$ OMR﷼ PAB PEN PGK PHP₱ PKR₨ PLN PYG₲ QAR﷼ RON RSD RUB₽ RWF SAR﷼ SBD$ SCR₨ SDG SEK SGD$ SHP£ SLE SOS SRD$ SSP£ STN SVC \
+    SYP£ SZL THB฿ TJS TMT TND TOP$ TRY₺ TTD$ TWD$ TZS UAH₴ UGX UYU$ UZS VES VND₫ VUV WST$ XAF XCD$ XCG XOF XPF YER﷼ ZAR ZMW ZWG";
+const CODE_BYTES: usize = 3;
+
+pub(super) fn is_symbol(character: char) -> bool {
+    CodePointMapData::<GeneralCategory>::new().get(character) == GeneralCategory::CurrencySymbol
+}
+
+/// `None`: it is no currency's code.
+fn symbols(code: &str) -> Option<&'static str> {
+    if code.len() != CODE_BYTES || !code.bytes().all(|byte| byte.is_ascii_uppercase()) {
+        return None;
+    }
+    CURRENCIES
+        .split(' ')
+        .find_map(|entry| entry.strip_prefix(code))
+}
+
+/// Whether two codes or symbols can mean one currency.
+pub(super) fn agree(one: &str, other: &str) -> bool {
+    let has_symbol = |code, symbol: &str| symbols(code).is_some_and(|known| known.contains(symbol));
+    one == other || has_symbol(one, other) || has_symbol(other, one)
+}
+
+/// The `%` or currency code at either end of a number, unless a currency symbol contradicts it.
+pub(super) fn affix(cell: &str) -> Option<&str> {
+    let cell = cell.trim().trim_start_matches(['-', '−', '+']);
+    let affix = if cell.starts_with('%') || cell.ends_with('%') {
+        "%"
+    } else {
+        let last = cell.len().checked_sub(CODE_BYTES)?;
+        let mut ends = [cell.get(..CODE_BYTES), cell.get(last..)]
+            .into_iter()
+            .flatten();
+        ends.find(|code| symbols(code).is_some())?
+    };
+    cell.matches(is_symbol)
+        .all(|symbol| agree(affix, symbol))
+        .then_some(affix)
+}
+
+/// `%`, a currency code or a currency symbol.
+pub(super) fn of(cell: &str) -> Option<&str> {
+    affix(cell).or_else(|| {
+        let (start, symbol) = cell.match_indices(is_symbol).next()?;
+        Some(match cell[..start].trim() {
+            "R" => "BRL",
+            "US" => "USD",
+            "A" => "AUD",
+            "CA" => "CAD",
+            _ => symbol,
+        })
+    })
+}

@@ -1,0 +1,279 @@
+//! The warning about columns that no variable reads, but that were probably meant for one.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+use super::cells::{Column, is_near, loose_target};
+use super::notation::{self, Mark};
+use super::variables::{Kind, Variable, Variables};
+use super::{Template, Values};
+use crate::composition::Warning;
+
+pub(super) const UNUSED: &str = "unused_data";
+/// The last words of headers that identify or annotate a row.
+const BOOKKEEPING: &str = "id uuid key ref no nr row index sku handle email mail phone zip note notes comment comments \
+                           created updated at timestamp";
+/// Columns that are examined in a batch, and the cells of each.
+const MAX_COLUMNS: usize = 1000;
+const MAX_SAMPLES: usize = 8;
+const MAX_TEXT_BYTES: usize = 200;
+/// Columns, and variables, that the message names.
+const MAX_NAMES: usize = 20;
+
+/// A column or key that no variable reads.
+#[derive(Default)]
+struct Extra {
+    /// The starts of its first cells that are not blank.
+    samples: Vec<String>,
+    /// A bit for each variable that has a column, or a key in the same object.
+    supplied: u128,
+}
+
+impl Extra {
+    fn sample(&mut self, cell: &str) {
+        if self.samples.len() < MAX_SAMPLES && !cell.trim().is_empty() {
+            self.samples
+                .push(format!("{:.MAX_TEXT_BYTES$}", cell.trim()));
+        }
+    }
+}
+
+fn bits(variables: &Variables, is_set: impl Fn(&str) -> bool) -> u128 {
+    let set = variables
+        .names()
+        .enumerate()
+        .filter(|(_, name)| is_set(name));
+    set.map(|(index, _)| 1_u128 << index).sum()
+}
+
+/// Collects the unused data of one batch.
+pub(super) struct Unused<'a> {
+    template: &'a Template,
+    shared: &'a Values,
+    examined: usize,
+    columns: BTreeSet<String>,
+    defaulted: BTreeSet<String>,
+}
+
+impl<'a> Unused<'a> {
+    pub(super) fn new(template: &'a Template, shared: &'a Values) -> Self {
+        Self {
+            template,
+            shared,
+            examined: 0,
+            columns: BTreeSet::new(),
+            defaulted: BTreeSet::new(),
+        }
+    }
+
+    /// The columns of CSV, but for those that are `used` or `ignored`.
+    pub(super) fn add_columns(
+        &mut self,
+        variables: &Variables,
+        header: &[String],
+        used: &[Column<'_>],
+        ignored: &[usize],
+        rows: &[(usize, Vec<String>)],
+    ) {
+        let supplied = bits(variables, |name| {
+            used.iter().any(|column| column.target.root().name == name)
+        });
+        let others = header.iter().enumerate().filter(|(index, name)| {
+            name.len() <= MAX_TEXT_BYTES
+                && !ignored.contains(index)
+                && used
+                    .binary_search_by_key(index, |column| column.index)
+                    .is_err()
+        });
+        for (index, name) in others.take(MAX_COLUMNS) {
+            let mut extra = Extra {
+                samples: Vec::new(),
+                supplied,
+            };
+            for cell in rows.iter().filter_map(|(_, cells)| cells.get(index)) {
+                extra.sample(cell);
+                if extra.samples.len() == MAX_SAMPLES {
+                    break;
+                }
+            }
+            self.add(variables, "", name, &extra);
+        }
+    }
+
+    /// The keys that were set aside from `objects`, but for those whose value went to the variable in `renamed`.
+    /// `prefix` is empty for rows, and like `slides.` for items.
+    pub(super) fn add_keys(
+        &mut self,
+        variables: &Variables,
+        prefix: &str,
+        objects: &[&mut Values],
+        others: &[Values],
+        renamed: &BTreeMap<String, Option<&str>>,
+    ) {
+        let mut extras: BTreeMap<&str, Extra> = BTreeMap::new();
+        for (values, other) in objects.iter().zip(others) {
+            let mut supplied = None;
+            for (key, value) in other {
+                let is_dropped = renamed
+                    .get(key)
+                    .is_some_and(|name| name.and_then(|name| values.get(name)) != Some(value));
+                if !is_dropped || value.is_null() {
+                    continue;
+                }
+                let extra = extras.entry(key).or_default();
+                extra.supplied |= *supplied
+                    .get_or_insert_with(|| bits(variables, |name| values.contains_key(name)));
+                match value {
+                    Value::String(text) => extra.sample(text),
+                    _ if extra.samples.len() < MAX_SAMPLES => extra.sample(&value.to_string()),
+                    _ => {}
+                }
+            }
+        }
+        for (key, extra) in extras {
+            self.add(variables, prefix, key, &extra);
+        }
+    }
+
+    fn add(&mut self, variables: &Variables, prefix: &str, header: &str, extra: &Extra) {
+        if extra.samples.is_empty() || self.examined == MAX_COLUMNS {
+            return;
+        }
+        self.examined += 1;
+        let header_words = words(header);
+        let is_bookkeeping = header.starts_with("render_")
+            || header_words
+                .last()
+                .is_none_or(|last| BOOKKEEPING.split(' ').any(|word| word == last));
+        let names_variable =
+            loose_target(variables, header).is_some() || resembles_item(variables, &header_words);
+        let mut is_related = names_variable;
+        for (index, variable) in variables.0.iter().enumerate() {
+            let is_shared = prefix.is_empty()
+                && variable
+                    .value_in(&[self.shared, &self.template.values])
+                    .is_some();
+            if variable.default.is_none() || is_shared || extra.supplied & (1 << index) != 0 {
+                continue;
+            }
+            let name = format!("{prefix}{}", variable.name);
+            let name_words = words(&variable.name);
+            let is_candidate = if is_bookkeeping {
+                name_words.last() == header_words.last()
+            } else {
+                name_words.iter().any(|word| header_words.contains(word))
+                    || !names_variable
+                        && extra
+                            .samples
+                            .iter()
+                            .all(|cell| self.fits(variable, &name, cell))
+            };
+            if is_candidate {
+                is_related = true;
+                self.defaulted.insert(name);
+            }
+        }
+        if is_related {
+            self.columns
+                .insert(format!("{:?}", format!("{prefix}{header}")));
+        }
+    }
+
+    /// Whether a cell is a typical value of the variable with the full name `name`.
+    fn fits(&self, variable: &Variable, name: &str, cell: &str) -> bool {
+        let number = || {
+            notation::lone_number(cell)
+                .or_else(|| notation::number(cell, Mark::Point))?
+                .as_f64()
+        };
+        match &variable.kind {
+            Kind::Number { min, max } => number().is_some_and(|number| {
+                min.is_none_or(|min| number >= min) && max.is_none_or(|max| number <= max)
+            }),
+            Kind::Boolean => notation::boolean(cell).is_some(),
+            Kind::Color => csscolorparser::parse(cell).is_ok() && number().is_none(),
+            Kind::Url => is_location(cell),
+            Kind::Enum(options) => options
+                .iter()
+                .any(|option| option.eq_ignore_ascii_case(cell)),
+            Kind::List(_) => cell.starts_with("[{"),
+            Kind::Text { .. } => {
+                self.template.drawn.contains(&format!("values.{name}"))
+                    && cell.contains(char::is_alphabetic)
+                    && !is_location(cell)
+                    && notation::boolean(cell).is_none()
+            }
+        }
+    }
+
+    pub(super) fn warning(&self) -> Option<Warning> {
+        if self.columns.is_empty() {
+            return None;
+        }
+        let mut message = format!("no variable reads the data in {}", listed(&self.columns));
+        if !self.defaulted.is_empty() {
+            message += &format!(
+                ", while the default is used for {}",
+                listed(&self.defaulted)
+            );
+        }
+        message += "; if a column is meant for a variable, give it that variable's name";
+        Some(Warning::new("rows", UNUSED, message))
+    }
+}
+
+fn listed(names: &BTreeSet<String>) -> String {
+    let first = Vec::from_iter(names.iter().take(MAX_NAMES).map(String::as_str)).join(", ");
+    match names.len().saturating_sub(MAX_NAMES) {
+        0 => first,
+        more => format!("{first} and {more} more"),
+    }
+}
+
+/// In lower case. Digits and the capitals of camel case start words too.
+fn words(name: &str) -> Vec<String> {
+    let mut spaced = String::new();
+    let mut previous = ' ';
+    for character in name.chars() {
+        if previous.is_numeric() != character.is_numeric()
+            || previous.is_lowercase() && character.is_uppercase()
+        {
+            spaced.push(' ');
+        }
+        spaced.push(character);
+        previous = character;
+    }
+    let words = spaced.split(|character: char| !character.is_alphanumeric());
+    words
+        .filter(|word| !word.is_empty())
+        .map(str::to_lowercase)
+        .collect()
+}
+
+/// Whether a header has a number, and around it about the name of a list, or that of a field: `bar.2.value`, `Photo 3`.
+fn resembles_item(variables: &Variables, words: &[String]) -> bool {
+    let Some(position) = words
+        .iter()
+        .position(|word| word.len() <= 3 && word.parse::<u16>().is_ok())
+    else {
+        return false;
+    };
+    let before = words[..position].join("_");
+    let after = words[position + 1..].join("_");
+    let field = if after.is_empty() { &before } else { &after };
+    variables.0.iter().any(|variable| {
+        matches!(&variable.kind, Kind::List(fields) if is_near(&before, &variable.name) || fields.get(field).is_some())
+    })
+}
+
+/// Whether a cell is a URL or the path of a media file.
+fn is_location(cell: &str) -> bool {
+    const EXTENSIONS: &str = "png jpg jpeg webp avif gif svg mp4 mov webm mp3 m4a wav srt vtt";
+    cell.contains("://")
+        || cell.rsplit_once('.').is_some_and(|(_, extension)| {
+            EXTENSIONS
+                .split(' ')
+                .any(|known| known.eq_ignore_ascii_case(extension))
+        })
+}
