@@ -51,7 +51,8 @@ impl Input {
         let template = Template::new(request.clone(), Dialect::Native).map_err(invalid)?;
         let bytes = std::fs::read(&call.rows)
             .with_context(|| format!("failed to read `{}`", call.rows.display()))?;
-        let mut table = if call
+        let values = call.values.read(&template)?;
+        let (mut table, warnings) = if call
             .rows
             .extension()
             .is_some_and(|extension| extension.eq_ignore_ascii_case("json"))
@@ -59,21 +60,16 @@ impl Input {
         {
             let rows = Json::parse(&bytes)
                 .with_context(|| format!("`{}` is not valid JSON", call.rows.display()))?;
-            Table::from_json_for(rows.into_value(), &template).map_err(invalid)?
+            Table::read_json(rows.into_value(), &template, &values).map_err(invalid)?
         } else {
-            let (table, warnings) =
-                Table::from_csv(&bytes, call.charset.as_deref(), &template).map_err(invalid)?;
-            warnings
-                .iter()
-                .for_each(|warning| errln!("warning: {}: {}", warning.path, warning.message));
-            table
+            Table::read_csv(&bytes, call.charset.as_deref(), &template, &values).map_err(invalid)?
         };
-        let (values, directory) = (
-            call.values.read(&template)?,
-            std::path::absolute(&call.rows)?
-                .with_file_name("")
-                .canonicalize()?,
-        );
+        for warning in &warnings {
+            errln!("warning: {}: {}", warning.path, warning.message);
+        }
+        let directory = std::path::absolute(&call.rows)?
+            .with_file_name("")
+            .canonicalize()?;
         let paths = ComputedPaths::extract(&mut request, &call.template).map_err(invalid)?;
         let template = Template::new(request.clone(), Dialect::Native).map_err(invalid)?;
         let (mut outputs, mut violations) = (Vec::new(), Vec::new());
