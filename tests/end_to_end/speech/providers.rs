@@ -159,6 +159,8 @@ async fn respond(
             let error = json!({"error": {"code": "429", "message": message}});
             return (StatusCode::TOO_MANY_REQUESTS, Json(error)).into_response();
         }
+        // The `data` chunk has the length of the whole file.
+        "overstated" => response.copy_within(4..8, 40),
         // An unknown codec.
         "undecodable once" if is_first => response[20] = 0x77,
         "moved" => {
@@ -226,10 +228,14 @@ async fn failures_are_named_without_the_key() -> Result<()> {
     assert!(!server.log().contains(KEY));
     let untimed = spoken(api, &json!({"text": "Two words", "provider": "openai"})).await?;
     assert_eq!(warning_codes(&untimed), ["word_times_estimated"]);
-    for text in ["muted once", "undecodable once"] {
+    for (text, calls) in [
+        ("muted once", 2),
+        ("undecodable once", 2),
+        ("overstated", 1),
+    ] {
         let task = spoken(api, &json!({"text": text, "provider": "openai"})).await?;
         assert_eq!(task["status"], "completed", "{task}");
-        assert_eq!(mock.count(text), 2);
+        assert_eq!(mock.count(text), calls);
     }
     Ok(())
 }

@@ -11,6 +11,7 @@ use symphonia::core::packet::PacketRef;
 use symphonia::core::units::{Duration, Timestamp};
 use symphonia::default::codecs::MpaDecoder;
 
+use super::provider::MAX_RESPONSE;
 use super::recording::Recording;
 use crate::media::container::{self, Codec, Container, Finding, Input, PcmFormat, Track};
 
@@ -69,7 +70,14 @@ impl Recording {
             }
             _ => return Err(FOREIGN),
         };
-        if contents.findings.contains(&Finding::Truncated) && !is_streamed(&self.audio) {
+        let declared = riff_length(&self.audio);
+        let is_streamed = declared.is_some_and(|length| length > MAX_RESPONSE);
+        // Some writers overstate only the `data` chunk.
+        let is_truncated = match declared {
+            Some(length) => length > self.audio.len() && !is_streamed,
+            None => contents.findings.contains(&Finding::Truncated),
+        };
+        if is_truncated {
             return Err(BadResponse::Truncated);
         }
         let track = contents.tracks.first().ok_or(BadResponse::Empty)?;
@@ -101,7 +109,7 @@ impl Recording {
             && contents
                 .findings
                 .iter()
-                .all(|finding| *finding == Finding::Truncated);
+                .all(|finding| is_streamed && *finding == Finding::Truncated);
         if is_plain && matches!(codec, Codec::Pcm(_) | Codec::ALaw | Codec::MuLaw) {
             let header = usize::try_from(first.offset)
                 .ok()
@@ -134,9 +142,10 @@ pub(super) fn is_file(audio: &[u8]) -> bool {
             .is_ok_and(consists_of_frames)
 }
 
-/// Whether a WAV file has a placeholder for its length, which no response can reach.
-fn is_streamed(file: &[u8]) -> bool {
-    matches!(file.as_chunks().0, [[b'R', b'I', b'F', b'F'], length, ..] if u32::from_le_bytes(*length) > 64 << 20)
+/// The length in a WAV file's header. A streamed file has a placeholder, which no response can reach.
+fn riff_length(file: &[u8]) -> Option<usize> {
+    let length = file.strip_prefix(b"RIFF")?.first_chunk()?;
+    Some(u32::from_le_bytes(*length) as usize)
 }
 
 /// A WAV file of `samples`. `header` ends with the length of its `data` chunk.

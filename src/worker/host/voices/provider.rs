@@ -20,7 +20,7 @@ use crate::host::auxiliary::Attempt;
 use crate::store::{ObjectStore, digest, keys};
 
 const CODE: &str = "speech_provider_failed";
-const MAX_RESPONSE: usize = 64 << 20;
+pub(super) const MAX_RESPONSE: usize = 64 << 20;
 /// Server errors for one text, while other texts succeed, that end an attempt.
 const MAX_OWN_ERRORS: u32 = 2;
 /// How long a text is repeated that gets a 500 while no other call shows whether the provider is down.
