@@ -76,6 +76,10 @@ pub(super) async fn run(bench: &Bench, intensity: Intensity, results: &mut Resul
                 !slowest.is_zero(),
                 "another workspace has finished no render"
             );
+            ensure!(
+                intensity == Intensity::Low || provider.account().refused.contains(&429),
+                "the account's concurrency limit was never reached"
+            );
             measured.insert(NEIGHBOUR, slowest);
             results.push(Run {
                 renders: size.rows,
