@@ -103,7 +103,7 @@ pub struct EdgeLimits {
     /// Bytes a second that the body of an upload must bring; 0: any rate will do.
     pub min_rate: u64,
     /// Renders of one workspace that may be queued or wait for speech, and uploads, imports and
-    /// probes of it that may be under way.
+    /// probes of it that may be in progress.
     pub queued_per_workspace: usize,
     /// Projects that one workspace may have.
     pub projects_per_workspace: u32,

@@ -15,7 +15,7 @@ use super::failures::Failures;
 use super::leases::Leases;
 use super::locality::Locality;
 
-/// Calls that a node holds for each request that it may send, so that the next is there when one ends.
+/// Calls leased to a node per concurrent request, so that the next one is already queued when a response arrives.
 const QUEUE_DEPTH: u32 = 2;
 /// Calls that a node of an older build holds. They do take its transfer capacity.
 const OLDER_NODE_CALLS: u32 = 2;

@@ -17,7 +17,7 @@ pub(super) fn backlog(edge: &Edge, state: &State, workspace: &str) -> usize {
 
 /// Whether the job has an open stage that takes no slot.
 pub(crate) fn awaits_provider(job: &Job) -> bool {
-    job.open_stages().any(|stage| !stage.takes_slot)
+    job.open_calls().next().is_some()
 }
 
 /// Whether the job waits for a provider, or for a node with the voice or model that its plan needs.
