@@ -240,6 +240,7 @@ test("a template has a form, is saved and opened, and renders a CSV file", async
   await page.getByRole("button", { name: "Projects" }).click();
   await audit(page);
   await page.getByRole("button", { name: MARKUP }).click();
+  await expect(page.getByRole("dialog")).toHaveCount(0);
   await expect(page.getByRole("heading", { level: 1 })).toContainText("version 2");
   expect((await draft(page)).variables).toEqual(variables);
   await page.getByRole("button", { name: "Undo" }).click();
