@@ -11,6 +11,7 @@ pub(super) fn check(element: &ElementGiven, fields: &Value, report: &mut Report<
     let path = element.path();
     if matches!(element, ElementGiven::Shape(_)) {
         outline(fields, path, report);
+        stroke_units(fields, path, report);
     }
     if matches!(element, ElementGiven::Audio(_)) {
         audio_source(fields, path, report);
@@ -28,6 +29,26 @@ pub(super) fn check(element: &ElementGiven, fields: &Value, report: &mut Report<
     for (index, motion) in motions.into_iter().flatten() {
         let path = item(&member(path, "motion"), *index);
         motion_allows(motion, is_text, &path, report);
+    }
+}
+
+/// The stroke of a path is in view box units, in which a viewport unit would get the wrong size.
+fn stroke_units(fields: &Value, path: &str, report: &mut Report<'_>) {
+    if fields["path"].is_null() {
+        return;
+    }
+    let mut reject = |path: String| {
+        if !report.has_at(&path) {
+            let message = "must be a number of view box units with path; viewport units require the field shape";
+            report.violation(&path, ViolationCode::Type, message);
+        }
+    };
+    if fields["stroke_width"].is_string() {
+        reject(member(path, "stroke_width"));
+    }
+    let mut dashes = fields["stroke_dash"].as_array().into_iter().flatten();
+    if let Some(index) = dashes.position(Value::is_string) {
+        reject(item(&member(path, "stroke_dash"), index));
     }
 }
 

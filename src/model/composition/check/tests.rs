@@ -581,3 +581,4 @@ fn a_change_needs_two_pictures_that_meet() {
 
 mod paths;
 mod texts;
+mod viewport;

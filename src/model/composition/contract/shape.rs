@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{Common, Point, Visual};
 use crate::composition::fields::adapters::{Anything, Array, Computed, Replaceable, Synonym};
 use crate::composition::fields::animated::{Curves, ascending};
+use crate::composition::fields::css::Viewport;
 use crate::composition::fields::graphics::{Fills, Paths};
 use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::nested::Nested;
@@ -20,11 +21,11 @@ const COORDINATE: Number = Number {
     max: MAX_COORDINATE,
     above: false,
 };
-const BACKDROP: Number = Number {
+const BACKDROP: Viewport<Number> = Viewport(Number {
     min: 0.0,
     max: 500.0,
     above: false,
-};
+});
 
 names! {
     /// A figure that needs no path.
@@ -119,15 +120,16 @@ object! {
         fill: Fill, or "\"#ffffff\"" = Fills;
         /// Stroke colour in CSS notation, or `"none"`.
         stroke: Rgba, optional = Synonym { kind: COLOR, spelling: "none", meaning: None };
-        /// Stroke width in view box units, or in pixels with `shape`; 0 to 10,000.
-        stroke_width: f64, or "1" = Number { min: 0.0, max: 10_000.0, above: false };
+        /// Stroke width in view box units, or in pixels with `shape`; 0 to 10,000. With `shape` it also takes viewport
+        /// units, such as `"0.5vmin"`.
+        stroke_width: f64, or "1" = Viewport(Number { min: 0.0, max: 10_000.0, above: false });
         /// Shape of the ends of strokes and dashes.
         stroke_linecap: LineCap, or "\"butt\"" = Choice::<LineCap>::NEW;
         /// Shape of the stroke's corners. The miter limit is 4.
         stroke_linejoin: LineJoin, or "\"miter\"" = Choice::<LineJoin>::NEW;
         /// Up to 16 alternating dash and gap lengths, in the unit of `stroke_width`. A list of odd length is repeated.
         stroke_dash: Vec<f64>, or "[]" =
-            Array { of: Number { min: 0.0, max: MAX_COORDINATE, above: false }, min: 0, max: 16 };
+            Array { of: Viewport(Number { min: 0.0, max: MAX_COORDINATE, above: false }), min: 0, max: 16 };
         /// Radius of the corners between straight lines, 0 to 1 times half the box's shorter side.
         corner_radius: f64, or "0" = Number::UNIT;
         /// The part of the path that is stroked. The fill is not trimmed.
@@ -140,9 +142,9 @@ object! {
         fill_rule: FillRule, or "\"nonzero\"" = Choice::<FillRule>::NEW;
         /// A figure that fills the box, instead of `path`. A `line` runs from left to right through its middle.
         primitive ["shape"]: Primitive, optional = Choice::<Primitive>::NEW;
-        /// Blurs what is below the shape: the Gaussian sigma in pixels, 0 to 500.
+        /// Blurs what is below the shape: the Gaussian sigma in pixels, 0 to 500, or in viewport units.
         backdrop_blur: f64, or "0" = BACKDROP;
-        /// Pixelates what is below the shape: the cell size in pixels, 0 to 500.
+        /// Pixelates what is below the shape: the cell size in pixels, 0 to 500, or in viewport units.
         backdrop_pixelate: f64, or "0" = BACKDROP;
     } including {
         /// Its timing.

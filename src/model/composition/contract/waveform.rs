@@ -2,6 +2,7 @@
 
 use super::{Common, Fill, Visual};
 use crate::composition::Length;
+use crate::composition::fields::css::Viewport;
 use crate::composition::fields::graphics::Fills;
 use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::numbers::{Integer, Number};
@@ -36,8 +37,8 @@ object! {
         color: Fill, or "\"#ffffff\"" = Fills;
         /// The fraction of its height that a bar retains after 1/30 s of silence, 0 to 0.9. Bars always rise immediately.
         smoothing: f64, or "0" = Number { min: 0.0, max: 0.9, above: false };
-        /// Width of the `line` in pixels, up to 100.
-        stroke_width: f64, or "4" = Number { min: 0.0, max: 100.0, above: true };
+        /// Width of the `line` in pixels, up to 100, or in viewport units.
+        stroke_width: f64, or "4" = Viewport(Number { min: 0.0, max: 100.0, above: true });
     } including {
         /// Its timing.
         common: Common;
