@@ -579,6 +579,7 @@ fn a_change_needs_two_pictures_that_meet() {
     }
 }
 
+mod easing;
 mod paths;
 mod texts;
 mod viewport;

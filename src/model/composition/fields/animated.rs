@@ -1,5 +1,7 @@
 //! Kinds of keyframes, easing curves and relative times.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Map, Value, json};
 
 use super::adapters::Array;
@@ -121,6 +123,14 @@ impl<K: Kind> Kind for Ascending<K> {
                 );
             }
         }
+        if let Some(index) = unused_easing(value.as_array()?) {
+            report.warning(
+                &member(&item(path, index), "easing"),
+                "field_without_effect",
+                "easing has no effect on a property's first keyframe, because it applies from the previous keyframe; \
+                 move each easing to the keyframe that ends its movement",
+            );
+        }
         let before = report.keyframes;
         report.keyframes += keyframes.len();
         if (before..report.keyframes).contains(&MAX_KEYFRAMES) {
@@ -132,6 +142,25 @@ impl<K: Kind> Kind for Ascending<K> {
         }
         Some(keyframes)
     }
+}
+
+/// The index of a keyframe that has an easing, but no property that an earlier one sets. One easing on all keyframes
+/// gives the intended result.
+fn unused_easing(keyframes: &[Value]) -> Option<usize> {
+    let first = &keyframes.first()?["easing"];
+    if keyframes.iter().all(|key| key["easing"] == *first) {
+        return None;
+    }
+    let mut properties = BTreeSet::new();
+    keyframes.iter().position(|key| {
+        let mut has_previous = false;
+        for (name, value) in key.as_object().into_iter().flatten() {
+            if name != "time" && name != "easing" && !value.is_null() {
+                has_previous |= !properties.insert(name);
+            }
+        }
+        !has_previous && !key["easing"].is_null() && key["easing"] != "linear"
+    })
 }
 
 pub(crate) struct KeyframeOf<K>(&'static str, K);
