@@ -1,8 +1,11 @@
 //! The text of a counter.
 
+use icu_decimal::DecimalFormatter;
+use icu_decimal::options::GroupingStrategy;
 use icu_properties::CodePointMapData;
 use icu_properties::props::GeneralCategory;
 
+use super::locale::{DEFAULT_LOCALE, parse_locale};
 use super::{Counter, CounterFormat};
 
 impl Counter {
@@ -11,18 +14,23 @@ impl Counter {
         self.text_with(progress, |digits| digits)
     }
 
-    /// As [`Self::text`], with `replace` applied to the number between the affixes.
+    /// As [`Self::text`], with `replace` applied to the number between the affixes, before that is localized.
     pub(crate) fn text_with(&self, progress: f64, replace: impl Fn(String) -> String) -> String {
         let value = self.value(self.easing.apply(progress));
         let places = usize::from(self.decimals);
         let units = value.unsigned_abs();
         let one = 10_u128.pow(self.decimals.into());
         let whole = units / one;
+        let (thousands, point) = if self.localized {
+            (None, ".")
+        } else {
+            (
+                self.thousands_separator.as_deref(),
+                &*self.decimal_separator,
+            )
+        };
         let mut number = match self.format {
-            CounterFormat::Number => grouped(
-                whole,
-                self.thousands_separator.as_deref().unwrap_or_default(),
-            ),
+            CounterFormat::Number => grouped(whole, thousands.unwrap_or_default()),
             CounterFormat::Minutes => format!("{:02}:{:02}", whole / 60, whole % 60),
             CounterFormat::Hours => format!(
                 "{:02}:{:02}:{:02}",
@@ -32,13 +40,34 @@ impl Counter {
             ),
         };
         if places > 0 {
-            number = format!("{number}{}{:0places$}", self.decimal_separator, units % one);
+            number = format!("{number}{point}{:0places$}", units % one);
+        }
+        number = replace(number);
+        if self.localized {
+            number = self.localize(&number).unwrap_or(number);
         }
         let sign = if value < 0 { "-" } else { "" };
         let [prefix, suffix] =
             [&self.prefix, &self.suffix].map(|text| text.as_deref().unwrap_or_default());
         let (label, currency) = prefix.split_at(currency_start(prefix));
-        format!("{label}{sign}{currency}{}{suffix}", replace(number))
+        format!("{label}{sign}{currency}{number}{suffix}")
+    }
+
+    /// A plain decimal, or a time with colons, in the locale's notation.
+    fn localize(&self, number: &str) -> Option<String> {
+        let locale = self
+            .locale
+            .as_deref()
+            .map_or(Some(DEFAULT_LOCALE), parse_locale)?;
+        let grouping = match self.format {
+            CounterFormat::Number => GroupingStrategy::Auto,
+            CounterFormat::Minutes | CounterFormat::Hours => GroupingStrategy::Never,
+        };
+        let formatter = DecimalFormatter::try_new((&locale).into(), grouping.into()).ok()?;
+        let parts = number
+            .split(':')
+            .map(|part| Some(formatter.format(&part.parse().ok()?).to_string()));
+        Some(parts.collect::<Option<Vec<_>>>()?.join(":"))
     }
 
     /// The value in units of the last decimal place.

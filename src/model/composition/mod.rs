@@ -10,6 +10,7 @@ mod fields;
 mod json;
 mod keyframes;
 mod limits;
+pub(crate) mod locale;
 mod outline;
 #[cfg(test)]
 mod pages;

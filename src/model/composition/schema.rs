@@ -57,10 +57,6 @@ fn add_templates(schema: &mut Map<String, Value>, definitions: &mut Map<String, 
     );
     schema["properties"]["values"] =
         field(object(), "Values of the template's variables, by name.");
-    schema["properties"]["locale"] = field(
-        json!(["string", "null"]),
-        "In a template: the BCP 47 locale of the formats in expressions. Default `en-US`.",
-    );
     for table in Elements::TABLES {
         let fields = &mut definitions[table.name]["properties"];
         fields["if"] = field(

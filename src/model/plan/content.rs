@@ -299,6 +299,17 @@ mod tests {
     }
 
     #[test]
+    fn the_locale_changes_only_the_keys_of_localized_counters() {
+        for (localized, expected) in [(true, vec![0]), (false, vec![])] {
+            let mut before = body("https://example.com/a", "cross_dissolve");
+            before["elements"][0]["counter"] = json!({"to_value": 9000, "localized": localized});
+            let mut after = before.clone();
+            after["locale"] = json!("de-DE");
+            assert_eq!(changed(&before, &after), expected);
+        }
+    }
+
+    #[test]
     fn the_audio_key_covers_gain_keyframes_ducking_and_loudness() {
         let clip =
             |id: &str| json!({"type": "audio", "id": id, "source_url": "https://example.com/a"});

@@ -8,29 +8,16 @@ use icu_decimal::DecimalFormatter;
 use icu_experimental::dimension::currency::CurrencyType;
 use icu_experimental::dimension::currency::formatter::CurrencyFormatter;
 use icu_experimental::dimension::percent::formatter::PercentFormatter;
-use icu_locale_core::{Locale, locale};
+use icu_locale_core::Locale;
 use icu_plurals::{PluralCategory, PluralRules};
-use isolang::Language;
 
 use super::notation::denoised;
+pub(super) use crate::composition::locale::{DEFAULT_LOCALE, parse_locale};
 
-pub(super) const DEFAULT_LOCALE: Locale = locale!("en-US");
 pub(super) const HALF_EXPAND: SignedRoundingMode =
     SignedRoundingMode::Unsigned(UnsignedRoundingMode::HalfExpand);
 /// `maximumFractionDigits` of `Intl.NumberFormat`.
 const DEFAULT_DECIMALS: i16 = 3;
-const MAX_LOCALE_BYTES: usize = 64;
-
-/// A BCP 47 tag of an ISO 639 language. ICU4X would silently use its root locale for a mistake such as `jp`.
-pub(super) fn parse_locale(tag: &str) -> Option<Locale> {
-    if tag.len() > MAX_LOCALE_BYTES {
-        return None;
-    }
-    let locale: Locale = tag.parse().ok()?;
-    let language = locale.id.language.as_str();
-    Language::from_639_1(language).or_else(|| Language::from_639_3(language))?;
-    Some(locale)
-}
 
 pub(super) fn parse_currency(code: &str) -> Result<CurrencyType, String> {
     code.parse().map_err(|_| {

@@ -74,7 +74,7 @@ impl NumberReader<'_> {
         let mut tag = self.template.body.value()["locale"].as_str();
         if let Some(name) = tag.and_then(sole_placeholder) {
             self.template.variables.as_ref()?.get(name)?;
-            tag = self.text(name);
+            tag = self.text(name).map(str::trim).filter(|tag| !tag.is_empty());
         }
         let locale = tag.map_or(Some(format::DEFAULT_LOCALE), parse_locale)?;
         let half = format::number(&locale, 0.5, None).ok()?;

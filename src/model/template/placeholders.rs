@@ -134,7 +134,7 @@ impl Place {
             ),
             Kind::Text { .. } if self == Self::Other => Some(
                 "a text variable may only be in text, script, pronunciations, prefix, suffix, font_family, word, word_boost, name, \
-                 metadata, file names and URLs: use a number, color or enum variable",
+                 locale, metadata, file names and URLs: use a number, color or enum variable",
             ),
             _ => None,
         }

@@ -19,18 +19,19 @@ use crate::support::server::{node, shared_turn};
 
 /// Random edits by default. `FRAMELANE_CASES=all` edits every field once.
 const CASES: usize = 24;
-/// Fields that cannot change alone. The test edits them explicitly.
-const COUPLED: [&str; 7] = [
+/// Fields that cannot change alone, or not to a random value. The test edits them explicitly.
+const COUPLED: [&str; 8] = [
     "alpha",
     "at",
     "custom_animations",
     "element",
     "elements",
     "from_id",
+    "locale",
     "to_id",
 ];
 /// Fields that are expanded before a render is planned.
-const TEMPLATE: [&str; 6] = ["if", "locale", "repeat", "unless", "values", "variables"];
+const TEMPLATE: [&str; 5] = ["if", "repeat", "unless", "values", "variables"];
 /// Fields that need a speech model or a voice, which these servers lack.
 const SPEECH: [&str; 5] = [
     "language",
@@ -105,7 +106,7 @@ fn base(origin: &Origin) -> Value {
         json!({"type": "text", "text": "Word", "time": 1.5, "duration": 0.5, "font_url": url("font.woff2"),
             "word_animation": {"style": "box", "words": [{"text": "Word", "start": 0, "end": 1.8}]}}),
         json!({"type": "text", "captions_url": url("captions.srt"), "time": 2.5, "duration": 0.5, "font_size": 10}),
-        json!({"type": "text", "counter": {"to_value": 99}, "time": 1, "duration": 0.5, "font_size": 12, "z_index": 2}),
+        json!({"type": "text", "counter": {"to_value": 9999}, "time": 1, "duration": 0.5, "font_size": 12, "z_index": 2}),
         json!({"type": "text", "text": "Up", "time": 2, "duration": 0.5, "z_index": 3, "motion": [{"preset": "fade"}]}),
         json!({"type": "audio", "source_url": url("music.mp4"), "duration": 2, "duck": {"under": ["a"]}, "keyframes": {}}),
         json!({"type": "shape", "id": "bar", "path": "M0 0H90V90Z", "stroke": "red", "stroke_width": 9, "trim": {},
@@ -275,6 +276,7 @@ async fn a_cached_render_equals_an_uncached_one_after_any_edit() -> Result<()> {
     );
 
     let mut edited = base.clone();
+    edited["elements"][6]["counter"]["localized"] = true.into();
     for (field, value) in [
         (
             "transitions",
@@ -284,6 +286,7 @@ async fn a_cached_render_equals_an_uncached_one_after_any_edit() -> Result<()> {
             "custom_animations",
             json!({"element": [{"name": "a", "keyframes": [{"time": 0, "opacity": 0.5}]}]}),
         ),
+        ("locale", json!("de-DE")),
         ("background_image_url", Value::Null),
         ("output_format", json!("webm")),
         ("alpha", json!(true)),

@@ -37,6 +37,16 @@ pub(super) fn check(element: &Element, fields: &Value, path: &str, report: &mut 
         );
         report.warning(&format!("{path}.counter.{field}"), "value_rounded", message);
     }
+    for field in ["thousands_separator", "decimal_separator"] {
+        if counter["localized"] == true && !counter[field].is_null() {
+            let message = format!("{field} has no effect with localized; remove one");
+            report.warning(
+                &format!("{path}.counter.{field}"),
+                "field_without_effect",
+                message,
+            );
+        }
+    }
     let smallest = |field: &str| {
         let values = fields["keyframes"][field]
             .as_array()
@@ -108,6 +118,12 @@ mod tests {
             (
                 text(json!({"counter": {"to_value": 1, "start_time": 50}})),
                 &["counter.start_time"],
+            ),
+            (
+                text(
+                    json!({"counter": {"to_value": 1, "localized": true, "decimal_separator": ","}}),
+                ),
+                &["counter.decimal_separator"],
             ),
             (
                 text(json!({"keyframes": {"stroke_color": red}})),

@@ -71,6 +71,9 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                 {
                     style.page_breaks.get_or_insert(PageBreaks::Punctuation);
                 }
+                if let Some(counter) = style.counter.as_mut().filter(|counter| counter.localized) {
+                    counter.locale.clone_from(&composition.locale);
+                }
                 of_text(text, fields, canvas);
             }
             ElementKind::Image(image) if image.look.follows_face && fields["fit"].is_null() => {

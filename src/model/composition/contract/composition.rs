@@ -17,7 +17,7 @@ use crate::composition::fields::numbers::{Bool, Integer, Number, Seconds};
 use crate::composition::fields::object::object;
 use crate::composition::fields::references::MEDIA_URL;
 use crate::composition::fields::spelled::{
-    COLOR, FILE_NAME, FRAME_RATE, NAME, OBJECT_KEY, PlainUrl,
+    COLOR, FILE_NAME, FRAME_RATE, LOCALE, NAME, OBJECT_KEY, PlainUrl,
 };
 use crate::composition::time::{FrameRate, MediaTime};
 use crate::output::{Coding, Container, Holds, SAMPLE_RATE, VideoCodec};
@@ -82,6 +82,8 @@ object! {
         render_scale: f64, or "1" = Number { min: 0.1, max: 4.0, above: false };
         /// Time of the thumbnail's frame, in seconds. By default, a frame that is not blank is chosen.
         thumbnail_time: MediaTime, optional = Seconds::MOMENT;
+        /// BCP 47 locale of `localized` counters, and of the formats in a template's expressions. Defaults to `en-US`.
+        locale: String, optional = LOCALE;
     }
 
     /// Codec, quality and bitrate settings.

@@ -1,6 +1,6 @@
 //! Counters, word styles and the layout options of a text.
 
-use crate::composition::fields::adapters::Synonym;
+use crate::composition::fields::adapters::{Computed, Synonym};
 use crate::composition::fields::animated::Curves;
 use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::nested::Nested;
@@ -101,6 +101,11 @@ object! {
         format: CounterFormat, or "\"number\"" = Choice::<CounterFormat>::NEW;
         /// Gives every value, the first and last included, an equal share of the count, as in a 3-2-1 countdown.
         stepped: bool, or "false" = Bool;
+        /// Uses the separators, grouping and digits of the composition's `locale`, instead of `thousands_separator` and
+        /// `decimal_separator`.
+        localized: bool, or "false" = Bool;
+        /// The composition's `locale`, if the counter is `localized`.
+        locale: String, optional = Computed::<String>(None);
     }
 
     /// A word with its own style.

@@ -10,6 +10,7 @@ use super::notation;
 use super::numbers::whole;
 use super::object::{Described, Kind};
 use super::report::Report;
+use crate::composition::locale::{invalid_locale, parse_locale};
 use crate::composition::time::FrameRate;
 use crate::composition::{Length, Rgba, Size, TrackChoice};
 
@@ -115,6 +116,8 @@ spelled! {
     /// A language that Whisper knows, without its region.
     LANGUAGE: String = language,
         json!({ "type": "string", "pattern": "^[A-Za-z]{2,3}([-_][A-Za-z0-9]+)*$", "maxLength": MAX_NAME }), r#""de""#;
+    /// A BCP 47 tag.
+    LOCALE: String = locale, json!({ "type": "string" }), r#""de-DE""#;
     /// A non-empty string of at most 255 characters.
     NAME: String = notation::name,
         json!({ "type": "string", "minLength": 1, "maxLength": MAX_NAME }), r#""other""#;
@@ -159,6 +162,14 @@ fn spoken_text(value: &Value) -> Result<String, Misfit> {
             "has {count} characters; the limit is {MAX_SPOKEN}: divide it among several elements"
         ))),
     }
+}
+
+fn locale(value: &Value) -> Result<String, Misfit> {
+    let tag = value
+        .as_str()
+        .ok_or_else(|| Misfit::of_type("a string", value))?;
+    parse_locale(tag).ok_or_else(|| Misfit::range(invalid_locale(tag)))?;
+    Ok(tag.to_owned())
 }
 
 fn voice(value: &Value) -> Result<String, Misfit> {

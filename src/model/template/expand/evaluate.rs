@@ -1,17 +1,12 @@
-//! Expressions during an expansion: their cache, locale, stand-ins and violations.
+//! Expressions during an expansion: their cache, stand-ins and violations.
 
 use std::collections::HashMap;
 use std::sync::Arc;
-
-use serde_json::Value;
 
 use super::Expansion;
 use super::substitute::ValuePath;
 use crate::composition::{Violation, ViolationCode};
 use crate::template::expression::{Context, Expression, Input, to_json};
-use crate::template::fields::wrong_type;
-use crate::template::format::parse_locale;
-use crate::template::placeholders::Place;
 use crate::template::record::Datum;
 use crate::template::scope::Scope;
 use crate::template::variables::Kind;
@@ -41,27 +36,6 @@ impl<'a> Expansion<'a> {
         Scope {
             variables: &self.values.variables,
             repeat: self.repeat,
-        }
-    }
-
-    pub(super) fn read_locale(&mut self, written: &Value) {
-        self.locale_varies = written.as_str().is_some_and(|tag| tag.contains("{{"));
-        let Some(tag) = self.fill(written, Place::Other, "locale") else {
-            return;
-        };
-        // An expression in `locale` has built it with the default.
-        self.context = None;
-        match tag.as_str().map(parse_locale) {
-            Some(Some(locale)) => self.locale = locale,
-            _ if self.keeps_all && tag != *written => {}
-            Some(None) => {
-                let message = format!(
-                    "must be a BCP 47 tag such as \"de-DE\", not {:.64}",
-                    tag.to_string()
-                );
-                self.reject("locale", ViolationCode::Range, message);
-            }
-            None => self.errors.push(wrong_type("locale", "a string", &tag)),
         }
     }
 

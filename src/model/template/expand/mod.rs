@@ -2,6 +2,7 @@
 
 mod evaluate;
 mod lints;
+mod locale;
 mod substitute;
 
 use std::borrow::Cow;
@@ -129,7 +130,8 @@ impl<'a> Expansion<'a> {
         if let Some(locale) = template.get("locale") {
             self.read_locale(locale);
         }
-        let expanded = self.container(template, "");
+        let mut expanded = self.container(template, "");
+        self.write_locale(&mut expanded);
         let (elements, bytes) = self.limit;
         if self.size.0 > elements {
             self.reject(

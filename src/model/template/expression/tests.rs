@@ -125,7 +125,7 @@ fn the_locale_is_checked_and_may_be_an_enum() {
         (json!("jp"), "BCP 47"),
         (json!("de_DE"), "BCP 47"),
         (json!(5), "a string"),
-        (json!("{{name}}"), "a text variable"),
+        (json!("{{name}}!"), "BCP 47"),
     ] {
         request["locale"] = locale;
         assert_violation(expand(&request, &json!({})), "locale", message);

@@ -1,0 +1,23 @@
+//! The locale of a composition.
+
+use icu_locale_core::{Locale, locale};
+use isolang::Language;
+
+pub(crate) const DEFAULT_LOCALE: Locale = locale!("en-US");
+const MAX_LOCALE_BYTES: usize = 64;
+
+/// A BCP 47 tag of an ISO 639 language. ICU4X would silently use its root locale for a mistake such as `jp`.
+pub(crate) fn parse_locale(tag: &str) -> Option<Locale> {
+    if tag.len() > MAX_LOCALE_BYTES {
+        return None;
+    }
+    let locale: Locale = tag.parse().ok()?;
+    let language = locale.id.language.as_str();
+    Language::from_639_1(language).or_else(|| Language::from_639_3(language))?;
+    Some(locale)
+}
+
+/// The message for a `tag` that [`parse_locale`] rejects.
+pub(crate) fn invalid_locale(tag: &str) -> String {
+    format!("must be a BCP 47 tag such as \"de-DE\", not \"{tag:.MAX_LOCALE_BYTES$}\"")
+}

@@ -1,0 +1,125 @@
+//! The locale of an expansion.
+
+use serde_json::Value;
+
+use super::Expansion;
+use crate::composition::ViolationCode;
+use crate::composition::locale::{DEFAULT_LOCALE, invalid_locale, parse_locale};
+use crate::template::fields::wrong_type;
+use crate::template::placeholders::Place;
+
+impl Expansion<'_> {
+    pub(super) fn read_locale(&mut self, written: &Value) {
+        self.locale_varies = written.as_str().is_some_and(|tag| tag.contains("{{"));
+        let Some(filled) = self.fill(written, Place::Text, "locale") else {
+            return;
+        };
+        // An expression in `locale` has built it with the default.
+        self.context = None;
+        let Some(tag) = filled.as_str() else {
+            self.errors.push(wrong_type("locale", "a string", &filled));
+            return;
+        };
+        let may_be_sample = self.keeps_all || !self.sampled.is_empty();
+        match parse_locale(tag.trim()) {
+            Some(locale) => self.locale = locale,
+            None if self.locale_varies && (may_be_sample || tag.trim().is_empty()) => {}
+            None => self.reject("locale", ViolationCode::Range, invalid_locale(tag)),
+        }
+    }
+
+    /// Passes the locale on to counters. Other compositions omit it, because older nodes reject the field.
+    pub(super) fn write_locale(&self, composition: &mut Value) {
+        if self.locale != DEFAULT_LOCALE && has_localized_counter(composition) {
+            composition["locale"] = self.locale.to_string().into();
+        }
+    }
+}
+
+fn has_localized_counter(container: &Value) -> bool {
+    let mut elements = container["elements"].as_array().into_iter().flatten();
+    container["counter"]["localized"] == true || elements.any(has_localized_counter)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use crate::composition::{Dialect, ElementKind, Json, Limits, validate};
+    use crate::template::tests::{assert_violation, expand};
+    use crate::template::{Missing, Template};
+
+    /// The final text of each text element.
+    fn texts(request: &Value, values: &Value) -> Vec<String> {
+        let json = Json::new(expand(request, values).unwrap());
+        let (composition, _) = validate(&json, &Limits::default()).unwrap();
+        let texts = composition.elements.into_iter().filter_map(|element| {
+            let ElementKind::Text(text) = element.kind else {
+                return None;
+            };
+            let number = text.style.counter.map(|counter| counter.text(1.0));
+            number.or(text.style.text)
+        });
+        texts.collect()
+    }
+
+    fn card() -> Value {
+        json!({"locale": "{{locale}}", "variables": {"locale": {"type": "text", "default": null}, "n": {"type": "number"}},
+        "elements": [{"type": "box", "elements": [
+            {"type": "text", "text": "{{ n|number(1) }}"},
+            {"type": "text", "counter": {"to_value": "{{n}}", "decimals": 1, "localized": true}},
+            {"type": "text", "counter": {"to_value": "{{n}}", "decimals": 1}},
+        ]}]})
+    }
+
+    #[test]
+    fn a_text_variable_sets_the_locale_of_filters_and_localized_counters() {
+        for (locale, number, expected) in [
+            (json!("de-DE"), 1_234_567.5, "1.234.567,5"),
+            (json!("en-IN"), 1_234_567.5, "12,34,567.5"),
+            (json!(" fr "), -1234.5, "-1\u{202f}234,5"),
+            (json!("es"), 1234.5, "1234,5"),
+            (json!("ar-EG"), 1234.5, "١٬٢٣٤٫٥"),
+            (json!(""), 1234.5, "1,234.5"),
+            (json!(null), 1234.5, "1,234.5"),
+        ] {
+            let found = texts(&card(), &json!({"locale": locale, "n": number}));
+            assert_eq!(found, [expected, expected, &number.to_string()]);
+        }
+        for (locale, expected) in [("", "12,400.0"), (" de ", "12,4")] {
+            let found = texts(&card(), &json!({"locale": locale, "n": "12,400"}));
+            assert_eq!(found[0], expected);
+        }
+        let values = json!({"locale": "German", "n": 1});
+        assert_violation(expand(&card(), &values), "locale", "BCP 47");
+    }
+
+    #[test]
+    fn a_template_with_a_required_locale_is_valid_by_itself() {
+        let mut request = card();
+        request["variables"]["locale"] = json!({"type": "text"});
+        let template = Template::new(request, Dialect::Native).unwrap();
+        template.expand(&[], Missing::Sample, 100, 1 << 20).unwrap();
+    }
+
+    #[test]
+    fn an_expansion_without_a_localized_counter_has_no_locale() {
+        let request = json!({"locale": "de", "variables": {}});
+        assert_eq!(expand(&request, &json!({})), Ok(json!({})));
+    }
+
+    #[test]
+    fn a_locale_needs_no_variables() {
+        for (format, expected) in [("number", "60.005,50"), ("mm:ss", "1000:05,50")] {
+            let counter =
+                json!({"to_value": 60_005.5, "decimals": 2, "format": format, "localized": true});
+            let request = json!({"locale": "de-DE", "elements": [{"type": "text", "duration": 1, "counter": counter}]});
+            assert_eq!(texts(&request, &json!({})), [expected]);
+        }
+        assert_violation(
+            expand(&json!({"locale": "jp"}), &json!({})),
+            "locale",
+            "BCP 47",
+        );
+    }
+}
