@@ -8,6 +8,7 @@ mod blocks;
 mod chromium;
 mod shapes;
 mod text;
+mod wrapping;
 
 use serde_json::{Value, json};
 

@@ -40,13 +40,13 @@ pub use contract::{
     Dialect, Duck, Easing, Effect, Element, ElementKind, ElementType, Emphasis, Encoding, Event,
     Fill, FillRule, Fit, Focus, FontStyle, Gradient, GradientKind, GradientStop, Group, Image,
     ImportRequest, KeyTime, Keyframes, LayoutType, Letterbox, LineCap, LineJoin, Motion,
-    MotionScope, Offset, PageBreaks, PictureLook, Point, Primitive, ProbeRequest, Quality,
-    RadialGeometry, RadialSize, RelativeDuration, RelativeEnd, RelativeTime, S3Destination,
-    SceneElement, Shape, Share, SilenceRemoval, SourceRange, Speed, StackAlign, StackDirection,
-    StackLayout, StyledWord, Text, TextAlign, TextDecoration, TextDirection, TextFit, TextStyle,
-    TextTransform, TextWrap, TranscribeRequest, Transition, TransitionAudio, Trim, TrimKeyframe,
-    UploadRequest, Utterance, VerticalAlign, Video, Visual, Waveform, WaveformStyle,
-    WebhookRequest, Word, WordAnimation, WordStyle,
+    MotionScope, Offset, OverflowWrap, PageBreaks, PictureLook, Point, Primitive, ProbeRequest,
+    Quality, RadialGeometry, RadialSize, RelativeDuration, RelativeEnd, RelativeTime,
+    S3Destination, SceneElement, Shape, Share, SilenceRemoval, SourceRange, Speed, StackAlign,
+    StackDirection, StackLayout, StyledWord, Text, TextAlign, TextDecoration, TextDirection,
+    TextFit, TextStyle, TextTransform, TextWrap, TranscribeRequest, Transition, TransitionAudio,
+    Trim, TrimKeyframe, UploadRequest, Utterance, VerticalAlign, Video, Visual, Waveform,
+    WaveformStyle, WebhookRequest, Word, WordAnimation, WordStyle,
 };
 pub use fields::names::{Chosen, Named};
 #[cfg(test)]

@@ -263,6 +263,7 @@ mod tests {
         // The test's text engine gives every text the same digest, as a hostile worker could.
         for (element, field, value, expected) in [
             (0, "text", json!("Other"), vec![0]),
+            (0, "overflow_wrap", json!("anywhere"), vec![0]),
             (2, "contrast", json!(10), vec![1, 2]),
             (2, "volume", json!(50), vec![3]),
             (1, "name", json!("Intro"), vec![]),

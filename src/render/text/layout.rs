@@ -7,7 +7,7 @@ use super::fonts::{FontId, Fonts, is_ignorable};
 use super::lines;
 use super::shape::{Paragraph, Plans, Shaped};
 use super::spans::Spans;
-use framelane_model::composition::{Rgba, TextAlign, TextStyle, TextWrap};
+use framelane_model::composition::{OverflowWrap, Rgba, TextAlign, TextStyle, TextWrap};
 
 /// One glyph, placed in pixels from the box's left edge and the block's top.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -321,14 +321,20 @@ fn wrapped(
         return std::iter::once(0..text.len()).collect();
     }
     let (widths, hyphen) = paragraph.widths(fonts);
-    if style.text_wrap == TextWrap::Wrap {
-        return lines::broken(text, &widths, hyphen, limit);
-    }
-    lines::balanced(text, &widths, hyphen, limit, |range| {
+    let mut fits = |range: &Range<usize>| {
         let line = placed(paragraph.line(fonts, plans, range), 1.0);
         let (left, right) = extent(&line, range.start + text[range.clone()].trim_end().len());
         right - left <= limit * (1.0 + ROUNDING)
-    })
+    };
+    if style.overflow_wrap == OverflowWrap::Anywhere
+        && let Some(lines) = lines::broken_anywhere(text, &widths, hyphen, limit, &mut fits)
+    {
+        return lines;
+    }
+    if style.text_wrap == TextWrap::Wrap {
+        return lines::broken(text, &widths, hyphen, limit);
+    }
+    lines::balanced(text, &widths, hyphen, limit, fits)
 }
 
 /// A glyph of a line, in pixels from the line's left end.

@@ -5,11 +5,14 @@ use std::ops::Range;
 use icu_segmenter::LineSegmenter;
 use icu_segmenter::options::{LineBreakOptions, LineBreakStrictness};
 use unicode_bidi::BidiClass;
+use unicode_segmentation::UnicodeSegmentation;
 
 use super::shape::SOFT_HYPHEN;
 
 /// Attempts to balance a paragraph in fewer lines. Each shapes it again.
 const MAX_TIGHTENINGS: usize = 4;
+/// Positions that are tried for one break within a word. Each shapes the line again.
+const MAX_SPLIT_ATTEMPTS: usize = 4;
 
 /// Lines that a client has asked for, each with the number of its first byte.
 pub(super) fn paragraphs(text: &str) -> Vec<(usize, &str)> {
@@ -44,7 +47,58 @@ pub(super) fn broken(
     hyphen: impl Fn(usize) -> f32,
     limit: f32,
 ) -> Vec<Range<usize>> {
-    filled(text, &opportunities(text), widths, hyphen, limit)
+    filled(text, &opportunities(text), widths, hyphen, limit, |_| None)
+}
+
+/// As [`broken`], with breaks within the words that are wider than `limit`, or `None` if there is no such word:
+/// <https://www.w3.org/TR/css-text-3/#valdef-overflow-wrap-anywhere>. `fits` is as in [`balanced`].
+pub(super) fn broken_anywhere(
+    text: &str,
+    widths: &[f32],
+    hyphen: impl Fn(usize) -> f32,
+    limit: f32,
+    mut fits: impl FnMut(&Range<usize>) -> bool,
+) -> Option<Vec<Range<usize>>> {
+    let mut is_split = false;
+    let lines = filled(text, &opportunities(text), widths, hyphen, limit, |word| {
+        let at = split_point(text, word, widths, limit, &mut fits);
+        is_split |= at.is_some();
+        at
+    });
+    is_split.then_some(lines)
+}
+
+/// The end of the graphemes of `word` that fit a line, at least one. `None`: that is the whole word.
+fn split_point(
+    text: &str,
+    word: Range<usize>,
+    widths: &[f32],
+    limit: f32,
+    mut fits: impl FnMut(&Range<usize>) -> bool,
+) -> Option<usize> {
+    let mut ends = Vec::new();
+    let mut end = word.start;
+    let mut width = 0.0;
+    for grapheme in text[word.clone()].graphemes(true) {
+        let advance: f32 = widths[end..end + grapheme.len()].iter().sum();
+        // The rest of a ligature and invisible characters have no advance, and stay in their line.
+        if advance > 0.0 && width > 0.0 {
+            if width > limit {
+                break;
+            }
+            ends.push(end);
+        }
+        width += advance;
+        end += grapheme.len();
+    }
+    // Kerning at the break makes a line's width differ from the sum.
+    for earlier in ends.into_iter().rev().take(MAX_SPLIT_ATTEMPTS) {
+        if fits(&(word.start..end)) {
+            break;
+        }
+        end = earlier;
+    }
+    (end < word.end).then_some(end)
 }
 
 /// As [`broken`], at the smallest limit that adds no line: <https://www.w3.org/TR/css-text-4/#valdef-text-wrap-style-balance>.
@@ -59,7 +113,7 @@ pub(super) fn balanced(
     mut fits: impl FnMut(&Range<usize>) -> bool,
 ) -> Vec<Range<usize>> {
     let breaks = opportunities(text);
-    let fill = |limit: f32| filled(text, &breaks, widths, &hyphen, limit);
+    let fill = |limit: f32| filled(text, &breaks, widths, &hyphen, limit, |_| None);
     let narrowest = |count: usize| {
         // Positive floats are ordered as their bits, so the bisection is exact.
         let mut low = 0_u32;
@@ -107,13 +161,14 @@ fn opportunities(text: &str) -> Vec<usize> {
         .collect()
 }
 
-/// Greedy line breaking at `breaks`.
+/// Greedy line breaking at `breaks`. `split` may give a break within a word that is too wide, or within its rest.
 fn filled(
     text: &str,
     breaks: &[usize],
     widths: &[f32],
     hyphen: impl Fn(usize) -> f32,
     limit: f32,
+    mut split: impl FnMut(Range<usize>) -> Option<usize>,
 ) -> Vec<Range<usize>> {
     let (mut lines, mut start, mut end) = (Vec::new(), 0, 0);
     // Up to `end`, with the spaces there.
@@ -121,7 +176,7 @@ fn filled(
     for &next in breaks {
         let part = &text[end..next];
         let seen = end + part.trim_end().len();
-        let own: f32 = widths[end..seen].iter().sum();
+        let mut own: f32 = widths[end..seen].iter().sum();
         let hyphen = if part.ends_with(SOFT_HYPHEN) && next < text.len() {
             hyphen(next)
         } else {
@@ -135,6 +190,13 @@ fn filled(
             lines.push(start..end);
             start = end;
             width = 0.0;
+        }
+        if start == end && own + hyphen > limit {
+            while let Some(at) = split(start..seen) {
+                lines.push(start..at);
+                start = at;
+            }
+            own = widths[start..seen].iter().sum();
         }
         width += own + widths[seen..next].iter().sum::<f32>();
         end = next;

@@ -148,6 +148,10 @@ mod tests {
                 ),
                 &["keyframes"],
             ),
+            (
+                text(json!({"text_fit": "shrink", "overflow_wrap": "anywhere"})),
+                &["text_fit"],
+            ),
             (shape(json!({"fill": red})), &["trim"]),
             (shape(json!({"stroke": red})), &[]),
         ] {

@@ -4,8 +4,9 @@ use serde_json::Value;
 
 use crate::composition::fields::report::{Report, element_at, item, member};
 use crate::composition::{
-    BackgroundStyle, Composition, Element, ElementKind, Fit, Group, Length, Letterbox, Shape, Size,
-    StackDirection, Text, TextFit, TextStyle, TextWrap, Visual, WordStyle,
+    BackgroundStyle, Composition, Element, ElementKind, Fit, Group, Length, Letterbox,
+    OverflowWrap, Shape, Size, StackDirection, Text, TextFit, TextStyle, TextWrap, Visual,
+    WordStyle,
 };
 use crate::output::{Container, Holds};
 
@@ -299,10 +300,11 @@ fn of_graphics(element: &Element) -> Vec<Dependency> {
                     .as_ref()
                     .is_some_and(|keys| keys.height.is_some());
             // A long word shrinks to the width.
-            let is_word = style
-                .text
-                .as_ref()
-                .is_some_and(|text| !text.contains(char::is_whitespace));
+            let is_word = style.overflow_wrap == OverflowWrap::Normal
+                && style
+                    .text
+                    .as_ref()
+                    .is_some_and(|text| !text.contains(char::is_whitespace));
             let wraps = style.text_wrap != TextWrap::Nowrap && style.counter.is_none() && !is_word;
             vec![
                 (

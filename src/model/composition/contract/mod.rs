@@ -47,8 +47,8 @@ pub use shape::{
     RadialGeometry, RadialSize, Shape, Trim, TrimKeyframe,
 };
 pub use text_options::{
-    BackgroundStyle, Counter, CounterFormat, Emphasis, PageBreaks, StyledWord, TextDirection,
-    TextFit, TextTransform,
+    BackgroundStyle, Counter, CounterFormat, Emphasis, OverflowWrap, PageBreaks, StyledWord,
+    TextDirection, TextFit, TextTransform,
 };
 pub use typography::{TextStyle, Word, WordAnimation};
 pub use utterance::{SpeakRequest, Utterance};

@@ -45,6 +45,15 @@ names! {
         Shrink = "shrink";
     }
 
+    /// The handling of a word that is wider than its box.
+    #[non_exhaustive]
+    OverflowWrap {
+        /// It stays in one line.
+        Normal = "normal";
+        /// It breaks between graphemes.
+        Anywhere = "anywhere";
+    }
+
     /// Where the pages of captions end.
     PageBreaks {
         /// After `max_words` words.

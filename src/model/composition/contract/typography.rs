@@ -4,7 +4,8 @@ use shaders::catalogue::Preset;
 
 use super::names::{FontStyle, TextAlign, TextDecoration, TextWrap, VerticalAlign, WordStyle};
 use super::{
-    BackgroundStyle, Counter, PageBreaks, StyledWord, TextDirection, TextFit, TextTransform,
+    BackgroundStyle, Counter, OverflowWrap, PageBreaks, StyledWord, TextDirection, TextFit,
+    TextTransform,
 };
 use crate::composition::fields::adapters::{Anything, Array, Computed};
 use crate::composition::fields::css::Viewport;
@@ -140,6 +141,8 @@ object! {
         /// Width at which a box with `"width": "auto"` wraps, in pixels or percent of the canvas width. With it, `width`
         /// defaults to `"auto"`.
         max_width: Length, optional = DISTANCE;
+        /// `anywhere` breaks a word that is wider than the box, such as a URL, as in CSS. It does not apply to `nowrap`.
+        overflow_wrap: OverflowWrap, or "\"normal\"" = Choice::<OverflowWrap>::NEW;
     }
 
     /// Word-by-word (karaoke) caption animation.
