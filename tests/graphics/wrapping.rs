@@ -61,3 +61,17 @@ fn an_automatic_width_keeps_the_breaks() {
         assert_same_frame(&automatic, &fixed);
     }
 }
+
+#[test]
+fn a_bubble_is_as_high_as_the_message_that_a_url_has_shrunk() {
+    let message = label(MESSAGE, &json!({"text_fit": "shrink", "min_font_size": 2}));
+    let alone = with(
+        message.clone(),
+        &json!({"width": 180, "background": true, "background_color": "blue"}),
+    );
+    let [boxed, alone] = [bubble(180, &message), alone].map(|element| {
+        let [_, top, _, bottom] = frame(&canvas(&[element]), 0).ink();
+        bottom - top
+    });
+    assert!(boxed.abs_diff(alone) <= 1, "{boxed} and {alone}");
+}

@@ -63,6 +63,8 @@ pub struct Timeline {
     pub(super) boxes: super::flex::Layouts,
     /// The paths of `"focus": "face"`, by element index.
     pub(super) cameras: BTreeMap<usize, crate::faces::camera::Camera>,
+    /// The smallest factor that `text_fit` applies to the font size, by element index.
+    pub(super) text_scales: BTreeMap<usize, f64>,
 }
 
 /// A text's lines, laid out.
@@ -164,6 +166,7 @@ impl Timeline {
             holds: BTreeMap::new(),
             boxes: Default::default(),
             cameras: BTreeMap::new(),
+            text_scales: BTreeMap::new(),
         };
         for index in 0..timeline.composition.elements.len() {
             if timeline

@@ -10,6 +10,8 @@ use crate::composition::{
 const PRECISION: f64 = 0.1;
 /// Pixels that cover the rounding errors of single-precision layout.
 pub(super) const SLACK: f64 = 0.01;
+/// The fraction of its font size below which a shrunk text gets a warning.
+const MIN_SCALE: f64 = 0.5;
 
 /// Whether the layout differs from that of the request's `text`, `font_size` and `width`.
 pub(super) fn is_fitted(text: &Text) -> bool {
@@ -81,6 +83,19 @@ impl Timeline {
         ))
     }
 
+    /// A warning if a text, or one of its captions, has shrunk so far that it may be unreadable.
+    pub(super) fn shrunk_text(&self, element: &Element) -> Option<Warning> {
+        let scale = *self.text_scales.get(&element.index)?;
+        (scale < MIN_SCALE && !element.is_blank()).then(|| {
+            let message = format!(
+                "the text shrinks to {}% of its font_size; enlarge the box, shorten the text, or break long words with \
+                 \"overflow_wrap\": \"anywhere\"",
+                (100.0 * scale).floor()
+            );
+            Warning::new(format!("{}.font_size", element.path()), "text_shrunk", message)
+        })
+    }
+
     /// Writes the fitted sizes into the elements and captions, and measures them again.
     pub(super) fn fit_texts(&mut self, measure: &dyn TextMeasure) -> Vec<Warning> {
         let canvases: Vec<_> = self
@@ -122,7 +137,10 @@ impl Timeline {
             let (mut fits, mut widest) = (true, 1.0_f64);
             for (style, _) in &mut blocks {
                 if style.text_fit == TextFit::Shrink {
+                    let full_size = style.font_size;
                     fits &= shrink(style, (width, height), measure);
+                    let smallest = self.text_scales.entry(index).or_insert(1.0);
+                    *smallest = smallest.min(style.font_size / full_size);
                 } else if visual.width == Size::Auto {
                     reserve_margins(style, (width, height), measure);
                 }
@@ -220,12 +238,20 @@ pub(super) fn outer_width(style: &TextStyle, lines: &TextBlock) -> f64 {
     ink_width(lines) + style.tracking.max(0.0) + 2.0 * style.x_inset
 }
 
+pub(super) fn fits_width(style: &TextStyle, lines: &TextBlock, width: f64) -> bool {
+    ink_width(lines) + 2.0 * style.x_inset <= width + SLACK
+}
+
 fn ink_width(lines: &TextBlock) -> f64 {
     lines.ink[2] - lines.ink[0]
 }
 
 /// Sets the largest allowed font size that fits. Returns whether there is one.
-fn shrink(style: &mut TextStyle, (width, height): (f64, f64), measure: &dyn TextMeasure) -> bool {
+pub(super) fn shrink(
+    style: &mut TextStyle,
+    (width, height): (f64, f64),
+    measure: &dyn TextMeasure,
+) -> bool {
     let (mut low, mut high) = (style.min_font_size.min(style.font_size), style.font_size);
     let padding = (style.x_padding, style.y_padding);
     let full_size = style.font_size;
@@ -238,8 +264,7 @@ fn shrink(style: &mut TextStyle, (width, height): (f64, f64), measure: &dyn Text
         (style.font_size, style.x_padding, style.y_padding) = (size, padding.0, padding.1);
         reserve_margins(style, (width, height), measure);
         let lines = measure.measure(style, width);
-        ink_width(&lines) + 2.0 * style.x_inset <= width + SLACK
-            && lines.height + 2.0 * style.y_inset <= height + SLACK
+        fits_width(style, &lines, width) && lines.height + 2.0 * style.y_inset <= height + SLACK
     };
     if try_size(high) || is_blank {
         return true;

@@ -6,7 +6,7 @@ use taffy::{AvailableSpace, LayoutInput, LayoutOutput, RunMode, Size, Style};
 
 use super::{Bounds, narrow};
 use crate::composition::{TextAlign, TextFit, TextStyle, TextWrap, VerticalAlign};
-use crate::timeline::text_fit::{SLACK, outer_width};
+use crate::timeline::text_fit::{SLACK, fits_width, outer_width, shrink};
 use crate::timeline::{TextBlock, TextMeasure};
 
 /// What a leaf of the layout holds.
@@ -72,7 +72,15 @@ impl TextContent {
         let width = self.wrap_width(width);
         let style = &self.style;
         *self.heights.entry(width.to_bits()).or_insert_with(|| {
-            narrow(measure.measure(style, width.into()).height + 2.0 * style.y_inset)
+            let width = f64::from(width);
+            let lines = measure.measure(style, width);
+            // No font size fits the min-content width of 0.
+            if style.text_fit == TextFit::None || width <= 0.0 || fits_width(style, &lines, width) {
+                return narrow(lines.height + 2.0 * style.y_inset);
+            }
+            let mut shrunk = style.clone();
+            shrink(&mut shrunk, (width, f64::INFINITY), measure);
+            narrow(measure.measure(&shrunk, width).height + 2.0 * shrunk.y_inset)
         })
     }
 
@@ -94,6 +102,14 @@ impl TextContent {
     }
 
     fn baseline(&mut self, size: Size<f32>, measure: &dyn TextMeasure) -> f32 {
+        if self.style.text_fit == TextFit::Shrink {
+            let width = f64::from(self.wrap_width(size.width));
+            let height = f64::from(size.height);
+            let mut shrunk = self.style.clone();
+            shrink(&mut shrunk, (width, height), measure);
+            let top = shrunk.top(height, measure.measure(&shrunk, width).height);
+            return narrow(top + measure.baseline(&shrunk, width));
+        }
         let lines = f64::from(self.height(size.width, measure)) - 2.0 * self.style.y_inset;
         let baseline = measure.baseline(&self.style, self.wrap_width(size.width).into());
         narrow(self.style.top(size.height.into(), lines) + baseline)

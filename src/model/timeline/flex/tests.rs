@@ -386,3 +386,5 @@ fn following_a_media_element_that_is_an_image_warns() {
         );
     }
 }
+
+mod shrinking;
