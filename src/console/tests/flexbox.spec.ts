@@ -10,6 +10,11 @@ const CANVAS = { width: 640, height: 480 };
 const FONT = readFileSync("../../config/fonts/inter/Inter-Regular.otf", "base64");
 const DISTRIBUTIONS = "flex-start flex-end start end center space-between space-around space-evenly".split(" ");
 const ALIGNMENTS = "stretch flex-start flex-end start end center baseline".split(" ");
+const IMAGE_SIZES = [
+  { width: 720, height: 480 },
+  { width: 120, height: 240 },
+  { width: 40, height: 30 },
+];
 const WORDS = "Your kitchen light just went on again".split(" ");
 
 /** The trees that meet one of the other differences in docs/elements/box.md. */
@@ -20,9 +25,13 @@ const KNOWN = Object.values({
   heightAndBasis: [5, 25, 50, 75, 195],
   baselineRounding: [46],
 }).flat();
+const KNOWN_GALLERIES = Object.values({
+  stretchedInRow: [14, 16, 25, 28, 31, 81, 91, 141, 166, 170],
+  widthAroundSource: [22, 70, 83, 84, 143, 184],
+  contentOfRatio: [1, 44],
+}).flat();
 
-/** A tree of boxes and texts with random fields. */
-function tree(seed) {
+function generator(seed) {
   let state = Math.imul(seed + 1, 0x9e3779b1);
   const random = () => (state = (Math.imul(state, 1664525) + 1013904223) >>> 0) / 2 ** 32;
   const between = (min, max) => min + Math.floor(random() * (max - min + 1));
@@ -30,6 +39,12 @@ function tree(seed) {
   const maybe = (chance, value) => (random() < chance ? value : undefined);
   const pixels = (min, max) => `${between(min, max)}px`;
   const length = (min, max) => pick([pixels(min, max), pixels(min, max), `${between(10, 100)}%`]);
+  return { random, between, pick, maybe, pixels, length };
+}
+
+/** A tree of boxes and texts with random fields. */
+function tree(seed) {
+  const { random, between, pick, maybe, pixels, length } = generator(seed);
   const shorthand = (most, side) => Array.from({ length: between(1, most) }, side).join(" ");
   const sizes = (chance, max) => ({
     width: maybe(chance, length(10, max)),
@@ -78,6 +93,42 @@ function tree(seed) {
   return portable(box(3));
 }
 
+/** A tree of images and of boxes with an aspect ratio, which are limited, grown and shrunk. */
+function gallery(seed, urls) {
+  const { random, between, pick, maybe, pixels, length } = generator(seed);
+  const child = () => {
+    const widths = { min_width: maybe(0.3, pick(["0px", pixels(10, 80)])), max_width: maybe(0.5, length(80, 300)) };
+    const heights = { min_height: maybe(0.3, pick(["0px", pixels(10, 80)])), max_height: maybe(0.4, pixels(80, 300)) };
+    const ratio = pick([0.5, 1, 1.5, 2]);
+    return {
+      ...(random() < 0.7
+        ? { type: pick(["image", "media"]), source_url: pick(urls), fit: "fill", aspect_ratio: maybe(0.2, ratio) }
+        : { type: "box", aspect_ratio: ratio, elements: [{ type: "box", padding: "2px" }] }),
+      // Browsers do not apply the limits of one axis to a given size on the other.
+      ...pick([
+        { ...widths, ...heights },
+        { ...widths, width: length(20, 400) },
+        { ...heights, height: pixels(20, 300) },
+      ]),
+      flex_grow: maybe(0.3, between(1, 3)),
+      flex_shrink: maybe(0.2, between(0, 3)),
+      align_self: maybe(0.2, pick(["stretch", "center", "end"])),
+      margin: maybe(0.2, pixels(1, 10)),
+    };
+  };
+  const box = (depth) => ({
+    type: "box",
+    width: maybe(0.7, pixels(150, 600)),
+    height: maybe(0.3, pixels(150, 450)),
+    flex_direction: pick(["row", "column"]),
+    align_items: pick(["stretch", "center", "start"]),
+    padding: pixels(1, 16),
+    gap: maybe(0.5, pixels(0, 20)),
+    elements: Array.from({ length: between(1, 3) }, () => (depth && random() < 0.25 ? box(depth - 1) : child())),
+  });
+  return box(1);
+}
+
 /** Removes the common differences from browsers that docs/elements/box.md lists. */
 function portable(box) {
   const isColumn = box.flex_direction?.startsWith("column");
@@ -91,16 +142,18 @@ function portable(box) {
   return box;
 }
 
-function html({ type, elements = [], text = "", clip, ...fields }, path) {
+function html({ type, elements = [], text = "", clip, source_url, ...fields }, path, images) {
   const given = Object.entries(fields).filter(([name, value]) => value !== undefined && name !== "font_size");
   const style = given
     .map(([name, value]) => `${name.replace("_", "-")}: ${value}`)
     .concat(clip ? "overflow: hidden" : []);
-  const children = elements.map((child, index) => html(child, `${path}.elements[${index}]`));
+  const children = elements.map((child, index) => html(child, `${path}.elements[${index}]`, images));
+  if (source_url) return `<img id="${path}" src="${images[source_url]}" style="${style.join(";")}">`;
   return `<div class="${type}" id="${path}" style="${style.join(";")}">${text}${children.join("")}</div>`;
 }
 
-test("random trees of boxes have Chromium's layout", async ({ page, request }) => {
+/** The seeds for which `generate` gives a tree whose layout is not Chromium's. `images` are data URLs by source URL. */
+async function differences(page, request, generate, images = {}) {
   await page.setContent(`<!doctype html><style>
     @font-face { font-family: Bundled; src: url(data:font/otf;base64,${FONT}) }
     body { font: 20px/24px Bundled; font-optical-sizing: none; text-rendering: geometricPrecision }
@@ -111,27 +164,49 @@ test("random trees of boxes have Chromium's layout", async ({ page, request }) =
   await page.evaluate(() => document.fonts.load("20px Bundled"));
   const different = new Set();
   for (let first = 0; first < TREES; first += TREES_PER_REQUEST) {
-    const trees = Array.from({ length: TREES_PER_REQUEST }, (_, index) => tree(first + index));
+    const trees = Array.from({ length: TREES_PER_REQUEST }, (_, index) => generate(first + index));
     const expected = await page.evaluate(
-      (markup) => {
+      async (markup) => {
         document.body.innerHTML = markup;
-        return [...document.querySelectorAll(".box")].map((box) => ({
+        await Promise.all([...document.images].map((image) => image.decode()));
+        return [...document.querySelectorAll(".box, img")].map((box) => ({
           path: box.id,
           ...box.getBoundingClientRect().toJSON(),
         }));
       },
-      trees.map((root, index) => `<main>${html(root, `elements[${index}]`)}</main>`).join(""),
+      trees.map((root, index) => `<main>${html(root, `elements[${index}]`, images)}</main>`).join(""),
     );
     const elements = trees.map((root) => ({ ...root, x: 0, y: 0, x_anchor: 0, y_anchor: 0 }));
     const body = { ...CANVAS, render_scale: 0.25, duration: 0.1, elements, at: 0, layout: true };
     const { layout } = await post(request, "/v1/preview", body);
+    // An element without area is missing from the layout, with its children.
+    const empty = expected.filter(({ width, height }) => width * height === 0);
     for (const { path, left, top, right, bottom } of expected) {
       const corners = layout.boxes.find((box) => box.path === path)?.corners ?? [];
+      if (!corners.length && empty.some((box) => path.startsWith(box.path))) continue;
       const errors = [corners[0] - left, corners[1] - top, corners[4] - right, corners[5] - bottom];
       if (!errors.every((error) => Math.abs(error) <= TOLERANCE)) different.add(first + Number(/\d+/.exec(path)));
     }
   }
-  expect([...different].filter((seed) => !KNOWN.includes(seed))).toEqual([]);
+  return [...different];
+}
+
+test("random trees of boxes have Chromium's layout", async ({ page, request }) => {
+  const different = await differences(page, request, tree);
+  expect(different.filter((seed) => !KNOWN.includes(seed))).toEqual([]);
+});
+
+test("images, limits and aspect ratios have Chromium's layout", async ({ page, request }) => {
+  const images = {};
+  for (const size of IMAGE_SIZES) {
+    const url = await page.evaluate((size) => Object.assign(document.createElement("canvas"), size).toDataURL(), size);
+    const upload = await post(request, "/v1/uploads", { content_type: "image/png" });
+    await request.put(upload.upload_url, { data: Buffer.from(url.split(",")[1], "base64"), headers: upload.headers });
+    await expect.poll(async () => (await (await request.get(`/v1/uploads/${upload.id}`)).json()).status).toBe("ready");
+    images[upload.source_url] = url;
+  }
+  const different = await differences(page, request, (seed) => gallery(seed, Object.keys(images)), images);
+  expect(different.filter((seed) => !KNOWN_GALLERIES.includes(seed))).toEqual([]);
 });
 
 test("dragging the child of a box moves the box", async ({ page }) => {

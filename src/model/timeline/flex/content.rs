@@ -12,7 +12,7 @@ use crate::timeline::{TextBlock, TextMeasure};
 /// What a leaf of the layout holds.
 pub(super) enum Content {
     Text(Box<TextContent>),
-    /// A cropped source of this width. Its aspect ratio is in the style.
+    /// A cropped source of this width. Its height follows from the aspect ratio of its node.
     Source(f32),
 }
 
@@ -150,15 +150,8 @@ pub(super) fn lay_out(
     let size = |_, available: Size<AvailableSpace>| match &mut content {
         Some(Content::Text(text)) => text.size(known.width, available.width, measure),
         Some(Content::Source(natural)) => {
-            let ratio = style.aspect_ratio.unwrap_or(1.0);
-            let width = known
-                .width
-                .or(known.height.map(|height| height * ratio))
-                .unwrap_or(*natural);
-            Size {
-                width,
-                height: width / ratio,
-            }
+            let width = known.width.unwrap_or(*natural);
+            Size { width, height: 0.0 }
         }
         None => Size::ZERO,
     };

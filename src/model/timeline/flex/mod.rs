@@ -3,6 +3,7 @@
 
 mod content;
 mod drawing;
+mod ratio;
 mod reflow;
 mod solver;
 mod style;

@@ -20,7 +20,7 @@ pub(super) fn no_calc<Handle>(_: Handle, _: f32) -> f32 {
     0.0
 }
 
-fn is_row(style: &Style) -> bool {
+pub(super) fn is_row(style: &Style) -> bool {
     matches!(
         style.flex_direction,
         FlexDirection::Row | FlexDirection::RowReverse
@@ -35,8 +35,13 @@ pub(super) fn insets(style: &Style, parent_width: Option<f32>) -> Size<f32> {
 }
 
 impl Tree<'_> {
-    fn node(&self, id: NodeId) -> &Node {
+    pub(super) fn node(&self, id: NodeId) -> &Node {
         &self.nodes[usize::from(id)]
+    }
+
+    /// Lays out a node regardless of its aspect ratio.
+    pub(super) fn lay_out_cached(&mut self, id: NodeId, input: LayoutInput) -> LayoutOutput {
+        taffy::compute_cached_layout(self, id, input, Self::lay_out_node)
     }
 
     fn lay_out_node(&mut self, id: NodeId, mut input: LayoutInput) -> LayoutOutput {
@@ -79,7 +84,24 @@ impl Tree<'_> {
             input.known_dimensions.width = Some(width);
         }
         input.known_dimensions_are_definite.width = true;
+        self.transfer_child_limits(id, &input);
         taffy::compute_flexbox_layout(self, id, input)
+    }
+
+    fn transfer_child_limits(&mut self, id: NodeId, input: &LayoutInput) {
+        let style = &self.node(id).style;
+        let mut size = input.known_dimensions;
+        size.height = size
+            .height
+            .filter(|_| input.known_dimensions_are_definite.height);
+        if input.sizing_mode == SizingMode::InherentSize {
+            size = size.or(style.size.maybe_resolve(input.parent_size, no_calc));
+        }
+        let container = size.maybe_sub(insets(style, input.parent_size.width));
+        for index in 0..self.child_count(id) {
+            let child = self.get_child_id(id, index);
+            self.nodes[usize::from(child)].transfer_limits(container);
+        }
     }
 
     /// The min-content or max-content width of a box.
@@ -122,11 +144,12 @@ impl Tree<'_> {
         height: Option<f32>,
         constraint: AvailableSpace,
     ) -> f32 {
-        let style = self.node(id).style.clone();
         let parent_size = Size {
             width: None,
             height,
         };
+        self.nodes[usize::from(id)].transfer_limits(parent_size);
+        let style = self.node(id).style.clone();
         let margins = style.margin.resolve_or_zero(None, no_calc).sum_axes();
         let min = style.min_size.maybe_resolve(parent_size, no_calc);
         let max = style.max_size.maybe_resolve(parent_size, no_calc);
@@ -136,7 +159,7 @@ impl Tree<'_> {
         }
         let size = size
             .maybe_clamp(min, max)
-            .maybe_apply_aspect_ratio(style.aspect_ratio);
+            .maybe_apply_aspect_ratio(self.node(id).ratio.map(|ratio| ratio.value));
         // A source yields to its container if it has a width in percent, or a minimum of its own.
         let is_compressible = style.item_is_replaced
             && !(style.size.width.is_auto()
@@ -217,7 +240,10 @@ impl LayoutPartialTree for Tree<'_> {
     }
 
     fn compute_child_layout(&mut self, id: NodeId, input: LayoutInput) -> LayoutOutput {
-        taffy::compute_cached_layout(self, id, input, Self::lay_out_node)
+        match self.node(id).ratio {
+            Some(ratio) => self.lay_out_with_ratio(id, input, ratio),
+            None => self.lay_out_cached(id, input),
+        }
     }
 }
 

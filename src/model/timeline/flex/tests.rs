@@ -1,5 +1,7 @@
 //! Timing, drawing and reflow of boxes. The console's tests compare the layout itself with Chromium's.
 
+mod ratios;
+
 use framelane_types::{Digest, FrameIndex};
 use serde_json::{Value, json};
 

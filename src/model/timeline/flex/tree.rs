@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use taffy::{Cache, Layout, LayoutInput, LayoutPartialTree as _, NodeId, RunMode, Style};
 
 use super::content::{Content, TextContent};
+use super::ratio::Ratio;
 use super::{Bounds, narrow, style};
 use crate::composition::flex::Alignment;
 use crate::composition::time::MediaTime;
@@ -30,6 +31,7 @@ const CANVAS: usize = 0;
 pub(super) struct Node {
     element: usize,
     pub(super) style: Style,
+    pub(super) ratio: Option<Ratio>,
     pub(super) content: Option<Content>,
     /// When it starts and stops taking space, if that is within its parent's span.
     enters: Option<MediaTime>,
@@ -106,10 +108,12 @@ impl<'a> Tree<'a> {
             }
             _ => None,
         };
+        let ratio = Ratio::take(&mut style, &self.nodes[parent].style);
         let index = self.nodes.len();
         self.nodes.push(Node {
             element: element.index,
             style,
+            ratio,
             content,
             ..Node::default()
         });
