@@ -130,6 +130,35 @@ async fn a_box_reflows_a_photo_and_a_looping_clip_on_both_backends() -> Result<(
 }
 
 #[tokio::test]
+async fn a_fading_box_shows_a_badge_that_moves_outside_it_on_both_backends() -> Result<()> {
+    let turn = shared_turn().await?;
+    let badge = json!({"type": "shape", "shape": "rectangle", "fill": "red", "position": "absolute", "y": 0, "width": 24,
+        "height": 24, "keyframes": {"x": [{"time": 1.2, "value": 60}, {"time": 1.6, "value": -30}]}});
+    let body = canvas(&json!([
+        {"type": "box", "duration": 2, "width": 60, "height": 42, "background_color": "blue", "overflow": "visible",
+            "motion": [{"type": "fade", "easing": "linear"}], "elements": [badge]},
+    ]));
+    for backend in ["cpu", "gpu"] {
+        let node = node()
+            .slots(1)
+            .with("RENDER__BACKEND", &backend)
+            .start()
+            .await?;
+        let rendered = turn.bench.rendered(&node.api()?, &body).await?;
+        assert_eq!(rendered.render["warnings"], json!([]));
+        let frames = frames(&rendered.file);
+        // The card does not show through the badge.
+        assert_color(&frames[5], (104, 30), [128, 0, 0]);
+        assert_color(&frames[5], (116, 18), [128, 0, 0]);
+        assert_color(&frames[11], (116, 18), [255, 0, 0]);
+        assert_color(&frames[11], (116, 50), [0, 0, 0]);
+        assert_color(&frames[19], (116, 18), [0, 0, 0]);
+        assert_color(&frames[19], (20, 18), [255, 0, 0]);
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_tone_raises_its_bar_in_the_same_frames_of_any_segmentation() -> Result<()> {
     let turn = shared_turn().await?;
     let bench = &turn.bench;

@@ -6,6 +6,7 @@
 
 mod blocks;
 mod chromium;
+mod overflow;
 mod shapes;
 mod text;
 mod wrapping;

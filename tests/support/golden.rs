@@ -16,9 +16,9 @@ use framelane::media::{Frame, FrameTable, Matrix, MediaInfo, PixelFormat, VideoI
 use framelane::render::image::probe_image;
 use framelane::render::text::TextEngine;
 use framelane::render::{
-    Compositor, Graph, Picture, PixelRect, RenderError, Stage, i420_frame, reference,
+    Compositor, Graph, Picture, PixelRect, RenderError, Stage, i420_frame, reference, rgba_frame,
 };
-use framelane::scene::Scene;
+use framelane::scene::{Evaluated, Scene};
 use framelane::timeline::{Source, Timeline, subtitles};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
@@ -226,9 +226,27 @@ pub(crate) fn staged_at(composition: &Value, frame: u64) -> (Scene, Vec<Picture>
         Timeline::resolve(valid, sources, engine.as_ref(), &limits).unwrap();
     let shown = timeline.evaluate(FrameIndex(frame));
     let mut stage = Stage::new(engine, &timeline, &files, 1 << 24);
+    let pictures = pictures_of(&shown, &timeline, &files, &mut stage);
+    (shown.scene, pictures)
+}
+
+/// The picture of each layer. The reference draws nested scenes.
+fn pictures_of(
+    shown: &Evaluated,
+    timeline: &Timeline,
+    files: &[PathBuf],
+    stage: &mut Stage,
+) -> Vec<Picture> {
     let layers = shown.scene.layers().zip(&shown.elements);
     let pictures = layers.map(|(layer, element)| {
+        let nested = layer.nested.as_ref().map(|nested| {
+            let pixels = drawn(&nested.scene, &pictures_of(nested, timeline, files, stage));
+            rgba_frame(pixels.width, pixels.height, pixels.bytes)
+        });
         let decode = |frame| {
+            if let Some(nested) = &nested {
+                return Ok(nested.clone());
+            }
             let (source, _) = timeline.source_of(element.unwrap()).unwrap();
             let name = files[source].file_name().unwrap().to_str().unwrap();
             Ok::<Frame, RenderError>(match name {
@@ -239,8 +257,7 @@ pub(crate) fn staged_at(composition: &Value, frame: u64) -> (Scene, Vec<Picture>
         };
         stage.picture(&shown.scene, layer, decode).unwrap()
     });
-    let pictures = pictures.collect();
-    (shown.scene, pictures)
+    pictures.collect()
 }
 
 /// Pictures of one name are equal in all tests, which share the GPU's textures.

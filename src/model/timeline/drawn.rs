@@ -3,7 +3,7 @@
 use super::TextBlock;
 use super::cues::Written;
 use crate::composition::{Element, ElementKind, TextStyle, Visual};
-use crate::scene::{Decoration, Homography, Layer};
+use crate::scene::{Decoration, Homography, Layer, Rect};
 
 /// Left, top, right and bottom in the coordinates of a box.
 pub(super) type Edges = [f64; 4];
@@ -75,11 +75,25 @@ pub(super) fn both(a: Edges, b: Edges) -> Edges {
     ]
 }
 
+/// `None`: they share no area.
+pub(super) fn intersection(a: Edges, b: Edges) -> Option<Edges> {
+    let edges = [
+        a[0].max(b[0]),
+        a[1].max(b[1]),
+        a[2].min(b[2]),
+        a[3].min(b[3]),
+    ];
+    (edges[0] < edges[2] && edges[1] < edges[3]).then_some(edges)
+}
+
+pub(super) fn of_rect(rect: Rect) -> Edges {
+    [rect.x, rect.y, rect.x + rect.width, rect.y + rect.height]
+}
+
 /// The part of a layer's box that its video, image or view box fills.
 pub(super) fn content_edges(layer: &Layer) -> Edges {
     let area = layer.camera.sees(layer.area, layer.size);
-    let edges = [area.x, area.y, area.x + area.width, area.y + area.height];
-    clipped(edges, layer.size)
+    clipped(of_rect(area), layer.size)
 }
 
 pub(super) fn clipped([left, top, right, bottom]: Edges, (width, height): (f64, f64)) -> Edges {

@@ -49,7 +49,7 @@ impl Timeline {
         }
         let element = &*animated;
         let (visual, group) = (element.visual()?, self.inherited(element, at)?);
-        if visual.opacity <= 0.0 || element.is_blank() {
+        if visual.opacity <= 0.0 || element.is_blank() && !element.shows_overflow() {
             return None;
         }
         let container = self.canvas_at(element, Some(at));
@@ -86,7 +86,9 @@ impl Timeline {
                     .and_then(|look| focus_in_box(look, area, size)),
                 centres_focus: element.follows_face(),
                 canvas,
-                bounds: resting.within(&viewport.offset).bounds(canvas, drawn),
+                bounds: resting
+                    .within(&viewport.offset)
+                    .bounds(canvas, self.with_overflow(element, at, drawn)),
             };
             let at = self.nearest_moment(element, at)?;
             pose = moving.pose(at)?;
@@ -153,15 +155,7 @@ impl Timeline {
             layout::detail(sharp, scale, Natural::Lines(lines), drawn) * view.scale
         };
         let text_overrides = self.text_overrides(element, at);
-        let setting = looks::Setting {
-            canvas_height: self.canvas().1,
-            size,
-            shown,
-            detail,
-            time: at - element.common().time,
-            frame_rate: 1.0
-                / MediaTime::of_frame(FrameIndex(1), self.composition.frame_rate).as_f64(),
-        };
+        let setting = self.setting(element, at, size, shown, detail);
         let table = self.tables.get(element.index).copied().flatten();
         let table = table.and_then(|table| self.sources.get(table));
         Some(view.of_layer(Layer {
@@ -186,7 +180,7 @@ impl Timeline {
                 zoom: pose.zoom,
                 pan: pose.pan,
             },
-            is_clipped: is_picture,
+            is_clipped: is_picture && !element.shows_overflow(),
             transform,
             rest,
             detail,
@@ -201,6 +195,25 @@ impl Timeline {
             nested: None,
             backdrop: None,
         }))
+    }
+
+    /// The setting for the effects of an element with a box of `size`, whose image has the size `shown`.
+    pub(super) fn setting(
+        &self,
+        element: &Element,
+        at: MediaTime,
+        size: (f64, f64),
+        shown: (f64, f64),
+        detail: f64,
+    ) -> looks::Setting {
+        looks::Setting {
+            canvas_height: self.canvas().1,
+            size,
+            shown,
+            detail,
+            time: at - element.common().time,
+            frame_rate: 1.0 / self.time_of(1).as_f64(),
+        }
     }
 
     /// The scale of groups and motions for which vector content is rasterised.
@@ -286,7 +299,7 @@ impl Timeline {
     }
 }
 
-/// The content's rectangle in a box of `size`. `None`: the box is empty.
+/// The content's rectangle in a box of `size`. `None`: the box is empty, and shows no overflow.
 pub(super) fn content_area(element: &Element, size: (f64, f64), natural: Natural) -> Option<Rect> {
     let Natural::Picture(width, height) = natural else {
         return Some(layout::content_rect(Fit::Fill, size, size));
@@ -309,7 +322,7 @@ pub(super) fn content_area(element: &Element, size: (f64, f64), natural: Natural
     if let Some(look) = element.look().filter(|_| element.scene().is_none()) {
         area = super::zoom::magnified(look, area, size);
     }
-    (size.0 > 0.0 && size.1 > 0.0).then_some(area)
+    (size.0 > 0.0 && size.1 > 0.0 || element.shows_overflow()).then_some(area)
 }
 
 /// The focus in fractions of the cropped source.

@@ -239,6 +239,7 @@ impl Timeline {
             size,
             looks::decoration(element, visual, size).as_ref(),
         );
+        let drawn = self.with_overflow(element, span.1, drawn);
         let [boxes, drawn] = [both(own, background.unwrap_or(own)), drawn]
             .map(|edges| placement.bounds(canvas, edges));
         Some(Extent {

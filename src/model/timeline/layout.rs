@@ -130,17 +130,21 @@ impl Placement {
 }
 
 /// As [`Placement::bounds`], for any transform.
-pub(super) fn bounds(
+pub(super) fn bounds(transform: &Homography, canvas: (f64, f64), edges: Edges) -> Edges {
+    finite_bounds(transform, edges).unwrap_or([0.0, 0.0, canvas.0, canvas.1])
+}
+
+/// The bounds of a transformed rectangle. `None`: a part of it is behind the camera.
+pub(super) fn finite_bounds(
     transform: &Homography,
-    canvas: (f64, f64),
     [left, top, right, bottom]: Edges,
-) -> Edges {
+) -> Option<Edges> {
     let corners = [(left, top), (right, top), (left, bottom), (right, bottom)];
     if corners
         .iter()
         .any(|corner| transform.weight(*corner) <= 0.0)
     {
-        return [0.0, 0.0, canvas.0, canvas.1];
+        return None;
     }
     let corners = corners.map(|corner| transform.apply(corner));
     let least = |axis: [f64; 4]| axis.into_iter().fold(f64::INFINITY, f64::min);
@@ -149,7 +153,7 @@ pub(super) fn bounds(
         corners.map(|corner| corner.0),
         corners.map(|corner| corner.1),
     );
-    [least(x), least(y), most(x), most(y)]
+    Some([least(x), least(y), most(x), most(y)])
 }
 
 /// Rotates a vector of a [`Space`] around the y axis, then the x axis.

@@ -123,18 +123,22 @@ impl View {
         })
     }
 
-    /// The canvas on which the content of `layer` is composited. Sets the layer's `area` and `detail` to match.
-    fn inside(self, layer: &mut Layer) -> Self {
-        let (
-            Homography {
-                a, b, c, d, e, f, ..
-            },
-            (width, height),
-        ) = (layer.transform, layer.size);
+    /// Edges in a box of the layout, in the box of its layer.
+    pub(super) fn squeezed(self, [left, top, right, bottom]: Edges) -> Edges {
+        let (x, y) = self.squeeze;
+        [left * x, top * y, right * x, bottom * y]
+    }
+
+    /// The canvas on which the content of `layer` is composited, which has these edges in its box. Sets the layer's `area`
+    /// and `detail` to match.
+    pub(super) fn inside(self, layer: &mut Layer, [left, top, right, bottom]: Edges) -> Self {
+        let Homography {
+            a, b, c, d, e, f, ..
+        } = layer.transform;
         let max_scale = |width: f64, height: f64| {
             (MAX_SIDE / width.max(height)).min((MAX_PIXELS / (width * height)).sqrt())
         };
-        let mut edges = [e, f, e + a * width, f + d * height];
+        let mut edges = [e + a * left, f + d * top, e + a * right, f + d * bottom];
         if layer.decoration.is_none() && !self.is_survey {
             edges = super::drawn::clipped(edges, self.pixels());
         }
@@ -154,8 +158,10 @@ impl View {
         } else {
             // Steps, so that the frames of a Ken Burns motion share a result.
             let zoom = (2.0 * layer.camera.zoom).ceil() / 2.0;
-            let scale = (layer.detail * zoom).min(max_scale(width, height));
-            (scale, (0.0, 0.0), (width * scale, height * scale))
+            let scale = (layer.detail * zoom).min(max_scale(right - left, bottom - top));
+            // The box starts on a pixel, however far the overflow extends.
+            let [x, y] = [left, top].map(|edge| (edge * scale).abs().floor());
+            (scale, (x, y), (x + right * scale, y + bottom * scale))
         };
         #[expect(
             clippy::cast_possible_truncation,
@@ -167,6 +173,7 @@ impl View {
             scale,
             origin,
             size: (even(extent.0), even(extent.1)),
+            fixed_box: None,
             ..self
         };
         let (width, height) = view.pixels();
@@ -211,7 +218,7 @@ impl Timeline {
 
     /// [`View::inside`] for the `layer` of `element`.
     fn view_inside(&self, element: &Element, layer: &mut Layer, outer: View) -> View {
-        let view = outer.inside(layer);
+        let view = outer.inside(layer, [0.0, 0.0, layer.size.0, layer.size.1]);
         let is_fixed = !self.composition.overrides(element)
             && element
                 .visual()
@@ -235,16 +242,20 @@ impl Timeline {
             // A transition holds the edge frames.
             let (first, last) = self.frames_of_element(element)?;
             let frame = FrameIndex(at.frame_at(self.composition.frame_rate).clamp(first, last));
-            let mut view = self.view_inside(element, &mut layer, view);
-            if let Some(zoom) = self.scene_zoom(element, at) {
-                view = view.shifted((zoom.e, zoom.f));
-                view.scale *= zoom.a;
+            if element.shows_overflow() {
+                self.overflowing_scene(element, &mut layer, frame, at, view)?
+            } else {
+                let mut view = self.view_inside(element, &mut layer, view);
+                if let Some(zoom) = self.scene_zoom(element, at) {
+                    view = view.shifted((zoom.e, zoom.f));
+                    view.scale *= zoom.a;
+                }
+                self.finish(
+                    self.stack(Some(element.index), frame, view),
+                    self.animated(element, at)?.scene()?.background_color,
+                    view,
+                )
             }
-            self.finish(
-                self.stack(Some(element.index), frame, view),
-                self.animated(element, at)?.scene()?.background_color,
-                view,
-            )
         } else if element.letterbox() == Letterbox::Blur && leaves_bars(&layer) {
             self.letterboxed(element, &mut layer, at, view)?
         } else {

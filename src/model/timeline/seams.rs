@@ -68,6 +68,8 @@ pub(super) fn close(nodes: &mut [Node], canvas: (f64, f64), outer: Option<Edges>
 fn tile(layer: &Layer) -> Option<Edges> {
     let Homography { b, c, .. } = layer.transform;
     let is_tile = !matches!(layer.content, Content::Text { .. })
+        // The edges of a box that shows its overflow are inside its nested canvas.
+        && (layer.is_clipped || layer.nested.is_none())
         && layer.distortion.is_none()
         && (b, c) == (0.0, 0.0);
     let edges = upright_bounds(&layer.transform, content_edges(layer)).filter(|_| is_tile)?;

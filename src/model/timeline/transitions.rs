@@ -173,6 +173,11 @@ impl Timeline {
     /// on it then.
     fn part_of(&self, from: &Element, to: &Element, at: MediaTime) -> Option<Rect> {
         let canvas = self.canvas_at(from, Some(at));
+        let mut whole = [0.0, 0.0, canvas.0, canvas.1];
+        if let Some(parent) = self.composition.parent(from) {
+            whole = self.with_overflow(parent, at, whole);
+        }
+        let [left, top, right, bottom] = whole;
         let bounds = |element: &Element| {
             if element.captions_url().is_some()
                 || element.followed().is_some()
@@ -180,7 +185,7 @@ impl Timeline {
                 || self.composition.overrides(element)
             {
                 // Its lines are not the same all the time.
-                return Some([0.0, 0.0, canvas.0, canvas.1]);
+                return Some(whole);
             }
             let visual = element.visual()?;
             let text = self.written(element, element.common().time);
@@ -188,24 +193,25 @@ impl Timeline {
             let placement = layout::place(visual, canvas, natural);
             let decoration = looks::decoration(element, visual, placement.size);
             let drawn = drawn(element, text, visual, placement.size, decoration.as_ref());
-            Some(placement.bounds(canvas, drawn))
+            Some(placement.bounds(canvas, self.with_overflow(element, at, drawn)))
         };
         let (a, b) = (bounds(from)?, bounds(to)?);
-        let (x, y) = (a[0].min(b[0]).max(0.0), a[1].min(b[1]).max(0.0));
+        let (x, y) = (a[0].min(b[0]).max(left), a[1].min(b[1]).max(top));
         let part = Rect {
             x,
             y,
-            width: a[2].max(b[2]).min(canvas.0) - x,
-            height: a[3].max(b[3]).min(canvas.1) - y,
+            width: a[2].max(b[2]).min(right) - x,
+            height: a[3].max(b[3]).min(bottom) - y,
         };
         let is_off = part.width <= 0.0 || part.height <= 0.0;
-        let is_nearly_all = part.width * part.height >= NEARLY_ALL * canvas.0 * canvas.1;
+        let is_nearly_all =
+            part.width * part.height >= NEARLY_ALL * (right - left) * (bottom - top);
         Some(if is_off || is_nearly_all {
             Rect {
-                x: 0.0,
-                y: 0.0,
-                width: canvas.0,
-                height: canvas.1,
+                x: left,
+                y: top,
+                width: right - left,
+                height: bottom - top,
             }
         } else {
             part

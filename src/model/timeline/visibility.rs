@@ -8,6 +8,7 @@ use kurbo::Shape as _;
 use shaders::catalogue::Blend;
 use shaders::raster::Pass;
 
+use super::cues::Written;
 use super::drawn::{self, Edges, both, clipped, content_edges, grown, upright_bounds};
 use super::slips::Known;
 use super::{Timeline, layout};
@@ -171,6 +172,7 @@ impl Timeline {
                     .then(|| drawn::written(text.style, &text.lines, layer.size))?
             }
             None if layer.is_clipped => content_edges(layer),
+            None if layer.nested.is_some() => drawn::of_rect(layer.area),
             text => drawn::drawn(element, text, visual, layer.size, None),
         };
         let reach = layer.decoration.as_ref().map_or(0.0, Decoration::reach);
@@ -188,16 +190,7 @@ impl Timeline {
             self.written(element, at)?,
             self.unclipped_layer(element, at)?,
         );
-        let ([left, top, right, bottom], em) = (text.lines.ink, text.style.font_size);
-        let offset = text.style.top(layer.size.1, text.lines.height);
-        let letters = grown(
-            [left, offset + top, right, offset + bottom],
-            (-BEARINGS.0 * em, -BEARINGS.1 * em),
-        );
-        let mut edges = both(
-            letters,
-            drawn::background(text.style, &text.lines, layer.size).unwrap_or(letters),
-        );
+        let mut edges = text_edges(text, layer.size);
         if element.visual()?.clip {
             edges = clipped(edges, layer.size);
         }
@@ -266,13 +259,28 @@ impl Timeline {
         match self
             .composition
             .ancestors(element)
-            .find(|parent| !parent.is_plain_box())
+            .find(|parent| !parent.is_plain_box() && !parent.shows_overflow())
         {
             Some(parent) if parent.flex().is_some() => "its box",
             Some(_) => "its scene",
             None => "the canvas",
         }
     }
+}
+
+/// A text's letters without their bearings, and its background, in a box of `size`.
+pub(super) fn text_edges(text: Written<'_>, size: (f64, f64)) -> Edges {
+    let [left, top, right, bottom] = text.lines.ink;
+    let em = text.style.font_size;
+    let offset = text.style.top(size.1, text.lines.height);
+    let letters = grown(
+        [left, offset + top, right, offset + bottom],
+        (-BEARINGS.0 * em, -BEARINGS.1 * em),
+    );
+    both(
+        letters,
+        drawn::background(text.style, &text.lines, size).unwrap_or(letters),
+    )
 }
 
 /// The middle frames of `count` equal parts.
@@ -401,10 +409,11 @@ impl Survey<'_> {
                     Some((cover, _)) => Fate::Hidden(*cover),
                     None => Fate::Visible,
                 };
-                fates.insert(element.index, fate);
                 if let Some(nested) = layer.nested.as_ref().filter(|_| element.scene().is_some()) {
                     fates.extend(self.fates_in(nested, at));
                 }
+                // This replaces the fate of a nested background.
+                fates.insert(element.index, fate);
             }
             let solids: Vec<_> = layers
                 .iter()

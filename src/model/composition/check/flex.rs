@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::composition::contract::{CompositionGiven, ElementGiven};
 use crate::composition::fields::object::Object as _;
 use crate::composition::fields::report::{Report, element_at, member};
-use crate::composition::flex::FlexItem;
+use crate::composition::flex::{FlexItem, Overflow};
 use crate::composition::{Composition, ElementKind, ViolationCode};
 
 /// Rejects child fields outside a box, and warns of those that an absolute child ignores.
@@ -44,9 +44,24 @@ pub(super) fn child_fields(
     }
 }
 
+fn ignored_overflow(composition: &Composition, report: &mut Report<'_>) {
+    for element in &composition.elements {
+        let overflow = element.flex().map(|flex| flex.overflow);
+        if overflow == Some(Overflow::Visible) && element.asks_to_clip() {
+            let message = "overflow has no effect with clip, mask_shape, zoom or a Ken Burns motion, which crop the box";
+            report.warning(
+                &member(element.path(), "overflow"),
+                "field_without_effect",
+                message,
+            );
+        }
+    }
+}
+
 /// Rejects what contradicts the layout of a box.
 pub(super) fn check(composition: &Composition, request: &Value, report: &mut Report<'_>) {
     const REMEDY: &str = "set \"position\": \"absolute\"";
+    ignored_overflow(composition, report);
     for element in composition
         .elements
         .iter()

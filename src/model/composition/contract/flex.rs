@@ -102,6 +102,14 @@ names! {
         Baseline = "baseline";
     }
 
+    /// Whether a box shows what its children paint outside it.
+    Overflow {
+        /// Only while it is not isolated.
+        Auto = "auto";
+        /// CSS `visible`.
+        Visible = "visible";
+    }
+
     /// Whether a box lays out a child.
     Position {
         /// CSS `static`.
@@ -131,6 +139,8 @@ object! {
         gap: [Length; 2], or "0" = Shorthand::<_, 2>(DISTANCE);
         /// Children take space only from their start to their end, and each change eases over this many seconds, 0 to 10.
         reflow: f64, optional = Number { min: 0.0, max: 10.0, above: false };
+        /// `visible` shows what children paint outside the box even if a motion, opacity or effect isolates it.
+        overflow: Overflow, or "\"auto\"" = Choice::<Overflow>::NEW;
     }
 
     /// The layout of a box, or of a child of one.
@@ -189,6 +199,26 @@ impl Element {
     pub(crate) fn is_plain_box(&self) -> bool {
         self.scene()
             .is_some_and(|scene| scene.is_plain && scene.flex.is_some())
+    }
+
+    /// Whether it is a box that does not clip its children when it is isolated.
+    pub(crate) fn shows_overflow(&self) -> bool {
+        self.flex()
+            .is_some_and(|flex| flex.overflow == Overflow::Visible)
+            && !self.asks_to_clip()
+    }
+
+    /// Whether it is a scene or box with a field whose purpose is to crop its content.
+    pub(crate) fn asks_to_clip(&self) -> bool {
+        self.scene().is_some_and(|scene| {
+            let keys = scene.common.keyframes.as_ref();
+            let mut motions = scene.visual.motion.iter();
+            scene.visual.clip
+                || scene.visual.mask_shape.is_some()
+                || scene.look.zoom != 1.0
+                || keys.is_some_and(|keys| keys.zoom.is_some())
+                || motions.any(|motion| motion.kind.name.starts_with("ken_burns"))
+        })
     }
 
     /// Whether it is a box that ends with its parent, until that is resolved. Its children then extend the parent.

@@ -3,14 +3,15 @@
 use framelane_types::FrameIndex;
 
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, Fill};
+use crate::composition::{Element, Fill, SceneElement};
 use crate::scene::{Content, Graphic, Homography, Layer, Rect};
 use crate::timeline::Timeline;
-use crate::timeline::layout::{self, Natural};
+use crate::timeline::drawn::{Edges, grown};
+use crate::timeline::layout::{self, Natural, Placement};
 use crate::timeline::nesting::View;
 use crate::timeline::stack::Placed;
 
-/// The canvas that clips an element: that of its nearest ancestor that is no plain box.
+/// The canvas that clips an element: that of its nearest ancestor that is no plain box and shows no overflow.
 #[derive(Debug, Clone, Copy)]
 pub(in crate::timeline) struct Viewport {
     pub(in crate::timeline) size: (f64, f64),
@@ -32,10 +33,53 @@ impl Timeline {
             offset.f += y;
             outermost = parent;
         }
-        Viewport {
-            size: self.canvas_at(outermost, Some(at)),
-            offset,
-        }
+        let parent = self.composition.parent(outermost);
+        let window = parent
+            .filter(|parent| parent.shows_overflow())
+            .and_then(|parent| self.viewport_in_box(parent, at));
+        let size = match window {
+            Some([left, top, right, bottom]) => {
+                offset.e -= left;
+                offset.f -= top;
+                (right - left, bottom - top)
+            }
+            None => self.canvas_at(outermost, Some(at)),
+        };
+        Viewport { size, offset }
+    }
+
+    /// The bounds of the viewport of a resting box, in that box.
+    pub(super) fn viewport_in_box(&self, element: &Element, at: MediaTime) -> Option<Edges> {
+        let viewport = self.viewport(element, at);
+        let animated = self.animated(element, at)?;
+        let placement = self.placement_in(&animated, at, viewport)?;
+        let to_box = placement.transform.then(&viewport.offset).inverse();
+        let edges = [0.0, 0.0, viewport.size.0, viewport.size.1];
+        let bounds = to_box.and_then(|to_box| layout::finite_bounds(&to_box, edges));
+        // There are none at a scale of 0, or if the horizon of a tilted box is in view.
+        let own = [0.0, 0.0, placement.size.0, placement.size.1];
+        Some(bounds.unwrap_or(grown(own, viewport.size)))
+    }
+
+    /// The placement of an `animated` element in its parent, with its groups and without motions.
+    pub(super) fn resting_placement(&self, animated: &Element, at: MediaTime) -> Option<Placement> {
+        self.placement_in(animated, at, self.viewport(animated, at))
+    }
+
+    fn placement_in(
+        &self,
+        animated: &Element,
+        at: MediaTime,
+        viewport: Viewport,
+    ) -> Option<Placement> {
+        let lines = self.written(animated, at).map_or(0.0, |text| text.height());
+        let placement = layout::place_in(
+            animated.visual()?,
+            self.canvas_at(animated, Some(at)),
+            viewport.size,
+            self.natural(animated, lines)?,
+        );
+        Some(placement.within(&self.inherited(animated, at)?.rest))
     }
 
     /// The top left corner of a plain box in its parent.
@@ -57,7 +101,9 @@ impl Timeline {
         at: MediaTime,
         view: View,
     ) -> Vec<Placed> {
-        let background = self.box_background(element, at, view);
+        let background = element
+            .scene()
+            .and_then(|scene| background(scene, || self.viewed_layer(element, at, view)));
         let mut parts =
             Vec::from_iter(background.map(|layer| Placed::of(layer, Some(element.index))));
         parts.extend(self.stack(
@@ -66,21 +112,6 @@ impl Timeline {
             view.shifted(self.corner(element, at)),
         ));
         parts
-    }
-
-    fn box_background(&self, element: &Element, at: MediaTime, view: View) -> Option<Layer> {
-        let scene = element.scene()?;
-        if scene.background_color.a == 0 && scene.visual.border_color.is_none() {
-            return None;
-        }
-        Some(Layer {
-            content: Content::Shape,
-            graphic: Some(Box::new(Graphic::rectangle(Fill::Solid(
-                scene.background_color,
-            )))),
-            is_clipped: false,
-            ..self.viewed_layer(element, at, view)?
-        })
     }
 
     /// Whether a reflow has moved an element so far out of view that it need not be evaluated. This bounds the work per
@@ -114,4 +145,22 @@ impl Timeline {
                 .children(Some(element.index))
                 .all(|child| !self.boxes.overflows.contains_key(&child.index))
     }
+}
+
+/// The background and border of a box, if it has any. `layer` gives their placement and decoration.
+pub(super) fn background(
+    scene: &SceneElement,
+    layer: impl FnOnce() -> Option<Layer>,
+) -> Option<Layer> {
+    if scene.background_color.a == 0 && scene.visual.border_color.is_none() {
+        return None;
+    }
+    Some(Layer {
+        content: Content::Shape,
+        graphic: Some(Box::new(Graphic::rectangle(Fill::Solid(
+            scene.background_color,
+        )))),
+        is_clipped: false,
+        ..layer().filter(|layer| layer.size.0 > 0.0 && layer.size.1 > 0.0)?
+    })
 }

@@ -1,8 +1,10 @@
 //! CSS flexbox for box elements. The layout is computed once, or once per event of a reflow, and written into the
 //! elements as pixels.
 
+pub(super) mod clipping;
 mod content;
 mod drawing;
+mod overflow;
 mod ratio;
 mod reflow;
 mod solver;

@@ -1,5 +1,6 @@
 //! Timing, drawing and reflow of boxes. The console's tests compare the layout itself with Chromium's.
 
+mod overflow;
 mod ratios;
 
 use framelane_types::{Digest, FrameIndex};
