@@ -119,6 +119,7 @@ pub(crate) async fn run<B: Backend>(
                 .as_str()
                 .map(str::to_owned);
             let path = if arguments["rows"].is_null() {
+                take(&mut arguments, "number_duplicates");
                 format!("{project}/renders")
             } else {
                 arguments["project_id"] = project.rsplit('/').next().into();

@@ -259,6 +259,68 @@ async fn one_bad_row_is_named_and_nothing_is_queued() {
     assert_eq!(world.store.keys().len(), 1);
 }
 
+/// The `output_filename` in a render's stored request.
+async fn file_name(world: &World, job: JobId) -> Value {
+    let key = world.coordinator.state().jobs[&job].request.key.clone();
+    let request: Value = serde_json::from_slice(&world.store.get(&key).await.unwrap()).unwrap();
+    request["composition"]["output_filename"].clone()
+}
+
+#[tokio::test]
+async fn duplicate_file_names_are_numbered_also_in_a_retry() {
+    let world = World::new();
+    feed(&world);
+    let mut template = template();
+    template["output_filename"] = json!("{{name}}");
+    let query = project(&world, &template)
+        .await
+        .replace("/v1/projects/", "project_id=");
+    let rows = "name\nAna\nAna";
+    assert_has(
+        &post_csv(&world, &query, rows.to_owned()).await,
+        422,
+        "set number_duplicates",
+    );
+    let query = query + "&number_duplicates=true";
+    let path = path_of(&post_csv(&world, &query, rows.to_owned()).await);
+    let first = unfinished(&world, 1).await[0];
+    assert_eq!(file_name(&world, first).await, "Ana");
+    world.complete(first, b"video").await;
+    let second = unfinished(&world, 1).await[0];
+    assert_eq!(file_name(&world, second).await, "Ana-2");
+    fail(&world, second);
+    path_of(&world.ask("POST", &format!("{path}/retry"), None).await);
+    let retried = unfinished(&world, 1).await[0];
+    assert_eq!(file_name(&world, retried).await, "Ana-2");
+}
+
+#[tokio::test]
+async fn duplicate_destination_keys_are_never_numbered() {
+    let world =
+        World::with(|config| config.limits.composition.destinations = Some(vec!["videos".into()]));
+    let mut request = request(2);
+    request["number_duplicates"] = json!(true);
+    request["render_request"]["output_filename"] = json!("same");
+    request["render_request"]["destination"] = json!({"s3": {"bucket": "videos", "key": "a.mp4"}});
+    let response = world.post("/v1/batches", &request).await;
+    assert_has(&response, 422, "destination.s3.key");
+    assert_has(&response, 422, "also that of rows[0]");
+}
+
+#[tokio::test]
+async fn stored_file_names_of_format_1_open() {
+    let world = World::new();
+    let path = path_of(&world.post("/v1/batches", &request(1)).await);
+    let key = keys::batch_input(path["/v1/batches/".len()..].parse().unwrap());
+    let input = r#"[1,{"document":{"render_request":{"duration":1,"output_filename":"a"},"is_hosted":false,"direction":null},
+        "values":{},"priority":0,"base":"http://a.example","table":{"columns":[],"rows":[{"values":{}}]},"file_names":{"0":"a-2"}}]"#;
+    world.store.delete(&key).await.unwrap();
+    world.store.put(key, input.into()).await.unwrap();
+    feed(&world);
+    let job = unfinished(&world, 1).await[0];
+    assert_eq!(file_name(&world, job).await, "a-2");
+}
+
 #[tokio::test]
 async fn stored_objects_of_format_1_open() {
     let world = World::new();

@@ -182,3 +182,24 @@ async fn an_expression_chooses_a_path_only_where_its_condition_holds() -> Result
         .expect(BATCH, &zero, "rows[0]: elements[0].source_url: ")
         .await
 }
+
+#[tokio::test]
+async fn a_duplicate_keeps_its_number_whichever_rows_are_rendered() -> Result<()> {
+    let image = json!({"type": "image", "source_url": "{{photo}}", "duration": 1});
+    let directory = Directory::new(json!({"photo": {"type": "url"}}), json!([image])).await?;
+    let rows = json!([{"name": "Ana", "photo": "photos/red.png"}, {"name": "Ana", "photo": "photos/blue.png"}]);
+    for (flags, message) in [
+        ("", "--number-duplicates"),
+        (" --number-duplicates --rows 2", "1 rendered, 0 already"),
+        (" --number-duplicates", "1 rendered, 1 already"),
+    ] {
+        directory
+            .expect(&format!("{BATCH}{flags}"), &rows, message)
+            .await?;
+    }
+    for (file, channel) in [("out/Ana.png", 0), ("out/Ana-2.png", 2)] {
+        let frame = image::open(directory.file(file))?.to_rgb8();
+        assert!(frame.get_pixel(8, 8)[channel] > 200, "{file}");
+    }
+    Ok(())
+}

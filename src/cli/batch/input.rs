@@ -5,7 +5,9 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use framelane_model::template::{Missing, Row, Table, Template, Values};
+use framelane_model::template::{
+    FileName, Missing, Row, Table, Template, Values, number_duplicates,
+};
 use serde_json::{Value, json};
 
 use super::BatchCall;
@@ -23,6 +25,7 @@ pub(super) struct Input {
     request: Value,
     template: Template,
     values: Values,
+    numbers_duplicates: bool,
     pub(super) table: Table,
     /// One for each row.
     pub(super) outputs: Vec<Output>,
@@ -95,10 +98,14 @@ impl Input {
         if !violations.is_empty() {
             return Err(invalid(violations));
         }
+        if call.number_duplicates {
+            number_outputs(&mut outputs);
+        }
         Ok(Self {
             request,
             template,
             values,
+            numbers_duplicates: call.number_duplicates,
             table,
             outputs,
         })
@@ -125,7 +132,28 @@ impl Input {
             .iter()
             .map(|index| replaced(&self.outputs[*index].values))
             .collect();
-        json!({"render_request": request, "values": replaced(&self.values), "rows": rows})
+        let mut body =
+            json!({"render_request": request, "values": replaced(&self.values), "rows": rows});
+        // Older servers reject the field.
+        if self.numbers_duplicates {
+            body["number_duplicates"] = true.into();
+        }
+        body
+    }
+}
+
+/// Numbers duplicates among all rows, so that a file's name does not depend on which rows are submitted.
+fn number_outputs(outputs: &mut [Output]) {
+    let names = Vec::from_iter(outputs.iter().enumerate().map(|(row, output)| {
+        let (stem, extension) = output.name.rsplit_once('.').unwrap_or_default();
+        FileName {
+            row,
+            stem: stem.to_owned(),
+            extension: extension.to_owned(),
+        }
+    }));
+    for (row, stem) in number_duplicates(&names) {
+        outputs[row].name = format!("{stem}.{}", names[row].extension);
     }
 }
 

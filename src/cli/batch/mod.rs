@@ -32,6 +32,9 @@ pub(super) struct BatchCall {
     /// Render only these rows, such as `1-3,7`. The first row below the header is 1.
     #[arg(long = "rows", value_name = "RANGES", value_delimiter = ',', value_parser = range)]
     only: Vec<RangeInclusive<usize>>,
+    /// Number the rows that repeat an earlier file name, as in Ana-2.mp4, instead of rejecting the batch.
+    #[arg(long)]
+    number_duplicates: bool,
     /// Validate every row without rendering.
     #[arg(long)]
     dry_run: bool,

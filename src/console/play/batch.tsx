@@ -29,9 +29,15 @@ async function post<T>(text: string, rows: File, query: string): Promise<T> {
 export function BatchDialog({ text, rows, onClose }: { text: string; rows: Rows; onClose: () => void }): JSX.Element {
   const [checked, setChecked] = useState<BatchDryRun>();
   const [id, setId] = useState("");
+  const [numbersDuplicates, setNumbersDuplicates] = useState(false);
   const action = useAction();
-  useEffect(() => action.run(async () => setChecked(await post(text, rows.file, "&dry_run=true"))), []);
-  const start = (): void => action.run(async () => setId((await post<Batch>(text, rows.file, "")).id));
+  const query = numbersDuplicates ? "&number_duplicates=true" : "";
+  useEffect(() => action.run(async () => setChecked(await post(text, rows.file, `${query}&dry_run=true`))), [query]);
+  const start = (): void => action.run(async () => setId((await post<Batch>(text, rows.file, query)).id));
+  function numberDuplicates(): void {
+    setChecked(undefined);
+    setNumbersDuplicates(true);
+  }
   return (
     <Dialog
       title={`Batch of ${rows.file.name}`}
@@ -53,6 +59,9 @@ export function BatchDialog({ text, rows, onClose }: { text: string; rows: Rows;
         <div class={`notice ${checked.valid ? "warn" : "bad"}`}>
           <Problems problems={checked.violations} />
         </div>
+      )}
+      {checked?.violations.some(({ message }) => message.includes("number_duplicates")) && (
+        <button onClick={numberDuplicates}>Number duplicate file names</button>
       )}
       {!id && rows.samples.length > 0 && <p class="muted">From the examples: {rows.samples.join(", ")}</p>}
       {id && <Running id={id} template={JSON.parse(text) as Composition} />}

@@ -133,7 +133,8 @@ test("over stdio, files are read and written only under the root", async ({}, te
   const server = new URL("/healthz", (await call("wait_for_render", { render_id: id })).output.url);
   expect((await call("get_asset_preview", { source_url: server.href })).error.code).toBe("source_forbidden");
 
-  const batch = await call("render_project", { ...project, values: { name: "Bo" }, rows: [{ photo: "photo.jpg" }] });
+  const rows = [{ photo: "photo.jpg" }];
+  const batch = await call("render_project", { ...project, values: { name: "Bo" }, rows, number_duplicates: true });
   const { first_results } = await finished(call, { render_id: batch.id, output_path: "rows" });
   expect(readFileSync(`${root}/rows/001.mp4`)).toHaveLength(first_results[0].output.size_bytes);
   expect((await call("cancel_render", { render_id: batch.id })).error.code).toBe("invalid_state");

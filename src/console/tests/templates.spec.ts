@@ -45,6 +45,16 @@ test("the form's pickers and lists become a CSV, whose rows are labelled by file
   expect(data[0].values).toEqual({ name: "José", tint: "#0000ff", face, lines: [{ say: "Hi" }, { say }] });
 });
 
+test("duplicate file names are numbered on request", async ({ page }) => {
+  const variables = { name: { type: "text", example: "Bo" } };
+  await page.goto("/play");
+  await replace(page, { variables, output_filename: "{{name}}", ...title() });
+  await dropRows(page, Buffer.from("name\nAna\nAna"));
+  await page.getByRole("button", { name: "Number duplicate file names" }).click();
+  await page.getByRole("button", { name: "Start 2 renders" }).click();
+  await expect(page.getByRole("listitem")).toHaveText(["1. Ana.mp4Download", "2. Ana-2.mp4Download"]);
+});
+
 test("an emptied field means its default, not its example", async ({ page }) => {
   const variables = { note: { type: "text", default: null, example: "Hi" } };
   await page.goto("/play");

@@ -7,7 +7,7 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::{BatchId, Digest, JobStatus, NewBatch, ObjectKey, ObjectRef};
+use cluster::model::{BatchId, Digest, JobStatus, Level, NewBatch, ObjectKey, ObjectRef};
 use cluster::state::MAX_OPEN_BATCHES;
 use framelane_model::capability::Capability;
 use serde::Serialize;
@@ -27,16 +27,19 @@ use crate::params::Params;
 use crate::preview::JudgedBody;
 use crate::projects::{LEVEL, encode, named_assets};
 use crate::store::{digest, keys};
-use crate::template::{Document, Fields, Table, Values};
+use crate::template::{Document, Fields, Table, Values, number_duplicates};
 
+/// Below this level, the leader may ignore the stored file names.
+const NUMBERING_LEVEL: Level = Level(14);
 /// The query parameters of a CSV request: those that are text, and those that are JSON.
 const TEXT_PARAMS: [&str; 3] = ["project_id", "webhook_url", "charset"];
-const JSON_PARAMS: [&str; 6] = [
+const JSON_PARAMS: [&str; 7] = [
     "version",
     "values",
     "priority",
     "metadata",
     "row_events",
+    "number_duplicates",
     "dry_run",
 ];
 
@@ -66,6 +69,8 @@ pub(crate) struct NewBody {
     webhook_url: Option<String>,
     /// Also sends each render's events.
     row_events: Option<bool>,
+    /// Numbers the rows that repeat an earlier `output_filename`, as in `Ana-2`, instead of rejecting the batch.
+    number_duplicates: Option<bool>,
     /// Validates every row without queuing any.
     dry_run: Option<bool>,
 }
@@ -121,6 +126,7 @@ fn read_request(options: &Value, rows: Rows) -> Result<NewBody, ApiError> {
         metadata: given("metadata").map(|render| render.metadata.clone()),
         webhook_url: given("webhook_url").and_then(|render| render.webhook_url.clone()),
         row_events: fields.optional("row_events"),
+        number_duplicates: fields.optional("number_duplicates"),
         dry_run: fields.optional("dry_run"),
     };
     fields.raw("rows");
@@ -201,6 +207,7 @@ async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, 
         ("priority" = Option<i8>, Query, description = "With CSV: `priority`"),
         ("webhook_url" = Option<String>, Query, description = "With CSV: `webhook_url`"),
         ("row_events" = Option<bool>, Query, description = "With CSV: `row_events`"),
+        ("number_duplicates" = Option<bool>, Query, description = "With CSV: `number_duplicates`"),
         ("dry_run" = Option<bool>, Query, description = "With CSV: `dry_run`"),
     ),
     request_body(content = NewBody, content_type = "application/json", description = "Or the rows as `text/csv`"),
@@ -229,6 +236,10 @@ pub(crate) async fn create(
         Prologue::New(request, row) => (request, row),
         Prologue::Made(ulid) => return respond(&edge, None, Outcome::Exists(ulid)).await,
     };
+    let numbers_duplicates = request.number_duplicates == Some(true);
+    if numbers_duplicates {
+        edge.require_level("number duplicate file names", NUMBERING_LEVEL)?;
+    }
     let (document, project) = match &request.project_id {
         Some(id) => {
             let project = edge.project(&workspace, id)?;
@@ -263,6 +274,7 @@ pub(crate) async fn create(
             priority,
             base,
             table,
+            file_names: BTreeMap::new(),
         };
         Ok((
             Arc::new(Loaded {
@@ -289,12 +301,12 @@ pub(crate) async fn create(
         ))
     };
     let is_dry = request.dry_run == Some(true);
-    let (loaded, mut warnings) = match edge.pool.run(&workspace, load).await? {
+    let (mut loaded, mut warnings) = match edge.pool.run(&workspace, load).await? {
         Ok(loaded) => loaded,
         Err(violations) if is_dry => return dry_run(0, violations, Vec::new()),
         Err(violations) => return Err(ApiError::validation(violations)),
     };
-    let totals = Totals::of(&edge, &workspace, &loaded).await?;
+    let totals = Totals::of(&edge, &workspace, &loaded, numbers_duplicates).await?;
     let (violations, mut assets) = (totals.violations, totals.assets);
     warnings.extend(totals.warnings);
     let rows = loaded.input.table.rows.len();
@@ -312,6 +324,11 @@ pub(crate) async fn create(
     }
     if let Some(error) = quota {
         return Err(error);
+    }
+    if numbers_duplicates {
+        let number = move || number_duplicates(&totals.file_names);
+        let file_names = edge.pool.run(&workspace, number).await?;
+        Arc::make_mut(&mut loaded).input.file_names = file_names;
     }
     named_assets(&loaded.input.document.render_request, &mut assets);
     let id = BatchId(edge.fresh_ulid().0);

@@ -1,7 +1,7 @@
 //! Reads the stored input of batches. One large input fills its cache, so feeding and paging, which return to a batch
 //! again and again, work from small windows of its rows.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use cluster::model::BatchId;
@@ -26,6 +26,8 @@ pub(super) struct Window {
     pub(super) values: Values,
     pub(super) priority: i8,
     pub(super) base: String,
+    /// The numbered file names of its rows, by their index in the batch.
+    pub(super) file_names: BTreeMap<usize, String>,
     first: u32,
     rows: Vec<Values>,
 }
@@ -46,13 +48,18 @@ impl Window {
             .skip(first as usize)
             .take(count as usize);
         let rows: Vec<Values> = rows.map(|row| row.values.clone()).collect();
-        let size = serde_json::to_vec(&(&input.document, &input.values, &rows))
+        let numbered = input
+            .file_names
+            .range(first as usize..first as usize + rows.len());
+        let file_names = BTreeMap::from_iter(numbered.map(|(row, stem)| (*row, stem.clone())));
+        let size = serde_json::to_vec(&(&input.document, &input.values, &rows, &file_names))
             .map_or(0, |bytes| bytes.len());
         let window = Self {
             template: Arc::clone(&loaded.template),
             values: input.values.clone(),
             priority: input.priority,
             base: input.base.clone(),
+            file_names,
             first,
             rows,
         };

@@ -28,7 +28,7 @@ use crate::error::ApiError;
 use crate::template::{Document, Table, Template, Values};
 
 /// What a batch renders. Stored as JSON.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 struct Input {
     document: Document,
     /// Values for all rows.
@@ -37,6 +37,9 @@ struct Input {
     /// The base of its renders' links.
     base: String,
     table: Table,
+    /// The `output_filename` of the rows that `number_duplicates` has renamed, by index.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    file_names: BTreeMap<usize, String>,
 }
 
 /// What responses show of a batch in addition to its state. Stored as JSON.
@@ -60,7 +63,7 @@ impl Details {
 }
 
 /// An input, ready to expand.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Loaded {
     input: Input,
     template: Arc<Template>,

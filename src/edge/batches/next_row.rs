@@ -11,6 +11,7 @@ use crate::access::{Cost, would_admit};
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
 use crate::renders::Checked;
+use crate::template::Missing;
 
 /// What this server knows of a batch's next row.
 #[derive(Debug, Clone, Copy)]
@@ -54,12 +55,14 @@ impl Edge {
         let shared = self.clone();
         let check = move || {
             let row = window.row(index).ok_or_else(ApiError::internal)?;
-            let mut checked = shared.check_render(
-                &new.workspace,
-                &window.template,
-                &[row, &window.values],
-                window.base.clone(),
-            )?;
+            let mut expanded = shared
+                .expand(&window.template, &[row, &window.values], Missing::Reject)
+                .map_err(ApiError::validation)?;
+            if let Some(stem) = window.file_names.get(&(index as usize)) {
+                expanded = expanded.with_file_name(stem);
+            }
+            let mut checked =
+                shared.check_expanded(&new.workspace, &expanded, window.base.clone(), None)?;
             let composition = &mut checked.composition;
             composition.priority = window.priority;
             composition.webhook_url = composition

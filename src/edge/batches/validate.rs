@@ -14,7 +14,7 @@ use crate::composition::{Outline, Violation, ViolationCode, Warning, validate};
 use crate::context::Edge;
 use crate::error::ApiError;
 use crate::plan::assets_used;
-use crate::template::Missing;
+use crate::template::{FileName, Missing};
 
 /// A turn on the pool ends with the row that exceeds this. Rows that expand to little can still take much work.
 const TURN: Duration = Duration::from_millis(10);
@@ -37,6 +37,9 @@ pub(super) struct Totals {
     pub(super) cost: BatchCost,
     /// What they need of render nodes, each with a path in the template.
     pub(super) capabilities: BTreeMap<Capability, String>,
+    /// Collected only if duplicates are numbered.
+    pub(super) file_names: Vec<FileName>,
+    numbers_duplicates: bool,
     rows: usize,
     /// Later rows would repeat a violation.
     fails_throughout: bool,
@@ -51,8 +54,12 @@ impl Totals {
         edge: &Edge,
         workspace: &str,
         loaded: &Arc<Loaded>,
+        numbers_duplicates: bool,
     ) -> Result<Self, ApiError> {
-        let mut totals = Self::default();
+        let mut totals = Self {
+            numbers_duplicates,
+            ..Self::default()
+        };
         while !totals.is_done(loaded) {
             let (shared, owner, loaded) = (edge.clone(), workspace.to_owned(), Arc::clone(loaded));
             let chunk = move || {
@@ -158,36 +165,35 @@ impl Totals {
                 self.cost.add(&composition, &outline);
             }
         }
-        // Common file systems ignore case.
-        let file = composition.output_filename.map(|name| {
-            (
-                "output_filename",
-                format!(
-                    "{}.{}",
-                    name.to_lowercase(),
-                    composition.output_format.facts().name
-                ),
-            )
-        });
-        let key = composition.destination.map(|destination| {
-            (
-                "destination.s3.key",
-                format!("{}/{}", destination.s3.bucket, destination.s3.key),
-            )
-        });
-        for (field, value) in file.into_iter().chain(key) {
+        let mut claim = |field, value: String, other_remedy: &str| {
             let first = *self.names.entry((field, value.clone())).or_insert(index);
-            if first != index {
-                let message = format!(
-                    "{value:?} is also that of {}; use a placeholder that differs in every row",
-                    name(first)
-                );
-                return Err(expanded.blame(vec![violation(
-                    field,
-                    ViolationCode::Conflict,
-                    &message,
-                )]));
+            if first == index {
+                return Ok(());
             }
+            let message = format!(
+                "{value:?} is also that of {}; use a placeholder that differs in every row{other_remedy}",
+                name(first)
+            );
+            Err(expanded.blame(vec![violation(field, ViolationCode::Conflict, &message)]))
+        };
+        if let Some(stem) = composition.output_filename {
+            let extension = composition.output_format.facts().name.to_owned();
+            if self.numbers_duplicates {
+                self.file_names.push(FileName {
+                    row: index,
+                    stem,
+                    extension,
+                });
+            } else {
+                // Common file systems ignore case.
+                let file = format!("{}.{extension}", stem.to_lowercase());
+                let remedy = ", or set number_duplicates (--number-duplicates in the CLI)";
+                claim("output_filename", file, remedy)?;
+            }
+        }
+        if let Some(destination) = composition.destination {
+            let key = format!("{}/{}", destination.s3.bucket, destination.s3.key);
+            claim("destination.s3.key", key, "")?;
         }
         Ok(())
     }

@@ -93,6 +93,17 @@ impl Edge {
         let expanded = self
             .expand(template, values, Missing::Reject)
             .map_err(ApiError::validation)?;
+        self.check_expanded(workspace, &expanded, base, task_type)
+    }
+
+    /// Validates a request that is already expanded.
+    pub(crate) fn check_expanded(
+        &self,
+        workspace: &str,
+        expanded: &Expanded,
+        base: String,
+        task_type: Option<Label>,
+    ) -> Result<Checked, ApiError> {
         let invalid = |violations| ApiError::validation(expanded.blame(violations));
         let (composition, warnings) = self.validate(workspace, &expanded.json).map_err(invalid)?;
         let prefix = self.destination_prefix(workspace, &composition);

@@ -7,6 +7,7 @@ mod edit;
 mod expand;
 mod expression;
 mod fields;
+mod file_names;
 mod format;
 mod json_rows;
 mod links;
@@ -40,6 +41,8 @@ pub use edit::{Changes, Document, MAX_OPS};
 #[doc(hidden)]
 pub use expression::chosen_literals;
 pub use fields::Fields;
+#[doc(hidden)]
+pub use file_names::{FileName, number_duplicates};
 pub use table::{Row, Table, manifest_line};
 
 use self::expand::{Expansion, Expressions, Filled};
@@ -284,6 +287,18 @@ impl Expanded {
     #[doc(hidden)]
     pub fn fuel(&self) -> u64 {
         self.fuel
+    }
+
+    /// Replaces its `output_filename`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_file_name(mut self, stem: &str) -> Self {
+        let mut composition = self.json.into_value();
+        if let Some(name) = composition.get_mut("output_filename") {
+            *name = stem.into();
+        }
+        self.json = Json::new(composition);
+        self
     }
 
     /// The template's path for one of the composition, and which copy of a repeated element it is in.
