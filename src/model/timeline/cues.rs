@@ -51,9 +51,10 @@ impl Written<'_> {
 }
 
 impl Timeline {
-    /// Ends captions that have no duration with their last cue.
+    /// Ends captions that have no duration with their last cue, or after one frame if the file has none.
     pub(super) fn default_caption_durations(&mut self) -> Result<(), ResolveError> {
         let uses = self.composition.source_urls();
+        let one_frame = MediaTime::of_frame(FrameIndex(1), self.composition.frame_rate);
         for element in &mut self.composition.elements {
             if let ElementKind::Text(Text { common, style, .. }) = &mut element.kind
                 && let Some(url) = &style.captions_url
@@ -66,7 +67,10 @@ impl Timeline {
                     .zip(&self.sources)
                     .filter(|(used, _)| used.is_of(url, SourceKind::Captions));
                 let cues = files.flat_map(|(_, source)| &source.info.cues);
-                let end = millis(cues.map(|cue| cue.end).max().unwrap_or(0));
+                let Some(end) = cues.map(|cue| cue.end).max().map(millis) else {
+                    common.duration = Some(one_frame);
+                    continue;
+                };
                 if end <= style.in_point {
                     return Err(ResolveError {
                         code: "invalid_source".to_owned(),

@@ -432,4 +432,25 @@ mod tests {
         assert_eq!(timeline.frames, 14 * 30);
         assert_eq!(resolve(6).unwrap_err().path, "elements[0].in_point");
     }
+
+    #[test]
+    fn captions_without_cues_need_no_duration() {
+        let captions = json!({"type": "text", "captions_url": "http://a.example/a", "width": 400, "height": 200});
+        let mut excerpt = captions.clone();
+        excerpt["in_point"] = 5.into();
+        excerpt["time"] = 0.51.into();
+        for element in [
+            json!({"type": "box", "elements": [captions]}),
+            captions,
+            excerpt,
+        ] {
+            let body =
+                json!({"elements": [element, {"type": "text", "text": "Title", "duration": 1}]});
+            let (timeline, warnings) =
+                try_resolve(&body, vec![probe(b"WEBVTT\n").unwrap()]).unwrap();
+            let codes = Vec::from_iter(warnings.iter().map(|warning| warning.code.as_str()));
+            assert_eq!(codes, ["captions_empty"], "{body}");
+            assert_eq!(timeline.frames, 30);
+        }
+    }
 }
