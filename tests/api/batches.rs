@@ -413,3 +413,30 @@ async fn errors_and_fuel_of_expressions_name_their_row() {
         );
     }
 }
+
+#[tokio::test]
+async fn one_warning_names_all_dropped_data() {
+    let world = World::new();
+    let number = json!({"type": "number"});
+    let template = json!({"variables": {"now": number, "was": number, "stars": {"type": "number", "default": 0}},
+        "elements": [{"type": "text", "text": "${{now}} ${{was}} {{stars}}", "duration": 1}]});
+    let query = project(&world, &template)
+        .await
+        .replace("/v1/projects/", "project_id=");
+    for rows in [
+        "now,was,Rating\n€1,€2,2\n€3,€4,5",
+        r#"{"now": "€1", "was": "€2", "Rating": 2}"#,
+    ] {
+        let response = post_csv(&world, &query, rows.to_owned()).await;
+        for part in [
+            "Rating",
+            "stars",
+            ".now (first in row",
+            ".was (first in row",
+            "another currency",
+        ] {
+            assert_has(&response, 202, part);
+        }
+        assert_eq!(response.json()["warnings"].as_array().unwrap().len(), 1);
+    }
+}

@@ -41,16 +41,20 @@ impl Directory {
         self.turn.bench.file(name)
     }
 
-    /// Writes `rows.json`, runs the command and checks its message.
-    async fn expect(&self, arguments: &str, rows: &Value, message: &str) -> Result<()> {
-        fs::write(self.file("rows.json"), rows.to_string())?;
+    async fn stderr(&self, arguments: &str) -> Result<String> {
         let output = Command::new(self.turn.bench.binary())
             .args(arguments.split(' '))
             .current_dir(self.turn.bench.scratch())
             .env("FRAMELANE_URL", self.server.api()?.edge())
             .output()
             .await?;
-        let printed = String::from_utf8(output.stderr)?;
+        Ok(String::from_utf8(output.stderr)?)
+    }
+
+    /// Writes `rows.json`, runs the command and checks its message.
+    async fn expect(&self, arguments: &str, rows: &Value, message: &str) -> Result<()> {
+        fs::write(self.file("rows.json"), rows.to_string())?;
+        let printed = self.stderr(arguments).await?;
         ensure!(
             printed.contains(message),
             "expected `{message}` in: {printed}"
@@ -200,6 +204,26 @@ async fn a_duplicate_keeps_its_number_whichever_rows_are_rendered() -> Result<()
     for (file, channel) in [("out/Ana.png", 0), ("out/Ana-2.png", 2)] {
         let frame = image::open(directory.file(file))?.to_rgb8();
         assert!(frame.get_pixel(8, 8)[channel] > 200, "{file}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn warnings_about_rows_are_printed_once() -> Result<()> {
+    let variables = json!({"price": {"type": "number"}, "stars": {"type": "number", "default": 0}});
+    let text = json!({"type": "text", "text": "${{price}} {{stars}}", "duration": 1});
+    let directory = Directory::new(variables, json!([text])).await?;
+    for rows in [
+        "name,price,Rating\n#UNKNOWN!,€5,2",
+        r##"{"name": "#UNKNOWN!", "price": "€5", "Rating": 2}"##,
+    ] {
+        fs::write(directory.file("rows.txt"), rows)?;
+        let printed = directory
+            .stderr("batch template.json rows.txt --dry-run")
+            .await?;
+        for part in ["formula", "[unused_data]", "Rating", "another currency"] {
+            assert_eq!(printed.matches(part).count(), 1, "{part}: {printed}");
+        }
     }
     Ok(())
 }

@@ -10,11 +10,11 @@ use framelane_model::template::{
 };
 use serde_json::{Value, json};
 
-use super::BatchCall;
 use super::paths::ComputedPaths;
+use super::{BatchCall, print_warnings};
 use crate::cli::local_files::{PLACEHOLDER, check, local_fields, local_path};
 use crate::cli::values::{anchor, expand, invalid};
-use crate::composition::{Dialect, Json, Violation, ViolationCode};
+use crate::composition::{Dialect, Json, Violation, ViolationCode, Warning};
 
 const MAX_VIOLATIONS: usize = 100;
 /// `NAME_MAX` of Linux file systems.
@@ -29,6 +29,8 @@ pub(super) struct Input {
     pub(super) table: Table,
     /// One for each row.
     pub(super) outputs: Vec<Output>,
+    /// From reading the rows.
+    pub(super) warnings: Vec<Warning>,
 }
 
 /// What a row renders.
@@ -67,9 +69,6 @@ impl Input {
         } else {
             Table::read_csv(&bytes, call.charset.as_deref(), &template, &values).map_err(invalid)?
         };
-        for warning in &warnings {
-            errln!("warning: {}: {}", warning.path, warning.message);
-        }
         let directory = std::path::absolute(&call.rows)?
             .with_file_name("")
             .canonicalize()?;
@@ -96,6 +95,7 @@ impl Input {
             }
         }
         if !violations.is_empty() {
+            print_warnings(&warnings);
             return Err(invalid(violations));
         }
         if call.number_duplicates {
@@ -108,6 +108,7 @@ impl Input {
             numbers_duplicates: call.number_duplicates,
             table,
             outputs,
+            warnings,
         })
     }
 

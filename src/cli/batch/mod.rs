@@ -11,12 +11,14 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
+use framelane_model::template::merge_unused_data;
 use serde_json::json;
 
 use self::input::Input;
 use self::run::Run;
 use super::api::{Api, ApiError, ApiFlags, describe};
 use super::values::ValueFlags;
+use crate::composition::Warning;
 
 const MANIFEST: &str = "manifest.csv";
 
@@ -138,12 +140,26 @@ async fn validate(api: &Api, input: &Input, call: &BatchCall) -> anyhow::Result<
         .filter(|one| call.dry_run && call.only.is_empty() || one["code"] != "quota_exceeded")
         .partition(|one| one["severity"] == "error");
     if !errors.is_empty() {
+        print_warnings(&input.warnings);
         bail!(ApiError(
             json!({"error": {"code": "validation_failed", "message": "Invalid template or values.", "details": errors}})
         ));
     }
-    warnings
-        .into_iter()
-        .for_each(|warning| errln!("warning: {}", describe(warning)));
+    let mut all_warnings = input.warnings.clone();
+    for warning in warnings {
+        let text = |field: &str| warning[field].as_str().unwrap_or_default();
+        // Reading the rows has found those about cells already.
+        if !text("path").starts_with("rows[") {
+            all_warnings.push(Warning::new(text("path"), text("code"), text("message")));
+        }
+    }
+    merge_unused_data(&mut all_warnings);
+    print_warnings(&all_warnings);
     Ok(())
+}
+
+fn print_warnings(warnings: &[Warning]) {
+    for warning in warnings {
+        errln!("warning: {}", describe(&json!(warning)));
+    }
 }

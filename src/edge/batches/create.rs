@@ -27,7 +27,7 @@ use crate::params::Params;
 use crate::preview::JudgedBody;
 use crate::projects::{LEVEL, encode, named_assets};
 use crate::store::{digest, keys};
-use crate::template::{Document, Fields, Table, Values, number_duplicates};
+use crate::template::{Document, Fields, Table, Values, merge_unused_data, number_duplicates};
 
 /// Below this level, the leader may ignore the stored file names.
 const NUMBERING_LEVEL: Level = Level(14);
@@ -309,6 +309,7 @@ pub(crate) async fn create(
     let totals = Totals::of(&edge, &workspace, &loaded, numbers_duplicates).await?;
     let (violations, mut assets) = (totals.violations, totals.assets);
     warnings.extend(totals.warnings);
+    merge_unused_data(&mut warnings);
     let rows = loaded.input.table.rows.len();
     let quota = exceeded_quota(&edge, &workspace, totals.seconds, totals.cost.total).await?;
     if is_dry {

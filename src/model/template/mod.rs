@@ -44,6 +44,8 @@ pub use fields::Fields;
 #[doc(hidden)]
 pub use file_names::{FileName, number_duplicates};
 pub use table::{Row, Table, manifest_line};
+#[doc(hidden)]
+pub use unused::merge_unused_data;
 
 use self::expand::{Expansion, Expressions, Filled};
 use self::fields::wrong_type;

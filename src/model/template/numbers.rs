@@ -11,7 +11,7 @@ use super::number_uses::{NumberUses, Unit};
 use super::placeholders::sole_placeholder;
 use super::record::Datum;
 use super::slips::{SUSPICIOUS, unindexed};
-use super::unused::UNUSED;
+use super::unused::{OTHER_CURRENCY, UNUSED};
 use super::variables::{Kind, Variables};
 use super::{MAX_VIOLATIONS, Row, Template, Values, units};
 use crate::composition::{Warning, item, member};
@@ -27,9 +27,7 @@ enum Lint {
 impl Lint {
     fn warning(self, path: &str) -> Warning {
         let message = match self {
-            Self::OtherCurrency => {
-                "the number's currency or percent sign is dropped, and the template shows the amount in another currency"
-            }
+            Self::OtherCurrency => OTHER_CURRENCY,
             Self::PercentTwice => {
                 "a number such as 38% is read as 38, which the filter percent shows as 3,800%; divide it by 100 in the template"
             }

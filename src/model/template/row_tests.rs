@@ -131,6 +131,8 @@ fn unused_columns_are_named_beside_the_defaults_that_they_fit() {
         ("Rating", "", ""),
         ("Rating|stars", "2|3", ""),
         ("orderId|E-mail|Notes|Age", "3|a@a.example|Call back|41", ""),
+        ("Region|Company|Email address", "North|Acme|a@a.example", ""),
+        ("Job role", "Chef", "the default is used for role;"),
         ("role|Region", "Chef|North", ""),
     ] {
         for rows in formats(

@@ -11,6 +11,7 @@ use super::{Template, Values};
 use crate::composition::Warning;
 
 pub(super) const UNUSED: &str = "unused_data";
+pub(super) const OTHER_CURRENCY: &str = "the number's currency or percent sign is dropped, and the template shows the amount in another currency";
 /// The last words of headers that identify or annotate a row.
 const BOOKKEEPING: &str = "id uuid key ref no nr row index sku handle email mail phone zip note notes comment comments \
                            created updated at timestamp";
@@ -52,6 +53,8 @@ pub(super) struct Unused<'a> {
     template: &'a Template,
     shared: &'a Values,
     examined: usize,
+    /// Whether a column has more in common with a variable than that both are text.
+    has_evidence: bool,
     columns: BTreeSet<String>,
     defaulted: BTreeSet<String>,
 }
@@ -62,6 +65,7 @@ impl<'a> Unused<'a> {
             template,
             shared,
             examined: 0,
+            has_evidence: false,
             columns: BTreeSet::new(),
             defaulted: BTreeSet::new(),
         }
@@ -149,6 +153,7 @@ impl<'a> Unused<'a> {
         let names_variable =
             loose_target(variables, header).is_some() || resembles_item(variables, &header_words);
         let mut is_related = names_variable;
+        self.has_evidence |= names_variable;
         for (index, variable) in variables.0.iter().enumerate() {
             let is_shared = prefix.is_empty()
                 && variable
@@ -159,17 +164,14 @@ impl<'a> Unused<'a> {
             }
             let name = format!("{prefix}{}", variable.name);
             let name_words = words(&variable.name);
-            let is_candidate = if is_bookkeeping {
+            let shares_word = if is_bookkeeping {
                 name_words.last() == header_words.last()
             } else {
                 name_words.iter().any(|word| header_words.contains(word))
-                    || !names_variable
-                        && extra
-                            .samples
-                            .iter()
-                            .all(|cell| self.fits(variable, &name, cell))
             };
-            if is_candidate {
+            let fits = |cell: &String| self.fits(variable, &name, cell);
+            if shares_word || !is_bookkeeping && !names_variable && extra.samples.iter().all(fits) {
+                self.has_evidence |= shares_word || !matches!(variable.kind, Kind::Text { .. });
                 is_related = true;
                 self.defaulted.insert(name);
             }
@@ -208,7 +210,7 @@ impl<'a> Unused<'a> {
     }
 
     pub(super) fn warning(&self) -> Option<Warning> {
-        if self.columns.is_empty() {
+        if !self.has_evidence {
             return None;
         }
         let mut message = format!("no variable reads the data in {}", listed(&self.columns));
@@ -221,6 +223,27 @@ impl<'a> Unused<'a> {
         message += "; if a column is meant for a variable, give it that variable's name";
         Some(Warning::new("rows", UNUSED, message))
     }
+}
+
+/// Replaces a batch's warnings about unused data with one.
+pub fn merge_unused_data(warnings: &mut Vec<Warning>) {
+    if warnings.iter().filter(|one| one.code == UNUSED).count() < 2 {
+        return;
+    }
+    let mut findings = Vec::new();
+    let mut amounts = BTreeSet::new();
+    for warning in warnings.extract_if(.., |one| one.code == UNUSED) {
+        match warning.message.split_once(": ") {
+            Some((first_row, OTHER_CURRENCY)) if warning.path != "rows" => {
+                amounts.insert(format!("{} ({first_row})", warning.path));
+            }
+            _ => findings.push(warning.message),
+        }
+    }
+    if !amounts.is_empty() {
+        findings.push(format!("in {}: {OTHER_CURRENCY}", listed(&amounts)));
+    }
+    warnings.push(Warning::new("rows", UNUSED, findings.join("; also, ")));
 }
 
 fn listed(names: &BTreeSet<String>) -> String {
