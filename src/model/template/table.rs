@@ -20,6 +20,8 @@ use crate::composition::{Violation, ViolationCode, Warning, item};
 
 /// Rows that may precede the header.
 const MAX_TITLE_ROWS: usize = 100;
+/// The columns of a sheet in Excel.
+const SPREADSHEET_COLUMNS: usize = 16_384;
 /// A spreadsheet runs a cell that starts with one of these.
 const FORMULA_STARTS: [char; 6] = ['=', '+', '-', '@', '\t', '\r'];
 
@@ -37,7 +39,8 @@ pub struct Table {
 pub struct Row {
     /// Values of variables.
     pub values: Values,
-    /// From CSV: the row number that a spreadsheet shows, and the cells as they were.
+    /// From CSV: the row number that a spreadsheet shows, and the cells as they were, without empty ones after the
+    /// last named column.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub csv: Option<(usize, Vec<String>)>,
     /// From JSON: the keys that are no variable's name.
@@ -127,7 +130,11 @@ impl Table {
         let results = result_columns(&columns);
         let targets = targets(variables, &columns, &results)?;
         let (mut rows, mut errors) = (Vec::new(), Vec::new());
-        let below = records(text, delimiter).skip_while(|record| record.number <= header);
+        let named = columns
+            .iter()
+            .rposition(|name| !name.trim().is_empty())
+            .map_or(0, |last| last + 1);
+        let below = records(text, delimiter, named).skip_while(|record| record.number <= header);
         let below: Vec<Record> = below.take(Self::MAX_ROWS + 1).collect();
         let unquoted: Vec<usize> = below
             .iter()
@@ -151,10 +158,6 @@ impl Table {
             }
         }
         let targets = Column::all(delimiter, targets, &below);
-        let named = columns
-            .iter()
-            .rposition(|name| !name.trim().is_empty())
-            .map_or(0, |last| last + 1);
         let sheet = Sheet {
             header: &columns[..named],
             columns: &targets,
@@ -339,7 +342,7 @@ fn find_header<'a>(
     };
     let headers = delimiters.into_iter().filter_map(|delimiter| {
         // A title can be a variable's name too.
-        let first = records(text, delimiter)
+        let first = records(text, delimiter, SPREADSHEET_COLUMNS)
             .take(MAX_TITLE_ROWS)
             .filter(|record| matches(&record.cells) > 0);
         Some((
@@ -436,18 +439,18 @@ struct Record {
     drops_quotes: bool,
 }
 
-/// The records that are not blank.
-fn records(text: &str, delimiter: u8) -> impl Iterator<Item = Record> {
-    let reader = csv::ReaderBuilder::new()
-        .has_headers(false)
+/// The records that are not blank. Empty cells at a record's end are stored only in the first `width` columns.
+fn records(text: &str, delimiter: u8, width: usize) -> impl Iterator<Item = Record> {
+    let mut reader = csv::ReaderBuilder::new()
         .flexible(true)
         .delimiter(delimiter)
         .from_reader(text.as_bytes());
+    let mut record = csv::StringRecord::new();
+    // With a given header, the reader returns the first record and keeps no copies of it.
+    reader.set_headers(csv::StringRecord::new());
     let mut number = 0;
-    let numbered = reader
-        .into_records()
-        .map_while(Result::ok)
-        .map(move |record| {
+    std::iter::from_fn(move || {
+        while reader.read_record(&mut record).ok()? {
             // The reader skips empty lines, which are rows in a spreadsheet.
             let start = record
                 .position()
@@ -457,22 +460,26 @@ fn records(text: &str, delimiter: u8) -> impl Iterator<Item = Record> {
                 .iter()
                 .take_while(|byte| **byte == b'\n')
                 .count();
-            let cells: Vec<String> = record.iter().map(str::to_owned).collect();
+            if record
+                .iter()
+                .all(|cell| cell == "\0" || cell.trim().is_empty())
+            {
+                continue;
+            }
+            let padding = record.iter().rev().take_while(|cell| cell.is_empty());
+            let length = width.max(record.len() - padding.count());
+            let cells = Vec::from_iter(record.iter().take(length).map(str::to_owned));
             let raw = text
                 .get(start..)
                 .unwrap_or_default()
                 .trim_start_matches('\n');
-            Record {
+            return Some(Record {
                 number,
                 drops_quotes: drops_quotes(raw, &cells, delimiter),
                 cells,
-            }
-        });
-    numbered.filter(|record| {
-        record
-            .cells
-            .iter()
-            .any(|cell| cell != "\0" && !cell.trim().is_empty())
+            });
+        }
+        None
     })
 }
 

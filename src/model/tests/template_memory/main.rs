@@ -130,6 +130,25 @@ fn csv_columns_and_options_do_not_multiply() {
     }
 }
 
+#[test]
+fn empty_cells_at_the_end_of_a_line_are_not_stored() {
+    let request = json!({"variables": {"a": {"type": "text"}}});
+    let template = Template::new(request, Dialect::Native).unwrap();
+    // The parser has an offset for each cell of the current line.
+    for (lines, max_factor) in [(500, 5), (2, 12)] {
+        let csv = format!("a{}\n", ",".repeat(1_000_000 / lines)).repeat(lines);
+        let read = || {
+            let (table, _) = Table::from_csv(csv.as_bytes(), None, &template).unwrap();
+            assert_eq!(table.rows.len(), lines - 1);
+        };
+        let factor = allocation_counter::measure(read).bytes_max / csv.len() as u64;
+        assert!(
+            factor <= max_factor,
+            "{lines} lines: {factor} times the size"
+        );
+    }
+}
+
 /// What a random template is made of.
 #[derive(Debug, Clone)]
 enum Part {
