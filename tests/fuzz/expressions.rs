@@ -14,16 +14,20 @@ const GRAMMAR: [(char, &str); 4] = [
     (
         'N',
         "n;n;0;1;2;0.5;1e308;5e-324;2147483647;9223372036854775807;r.n;loop.index;A;(-N);(N+N);(N-N);(N*N);(N/N);(N//N);\
-           (N%N);(N**N);N|round(N);N|abs;A|int;L|length;L|sum;L|max;(N or N)",
+           (N%N);(N**N);N|round(N);N|abs;A|int;L|length;L|sum;L|max;(N or N);19.99;N|round(N,'floor');S|wordcount",
     ),
     (
         'S',
         "t;t;e;r.t;'';'é#';'0000-01-01';A;(A~A);S[N];S[N:N];S[::N];S|upper;S|lower;S|trim;S|last;L[N];L|join(S);L|min;\
-           S|default(A);(S if A else A);N|number;N|number(N);N|percent(N);N|currency('chf');N|currency(S);S|date;N|plural(e,'#')",
+           S|default(A);(S if A else A);N|number;N|number(N);N|percent(N);N|currency('chf');N|currency(S);S|date;N|plural(e,'#');\
+           S|title;S|capitalize;S|striptags;S|trim(S);S|replace(S,S);S|replace(S,S,N);S|truncate(N);S|truncate(N,true,S,N);\
+           S|initials;S|initials(N);N|currency('jpy',N);N|plural(zero=e,other='#');'<b>&amp';'3/5/26';'25 mar 2026 14:30';\
+           S|date('long');S|date(order='dmy');S|date('short','mdy');S|date(order=S)",
     ),
     (
         'L',
-        "l;[];[N,N];[S,A];L[N:];L[N:N:N];S|list;l|map(attribute='n');l|map(attribute='t');L|selectattr('n','eq',N);(L or L)",
+        "l;[];[N,N];[S,A];L[N:];L[N:N:N];S|list;l|map(attribute='n');l|map(attribute='t');L|selectattr('n','eq',N);(L or L);\
+           S|graphemes;L|map('length')",
     ),
 ];
 const LOCALES: [&str; 6] = [
