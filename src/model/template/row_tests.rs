@@ -171,6 +171,29 @@ fn data_that_misses_its_list_is_reported() {
 }
 
 #[test]
+fn a_required_list_without_items_is_reported() {
+    for (name, rows) in [
+        ("chart", "title,bars.1.label,bars.1.value\nSales,,"),
+        ("chart", r#"{"title": "Sales", "bars": []}"#),
+        ("chart", r#"{"title": "Sales", "bars": "[ ]"}"#),
+        (
+            "property-listing",
+            "address,price,facts,contact,photos.1.url\nA,B,C,D,",
+        ),
+        ("quiz", "title,questions.1.text\nSpace,"),
+    ] {
+        run(&example(name), rows)
+            .unwrap()
+            .assert_warning("the required list is empty");
+    }
+    let mut optional = bars("{{bar.value}}");
+    optional["variables"]["bars"]["default"] = json!([]);
+    run(&optional, r#"{"bars": []}"#)
+        .unwrap()
+        .assert_warning("");
+}
+
+#[test]
 fn the_rows_of_the_built_in_templates_have_no_warning() {
     let mut count = 0;
     for entry in std::fs::read_dir(EXAMPLES).unwrap() {

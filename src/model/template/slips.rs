@@ -121,6 +121,14 @@ fn is_declared(variables: &Variables, name: &str) -> bool {
     }
 }
 
+/// Whether a valid list, which may be JSON in a string, has no item.
+fn is_empty_list(list: &Value) -> bool {
+    match list {
+        Value::String(json) => !json.is_empty() && !json.contains('{'),
+        _ => list.as_array().is_some_and(Vec::is_empty),
+    }
+}
+
 impl Template {
     /// Warns about the values that count among `given`, as they were sent.
     pub(super) fn check_values(
@@ -146,6 +154,11 @@ impl Template {
                         && self.drawn.contains(&unindexed(&path())) =>
                 {
                     PADDED
+                }
+                (Kind::List(_), Some(list))
+                    if variable.default.is_none() && is_empty_list(list) =>
+                {
+                    "the required list is empty; if that is intended, give the variable the default []"
                 }
                 (Kind::List(fields), Some(Value::Array(items))) => {
                     for (index, given) in items.iter().filter_map(Value::as_object).enumerate() {
