@@ -2,6 +2,8 @@
 
 mod blank_items;
 mod budget;
+#[cfg(test)]
+mod built_in_tests;
 mod cells;
 mod edit;
 mod expand;

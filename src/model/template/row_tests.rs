@@ -77,7 +77,7 @@ fn formats(header: &str, cells: &str) -> [String; 2] {
     [format!("sep=|\n{header}\n{cells}"), row.to_string()]
 }
 
-fn example(name: &str) -> Value {
+pub(super) fn example(name: &str) -> Value {
     serde_json::from_slice(&std::fs::read(format!("{EXAMPLES}/{name}.json")).unwrap()).unwrap()
 }
 

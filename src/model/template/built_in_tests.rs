@@ -1,0 +1,140 @@
+//! What the built-in templates show for ordinary and unusual values.
+
+use serde_json::{Value, json};
+
+use super::row_tests::example;
+use super::tests::expand;
+use super::{Missing, Table, Template};
+use crate::composition::{Dialect, ElementKind, Json, Limits, validate};
+
+/// With URLs for its media.
+fn template(name: &str) -> Value {
+    let text = example(name).to_string();
+    serde_json::from_str(&text.replace("media/", "https://a.example/")).unwrap()
+}
+
+/// Its texts between bars, and its counters at their end.
+fn shown(name: &str, values: &Value) -> String {
+    let json = Json::new(expand(&template(name), values).unwrap());
+    let (composition, warnings) = validate(&json, &Limits::default()).unwrap();
+    assert_eq!(warnings, []);
+    let mut shown = "|".to_owned();
+    for element in composition.elements {
+        if let ElementKind::Text(text) = element.kind {
+            let number = text.style.counter.map(|counter| counter.text(1.0));
+            shown += &number.or(text.style.text).unwrap();
+            shown.push('|');
+        }
+    }
+    shown
+}
+
+fn chart(values: &[f64]) -> Value {
+    let bars = values
+        .iter()
+        .map(|value| json!({"label": "A", "value": value}));
+    json!({"title": "Sales", "bars": Value::from_iter(bars)})
+}
+
+#[test]
+fn bars_extend_from_a_common_zero() {
+    // The left and right edge of each bar, in percent.
+    for (values, expected) in [
+        ([10.0, 5.0], [[0.0, 62.0], [0.0, 31.0]]),
+        ([30.0, -10.0], [[15.5, 62.0], [0.0, 15.5]]),
+        ([-10.0, -5.0], [[0.0, 62.0], [31.0, 62.0]]),
+        ([0.0, -5.0], [[62.0, 62.0], [0.0, 62.0]]),
+        ([0.0, 0.0], [[0.0, 0.0]; 2]),
+        ([-7.0, -7.0], [[0.0, 62.0]; 2]),
+        ([2.7e13, -2.7e13], [[17.0, 34.0], [0.0, 17.0]]),
+        ([1e14, 0.01], [[0.0, 34.0], [0.0, 0.0]]),
+    ] {
+        let composition = expand(&template("chart"), &chart(&values)).unwrap();
+        let rows = &composition["elements"][0]["elements"][1]["elements"];
+        for (index, [left, right]) in expected.into_iter().enumerate() {
+            let bar = &rows[index]["elements"][1]["elements"][0];
+            let [margin, width] = ["margin", "width"].map(|field| {
+                let length = bar[field].as_str().unwrap().trim_start_matches("0 0 0 ");
+                length.trim_end_matches('%').parse::<f64>().unwrap()
+            });
+            assert!((margin - left).abs() < 1e-6, "{values:?}: {bar}");
+            assert!((margin + width - right).abs() < 1e-6, "{values:?}: {bar}");
+        }
+    }
+}
+
+#[test]
+fn a_full_batch_of_twelve_bars_has_enough_fuel() {
+    let template = Template::new(template("chart"), Dialect::Native).unwrap();
+    let values = chart(&[12.5; 12]);
+    let expanded = template
+        .expand(
+            &[values.as_object().unwrap()],
+            Missing::Reject,
+            500,
+            1 << 20,
+        )
+        .unwrap();
+    let fuel = expanded.fuel() * Table::MAX_ROWS as u64;
+    assert!(fuel <= 50_000_000, "{fuel}");
+}
+
+#[test]
+fn numbers_and_capitals_follow_the_locale() {
+    let mut values = chart(&[-1234.5]);
+    values["prefix"] = json!("$");
+    assert!(shown("chart", &values).contains("|-$1,234.5|"));
+    values["prefix"] = Value::Null;
+    values["locale"] = json!("de-DE");
+    assert!(shown("chart", &values).contains("|-1.234,5|"));
+    let values =
+        json!({"name": "Deniz", "locale": "tr", "stats": [{"value": 1284, "label": "km"}]});
+    let review = shown("year-in-review", &values);
+    assert!(review.contains("|DENİZ|") && review.contains("|1.284|"));
+}
+
+#[test]
+fn prices_have_decimals_only_if_one_needs_them() {
+    for (price, was, expected) in [
+        (24.0, 32.0, "|$24|$32|"),
+        (24.0, 32.5, "|$24.00|$32.50|"),
+        (99.0, 100.0, "|-1%|"),
+        (0.0, 0.0, "|$0|"),
+    ] {
+        let values = json!({"product": "A", "photo": "https://a.example/a.png", "currency": "USD", "price": price, "was": was});
+        let texts = shown("product-ad", &values);
+        assert!(texts.contains(expected), "{texts}");
+    }
+}
+
+#[test]
+fn a_question_has_two_to_four_choices_and_its_answer_is_one_of_them() {
+    let mut values = json!({"title": "Quiz", "questions": [{"text": "Q", "a": "Choice", "b": "Choice", "answer": "a"}]});
+    assert_eq!(shown("quiz", &values).matches("Choice").count(), 2);
+    for (field, count) in [("c", 3), ("d", 4)] {
+        values["questions"][0]["answer"] = json!(field);
+        for blank in [Value::Null, json!(" ")] {
+            values["questions"][0][field] = blank;
+            let found = expand(&template("quiz"), &values).unwrap_err();
+            assert_eq!(found[0].path, format!("values.questions[0].{field}"));
+        }
+        values["questions"][0][field] = json!("Choice");
+        let texts = shown("quiz", &values);
+        assert_eq!(texts.matches("Choice").count(), count);
+        assert_eq!(texts.matches('✓').count(), 1);
+    }
+}
+
+#[test]
+fn the_author_of_a_short_quote_is_shown_for_three_seconds() {
+    let values = json!({"name": "Ana", "quote": "Good"});
+    let composition = expand(&template("testimonial"), &values).unwrap();
+    let author = &composition["elements"][0]["elements"][0]["elements"][2];
+    let [end, start, fade] = [
+        &composition["duration"],
+        &author["time"],
+        &author["motion"][0]["duration"],
+    ]
+    .map(|seconds| seconds.as_f64().unwrap());
+    assert!(end - start - fade >= 3.0);
+}
