@@ -86,7 +86,22 @@ pub(super) fn attachment(cell: &str) -> Option<&str> {
 
 /// A number in Rust's syntax: without its unit and thousands separators.
 fn plain(cell: &str, mark: Mark) -> Option<String> {
-    let mut cell = text_formula(cell).unwrap_or(cell).trim().replace('−', "-");
+    let cell = text_formula(cell).unwrap_or(cell).trim();
+    let Some((before, rest)) = cell.split_once('(') else {
+        return unbracketed(cell, mark);
+    };
+    // Accounting formats put a negative amount in parentheses. A bare `(12)` is as often a count.
+    let (amount, after) = rest.split_once(')').filter(|_| !rest.contains('('))?;
+    let has_other_number = [before, after]
+        .iter()
+        .any(|part| part.contains(char::is_numeric));
+    let positive = unbracketed(&[before, amount, after].concat(), mark)?;
+    let is_amount = units::of(cell).is_some() || positive.contains('.') && !is_ambiguous(amount);
+    (is_amount && !has_other_number).then(|| format!("-{positive}"))
+}
+
+fn unbracketed(written: &str, mark: Mark) -> Option<String> {
+    let mut cell = written.replace(['−', '–'], "-");
     if let Some((before, after)) = units::affix(&cell).and_then(|affix| cell.split_once(affix)) {
         cell = [before.trim_end(), after.trim_start()].concat();
     }
@@ -100,7 +115,14 @@ fn plain(cell: &str, mark: Mark) -> Option<String> {
     } else {
         (',', '.')
     };
-    let (integer, fraction) = cell.split_at(cell.find(decimal).unwrap_or(cell.len()));
+    // A dash stands for zeros, as in `$-` and `49,-`.
+    if cell == "-" && units::of(written).is_some_and(|unit| unit != "%") {
+        return Some("0".to_owned());
+    }
+    let (integer, mut fraction) = cell.split_at(cell.find(decimal).unwrap_or(cell.len()));
+    if matches!(fraction.strip_prefix(decimal), Some("-" | "--")) {
+        fraction = "";
+    }
     let groups = integer.split(|character| character == separator || SPACERS.contains(&character));
     let mut middle = groups.clone();
     if let Some(first) = middle.next()

@@ -4,12 +4,14 @@ use icu_properties::CodePointMapData;
 use icu_properties::props::GeneralCategory;
 
 /// ISO 4217 codes, each followed by its currency symbols. Other letters, as in `3 MIO`, may change the amount.
-const CURRENCIES: &str = "USD$＄ EUR€ GBP£￡ JPY¥￥ CNY¥￥ INR₹₨ AED AFN؋ ALL AMD֏ ANG AOA ARS$ AUD$ AWG AZN₼ BAM BBD$ BDT৳ BGN \
-    BHD BIF BMD$ BND$ BOB BRL$ BSD$ BTN BWP BYN BZD$ CAD$ CDF CHF CLP$ COP$ CRC₡ CUP$ CVE$ CZK DJF DKK DOP$ DZD EGP£ ERN ETB \
-    FJD$ FKP£ GEL₾ GHS₵ GIP£ GMD GNF GTQ GYD$ HKD$ HNL HTG HUF IDR ILS₪ IQD IRR﷼ ISK JMD$ JOD KES KGS KHR៛ KMF KPW₩ KRW₩￦ KWD \
-    KYD$ KZT₸ LAK₭ LBP£ LKR₨ LRD$ LSL LYD MAD MDL MGA MKD MMK MNT₮ MOP$ MRU MUR₨ MVR MWK MXN$ MYR MZN NAD$ NGN₦ NIO$ NOK NPR₨ \
-    NZD$ OMR﷼ PAB PEN PGK PHP₱ PKR₨ PLN PYG₲ QAR﷼ RON RSD RUB₽ RWF SAR﷼ SBD$ SCR₨ SDG SEK SGD$ SHP£ SLE SOS SRD$ SSP£ STN SVC \
-    SYP£ SZL THB฿ TJS TMT TND TOP$ TRY₺ TTD$ TWD$ TZS UAH₴ UGX UYU$ UZS VES VND₫ VUV WST$ XAF XCD$ XCG XOF XPF YER﷼ ZAR ZMW ZWG";
+const CURRENCIES: &str = "USD$＄ EUR€ GBP£￡ JPY円¥￥ CNY元¥￥ INRRs.₹₨ AED AFN؋ ALL AMD֏ ANG AOA ARS$ AUD$ AWG AZN₼ BAM BBD$ BDT৳ BGNлв. \
+    BHD BIF BMD$ BND$ BOB BRL$ BSD$ BTN BWP BYN BZD$ CAD$ CDF CHFFr. CLP$ COP$ CRC₡ CUP$ CVE$ CZKKč DJF DKKkr. DOP$ DZD EGP£ ERN ETB \
+    FJD$ FKP£ GEL₾ GHS₵ GIP£ GMD GNF GTQ GYD$ HKD$ HNL HTG HUFFt IDRRp ILS₪ IQD IRR﷼ ISKkr. JMD$ JOD KES KGS KHR៛ KMF KPW₩ KRW원₩￦ KWD \
+    KYD$ KZT₸ LAK₭ LBP£ LKRRs.₨ LRD$ LSL LYD MAD MDL MGA MKD MMK MNT₮ MOP$ MRU MUR₨ MVR MWK MXN$ MYRRM MZN NAD$ NGN₦ NIO$ NOKkr. NPRRs.₨ \
+    NZD$ OMR﷼ PAB PEN PGK PHP₱ PKRRs.₨ PLNzł PYG₲ QAR﷼ RONlei RSD RUBруб.₽ RWF SAR﷼ SBD$ SCR₨ SDG SEKkr. SGD$ SHP£ SLE SOS SRD$ SSP£ STN SVC \
+    SYP£ SZL THB฿ TJS TMT TND TOP$ TRYTL₺ TTD$ TWD元$ TZS UAHгрн₴ UGX UYU$ UZS VES VND₫ VUV WST$ XAF XCD$ XCG XOF XPF YER﷼ ZAR ZMW ZWG";
+/// The symbols above that consist of letters. A longer one precedes its prefix.
+const ABBREVIATIONS: &str = "zł kr. kr Kč Ft lei Fr. Rp RM лв. лв TL руб. руб грн 円 元 원 Rs. Rs";
 const CODE_BYTES: usize = 3;
 
 pub(super) fn is_symbol(character: char) -> bool {
@@ -32,11 +34,21 @@ pub(super) fn agree(one: &str, other: &str) -> bool {
     one == other || has_symbol(one, other) || has_symbol(other, one)
 }
 
-/// The `%` or currency code at either end of a number, unless a currency symbol contradicts it.
+/// The `%`, currency code or abbreviation at either end of a number, unless a currency symbol contradicts it.
 pub(super) fn affix(cell: &str) -> Option<&str> {
-    let cell = cell.trim().trim_start_matches(['-', '−', '+']);
+    let cell = cell
+        .trim()
+        .trim_start_matches(['-', '−', '+', '('])
+        .trim_end_matches(')');
     let affix = if cell.starts_with('%') || cell.ends_with('%') {
         "%"
+    } else if !cell.contains(char::is_alphabetic) {
+        return None;
+    } else if let Some(word) = ABBREVIATIONS
+        .split(' ')
+        .find(|word| cell.starts_with(word) || cell.ends_with(word))
+    {
+        word
     } else {
         let last = cell.len().checked_sub(CODE_BYTES)?;
         let mut ends = [cell.get(..CODE_BYTES), cell.get(last..)]
@@ -53,7 +65,7 @@ pub(super) fn affix(cell: &str) -> Option<&str> {
 pub(super) fn of(cell: &str) -> Option<&str> {
     affix(cell).or_else(|| {
         let (start, symbol) = cell.match_indices(is_symbol).next()?;
-        Some(match cell[..start].trim() {
+        Some(match cell[..start].trim().trim_start_matches('(') {
             "R" => "BRL",
             "US" => "USD",
             "A" => "AUD",
