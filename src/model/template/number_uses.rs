@@ -113,6 +113,12 @@ impl NumberUses {
                     operation.op,
                     BinOpKind::Add | BinOpKind::Sub | BinOpKind::ScOr
                 );
+                // `1 - discount` takes a fraction, as the filter does.
+                let is_factor = matches!(operation.op, BinOpKind::Add | BinOpKind::Sub)
+                    && matches!(&operation.left, Expr::Const(one) if one.value.as_i64() == Some(1));
+                if is_factor && let Expr::Var(_) | Expr::GetAttr(_) = &operation.right {
+                    self.visit_expr(&operation.right, Some(&Unit::Percent), list);
+                }
                 let unit = unit.filter(|_| keeps_unit);
                 self.visit_expr(&operation.left, unit, list);
                 self.visit_expr(&operation.right, unit, list);

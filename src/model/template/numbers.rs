@@ -29,7 +29,7 @@ impl Lint {
         let message = match self {
             Self::OtherCurrency => OTHER_CURRENCY,
             Self::PercentTwice => {
-                "a number such as 38% is read as 38, which the filter percent shows as 3,800%; divide it by 100 in the template"
+                "a number such as 38% is read as 38, but the filter percent and `1 - x` need 0.38; divide it by 100 in the template"
             }
             Self::ByLocale(Mark::Point) => {
                 "the number is ambiguous, and is read by the template's locale, in which a comma separates thousands and a point decimals"
@@ -48,6 +48,11 @@ impl Lint {
         };
         Warning::new(path, code, message)
     }
+}
+
+/// Whether a price's currency is usually written with a decimal comma, so that `1.299 €` may mean 1299.
+fn suggests_decimal_comma(price: &str) -> bool {
+    units::of(price).is_some_and(|unit| !["%", "$", "£", "¥", "₹", "USD", "GBP"].contains(&unit))
 }
 
 /// A template with the values of one render, of which earlier objects take precedence.
@@ -172,6 +177,8 @@ impl NumberReader<'_> {
         }
         if mark == Mark::Comma {
             warn(Lint::AgainstLocale);
+        } else if suggests_decimal_comma(text) {
+            warn(Lint::ByLocale(mark));
         }
         None
     }
@@ -234,6 +241,9 @@ pub(super) fn cell_warnings(
                 match (column.mark(cell.trim()), reader.locale_mark()) {
                     (None, Some(mark)) => Some(Lint::ByLocale(mark)),
                     (Some(Mark::Point), Some(Mark::Comma)) => Some(Lint::AgainstLocale),
+                    (Some(Mark::Point), Some(Mark::Point)) if suggests_decimal_comma(cell) => {
+                        Some(Lint::ByLocale(Mark::Point))
+                    }
                     _ => None,
                 }
             } else {

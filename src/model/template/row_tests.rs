@@ -123,6 +123,9 @@ fn unused_columns_are_named_beside_the_defaults_that_they_fit() {
             "2|Chef|1",
             "\"Job\", \"Rating\", while the default is used for role, stars;",
         ),
+        ("Rating", "4/5", "stars"),
+        ("Rating", "★★★☆☆", "stars"),
+        ("Variant Inventory Qty", "3", ""),
         ("Avatar", "ana.jpg", "photo"),
         ("Tint", "#123456", "brand_color"),
         ("Format", "9:16", "ratio"),
@@ -251,6 +254,8 @@ fn a_unit_that_the_template_contradicts_is_reported() {
             "divide it by 100",
         ),
         ("{{(n / 100)|percent}}", "38%|A", "38%", ""),
+        ("{{80 * (1 - n)}}", "25%|A", "-1920", "divide it by 100"),
+        ("{{80 * (1 - n / 100)}}", "25%|A", "60", ""),
     ] {
         check(&card(text), "n|code", cells, shown, warning);
     }
@@ -330,6 +335,13 @@ fn the_locale_decides_only_what_is_otherwise_ambiguous() {
         let batch = run_with(&request, rows, &json!({"locale": "de-DE"})).unwrap();
         assert_eq!(batch.texts[0], shown);
         batch.assert_warning(warning);
+    }
+    for (rows, warning) in [
+        ("n,code\n1.299 €,A", "ambiguous"),
+        (r#"{"n": "1.299 €"}"#, "ambiguous"),
+        ("n,code\n$3.499,A", ""),
+    ] {
+        run(&request, rows).unwrap().assert_warning(warning);
     }
     assert_eq!(
         run(&request, "n,code\n\"1,500\",A").unwrap().texts,

@@ -14,7 +14,7 @@ pub(super) const UNUSED: &str = "unused_data";
 pub(super) const OTHER_CURRENCY: &str = "the number's currency or percent sign is dropped, and the template shows the amount in another currency";
 /// The last words of headers that identify or annotate a row.
 const BOOKKEEPING: &str = "id uuid key ref no nr row index sku handle email mail phone zip note notes comment comments \
-                           created updated at timestamp";
+                           created updated at timestamp barcode grams qty";
 /// Columns that are examined in a batch, and the cells of each.
 const MAX_COLUMNS: usize = 1000;
 const MAX_SAMPLES: usize = 8;
@@ -190,6 +190,7 @@ impl<'a> Unused<'a> {
                 .as_f64()
         };
         match &variable.kind {
+            Kind::Number { max: Some(max), .. } if is_rating(cell, *max) => true,
             Kind::Number { min, max } => number().is_some_and(|number| {
                 min.is_none_or(|min| number >= min) && max.is_none_or(|max| number <= max)
             }),
@@ -288,6 +289,13 @@ fn resembles_item(variables: &Variables, words: &[String]) -> bool {
     variables.0.iter().any(|variable| {
         matches!(&variable.kind, Kind::List(fields) if is_near(&before, &variable.name) || fields.get(field).is_some())
     })
+}
+
+/// Whether a cell is a score such as `4/5`, `4 out of 5`, `4 stars` or `★★★★☆`.
+fn is_rating(cell: &str, best: f64) -> bool {
+    let endings = [&format!("/{best}"), &format!("of {best}"), "star", "stars"];
+    cell.contains(['★', '☆', '⭐'])
+        || cell.starts_with(char::is_numeric) && endings.iter().any(|ending| cell.ends_with(ending))
 }
 
 /// Whether a cell is a URL or the path of a media file.
