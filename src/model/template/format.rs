@@ -2,7 +2,7 @@
 
 use fixed_decimal::{Decimal, Sign, SignedRoundingMode, UnsignedRoundingMode};
 use icu_datetime::FixedCalendarDateTimeFormatter;
-use icu_datetime::fieldsets::YMD;
+use icu_datetime::fieldsets::{E, YMD};
 use icu_datetime::input::Date;
 use icu_decimal::DecimalFormatter;
 use icu_experimental::dimension::currency::CurrencyType;
@@ -159,8 +159,9 @@ pub(super) fn date(locale: &Locale, date: CivilDate, style: &str) -> Result<Stri
     Ok(formatter.format(&date).to_string())
 }
 
-/// For each month, a text with its names: one of its dates in the medium and long styles.
+/// For each month, a text with its names: one of its dates in the medium and long styles, and every weekday.
 pub(super) fn month_names(locale: &Locale) -> Vec<String> {
+    let weekdays = weekday_names(locale).unwrap_or_default();
     let names = |month| {
         let first = CivilDate {
             year: 2000,
@@ -170,8 +171,23 @@ pub(super) fn month_names(locale: &Locale) -> Vec<String> {
         ["medium", "long"]
             .map(|style| date(locale, first, style).unwrap_or_default())
             .join(" ")
+            + &weekdays
     };
     (1..=12).map(names).collect()
+}
+
+/// In full and abbreviated, each after a space.
+fn weekday_names(locale: &Locale) -> Option<String> {
+    let mut names = String::new();
+    for style in [E::long(), E::medium()] {
+        let formatter = FixedCalendarDateTimeFormatter::try_new(locale.into(), style).ok()?;
+        for day in 1..=7 {
+            let date = Date::try_new_gregorian(2000, 1, day).ok()?;
+            names.push(' ');
+            names += &formatter.format(&date).to_string();
+        }
+    }
+    Some(names)
 }
 
 /// The CLDR category of a count as [`number`] shows it.

@@ -59,7 +59,9 @@ pub(super) fn parse(
         _ if order.is_some() => Err(format!(
             "'{text:.40}' is not a date in the given order, nor one such as 2026-03-05"
         )),
-        _ => Err(format!("'{text:.40}' is not a date such as 2026-03-05")),
+        _ => Err(format!(
+            "'{text:.40}' is not a date such as 2026-03-05, or that day does not exist"
+        )),
     }
 }
 
@@ -109,7 +111,7 @@ fn normalised(text: &str) -> String {
 /// The text without its time of day and zone. `None`: something else follows them, such as a second date.
 fn without_time(text: &str) -> Option<String> {
     let Some((before, after)) = text.split_once(':') else {
-        return Some(text.to_owned());
+        return Some(without_dotted_time(text).to_owned());
     };
     let before = before.trim_end_matches(|c: char| c.is_ascii_digit());
     let mut date = before.strip_suffix([' ', 'T'])?.to_owned();
@@ -133,6 +135,22 @@ fn without_time(text: &str) -> Option<String> {
         }
     }
     Some(date)
+}
+
+/// Finnish and Danish write `25.3.2026 14.30.00`.
+fn without_dotted_time(text: &str) -> &str {
+    let Some((date, time)) = text.split_once(' ') else {
+        return text;
+    };
+    let is_time = time.contains('.')
+        && time
+            .split('.')
+            .all(|part| part.parse::<u8>().is_ok_and(|number| number < 60));
+    let has_year = date
+        .split(['.', '-', '/'])
+        .nth(2)
+        .is_some_and(|year| year.len() == 4);
+    if is_time && has_year { date } else { text }
 }
 
 fn words(text: &str) -> impl Iterator<Item = &str> {
@@ -187,7 +205,10 @@ fn readings(
     if text.len() > MAX_BYTES {
         return None;
     }
-    let text = without_time(&normalised(text))?.to_lowercase();
+    // Excel's German abbreviation of March is not CLDR's.
+    let text = without_time(&normalised(text))?
+        .to_lowercase()
+        .replace("mrz", "märz");
     let numbers: Vec<_> = text
         .split(|c: char| !c.is_ascii_digit())
         .filter(|digits| !digits.is_empty())
@@ -278,6 +299,10 @@ mod tests {
             "Wed Mar 25 2026 14:30:00 GMT-0400 (Eastern Daylight Time)",
             "2026年3月25日",
             "25. Mär 2026",
+            "25. Mrz 26",
+            "Mittwoch, 25. März 2026",
+            "Mi., 25. März 2026",
+            "25.3.2026 14.30.00",
         ] {
             assert_eq!(formatted("de", text, ""), Ok(json!("25.03.2026")), "{text}");
         }
