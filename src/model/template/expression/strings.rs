@@ -52,8 +52,23 @@ fn titlecased<'a>(state: &State<'_, '_>, segments: impl Iterator<Item = &'a str>
 pub(super) fn title(state: &State<'_, '_>, text: Option<&str>) -> Outcome {
     let precedes_word = |c: char| c.is_whitespace() || "-({[<".contains(c);
     text.map_or(Ok(Value::UNDEFINED), |text| {
-        titlecased(state, text.split_inclusive(precedes_word))
+        titlecased(
+            state,
+            text.split_inclusive(precedes_word).flat_map(name_parts),
+        )
     })
+}
+
+/// Splits `O'Brien` and `D'Arcy` after the apostrophe. Jinja would write `O'brien`.
+fn name_parts(word: &str) -> impl Iterator<Item = &str> {
+    let name = word
+        .strip_prefix(['O', 'o', 'D', 'd', 'L', 'l'])
+        .and_then(|rest| rest.strip_prefix(['\'', '’']))
+        .filter(|name| name.chars().nth(1).is_some_and(char::is_alphabetic))
+        .unwrap_or(word);
+    [&word[..word.len() - name.len()], name]
+        .into_iter()
+        .filter(|part| !part.is_empty())
 }
 
 pub(super) fn capitalize(state: &State<'_, '_>, text: Option<&str>) -> Outcome {
