@@ -157,6 +157,12 @@ fn unused_columns_are_named_beside_the_defaults_that_they_fit() {
     let request: Value = serde_json::from_str(&hosted).unwrap();
     let unrated = expand(&request, &json!({"name": "Ana", "quote": "Good"})).unwrap();
     assert!(!unrated.to_string().contains('★'));
+    let average = expand(
+        &request,
+        &json!({"name": "Ana", "quote": "Good", "stars": 4.5}),
+    )
+    .unwrap();
+    assert!(average.to_string().contains("★ 4.5"));
 }
 
 #[test]
