@@ -3,7 +3,6 @@
 //! Stdout gets a line of JSON with the sample rate and the times of the items, and then mono s16le. Without items it only
 //! checks the libraries and the voice file.
 
-mod english;
 mod espeak;
 mod kokoro;
 mod onnx;

@@ -195,7 +195,7 @@ mod tests {
             let mut text = text.to_owned();
             for (from, to) in [
                 ("of the", "ovthe"),
-                ("42", "forty two"),
+                ("forty-two", "forty two"),
                 ("www", "double-u double-u double-u-"),
                 ("I am", "Iˈam"),
                 ("saw it", "sawr it"),

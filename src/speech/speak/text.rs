@@ -4,11 +4,10 @@
 
 use std::collections::BTreeSet;
 
-use regex::{Regex, Replacer};
+use framelane_notation::{Dialect, opens_sentence};
+use regex::Regex;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_script::{Script, UnicodeScript as _};
-
-use super::english;
 
 /// Applied before the rules of a language.
 const MARKUP: &[(&str, &str)] = &[
@@ -25,8 +24,8 @@ const MARKUP: &[(&str, &str)] = &[
 ];
 /// Applied after them.
 const PUNCTUATION: &[(&str, &str)] = &[
-    (r"\.{2,}(\s*\p{Ll})", ", $1"),
-    (r"\.{2,}", ". "),
+    // An ellipsis ends the utterance, because a voice may not pause at a comma.
+    (r"\.{2,}", " . "),
     (r"(^|\s)[-–(](\s)|—|-{2,}", "$1, $2"),
     (r"(\s)\(|\)(\s)", "$1, $2"),
     (r"([,;!?])(\p{L})", "$1 $2"),
@@ -41,10 +40,16 @@ const MARKS: [char; 6] = ['.', '!', '?', ',', ';', ':'];
 /// Abbreviations that do not end a sentence.
 const TITLES: &str =
     "Mr Mrs Ms Prof Mt Gen Gov Sen Rev Capt Lt Sgt Sra Srta Dra Mme Mlle Sig Dott Nr vs cf ca bzw";
-/// These, initials and acronyms with dots end a sentence only before one of [`OPENERS`].
+/// These, initials and acronyms with dots end a sentence only before a word that usually opens one.
 const ABBREVIATIONS: &str =
     "Dr St Sr Jr Inc Ltd Co Corp Ave Rd Blvd Dept Fig Vol Ph.D etc ft oz lb lbs";
-const OPENERS: &str = "A An And But For He Here How I If In It Now Our She So That The Then There These They This We What When Why You Your";
+/// The languages that write an ordinal as a number and a dot.
+const ORDINAL_DOT: &str = "bs cs da de et eu fi hr hu is lb lv nb no pl sk sl sr tr";
+/// German capitalises nouns, so its ordinals are recognised by the article before them or the month after them.
+const GERMAN_ARTICLES: &str =
+    "am beim das dem den der des die im ins vom zum zur ihr ihren sein seinen jeden";
+const GERMAN_MONTHS: &str =
+    "Januar Jänner Februar März April Mai Juni Juli August September Oktober November Dezember";
 
 /// The languages of eSpeak NG that have a script besides Latin, which all read.
 const SCRIPTS: [(Script, &str); 18] = [
@@ -91,7 +96,7 @@ pub(super) fn ends_sentence(mark: char) -> bool {
     matches!(mark, '.' | '!' | '?')
 }
 
-pub(super) fn rewrite(text: &mut String, pattern: &str, replacement: impl Replacer) {
+fn rewrite(text: &mut String, pattern: &str, replacement: &str) {
     let pattern = Regex::new(pattern).expect("the patterns are constants");
     *text = pattern.replace_all(text, replacement).into_owned();
 }
@@ -122,26 +127,24 @@ pub(super) fn words(items: &[String], voice: &str) -> (Vec<Word>, BTreeSet<usize
         text.push('\t');
     }
     for (pattern, replacement) in MARKUP {
-        rewrite(&mut text, pattern, *replacement);
+        rewrite(&mut text, pattern, replacement);
     }
     if language == "en" {
-        english::expand(&mut text);
+        let dialect = if voice.starts_with("en-us") {
+            Dialect::American
+        } else {
+            Dialect::British
+        };
+        let items = Vec::from_iter(text.split('\t').map(str::to_owned));
+        text = framelane_notation::english_in(dialect, &items).join("\t");
     } else {
         // eSpeak NG names a currency where its sign is.
         rewrite(&mut text, r"(R?\p{Sc})([0-9]+(?:[.,][0-9]+)*)", "$2 $1");
     }
     for (pattern, replacement) in PUNCTUATION {
-        rewrite(&mut text, pattern, *replacement);
+        rewrite(&mut text, pattern, replacement);
     }
-    let mut words = split(&text);
-    if language == "en" {
-        for index in 0..words.len() {
-            if let Some(full) = english::unabbreviate(&words[index], words.get(index + 1)) {
-                words[index].text = full.to_owned();
-            }
-        }
-    }
-    (words, unread)
+    (split(&text, language), unread)
 }
 
 /// Replaces typographic variants, and removes control and invisible characters.
@@ -198,7 +201,7 @@ fn is_in(list: &str, word: &str) -> bool {
     list.split(' ').any(|entry| entry == word)
 }
 
-fn split(text: &str) -> Vec<Word> {
+fn split(text: &str, language: &str) -> Vec<Word> {
     let mut tokens = Vec::new();
     for (item, text) in text.split('\t').enumerate() {
         let parts = text.split(' ').flat_map(|part| part.split_inclusive('\n'));
@@ -217,10 +220,24 @@ fn split(text: &str) -> Vec<Word> {
         if marks.starts_with(".,") || next.is_some_and(|next| is_abbreviation(body, next)) {
             marks = marks.trim_start_matches('.');
         }
+        let previous = words.last().map_or("", |word| word.text.as_str());
+        let mut text = body.to_owned();
+        // eSpeak NG reads an ordinal only with its dot, and before lower case.
+        if previous.ends_with('.') {
+            text = text.to_lowercase();
+        }
+        if marks == "." && next.is_some_and(|next| is_ordinal(previous, body, next, language)) {
+            text.push('.');
+            marks = "";
+        }
+        // The hyphen makes it the letter rather than the article.
+        if body == "A" && marks.starts_with('-') {
+            text.push('-');
+        }
         if !body.is_empty() {
             words.push(Word {
                 item,
-                text: body.to_owned(),
+                text,
                 mark: None,
             });
         }
@@ -243,7 +260,19 @@ fn is_abbreviation(word: &str, next: &str) -> bool {
         .split('.')
         .all(|part| part.chars().count() == 1 && part.starts_with(char::is_alphabetic));
     let opener = next.split(['\'', ',']).next().unwrap_or(next);
-    is_in(TITLES, word) || ((is_initials || is_in(ABBREVIATIONS, word)) && !is_in(OPENERS, opener))
+    is_in(TITLES, word) || ((is_initials || is_in(ABBREVIATIONS, word)) && !opens_sentence(opener))
+}
+
+/// Whether the dot between `word` and `next` makes an ordinal.
+fn is_ordinal(previous: &str, word: &str, next: &str, language: &str) -> bool {
+    let has_german_cue = is_in(GERMAN_MONTHS, next.trim_end_matches(MARKS))
+        || (word.len() <= 3
+            && is_in(GERMAN_ARTICLES, &previous.to_lowercase())
+            && !is_in(GERMAN_ARTICLES, &next.to_lowercase()));
+    is_in(ORDINAL_DOT, language)
+        && word.ends_with(|last: char| last.is_ascii_digit())
+        && (next.starts_with(char::is_lowercase)
+            || (language == "de" && has_german_cue && next.starts_with(char::is_alphabetic)))
 }
 
 #[cfg(test)]
@@ -275,6 +304,21 @@ mod tests {
                 Vec::from_iter(spoken.iter().map(|words| words.join(" "))).join("|"),
                 expected
             );
+        }
+    }
+
+    #[test]
+    fn the_dot_of_an_ordinal_ends_no_sentence() {
+        for (voice, script, mark) in [
+            ("nb", "17. mai", None),
+            ("da", "1. sal", None),
+            ("de", "3. Mai", None),
+            ("nb", "17. Det", Some('.')),
+            ("de", "17. Dann", Some('.')),
+            ("fr", "17. mai", Some('.')),
+        ] {
+            let (words, _) = words(&[script.to_owned()], voice);
+            assert_eq!(words[0].mark, mark, "{voice} {script}");
         }
     }
 }
