@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::subtitles::{Cue, Piece};
 use super::{Caption, ResolveError, TextMeasure, Timeline, cues, layout, words};
 use crate::composition::time::MediaTime;
-use crate::composition::{ElementKind, TextStyle, TextTransform, Word, WordAnimation};
+use crate::composition::{ElementKind, PageBreaks, TextStyle, TextTransform, Word, WordAnimation};
 use crate::speech::{ends_clause, is_list_number};
 
 type Span = (MediaTime, MediaTime);
@@ -20,6 +20,50 @@ struct Page {
     spans: Vec<Span>,
 }
 
+/// A whole word, with which a page can start.
+struct WholeWord {
+    /// The index of its first timed word.
+    index: usize,
+    /// Its byte offset in the text.
+    offset: usize,
+    starts_clause: bool,
+}
+
+fn whole_words(text: &str, ranges: &[Range<usize>]) -> Vec<WholeWord> {
+    let starts = words::starts(text);
+    let whole_word = |at: usize| {
+        starts
+            .partition_point(|start| *start <= at)
+            .saturating_sub(1)
+    };
+    let mut found = Vec::new();
+    let mut previous = None;
+    for (index, range) in ranges
+        .iter()
+        .enumerate()
+        .filter(|(_, range)| !range.is_empty())
+    {
+        let whole = whole_word(range.start);
+        if previous < Some(whole) {
+            let starts_clause = whole > 0
+                && !(whole == 1 && is_list_number(text[..starts[1]].trim()))
+                && ends_clause(
+                    text[starts[whole - 1]..starts[whole]].trim_end(),
+                    &text[starts[whole]..],
+                );
+            found.push(WholeWord {
+                index,
+                offset: starts.get(whole).copied().unwrap_or(0),
+                starts_clause,
+            });
+        }
+        // A range may include the opening punctuation of the next word.
+        let last_letter = text[range.clone()].rfind(char::is_alphanumeric);
+        previous = previous.max(Some(whole_word(range.start + last_letter.unwrap_or(0))));
+    }
+    found
+}
+
 /// The pages of a caption that lasts for `span`. `ranges` locates each of the `timed` words in `text`. They may be
 /// syllables or punctuation, so pages break only where a whole word starts.
 fn pages(
@@ -29,42 +73,29 @@ fn pages(
     style: &TextStyle,
     span: Span,
 ) -> Vec<Page> {
-    let max_words = style.max_words.unwrap_or(u16::MAX);
-    let starts = words::starts(text);
-    let whole_word = |at: usize| {
-        starts
-            .partition_point(|start| *start <= at)
-            .saturating_sub(1)
-    };
+    let max_words = usize::from(style.max_words.unwrap_or(u16::MAX));
+    let ends_page = |next: &WholeWord| next.starts_clause && style.breaks_at_clauses();
     // The first timed word, the byte offset and the start of each page.
     let mut breaks = vec![(0, 0, span.0)];
-    let (mut count, mut previous) = (0, None);
-    for (index, (range, word)) in ranges
-        .iter()
-        .zip(timed)
-        .enumerate()
-        .filter(|(_, (range, _))| !range.is_empty())
-    {
-        let whole = whole_word(range.start);
-        if previous < Some(whole) {
+    let mut count = 0;
+    let words = whole_words(text, &ranges[..ranges.len().min(timed.len())]);
+    for clause in words.chunk_by(|_, next| !ends_page(next)) {
+        for (position, word) in clause.iter().enumerate() {
             let (first, offset, _) = breaks[breaks.len() - 1];
-            let follows_clause = style.breaks_at_clauses()
-                && whole > 0
-                && !(whole == 1 && is_list_number(text[..starts[1]].trim()))
-                && ends_clause(
-                    text[starts[whole - 1]..starts[whole]].trim_end(),
-                    &text[starts[whole]..],
-                );
+            let start = timed[word.index].start;
+            // The words from the start of the page to the end of the clause.
+            let remaining = count + clause.len() - position;
+            let capacity = match style.page_breaks {
+                Some(PageBreaks::Balanced) => remaining.div_ceil(remaining.div_ceil(max_words)),
+                _ => max_words,
+            };
             // A page of words without duration would never show.
-            if (count >= max_words || follows_clause) && word.start > timed[first].start {
-                breaks.push((index, starts[whole].max(offset), word.start));
+            if (count >= capacity || ends_page(word)) && start > timed[first].start {
+                breaks.push((word.index, word.offset.max(offset), start));
                 count = 0;
             }
-            count = count.saturating_add(1);
+            count += 1;
         }
-        // A range may include the opening punctuation of the next word.
-        let last_letter = text[range.clone()].rfind(char::is_alphanumeric);
-        previous = previous.max(Some(whole_word(range.start + last_letter.unwrap_or(0))));
     }
     let mut next = (timed.len(), text.len(), span.1);
     let pages = breaks.into_iter().rev().map(|(first, offset, start)| {
@@ -386,6 +417,25 @@ mod tests {
             texts(inline("我们「今天」", 1, &characters)),
             "我们|「今天」"
         );
+    }
+
+    #[test]
+    fn balanced_pages_divide_each_clause_evenly() {
+        for (max_words, expected) in [
+            (3, "It costs|$19.99 today."),
+            (3, "Hi,|aa bb cc|dd ee|ff gg;|hh ii jj"),
+            (3, "aa bb cc|dd ee ff"),
+            (6, "aa bb cc dd|ee ff gg"),
+            (1, "aa|bb"),
+            (3, "🎉"),
+        ] {
+            let file = format!(
+                "00:00:01,000 --> 00:00:05,000\n{}",
+                expected.replace('|', " ")
+            );
+            let element = json!({"max_words": max_words, "page_breaks": "balanced"});
+            assert_eq!(texts(pages(element, Some(&file))), expected);
+        }
     }
 
     #[test]

@@ -60,6 +60,8 @@ names! {
         Words = "words";
         /// Also after each clause.
         Punctuation = "punctuation";
+        /// After each clause, whose pages have similar numbers of words.
+        Balanced = "balanced";
     }
 
     /// The notation of a counter.

@@ -130,7 +130,7 @@ object! {
         /// Shows each cue, or the words of `word_animation`, in pages of this many words, 1 to 1000.
         max_words: u16, optional = Integer { min: 1, max: 1000 };
         /// `punctuation` also ends a page with each clause. It is the default with `script` and for captions of `speech`;
-        /// otherwise the default is `words`.
+        /// otherwise the default is `words`. `balanced` is `punctuation` with even pages: 3 + 1 words become 2 + 2.
         page_breaks: PageBreaks, optional = Choice::<PageBreaks>::NEW;
         /// Not supported: use `shadow_color` and `shadow_blur`.
         glow: bool, optional = Anything, unsupported;
@@ -186,7 +186,10 @@ impl TextStyle {
     }
 
     pub(crate) fn breaks_at_clauses(&self) -> bool {
-        self.page_breaks == Some(PageBreaks::Punctuation)
+        matches!(
+            self.page_breaks,
+            Some(PageBreaks::Punctuation | PageBreaks::Balanced)
+        )
     }
 
     /// Its script, unless that is blank.
