@@ -32,6 +32,9 @@ pub(super) struct SpeakCall {
     /// A spoken replacement, such as `St.=Street`. Repeatable.
     #[arg(long, value_name = "PHRASE=SPOKEN")]
     pronounce: Vec<String>,
+    /// Parse Markdown, SSML, pauses, labels and directions, instead of reading them.
+    #[arg(long)]
+    markup: bool,
     #[command(flatten)]
     flags: ApiFlags,
 }
@@ -61,10 +64,14 @@ pub(super) fn run(call: &SpeakCall) -> anyhow::Result<ExitCode> {
         "-" => std::io::read_to_string(std::io::stdin()).context("failed to read stdin")?,
         text => text.to_owned(),
     };
-    let body = json!({
+    let mut body = json!({
         "text": text.trim_start_matches('\u{feff}'), "voice": call.voice, "provider": call.provider, "rate": call.rate,
         "pronunciations": pronunciations,
     });
+    // An older server rejects the field.
+    if call.markup {
+        body["markup"] = true.into();
+    }
     call.flags.run(async |api| {
         let done = task::run(api, "speak", &body).await?;
         for (file, format) in &outputs {

@@ -29,6 +29,9 @@ pub(super) struct TranscribeCall {
     /// A text file with what is said. The transcript gets its words and punctuation.
     #[arg(long, value_name = "FILE")]
     script: Option<PathBuf>,
+    /// Parse the script's Markdown and tags, and leave out labels and directions that are not heard.
+    #[arg(long, requires = "script")]
+    markup: bool,
     #[command(flatten)]
     flags: ApiFlags,
 }
@@ -54,9 +57,12 @@ pub(super) fn run(call: &TranscribeCall) -> anyhow::Result<ExitCode> {
         };
         let mut body =
             json!({"source_url": url, "language": call.language, "word_boost": call.word_boost});
-        // An older server rejects the field.
+        // An older server rejects these fields.
         if let Some(script) = &script {
             body["script"] = script.trim_start_matches('\u{feff}').into();
+        }
+        if call.markup {
+            body["markup"] = true.into();
         }
         let done = task::run(api, "transcribe", &body).await?;
         let converted = Some(&*format).filter(|format| *format != "json");

@@ -137,6 +137,7 @@ pub(super) fn instead_of_plan(
     warnings.retain(|warning| {
         ["captions_empty", "speech_without_words", "script_mismatch"].contains(&&*warning.code)
             || warning.path.ends_with(".word_boost")
+            || warning.path.ends_with(".script")
             || !warning.path.starts_with("elements[1]")
     });
     write_json(&file, &transcript)?;

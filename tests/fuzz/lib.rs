@@ -5,6 +5,7 @@
 #![forbid(unsafe_code)]
 
 mod expressions;
+mod scripts;
 
 use std::sync::LazyLock;
 
@@ -26,6 +27,7 @@ use framelane_render::text::{Drawing, TextEngine};
 use framelane_types::{Digest, FrameRate};
 
 pub use expressions::expansions;
+pub use scripts::utterances;
 
 /// Packets of a track that are looked into.
 const PACKETS: usize = 64;
@@ -406,6 +408,7 @@ mod tests {
         requests: compositions;
         rows: batch_rows;
         expressions: expansions;
+        scripts: utterances;
         captions: captions_of_files;
     }
 }

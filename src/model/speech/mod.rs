@@ -1,8 +1,13 @@
 //! What is known of a source's speech: where it is, and its words. All times are milliseconds of source time.
 
 mod align;
+pub(crate) mod markup;
+#[cfg(test)]
+mod markup_tests;
 mod pairing;
+mod pronounced;
 pub(crate) mod script;
+pub(crate) mod spoken_forms;
 mod synthesis;
 #[cfg(test)]
 mod tests;
@@ -15,7 +20,7 @@ use serde::{Deserialize, Serialize};
 
 pub use align::{Recognized, Token};
 pub use synthesis::{
-    PROVIDER_CHARACTERS, SPEAK, SynthesisRequest, Synthesised, Timing, is_synthesised,
+    PROVIDER_CHARACTERS, Pause, SPEAK, SynthesisRequest, Synthesised, Timing, is_synthesised,
 };
 pub use transcript::{TimedWord, Transcript};
 pub(crate) use transcript::{ends_clause, is_list_number};

@@ -30,6 +30,12 @@ pub(super) struct Pair {
     pub(super) is_equal: bool,
 }
 
+/// A word without its case and punctuation.
+pub(super) fn key(word: &str) -> String {
+    let letters = word.chars().filter(|letter| letter.is_alphanumeric());
+    letters.flat_map(char::to_lowercase).collect()
+}
+
 /// The pairs in order. `None`: the texts are too long.
 pub(super) fn pairs(script: &[Item<'_>], heard: &[Item<'_>]) -> Option<Vec<Pair>> {
     let width = heard.len() + 1;
@@ -40,11 +46,9 @@ pub(super) fn pairs(script: &[Item<'_>], heard: &[Item<'_>]) -> Option<Vec<Pair>
     // Each word's identity, and the cost of opening a gap with it.
     let [script, heard] = [script, heard].map(|words| {
         let coded = words.iter().map(|(word, starts_sentence)| {
-            let letters = word.chars().filter(|letter| letter.is_alphanumeric());
-            let key: String = letters.flat_map(char::to_lowercase).collect();
             let next = known.len();
             (
-                *known.entry(key).or_insert(next),
+                *known.entry(key(word)).or_insert(next),
                 GAP_OPENING - u32::from(*starts_sentence),
             )
         });

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use super::pairing::{Item, Pair, pairs};
+use super::spoken_forms::respelled;
 use super::transcript::ends_sentence;
 use super::{Span, TimedWord};
 use crate::timeline::words;
@@ -14,7 +15,7 @@ const USUAL: i64 = 60;
 const MAX_SLIP: usize = 2;
 /// Consecutive words that it may mishear.
 const MAX_MISHEARD: usize = 4;
-/// Further words that one numeral may stand for.
+/// Further words that one numeral may stand for, unless it has more digits.
 const NUMERAL_WORDS: usize = 6;
 
 /// Who reads the script.
@@ -43,6 +44,7 @@ pub(crate) fn apply(
     reader: Reader,
 ) -> Option<Scripted> {
     let written = words::split(script);
+    let heard = &respelled(&written, heard);
     // A line that continues in lower case is only wrapped.
     let line_ends = words::ranges(script).into_iter().map(|word| {
         script[word.end..].starts_with(|first: char| !first.is_lowercase())
@@ -142,10 +144,11 @@ impl Timer<'_> {
         let paired = pairs
             .iter()
             .flat_map(|pair| [self.script[pair.script].0, &self.heard[pair.heard].text]);
-        let numerals = NUMERAL_WORDS
-            * paired
-                .filter(|word| word.contains(char::is_numeric))
-                .count();
+        let numerals: usize = paired
+            .map(|word| word.matches(char::is_numeric).count())
+            .filter(|digits| *digits > 0)
+            .map(|digits| digits.max(NUMERAL_WORDS))
+            .sum();
         let spans: Vec<Span> = heard.iter().map(span).collect();
         let has_two_sentences = self.script[script.clone()]
             .iter()

@@ -1,18 +1,16 @@
 //! The requests that an utterance makes of a voice, and what the timeline learns of the result.
 
-use std::collections::BTreeSet;
-use std::ops::Range;
-
 use framelane_types::{Digest, Label};
-use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
+use super::markup::{Reading, Script};
+use super::pronounced::Pronounced;
 use super::transcript::{ends_clause, ends_sentence};
 use super::{Span, TimedWord};
 use crate::capability::Capability;
 use crate::composition::{Composition, Element, ElementKind, Utterance};
-use crate::timeline::words::{self, is_unspaced};
+use crate::timeline::words;
 
 /// The label of synthesis tasks, and the type of the standalone task.
 pub const SPEAK: Label = Label::new("speak").expect("a valid label");
@@ -33,10 +31,24 @@ pub struct SynthesisRequest {
     pub voice: Option<String>,
     /// The speaking rate.
     pub rate: f64,
-    /// The words as captions show them.
+    /// The words as captions show them. An empty one stands for a provider's tag.
     pub written: Vec<String>,
     /// Each of them as it is spoken, with the whitespace after it.
     pub spoken: Vec<String>,
+    /// The pauses of a local voice, in order.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub pauses: Vec<Pause>,
+}
+
+/// Silence that a script asks for.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Pause {
+    /// The index of the next item of `spoken`, or its length.
+    pub before: usize,
+    /// Its length in milliseconds.
+    pub millis: u32,
 }
 
 impl SynthesisRequest {
@@ -80,7 +92,7 @@ impl SynthesisRequest {
             .zip(&self.spoken)
             .filter_map(|(written, spoken)| {
                 end += spoken.len();
-                timed(written, spoken, end - spoken.len())
+                timed(written, spoken, end - spoken.len()).filter(|_| !written.is_empty())
             });
         words.collect()
     }
@@ -133,9 +145,27 @@ impl Utterance {
         self.provider == "local"
     }
 
+    /// Its text as captions show it, and its markup.
+    pub(crate) fn reading(&self) -> Reading {
+        if self.markup {
+            Script::parse(&self.text).for_voice()
+        } else {
+            Reading::literal(&self.text)
+        }
+    }
+
+    /// The seconds of the pauses that its markup asks of a local voice.
+    pub fn pause_seconds(&self) -> f64 {
+        if self.is_local() {
+            self.reading().pause_seconds()
+        } else {
+            0.0
+        }
+    }
+
     /// Whether there is anything to speak.
     pub fn has_words(&self) -> bool {
-        self.text.contains(char::is_alphanumeric)
+        self.reading().text.contains(char::is_alphanumeric)
     }
 
     /// What a node needs to speak it.
@@ -147,20 +177,16 @@ impl Utterance {
         }
     }
 
-    /// The length of its text, with the pronunciations applied.
+    /// The length of the text that its voice gets.
     pub fn characters(&self) -> usize {
-        let spoken = self.spoken(0..self.text.len(), &self.replacements());
-        spoken.trim().chars().count()
+        Pronounced::of(self).characters()
     }
 
     /// Its calls, in order. A provider gets the whole text; a local voice gets chunks of sentences.
     pub fn requests(&self) -> Vec<SynthesisRequest> {
-        let replacements = self.replacements();
-        let mut written = words::split(&self.text);
-        let mut spoken: Vec<String> = words::ranges(&self.text)
-            .into_iter()
-            .map(|word| self.spoken(word, &replacements))
-            .collect();
+        let pronounced = Pronounced::of(self);
+        let (mut written, mut spoken): (Vec<_>, Vec<_>) = pronounced.items().into_iter().unzip();
+        let mut pauses = pronounced.pauses();
         let mut requests = Vec::new();
         while !spoken.is_empty() {
             let count = if self.is_local() {
@@ -174,70 +200,16 @@ impl Utterance {
                 rate: self.rate,
                 written: written.drain(..count).collect(),
                 spoken: spoken.drain(..count).collect(),
+                pauses: pauses
+                    .extract_if(.., |pause| pause.before <= count)
+                    .collect(),
             });
+            for pause in &mut pauses {
+                pause.before -= count;
+            }
         }
         requests
     }
-
-    /// The byte ranges of the text that have a pronunciation, in order. The longest phrase wins.
-    fn replacements(&self) -> Vec<(Range<usize>, &str)> {
-        let text = self.text.as_str();
-        let joins = |character: char| character.is_alphanumeric() && !is_unspaced(character);
-        let is_boundary =
-            |at: usize| !(text[..at].ends_with(joins) && text[at..].starts_with(joins));
-        let mut found = Vec::new();
-        for (phrase, spoken) in &self.pronunciations {
-            let spellings = spellings(phrase);
-            for (start, matched) in spellings
-                .iter()
-                .flat_map(|spelling| text.match_indices(spelling.as_str()))
-            {
-                let end = start + matched.len();
-                if is_boundary(start) && is_boundary(end) {
-                    found.push((start..end, spoken.as_str()));
-                }
-            }
-        }
-        found.sort_by_key(|(range, _)| (range.start, std::cmp::Reverse(range.end)));
-        found.dedup_by(|(next, _), (kept, _)| next.start < kept.end);
-        found
-    }
-
-    /// A `part` of the text as it is spoken. A replacement belongs to the part in which it starts.
-    fn spoken(&self, part: Range<usize>, replacements: &[(Range<usize>, &str)]) -> String {
-        let first = replacements.partition_point(|(range, _)| range.end <= part.start);
-        let mut spoken = String::new();
-        let mut position = part.start;
-        for (range, replacement) in &replacements[first..] {
-            if range.start >= part.end {
-                break;
-            }
-            if range.start >= position {
-                spoken += &self.text[position..range.start];
-                spoken += replacement;
-            }
-            position = range.end.min(part.end);
-        }
-        spoken + &self.text[position..part.end]
-    }
-}
-
-/// A phrase, and those that look the same: with the other apostrophe, and with accents composed or not.
-fn spellings(phrase: &str) -> BTreeSet<String> {
-    let mut spellings = BTreeSet::from([phrase.to_owned()]);
-    for phrase in [phrase.replace('’', "'"), phrase.replace('\'', "’")] {
-        spellings.insert(
-            ComposingNormalizerBorrowed::new_nfc()
-                .normalize(&phrase)
-                .into_owned(),
-        );
-        spellings.insert(
-            DecomposingNormalizerBorrowed::new_nfd()
-                .normalize(&phrase)
-                .into_owned(),
-        );
-    }
-    spellings
 }
 
 /// The number of `words` in the first chunk. It ends with a sentence, or else with a clause, if it has one.

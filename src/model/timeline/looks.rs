@@ -217,9 +217,10 @@ pub(super) fn identity(element: &Element) -> String {
 
 /// Drops the members after those that seed noise, so that adding a field changes no existing render.
 fn keep_seeding_fields(value: &mut Value, name: &str) {
-    const LATER_FIELDS: [&str; 15] = [
+    const LATER_FIELDS: [&str; 16] = [
         "speech",
         "script",
+        "markup",
         "flex",
         "may_be_image",
         "handles",

@@ -4,8 +4,9 @@ use super::cues::millis;
 use super::follow::Round;
 use super::{ResolveError, Timeline};
 use crate::composition::{Element, Text, Warning};
+use crate::speech::markup::{self, Reading, Script};
 use crate::speech::script::{self, Reader};
-use crate::speech::{Span, Speech, TimedWord, Timing};
+use crate::speech::{Span, Speech, TimedWord, Timing, spoken_forms};
 
 /// Of one script. The last one counts the rest.
 const MAX_WARNINGS: usize = 8;
@@ -26,7 +27,7 @@ pub(super) fn apply(
     words: &mut Vec<TimedWord>,
 ) -> Result<Vec<Warning>, ResolveError> {
     let path = format!("{}.script", element.path());
-    let mut replace = |script: &str, reader| {
+    let replace = |words: &mut Vec<TimedWord>, script: &str, reader| {
         let scripted =
             script::apply(script, words, regions, reader).ok_or_else(|| ResolveError {
                 code: "limit_exceeded".to_owned(),
@@ -38,13 +39,18 @@ pub(super) fn apply(
         Ok(scripted.differences)
     };
     if let Some(utterance) = round.element.utterance() {
-        replace(&utterance.text, Reader::Voice)?;
+        replace(words, &utterance.reading().text, Reader::Voice)?;
     }
     let Some(script) = text.style.given_script() else {
         return Ok(Vec::new());
     };
+    let reading = if text.style.markup {
+        spoken_forms::as_heard(&Script::parse(script), words)
+    } else {
+        Reading::literal(script)
+    };
     let mut warnings = Vec::new();
-    for ((start, end), message) in replace(script, Reader::Human)? {
+    for ((start, end), message) in replace(words, &reading.text, Reader::Human)? {
         // A skipped sentence may take no time.
         if round.plays((millis(start - 1), millis(end + 1)), round.span()) {
             let span = (round.output(millis(start)), round.output(millis(end)));
@@ -54,6 +60,10 @@ pub(super) fn apply(
     if warnings.len() > MAX_WARNINGS {
         let more = warnings.split_off(MAX_WARNINGS).len();
         warnings[MAX_WARNINGS - 1].message += &format!("; {more} more difference(s) follow");
+    }
+    if let Some(omitted) = markup::list(reading.marks.iter().filter(|mark| mark.has_words())) {
+        let message = format!("labels and directions that were not heard are not shown: {omitted}");
+        warnings.push(Warning::new(path, "words_omitted", message));
     }
     Ok(warnings)
 }
@@ -104,8 +114,11 @@ impl Timeline {
                 let message = "nothing is spoken, so the scene lasts one frame; give it a duration, or leave it out with `if`";
                 warn("speech.text", "clamped", message);
             }
-            if utterance.is_local() && SSML_TAGS.iter().any(|tag| utterance.text.contains(tag)) {
-                let message = "SSML is read as text; remove its tags, and for a pause, start another element later";
+            if utterance.is_local()
+                && !utterance.markup
+                && SSML_TAGS.iter().any(|tag| utterance.text.contains(tag))
+            {
+                let message = "SSML is read as text; set \"markup\": true, or remove its tags";
                 warn("speech.text", "speech_unreadable", message);
             }
             if result.unread > 0 {
@@ -118,7 +131,7 @@ impl Timeline {
                 warn(
                     "speech.text",
                     "speech_unreadable",
-                    "the text has no letter or digit, so nothing is spoken",
+                    "the text has no letter or digit to read, so nothing is spoken",
                 );
             }
         }

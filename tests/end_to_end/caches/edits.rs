@@ -33,8 +33,9 @@ const COUPLED: [&str; 8] = [
 /// Fields that are expanded before a render is planned.
 const TEMPLATE: [&str; 5] = ["if", "repeat", "unless", "values", "variables"];
 /// Fields that need a speech model or a voice, which these servers lack.
-const SPEECH: [&str; 5] = [
+const SPEECH: [&str; 6] = [
     "language",
+    "markup",
     "script",
     "speech",
     "transcript_source",

@@ -332,5 +332,10 @@ async fn a_script_gives_its_words_the_times_of_the_transcript() -> Result<()> {
             "{heard}"
         );
     }
+    body["script"] = format!("HOST: **{first}** [Music]\n{last}").into();
+    body["markup"] = true.into();
+    let task = transcribed(&api, &body).await?;
+    assert_eq!(super::warning_codes(&task), ["words_omitted"]);
+    assert_eq!(result(&api, &task).await?["text"], scripted["text"]);
     Ok(())
 }

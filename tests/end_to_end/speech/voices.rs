@@ -46,12 +46,33 @@ async fn rendered(api: &Api, composition: &Value) -> Result<Value> {
 }
 
 #[tokio::test]
+async fn markup_is_not_shown_and_its_pauses_are_kept() -> Result<()> {
+    let _turn = shared_turn().await?;
+    let server = with_voice(node()).await?.start().await?;
+    let api = server.api()?;
+    let text = r#"[whispers] A **big** sale. <break time="2s"/> Go."#;
+    let task = spoken(&api, &json!({"text": text, "markup": true})).await?;
+    assert_eq!(warning_codes(&task), ["words_omitted"]);
+    assert_eq!(task["warnings"][0]["path"], "text");
+    let transcript = words(&api, &task).await?;
+    assert_eq!(transcript["text"], "A big sale. Go.");
+    let time = |word: usize, edge: &str| transcript["words"][word][edge].as_i64().unwrap_or(0);
+    assert!(
+        (1900..2700).contains(&(time(3, "start") - time(2, "end"))),
+        "{transcript}"
+    );
+    let literal = spoken(&api, &json!({"text": "**Go**"})).await?;
+    assert_eq!(warning_codes(&literal), ["markup_ignored"]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn captions_equal_the_text_and_unreadable_text_is_reported() -> Result<()> {
     let _turn = shared_turn().await?;
     let server = with_voice(node()).await?.start().await?;
     let api = server.api()?;
     let text = "In 1903, Dr. Lee paid $19.99 for **3.5%** of example.com! 🎉 Go.";
-    let task = spoken(&api, &json!({"text": text})).await?;
+    let task = spoken(&api, &json!({"text": text, "markup": false})).await?;
     assert_eq!(task["warnings"], json!([]), "{task}");
     let transcript = words(&api, &task).await?;
     assert_eq!(transcript["text"], text);
@@ -72,7 +93,7 @@ async fn captions_equal_the_text_and_unreadable_text_is_reported() -> Result<()>
 
     for text in ["Hello 東京", "🎉", "<break/>"] {
         assert_eq!(
-            warning_codes(&spoken(&api, &json!({"text": text})).await?),
+            warning_codes(&spoken(&api, &json!({"text": text, "markup": false})).await?),
             ["speech_unreadable"]
         );
     }

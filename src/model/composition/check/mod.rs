@@ -10,6 +10,7 @@ mod element_rules;
 mod flex;
 mod graphics;
 mod hosted;
+mod markup;
 mod references;
 mod rules;
 mod scenes;
@@ -119,7 +120,9 @@ pub fn validate_transcription(json: &Json) -> Result<Value, Vec<Violation>> {
             .as_object()
             .into_iter()
             .flatten()
-            .filter(|(name, value)| **value == true && *name != "word_timings");
+            .filter(|(name, value)| {
+                **value == true && !["word_timings", "markup"].contains(&name.as_str())
+            });
         for (name, _) in flags {
             if !report.has_at(name) {
                 report.violation(
@@ -130,11 +133,12 @@ pub fn validate_transcription(json: &Json) -> Result<Value, Vec<Violation>> {
             }
         }
     })?;
+    let captions = json!({"type": "text", "transcript_source": "source", "language": body["language"],
+        "word_boost": body["word_boost"], "script": body["script"]});
     Ok(
         json!({"output_format": "wav", "metadata": body["metadata"], "webhook_url": body["webhook_url"], "elements": [
             {"type": "audio", "id": "source", "source_url": body["source_url"], "audio_track": body["audio_track"]},
-            {"type": "text", "transcript_source": "source", "language": body["language"], "word_boost": body["word_boost"],
-             "script": body["script"]},
+            with_markup_of(body, captions),
         ]}),
     )
 }
@@ -147,10 +151,20 @@ pub fn validate_speak(json: &Json) -> Result<Value, Vec<Violation>> {
     let task: SpeakRequest = request(json, |_, _| {})?;
     Ok(
         json!({"output_format": "wav", "metadata": task.metadata, "webhook_url": task.webhook_url, "elements": [
-            {"type": "audio", "id": "source", "speech": task.speech},
+            {"type": "audio", "id": "source", "speech": with_markup_of(json.value(), json!(task.speech))},
             {"type": "text", "transcript_source": "source"},
         ]}),
     )
+}
+
+/// The `object` with `markup` only if the task's `body` has it: an older node rejects it, and `false` silences a warning.
+fn with_markup_of(body: &Value, mut object: Value) -> Value {
+    if body["markup"].is_boolean() {
+        object["markup"] = body["markup"].clone();
+    } else if let Some(fields) = object.as_object_mut() {
+        fields.remove("markup");
+    }
+    object
 }
 
 /// Checks the body of `POST /v1/webhooks`.

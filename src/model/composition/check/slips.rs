@@ -55,6 +55,7 @@ pub(super) fn check(composition: &Composition, json: &Value, report: &mut Report
             }
         }
         super::animation_slips::check(element, fields, &path, report);
+        super::markup::warn(element, fields, report);
         match &element.kind {
             ElementKind::Text(text) => pixels_for_em(&text.style, &path, report),
             ElementKind::Shape(shape) => outside_view_box(shape, &path, report),
@@ -347,7 +348,7 @@ fn of_decoration(visual: &Visual, glows: bool) -> [Dependency; 6] {
     ]
 }
 
-fn of_text(style: &TextStyle) -> [Dependency; 7] {
+fn of_text(style: &TextStyle) -> [Dependency; 8] {
     let animation = style
         .word_animation
         .as_ref()
@@ -380,6 +381,11 @@ fn of_text(style: &TextStyle) -> [Dependency; 7] {
             "in_point",
             "captions_url",
             style.in_point.as_f64() > 0.0 && style.captions_url.is_none(),
+        ),
+        (
+            "markup",
+            "script; for a voice, set speech.markup",
+            style.markup && style.script.is_none(),
         ),
         (
             "page_breaks",

@@ -12,6 +12,7 @@ pub(super) fn check(element: &Element, report: &mut Report<'_>) {
         (_, Some(clip)) => cuts(clip, is_frozen, element.path(), report),
         _ => {}
     }
+    super::markup::check_pauses(element, report);
     let characters = element.utterance().map_or(0, Utterance::characters);
     if characters > 2 * MAX_SPOKEN {
         report.violation(

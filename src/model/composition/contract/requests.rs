@@ -60,6 +60,8 @@ object! {
         word_boost: Vec<String>, or "[]" = WORD_BOOST;
         /// What is said. The transcript gets its words and punctuation.
         script: String, optional = Text;
+        /// Parses Markdown and tags in `script`, and leaves out its labels and directions unless they are heard.
+        markup: bool, or "false" = Bool;
         /// Has no effect: words are always timed.
         word_timings: bool, optional = Bool;
         /// Strings for the client's own use, returned with the task.

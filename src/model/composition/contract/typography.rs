@@ -55,6 +55,8 @@ object! {
         word_boost: Vec<String>, or "[]" = WORD_BOOST;
         /// What is said in `transcript_source`. The captions get its words and punctuation, at the transcript's times.
         script: String, optional = Text;
+        /// Parses Markdown and tags in `script`, and leaves out its labels and directions unless they are heard.
+        markup: bool, or "false" = Bool;
         /// ID of a video or audio element. The times of `captions_url` or `word_animation.words` are then in its source
         /// time, and follow its position, trim, cuts, speed and loops. Words that are cut disappear.
         follow: String, optional = CLIP_ID;
@@ -207,6 +209,7 @@ impl TextStyle {
             language: None,
             word_boost: Vec::new(),
             script: None,
+            markup: false,
             follow: None,
             ..self.clone()
         }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::composition::fields::nested::Labels;
+use crate::composition::fields::numbers::Bool;
 use crate::composition::fields::numbers::Number;
 use crate::composition::fields::object::object;
 use crate::composition::fields::spelled::{NAME, PRONUNCIATIONS, PlainUrl, SPOKEN_TEXT, VOICE};
@@ -21,6 +22,8 @@ object! {
         /// Up to 100 spoken replacements of whole words or phrases, such as `{"St.": "Street"}`. They are case-sensitive, and
         /// empty ones are ignored. Captions keep the text's spelling.
         pronunciations: BTreeMap<String, String>, or "{}" = PRONUNCIATIONS;
+        /// Parses Markdown, SSML, pauses, labels and directions in `text`, instead of reading and showing them.
+        markup: bool, or "false" = Bool;
     }
 
     /// A request to synthesise speech.

@@ -168,6 +168,7 @@ mod tests {
             rate: 1.0,
             written: Vec::new(),
             spoken: Vec::new(),
+            pauses: Vec::new(),
         };
         let words = |step: f64, limit: f64| {
             let times = |first: u8| {

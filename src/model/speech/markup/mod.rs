@@ -1,0 +1,75 @@
+//! Parses a script with markup into what is shown, what is spoken, and pauses.
+//!
+//! [`markdown`] reduces it to a [`document`] of plain text, in which [`tags`], [`directions`] and [`labels`] claim ranges.
+//! What none of them claims is prose.
+
+mod directions;
+mod document;
+mod labels;
+mod markdown;
+mod reading;
+mod tags;
+mod vocabulary;
+
+pub(crate) use reading::{Mark, Reading, list};
+
+/// What a part of a script is.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Kind {
+    Prose,
+    /// A heading, a parenthesis or a possible label. A voice speaks it, but a person may not.
+    Optional,
+    /// A label or a direction.
+    Direction,
+    /// A direction that a provider may perform, such as `[whispers]`.
+    AudioTag,
+    /// Milliseconds. `None`: the length is invalid.
+    Pause(Option<u32>),
+    Ssml,
+    /// Text that a local voice replaces by this.
+    Alias(String),
+    /// A mark without words, and the whitespace that replaces it.
+    Formatting(&'static str),
+}
+
+#[derive(Debug)]
+struct Part {
+    kind: Kind,
+    text: String,
+}
+
+/// A parsed script.
+#[derive(Debug)]
+pub(crate) struct Script {
+    parts: Vec<Part>,
+    has_markdown: bool,
+}
+
+impl Script {
+    pub(crate) fn parse(source: &str) -> Self {
+        let mut document = markdown::read(source);
+        tags::claim(&mut document);
+        directions::claim(&mut document);
+        labels::claim(&mut document);
+        Self {
+            parts: document.parts(),
+            has_markdown: document.has_markdown,
+        }
+    }
+
+    /// Whether its literal reading would have marks or directions.
+    pub(crate) fn has_markup(&self) -> bool {
+        let is_markup = |part: &Part| !matches!(part.kind, Kind::Prose | Kind::Optional);
+        self.has_markdown || self.parts.iter().any(is_markup)
+    }
+
+    /// As a voice reads it.
+    pub(crate) fn for_voice(&self) -> Reading {
+        Reading::new(&self.parts, |part| self.parts[part].kind == Kind::Optional)
+    }
+
+    /// As a person reads it who speaks only the `heard` ones of the parts that may be omitted. They are in order.
+    pub(crate) fn for_person(&self, heard: &[usize]) -> Reading {
+        Reading::new(&self.parts, |part| heard.binary_search(&part).is_ok())
+    }
+}

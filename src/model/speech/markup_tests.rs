@@ -1,0 +1,195 @@
+//! Scripts with markup, from the request to the voice and the captions.
+
+use proptest::prelude::*;
+use serde_json::{Value, json};
+
+use super::markup::Script;
+use super::script::{self, Reader, Scripted};
+use super::{SynthesisRequest, TimedWord, spoken_forms};
+use crate::composition::{Json, Limits, Utterance, Violation, Warning, example, validate};
+use crate::timeline::words;
+
+fn cases(file: &str) -> impl Iterator<Item = String> {
+    let lines = file
+        .lines()
+        .filter(|line| !line.is_empty() && !line.starts_with("//"));
+    lines.map(|line| line.replace('⏎', "\n"))
+}
+
+fn utterance(text: &str, provider: &str) -> Utterance {
+    example(
+        &json!({"text": text, "provider": provider, "markup": true, "pronunciations": {"SQL": "sequel"}}),
+    )
+}
+
+fn validated(speech: &Value) -> Result<Vec<Warning>, Vec<Violation>> {
+    let body = json!({"elements": [{"type": "audio", "speech": speech}]});
+    let json = Json::parse(body.to_string().as_bytes()).unwrap();
+    validate(&json, &Limits::default()).map(|(_, warnings)| warnings)
+}
+
+/// What a voice gets, with the milliseconds of its pauses in braces.
+fn sent(text: &str, provider: &str) -> String {
+    let mut sent = String::new();
+    for mut request in utterance(text, provider).requests() {
+        for pause in request.pauses.iter().rev() {
+            request
+                .spoken
+                .insert(pause.before, format!("{{{}}}", pause.millis));
+        }
+        sent += &request.spoken.concat();
+    }
+    sent
+}
+
+/// The words of a provider that takes a millisecond for each character.
+fn timed(request: &SynthesisRequest) -> Vec<TimedWord> {
+    let text = request.text();
+    request.timed(
+        text.split_inclusive(|_| true)
+            .zip((0..).map(|at| (at, at + 1))),
+    )
+}
+
+/// The captions of a person who says a word of the `transcript` every 400 ms.
+fn captions(script: &str, transcript: &str) -> Scripted {
+    let slots = transcript.split_whitespace().zip((0..).step_by(400));
+    let heard =
+        Vec::from_iter(slots.map(|(word, start)| TimedWord::new(word, (start, start + 400))));
+    let regions = Vec::from_iter(heard.iter().map(|word| (word.start, word.end)));
+    let reading = spoken_forms::as_heard(&Script::parse(script), &heard);
+    script::apply(&reading.text, &heard, &regions, Reader::Human).unwrap()
+}
+
+#[test]
+fn markup_is_shown_spoken_or_left_out() {
+    let mut text = String::new();
+    let mut failures = Vec::new();
+    for line in cases(include_str!("markup_cases.txt")) {
+        let (key, expected) = line.split_once(' ').unwrap();
+        let checked = validated(&json!({"text": text, "markup": true}));
+        let found = match key {
+            "text" | "prose" => {
+                text = expected.to_owned();
+                let warnings = validated(&json!({"text": text})).unwrap();
+                if warnings
+                    .iter()
+                    .any(|warning| warning.code == "markup_ignored")
+                    != (key == "text")
+                {
+                    failures.push(format!("{text:?}: {warnings:?}"));
+                }
+                if key == "text" {
+                    continue;
+                }
+                sent(&text, "local")
+            }
+            "shown" => words::split(&utterance(&text, "local").reading().text).join(" "),
+            "local" | "provider" => sent(&text, key),
+            "omitted" => checked.unwrap()[0]
+                .message
+                .split_once(": ")
+                .unwrap()
+                .1
+                .to_owned(),
+            "rejected" => checked.unwrap_err().remove(0).message,
+            _ => panic!("{line}"),
+        };
+        if found != expected && !(key == "rejected" && found.contains(expected)) {
+            failures.push(format!("{text:?}: {key} is {found:?}, not {expected:?}"));
+        }
+    }
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+fn a_script_shows_what_was_said() {
+    for case in cases(include_str!("script_cases.txt")) {
+        let [script, transcript, expected] = Vec::from_iter(case.split(" | "))[..] else {
+            panic!("{case}");
+        };
+        let scripted = captions(script, transcript);
+        let mut has_times = expected.split(' ').map(|word| word.contains('@'));
+        let words = scripted.words.iter().map(|word| match has_times.next() {
+            Some(true) => format!("{}@{}", word.text, word.start),
+            _ => word.text.clone(),
+        });
+        assert_eq!(Vec::from_iter(words).join(" "), expected);
+        assert_eq!(scripted.differences, [], "{case}");
+    }
+}
+
+#[test]
+fn the_time_of_a_tag_belongs_to_no_word() {
+    let requests = utterance("[sighs] Oh <break/> <w>no</w>! [laughs]", "cloud").requests();
+    let expected = [
+        TimedWord::new("Oh", (8, 10)),
+        TimedWord::new("no!", (23, 25)),
+    ];
+    assert_eq!(timed(&requests[0]), expected);
+}
+
+#[test]
+fn pauses_keep_their_places_across_chunks() {
+    let text = "Breathe in and out. [pause] ".repeat(100) + "End.";
+    assert_eq!(utterance(&text, "local").requests().len(), 3);
+    assert_eq!(sent(&text, "local"), text.replace("[pause] ", "{700}"));
+}
+
+#[test]
+fn pronunciations_win_over_notation() {
+    let pronunciations =
+        json!({"3M": "Three Em", "1/2": "one slash two", "Dr.": "Doctor", "VIII": "eight"});
+    let utterance: Utterance = example(
+        &json!({"text": "3M views 1/2 Henry VIII Maple Dr.", "pronunciations": pronunciations}),
+    );
+    assert_eq!(
+        framelane_notation::english(&utterance.requests()[0].spoken).concat(),
+        "Three Em views one slash two Henry eight Maple Doctor"
+    );
+}
+
+#[test]
+fn a_literal_request_keeps_its_released_cache_key() {
+    let utterance: Utterance = example(&json!({"text": "[pause] **Hi**", "provider": "cloud"}));
+    assert_eq!(
+        serde_json::to_string(&utterance.requests()).unwrap(),
+        r#"[{"provider":"cloud","voice":null,"rate":1.0,"written":["[pause]","**Hi**"],"spoken":["[pause] ","**Hi**"]}]"#
+    );
+}
+
+/// Its words start with letters that no word of the vocabulary starts with.
+const PROSE: &str = r#"([XÉ][a-zé]{1,8}( (x[a-z]{1,8}('s|-x|_x)?|[$#]?[0-9]{1,4}%?|[*<>&=—]|\(x[a-z]{2,5}\)|"xy"|東京|🎉)[,;]?){0,9}(\.|!|\?|\.\.\.)( |  |\n|\n\n)){0,6}End\."#;
+const MARKUP: &str = r#"(one|Two|12|SQL|東京| | | |\n|[*_`#>|.,:"()\[\]\\-]|\*\*|&#39;|HOST: |\[pause\]|\[sighs\]|\(laughs\)|<break/>|</?s>|<sub alias="x">|</sub>){0,40}"#;
+
+fn is_in_order(words: &[TimedWord]) -> bool {
+    words
+        .iter()
+        .flat_map(|word| [word.start, word.end])
+        .is_sorted()
+}
+
+proptest! {
+    #[test]
+    fn plain_prose_is_unchanged(text in PROSE, provider in "local|cloud") {
+        let parsed = utterance(&text, &provider);
+        let literal = Utterance { markup: false, ..parsed.clone() };
+        prop_assert_eq!(parsed.requests(), literal.requests());
+        prop_assert!(!Script::parse(&text).has_markup());
+    }
+
+    #[test]
+    fn every_shown_word_has_a_time_in_order(text in MARKUP, transcript in "((one|two|twelve|1|2|1212|host|sighs) ){0,20}") {
+        let utterance = utterance(&text, "cloud");
+        let shown = utterance.reading().text;
+        for request in utterance.requests() {
+            let words = timed(&request);
+            prop_assert_eq!(Vec::from_iter(words.iter().map(|word| word.text.clone())), words::split(&shown));
+            prop_assert!(is_in_order(&words), "{words:?}");
+            prop_assert_eq!(utterance.characters(), request.text().chars().count());
+            prop_assert_eq!(script::apply(&shown, &words, &[], Reader::Voice).unwrap().words.len(), words.len());
+        }
+        let words = captions(&text, &transcript).words;
+        prop_assert!(is_in_order(&words), "{words:?}");
+    }
+}
