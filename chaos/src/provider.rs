@@ -1,5 +1,6 @@
 //! An OpenAI-compatible speech provider with faults. It speaks every text as a second of a tone.
 
+use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -33,6 +34,8 @@ pub struct Account {
     pub hangs: usize,
     /// The body of a response instead of the tone.
     pub body: Option<Vec<u8>>,
+    /// The bodies of the next responses, before `body` applies.
+    pub next_bodies: VecDeque<Vec<u8>>,
     /// The text of each call that it has accepted.
     pub accepted: Vec<String>,
     /// Those of them that got no response.
@@ -134,7 +137,11 @@ async fn respond(
     request: Request<Incoming>,
 ) -> Result<Response<Full<Bytes>>> {
     let request: Value = serde_json::from_slice(&request.collect().await?.to_bytes())?;
-    let text = request["input"].as_str().context("no input")?;
+    // With a body of that protocol, it also stands in for `elevenlabs`.
+    let text = request["input"]
+        .as_str()
+        .or(request["text"].as_str())
+        .context("no input")?;
     let _call;
     let latency = {
         let mut account = lock(&account);
@@ -159,6 +166,10 @@ async fn respond(
             .flat_map(|index| (index % 80 * 100 - 4000).to_le_bytes())
             .collect()
     };
-    let body = lock(&account).body.clone().unwrap_or_else(sawtooth);
+    let mut account = lock(&account);
+    let next = account.next_bodies.pop_front();
+    let body = next
+        .or_else(|| account.body.clone())
+        .unwrap_or_else(sawtooth);
     Ok(Response::new(body.into()))
 }

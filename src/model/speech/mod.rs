@@ -13,6 +13,7 @@ mod synthesis;
 mod tests;
 mod transcript;
 mod unheard;
+mod voice_coverage;
 
 use std::collections::BTreeMap;
 
@@ -24,6 +25,7 @@ pub use synthesis::{
 };
 pub use transcript::{TimedWord, Transcript};
 pub(crate) use transcript::{ends_clause, is_list_number};
+pub use voice_coverage::{Coverage, Omission};
 
 /// A start and an end.
 pub type Span = (i64, i64);

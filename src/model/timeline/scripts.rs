@@ -104,6 +104,14 @@ impl Timeline {
                     pull base` on the nodes that call it";
                 warn("speech.provider", "word_times_estimated", message);
             }
+            if let Some(omission) =
+                source.and_then(|(source, _)| utterance.omission(&speech[source]))
+            {
+                let message = format!(
+                    "the provider's audio seems incomplete: {omission}; split or reword the text"
+                );
+                warn("speech.text", "speech_incomplete", &message);
+            }
             let scene = self
                 .composition
                 .parent(element)

@@ -116,6 +116,11 @@ pub(super) trait AuxiliaryTask: Send + Sync + 'static {
         None
     }
 
+    /// Whether a result of `run` only repeats an existing one, and so adds no usage.
+    fn is_free(&self, _result: &Bytes) -> bool {
+        false
+    }
+
     /// Whether an existing result was computed by an earlier attempt, whose report was lost.
     fn is_unreported(&self, _attempt: Attempt<'_>, _result: &Bytes) -> bool {
         false
@@ -284,7 +289,12 @@ impl<'a> Driver<'a> {
         {
             tracing::debug!(%error, task = self.label, "failed to cache a result");
         }
-        self.store(result, Origin::Computed).await
+        let origin = if self.task.is_free(&result) {
+            Origin::Reused
+        } else {
+            Origin::Computed
+        };
+        self.store(result, origin).await
     }
 
     async fn store(&self, result: Bytes, origin: Origin) -> Result<TaskOutput, Failure> {

@@ -279,6 +279,9 @@ async fn prepare(
     speech::Cache::of(shared, assignment)
         .fill(&composition, &mut sources, &speech::results(assignment))
         .await?;
+    if let Some(stages) = recordings.retakes(attempt, &composition, &sources).await? {
+        return finished(files.dirs, stages).await;
+    }
     faces::give_results(shared, assignment, &sources).await?;
     Ok(Order::Prepare(PrepareOrder {
         is_transcription,

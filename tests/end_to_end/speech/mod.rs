@@ -8,6 +8,7 @@ mod models;
 mod provider_faults;
 mod providers;
 mod pull_voices;
+mod retakes;
 mod tasks;
 mod voices;
 

@@ -13,7 +13,7 @@ use super::super::observe::wait_until;
 use super::{counter, ffmpeg, spoken, warning_codes};
 use crate::support::server::{node, shared_turn};
 
-fn options(provider: &Provider, settings: &[(&str, &str)]) -> NodeOptions {
+pub(super) fn options(provider: &Provider, settings: &[(&str, &str)]) -> NodeOptions {
     let options = provider.configure(node().segment_cache(1 << 30), settings);
     options
         .with("SPEECH__MODEL", &"off")

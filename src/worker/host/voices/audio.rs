@@ -2,7 +2,7 @@
 //! This runs outside the sandbox, and therefore uses only parsers and decoders in safe Rust.
 
 use bytes::Bytes;
-use framelane_model::speech::SynthesisRequest;
+use framelane_model::speech::{Coverage, Span, SynthesisRequest};
 use symphonia::core::codecs::audio::well_known::CODEC_ID_MP3;
 use symphonia::core::codecs::audio::{
     AudioCodecParameters, AudioDecoder as _, AudioDecoderOptions,
@@ -13,12 +13,16 @@ use symphonia::default::codecs::MpaDecoder;
 
 use super::provider::MAX_RESPONSE;
 use super::recording::Recording;
-use crate::media::container::{self, Codec, Container, Finding, Input, PcmFormat, Track};
+use crate::media::container::{self, Codec, Container, Finding, Input, Packet, PcmFormat, Track};
 
 /// Bytes of PCM that an MP3 file may decode to: 46 minutes at 24 kHz.
 const MAX_DECODED: usize = 128 << 20;
 /// Audio whose samples differ by less than this, -60 dBFS, is silent.
 const SILENCE: f64 = 0.001;
+/// Milliseconds of silence that count as a part of speech.
+const MAX_PAUSE: i64 = 400;
+/// Raw PCM is tested for silence in frames of this size.
+const FRAME_BYTES: usize = 1024;
 const S16: Codec = Codec::Pcm(PcmFormat {
     bits: 16,
     is_float: false,
@@ -58,6 +62,23 @@ impl Recording {
         }
     }
 
+    /// What a provider's checked recording shows of its content. `None`: its file cannot be read.
+    pub(super) fn coverage(&self) -> Option<Coverage> {
+        let mut audible = match self.sample_rate {
+            Some(rate) => audible_frames(&self.audio, rate),
+            None => audible_packets(&self.audio)?,
+        };
+        audible.dedup_by(|(next_start, next_end), (_, end)| {
+            let continues = *next_start - *end <= MAX_PAUSE;
+            if continues {
+                *end = *next_end;
+            }
+            continues
+        });
+        let timed = self.words.as_ref().unwrap_or(&self.partly_timed).clone();
+        Some(Coverage { audible, timed })
+    }
+
     /// Decodes an MP3 file, or corrects the lengths of a WAV file. Returns whether it is audible.
     fn normalise(&mut self) -> Result<bool, BadResponse> {
         const FOREIGN: BadResponse = BadResponse::Foreign("a WAV or MP3 file");
@@ -82,10 +103,10 @@ impl Recording {
         }
         let track = contents.tracks.first().ok_or(BadResponse::Empty)?;
         let first = track.packets.first().ok_or(BadResponse::Empty)?;
-        let packets = track.packets.iter().map(|packet| {
-            let start = usize::try_from(packet.offset).ok()?;
-            self.audio.get(start..)?.get(..packet.size as usize)
-        });
+        let packets = track
+            .packets
+            .iter()
+            .map(|packet| bytes_of(packet, &self.audio));
         let packets: Vec<&[u8]> = packets
             .collect::<Option<_>>()
             .ok_or(BadResponse::Truncated)?;
@@ -188,6 +209,42 @@ fn decode_mp3(track: &Track, packets: &[&[u8]]) -> Option<(u32, Bytes)> {
         .len()
         .checked_sub(usize::try_from(2 * track.tail).ok()?)?;
     Some((rate?, Bytes::copy_from_slice(pcm.get(start..end)?)))
+}
+
+fn audible_frames(pcm: &[u8], rate: u32) -> Vec<Span> {
+    let start = |frame: usize| {
+        pcm.len().min(frame * FRAME_BYTES) as i64 / 2 * 1000 / i64::from(rate.max(1))
+    };
+    pcm.chunks(FRAME_BYTES)
+        .enumerate()
+        .filter(|(_, samples)| is_audible(&S16, samples))
+        .map(|(frame, _)| (start(frame), start(frame + 1)))
+        .collect()
+}
+
+fn audible_packets(file: &[u8]) -> Option<Vec<Span>> {
+    let contents = container::read_input(&mut Input::from_bytes(file.to_vec())).ok()?;
+    let track = contents.tracks.first()?;
+    let millis = |ticks| track.clock.nanos(ticks) / 1_000_000;
+    let mut spans = Vec::new();
+    for packet in &track.packets {
+        let codec = &track
+            .descriptions
+            .get(usize::from(packet.description))?
+            .codec;
+        if is_audible(codec, bytes_of(packet, file)?) {
+            spans.push((
+                millis(packet.pts),
+                millis(packet.pts + i64::from(packet.duration)),
+            ));
+        }
+    }
+    Some(spans)
+}
+
+fn bytes_of<'a>(packet: &Packet, file: &'a [u8]) -> Option<&'a [u8]> {
+    let start = usize::try_from(packet.offset).ok()?;
+    file.get(start..)?.get(..packet.size as usize)
 }
 
 fn is_audible(codec: &Codec, samples: &[u8]) -> bool {

@@ -2,13 +2,14 @@
 //!
 //! Before it runs, a prepare asks for a task for each request of its utterances that has no [`recording`] yet. A task stores
 //! its recording with the render, so that no retry repeats it, and in the cache. The prepare then joins the recordings of each
-//! utterance into a WAV file, which is a [`source`] like any other.
+//! utterance into a WAV file, which is a [`source`] like any other. If a provider's audio is incomplete, it asks for a [`retake`].
 
 mod audio;
 mod local;
 mod protocols;
 mod provider;
 mod recording;
+mod retake;
 mod settings;
 pub(super) mod source;
 pub(super) mod tasks;

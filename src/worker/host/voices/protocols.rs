@@ -21,6 +21,8 @@ const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
 const PCM_RATE: u32 = 24_000;
 /// Milliseconds by which word times may pass the end of the audio.
 const MAX_OVERRUN: i64 = 1000;
+/// A word that starts further than this after the end of the audio is not in it.
+const MAX_DRIFT_PERCENT: i64 = 25;
 
 impl ProviderKind {
     pub(super) fn default_url(self) -> &'static str {
@@ -119,7 +121,7 @@ fn with_timestamps(
         .map_err(|_| INVALID)?;
     let mut recording = Recording::new(voice, Some(PCM_RATE), audio.into());
     let length = recording.millis();
-    let words = response
+    let mut words = response
         .alignment
         .map(|alignment| alignment.words(request))
         .unwrap_or_default();
@@ -137,7 +139,13 @@ fn with_timestamps(
         .array_windows()
         .any(|[first, _, third]| first.start == third.end);
     let is_usable = !is_stuck && words.last().is_some_and(|last| last.start < length);
-    recording.words = is_usable.then_some(words);
+    if is_usable {
+        recording.words = Some(words);
+    } else {
+        let latest = length + length * MAX_DRIFT_PERCENT / 100;
+        words.retain(|word| word.start < word.end.min(latest));
+        recording.partly_timed = words;
+    }
     Ok(recording)
 }
 

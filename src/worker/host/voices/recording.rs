@@ -1,10 +1,12 @@
 //! The audio of one synthesis request. It is stored as a line with the SHA-256 of the rest, a line of JSON, and the audio.
 
 use bytes::Bytes;
+use cluster::model::{Failure, ObjectRef};
 use framelane_model::speech::TimedWord;
 use serde::{Deserialize, Serialize};
 
-use crate::store::digest;
+use crate::host::{Shared, stages};
+use crate::store::{StoreError, digest};
 
 /// A recording of another version counts as missing.
 const VERSION: u32 = 1;
@@ -24,6 +26,12 @@ pub(super) struct Recording {
     pub(super) job: String,
     /// Whether the node that has stored it can transcribe it.
     pub(super) can_transcribe: bool,
+    /// The words that a provider has timed within the audio, if its times are unusable as a whole.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) partly_timed: Vec<TimedWord>,
+    /// Whether it is the result of a retake.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_final: bool,
     #[serde(skip)]
     pub(super) audio: Bytes,
 }
@@ -39,8 +47,16 @@ impl Recording {
             unread: 0,
             job: String::new(),
             can_transcribe: false,
+            partly_timed: Vec::new(),
+            is_final: false,
             audio,
         }
+    }
+
+    /// The one that is the `output` of a task.
+    pub(super) async fn read(shared: &Shared, output: &ObjectRef) -> Result<Self, Failure> {
+        let damaged = || stages::lost(&StoreError::Damaged(output.key.clone()));
+        Self::from_bytes(&stages::verified(shared, output).await?).ok_or_else(damaged)
     }
 
     /// Its duration in milliseconds; 0 for a WAV file.

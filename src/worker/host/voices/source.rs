@@ -15,9 +15,8 @@ use crate::composition::{SourceUse, Utterance};
 use crate::failure;
 use crate::host::files::Files;
 use crate::host::speech::Cache;
-use crate::host::stages;
 use crate::order::FetchedSource;
-use crate::store::{ObjectAbout, StoreError, hash_file, keys};
+use crate::store::{ObjectAbout, hash_file, keys};
 
 /// The pace that a preview assumes.
 const CHARACTERS_PER_SECOND: f64 = 15.0;
@@ -45,9 +44,7 @@ pub(in crate::host) async fn of_render(
             .map_err(of_io)?;
     }
     for output in outputs.map_or(&[][..], Vec::as_slice) {
-        let damaged = || stages::lost(&StoreError::Damaged(output.key.clone()));
-        let bytes = stages::verified(shared, output).await?;
-        let recording = Recording::from_bytes(&bytes).ok_or_else(damaged)?;
+        let recording = Recording::read(shared, output).await?;
         if utterance.is_local() && utterance.voice.is_none() {
             let first = recordings
                 .default_voice
@@ -64,7 +61,7 @@ pub(in crate::host) async fn of_render(
                 ));
             }
         }
-        track.append(recording).await.map_err(of_io)?;
+        track.append(utterance, recording).await.map_err(of_io)?;
     }
     if utterance.has_words()
         && track.result.timing == Timing::Reported
@@ -106,7 +103,7 @@ pub(in crate::host) async fn of_preview(
             track.estimate(utterance, Timing::Pending).await?;
             break;
         };
-        track.append(recording).await?;
+        track.append(utterance, recording).await?;
     }
     let speech = track.finish().await?;
     let hashed = file.clone();
@@ -141,6 +138,7 @@ impl Track {
                 timing: Timing::Reported,
                 words: Vec::new(),
                 unread: 0,
+                coverage: None,
             },
         })
     }
@@ -154,7 +152,10 @@ impl Track {
         HEADER_BYTES + 2 * self.samples
     }
 
-    async fn append(&mut self, recording: Recording) -> io::Result<()> {
+    async fn append(&mut self, utterance: &Utterance, recording: Recording) -> io::Result<()> {
+        if !utterance.is_local() {
+            self.result.coverage = recording.coverage();
+        }
         let offset = self.millis();
         match recording.words {
             Some(words) => self

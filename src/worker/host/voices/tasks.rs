@@ -10,14 +10,15 @@ use framelane_model::capability::Capability;
 use framelane_model::speech::{PROVIDER_CHARACTERS, SPEAK, SynthesisRequest};
 use serde::{Deserialize, Serialize};
 
-use super::Speaker;
 use super::recording::Recording;
+use super::{Speaker, retake};
 use crate::composition::Composition;
 use crate::failure;
 use crate::host::auxiliary::{Attempt, AuxiliaryTask, CacheKey};
 use crate::host::speech::Cache;
 use crate::host::stages;
-use crate::store::keys;
+use crate::order::FetchedSource;
+use crate::store::{digest, keys};
 
 /// The usage counter of characters that local voices have spoken.
 const VOICE_CHARACTERS: Label = Label::new("voice_characters").expect("a valid label");
@@ -28,6 +29,9 @@ pub(in crate::host) struct Speak {
     /// That of the first `speech` field that needs it.
     path: String,
     request: SynthesisRequest,
+    /// The incomplete recording, if this is its [`retake`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    replaces: Option<ObjectRef>,
 }
 
 /// The speech of a render, as far as its tasks have synthesised it.
@@ -37,6 +41,8 @@ pub(in crate::host) struct Recordings {
     /// The voice of the first recording whose utterance names none.
     pub(super) default_voice: OnceLock<String>,
     missing: Vec<Speak>,
+    /// The requests whose retake has finished.
+    retaken: BTreeSet<Digest>,
 }
 
 impl Recordings {
@@ -45,10 +51,14 @@ impl Recordings {
         composition: &Composition,
     ) -> Result<Self, Failure> {
         let results = stages::results::<Speak>(prepare.shared, prepare.assignment, SPEAK).await?;
-        let done: BTreeMap<Digest, ObjectRef> = results
-            .into_iter()
-            .map(|(task, output)| (task.request.digest(), output))
-            .collect();
+        let mut done = BTreeMap::new();
+        let mut retaken = BTreeSet::new();
+        // A retake comes after the task whose output it replaces.
+        for (task, output) in results {
+            let digest = task.request.digest();
+            done.insert(digest, output);
+            retaken.extend(task.replaces.map(|_| digest));
+        }
         let unheard = composition.unheard_speech();
         let mut by_url = BTreeMap::new();
         let mut missing = Vec::new();
@@ -65,7 +75,11 @@ impl Recordings {
                     outputs.push(output.clone());
                 } else if seen.insert(digest) {
                     let path = format!("{}.speech", element.path());
-                    missing.push(Speak { path, request });
+                    missing.push(Speak {
+                        path,
+                        request,
+                        replaces: None,
+                    });
                 }
             }
         }
@@ -73,6 +87,7 @@ impl Recordings {
             by_url,
             default_voice: OnceLock::new(),
             missing,
+            retaken,
         })
     }
 
@@ -81,20 +96,48 @@ impl Recordings {
         &self,
         prepare: Attempt<'_>,
     ) -> Result<Option<TaskOutput>, Failure> {
-        if self.missing.is_empty() {
-            return Ok(None);
-        }
-        let needs = |task: &Speak| match &task.request.provider {
-            Some(name) => Some(Capability::Provider(name.clone())),
-            None => Some(Capability::Voice(task.request.voice.clone())),
+        Speak::stages(prepare, &self.missing).await
+    }
+
+    /// The report that asks for the retakes of incomplete `sources`, if there are any.
+    pub(in crate::host) async fn retakes(
+        &self,
+        prepare: Attempt<'_>,
+        composition: &Composition,
+        sources: &[FetchedSource],
+    ) -> Result<Option<TaskOutput>, Failure> {
+        let retake = |source: &FetchedSource| {
+            // A provider gets the whole text in one request.
+            let first = self.by_url.get(&source.url)?.first()?;
+            let utterance = composition.utterance_at(&source.url)?;
+            utterance.omission(&source.speech)?;
+            Some(Speak {
+                path: source.path.clone(),
+                request: utterance.requests().pop()?,
+                replaces: Some(first.clone()),
+            })
         };
-        stages::of_tasks(prepare, SPEAK, &self.missing, needs)
-            .await
-            .map(Some)
+        let mut seen = self.retaken.clone();
+        let mut tasks: Vec<Speak> = sources.iter().filter_map(retake).collect();
+        tasks.retain(|task| seen.insert(task.request.digest()));
+        Speak::stages(prepare, &tasks).await
     }
 }
 
 impl Speak {
+    async fn stages(prepare: Attempt<'_>, tasks: &[Self]) -> Result<Option<TaskOutput>, Failure> {
+        if tasks.is_empty() {
+            return Ok(None);
+        }
+        let needs = |task: &Self| match &task.request.provider {
+            Some(name) => Some(Capability::Provider(name.clone())),
+            None => Some(Capability::Voice(task.request.voice.clone())),
+        };
+        stages::of_tasks(prepare, SPEAK, tasks, needs)
+            .await
+            .map(Some)
+    }
+
     fn speaker<'a>(&self, attempt: Attempt<'a>) -> Result<Speaker<'a>, Failure> {
         let workspace = &attempt.assignment.workspace;
         attempt.shared.voices.speaker(&self.request, workspace)
@@ -117,8 +160,13 @@ impl AuxiliaryTask for Speak {
 
     async fn run(&self, attempt: Attempt<'_>) -> Result<Option<Bytes>, Failure> {
         let speaker = self.speaker(attempt)?;
-        let mut recording = speaker.speak(attempt, &self.request, &self.path).await?;
-        recording.job = attempt.assignment.granted.task.job.to_string();
+        let mut recording;
+        if let Some(first) = &self.replaces {
+            recording = retake::run(attempt, speaker, &self.request, &self.path, first).await?;
+        } else {
+            recording = speaker.speak(attempt, &self.request, &self.path).await?;
+            recording.job = attempt.assignment.granted.task.job.to_string();
+        }
         recording.can_transcribe = attempt.shared.speech.is_some();
         Ok(Some(recording.to_bytes()))
     }
@@ -126,7 +174,7 @@ impl AuxiliaryTask for Speak {
     fn parse(&self, attempt: Attempt<'_>, entry: &Bytes) -> Option<Bytes> {
         let mut recording = Recording::from_bytes(entry)?.checked(&self.request).ok()?;
         recording.can_transcribe = attempt.shared.speech.is_some();
-        Some(recording.to_bytes())
+        (self.replaces.is_none() || recording.is_final).then(|| recording.to_bytes())
     }
 
     fn usage(&self) -> Option<(Label, u64)> {
@@ -135,7 +183,16 @@ impl AuxiliaryTask for Speak {
 
     fn paid_key(&self, attempt: Attempt<'_>) -> Option<ObjectKey> {
         let job = attempt.assignment.granted.task.job;
-        Some(keys::recording(job, self.request.digest()))
+        let mut name = self.request.digest();
+        if self.replaces.is_some() {
+            name = digest(format!("retake of {name}").as_bytes());
+        }
+        Some(keys::recording(job, name))
+    }
+
+    fn is_free(&self, result: &Bytes) -> bool {
+        self.replaces.is_some()
+            && Recording::from_bytes(result).is_some_and(|recording| recording.job.is_empty())
     }
 
     fn is_unreported(&self, attempt: Attempt<'_>, result: &Bytes) -> bool {
