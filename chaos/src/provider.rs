@@ -92,6 +92,11 @@ impl Provider {
         self.listener.shutdown().await;
     }
 
+    /// Its base URL.
+    pub fn url(&self) -> String {
+        format!("http://{}", self.address)
+    }
+
     /// Its behaviour and record.
     pub fn account(&self) -> MutexGuard<'_, Account> {
         lock(&self.account)
@@ -99,7 +104,7 @@ impl Provider {
 
     /// `options` with this provider, and with further `settings` of it, such as `("TIMEOUT", "5s")`.
     pub fn configure(&self, mut options: NodeOptions, settings: &[(&str, &str)]) -> NodeOptions {
-        let url = format!("http://{}", self.address);
+        let url = self.url();
         let required = [
             ("KIND", "openai"),
             ("URL", &url),

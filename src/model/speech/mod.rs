@@ -14,6 +14,7 @@ mod tests;
 mod transcript;
 mod unheard;
 mod voice_coverage;
+mod voice_misreading;
 
 use std::collections::BTreeMap;
 
@@ -26,6 +27,7 @@ pub use synthesis::{
 pub use transcript::{TimedWord, Transcript};
 pub(crate) use transcript::{ends_clause, is_list_number};
 pub use voice_coverage::{Coverage, Omission};
+pub use voice_misreading::Misreading;
 
 /// A start and an end.
 pub type Span = (i64, i64);

@@ -107,6 +107,10 @@ pub struct Synthesised {
     pub words: Vec<TimedWord>,
     /// The number of words that it could not read.
     pub unread: usize,
+    /// Why it may have mispronounced others.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub misreadings: Vec<super::Misreading>,
     /// `None`: it is not a provider's audio.
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -76,6 +76,7 @@ fn captions_show_the_text_in_pages_that_end_at_clauses() {
                 timing,
                 words: Vec::new(),
                 unread: 0,
+                misreadings: Vec::new(),
                 coverage: None,
             }),
             regions: [(1, Vec::new())].into(),

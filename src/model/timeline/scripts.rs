@@ -104,6 +104,13 @@ impl Timeline {
                     pull base` on the nodes that call it";
                 warn("speech.provider", "word_times_estimated", message);
             }
+            for misreading in &result.misreadings {
+                warn(
+                    "speech.text",
+                    "speech_mispronounced",
+                    &misreading.to_string(),
+                );
+            }
             if let Some(omission) =
                 source.and_then(|(source, _)| utterance.omission(&speech[source]))
             {

@@ -9,8 +9,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use anyhow::{Context as _, ensure};
 use libloading::Library;
 
-/// Joins the letters of one phoneme, such as a diphthong.
-pub(super) const TIE: char = '^';
+/// Joins the letters of one phoneme, such as a diphthong. No phoneme contains it, unlike `^`.
+pub(super) const TIE: char = '\u{200d}';
 /// `espeakCHARS_UTF8`. SSML and `[[phonemes]]` stay off: only the synthesis functions turn them on.
 const TEXT_MODE: c_int = 1;
 /// `espeakPHONEMES_IPA | espeakPHONEMES_TIE`, and the tie.
@@ -23,6 +23,7 @@ type TextToPhonemes = unsafe extern "C" fn(*mut *const c_char, c_int, c_int) -> 
 
 /// The library's global state.
 pub(super) struct Espeak {
+    set_voice: SetVoiceByName,
     text_to_phonemes: TextToPhonemes,
 }
 
@@ -33,10 +34,9 @@ impl Espeak {
             !IS_LOADED.swap(true, Ordering::SeqCst),
             "eSpeak NG is already loaded"
         );
-        let name = CString::new(language)?;
         // SAFETY: the signatures are those of espeak_ng.h and speak_lib.h, which allow both null pointers. The library is
         // initialised once and never unloaded.
-        unsafe {
+        let mut espeak = unsafe {
             let library = Library::new("libespeak-ng.so.1")
                 .context("failed to load eSpeak NG (install libespeak-ng1)")?;
             let library = ManuallyDrop::new(library);
@@ -47,18 +47,25 @@ impl Espeak {
                 status == 0,
                 "failed to initialise eSpeak NG (install espeak-ng-data): status {status:#x}"
             );
-            let status = library.get::<SetVoiceByName>(b"espeak_ng_SetVoiceByName")?(name.as_ptr());
-            ensure!(
-                status == 0,
-                "eSpeak NG lacks the language `{language}`; upgrade espeak-ng-data, or choose another voice"
-            );
-            Ok(Self {
+            Self {
+                set_voice: *library.get::<SetVoiceByName>(b"espeak_ng_SetVoiceByName")?,
                 text_to_phonemes: *library.get::<TextToPhonemes>(b"espeak_TextToPhonemes")?,
-            })
-        }
+            }
+        };
+        ensure!(
+            espeak.select(language),
+            "eSpeak NG lacks the language `{language}`; upgrade espeak-ng-data, or choose another voice"
+        );
+        Ok(espeak)
     }
 
-    /// The phonemes of `text`, with single spaces between words and without punctuation.
+    /// Changes the language. `false`: it is not installed.
+    pub(super) fn select(&mut self, language: &str) -> bool {
+        // SAFETY: the library is initialised, and `name` is a C string.
+        CString::new(language).is_ok_and(|name| unsafe { (self.set_voice)(name.as_ptr()) } == 0)
+    }
+
+    /// The phonemes of `text`, without punctuation. A change of language is marked as `(en)`.
     pub(super) fn ipa(&mut self, text: &str) -> String {
         // Without the space, a character that was read ahead could start the next text.
         let text = format!("{text} \0");
@@ -74,22 +81,6 @@ impl Espeak {
             ipa.push_str(&unsafe { CStr::from_ptr(clause) }.to_string_lossy());
             ipa.push(' ');
         }
-        // A change of language is marked as `(en)`.
-        let unmarked: String = ipa.split(['(', ')']).step_by(2).collect();
-        Vec::from_iter(unmarked.split_whitespace()).join(" ")
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_clause_is_read_as_plain_text_without_language_markers() {
-        let mut espeak = Espeak::load("fr").unwrap();
-        assert_eq!(espeak.ipa("oui, oui. Oui"), "wˈi wˈi wˈi");
-        assert!(espeak.ipa("football").starts_with('f'));
-        assert_eq!(espeak.ipa("[[oui]]"), "wˈi");
-        assert!(espeak.ipa("<oui/>").contains('w'));
+        ipa
     }
 }

@@ -3,6 +3,7 @@
 use anyhow::{bail, ensure};
 use ort::value::Tensor;
 
+use super::espeak::TIE;
 use super::voice::{Inputs, Voice};
 
 const STYLE_BYTES: usize = 256 * 4;
@@ -13,7 +14,7 @@ const STYLES: usize = 510;
 const VOCABULARY: &str = "_;:,.!?__—…\"()“” \u{303}ʣʥʦʨᵝꭧAI_____O_Q_ST__W_Yᵊabcdef_hijklmnopqrstuvwxyz\
     ɑɐɒæ__βɔɕç_ɖðʤə_ɚɛɜ__ɟ_ɡ______ɥ_ɨɪʝ______ɯɰŋɳɲɴø_ɸθœ__ɹ_ɾɻ_ʁɽʂʃʈʧ_ʊʋ_ʌɣɤ_χʎ___ʒʔ_______ˈˌː___ʰ_ʲ____↓_→↗↘___ᵻ";
 
-/// The model was trained with one symbol for each diphthong and affricate.
+/// The model was trained with one symbol for each diphthong and affricate. `^` stands for the tie.
 const LIGATURES: &[(&str, &str)] = &[
     ("a^ɪ", "I"),
     ("a^ʊ", "W"),
@@ -99,7 +100,7 @@ impl Voice for Kokoro {
             "en" => [LIGATURES, ENGLISH].concat(),
             _ => LIGATURES.to_vec(),
         };
-        let mut ipa = ipa.to_owned();
+        let mut ipa = ipa.replace(TIE, "^");
         for (from, to) in replacements {
             ipa = ipa.replace(from, to);
         }
@@ -147,7 +148,10 @@ mod tests {
         ] {
             let voice =
                 Kokoro::new(language(name).unwrap(), &vec![0; STYLES * STYLE_BYTES]).unwrap();
-            assert_eq!(String::from_iter(voice.symbols(ipa)), expected);
+            assert_eq!(
+                String::from_iter(voice.symbols(&ipa.replace('^', &TIE.to_string()))),
+                expected
+            );
         }
         assert_eq!([';', ' ', 'a', 'ᵻ'].map(id), [1, 16, 43, 177].map(Some));
     }

@@ -8,6 +8,7 @@ mod kokoro;
 mod onnx;
 mod phonemes;
 mod piper;
+mod reader;
 mod text;
 mod track;
 mod voice;
@@ -20,7 +21,7 @@ use framelane_sandbox::{Mode, Policy};
 use serde::Deserialize;
 use serde_json::json;
 
-use self::espeak::Espeak;
+use self::reader::Reader;
 use self::track::Track;
 use self::voice::{Model, Voice};
 
@@ -28,6 +29,9 @@ use self::voice::{Model, Voice};
 pub(crate) struct Request {
     speak: Chunk,
     sandbox: Mode,
+    /// Whether to print the phonemes of each utterance instead. That needs neither the model nor the runtime.
+    #[serde(default)]
+    only_phonemes: bool,
 }
 
 #[derive(Deserialize)]
@@ -63,20 +67,30 @@ pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
     };
     framelane_sandbox::confine(&policy)?.seal()?;
     let voice = open_voice(&chunk.voice)?;
-    let mut espeak = Espeak::load(voice.language())?;
+    let mut reader = Reader::new(voice.language(), voice.piper_version())?;
+
+    let (mut words, mut unread) = text::words(&chunk.words, voice.language());
+    if let Some(last) = words.last_mut() {
+        last.mark.get_or_insert('.');
+    }
+    let mut phonemise = |text: &str| voice.symbols(&reader.ipa(text));
+    let utterances = phonemes::utterances(words, &mut unread, &mut phonemise);
+    let mut header = json!({"unread": unread.len(), "misreadings": reader.misreadings});
+    let mut stdout = io::stdout().lock();
+    if request.only_phonemes {
+        header["phonemes"] = utterances
+            .iter()
+            .map(|utterance| String::from_iter(&utterance.symbols))
+            .collect();
+        return Ok(writeln!(stdout, "{header}")?);
+    }
+
     let environment = voice::load_runtime(&runtime).with_context(|| {
         format!(
             "failed to load ONNX Runtime from `{}` (run `make speech`, or set models.runtime to version 1.21 or newer)",
             runtime.display()
         )
     })?;
-
-    let (mut words, mut unread) = text::words(&chunk.words, voice.language());
-    if let Some(last) = words.last_mut() {
-        last.mark.get_or_insert('.');
-    }
-    let mut phonemise = |text: &str| voice.symbols(&espeak.ipa(text));
-    let utterances = phonemes::utterances(words, &mut unread, &mut phonemise);
     let mut track = Track::new(voice.sample_rate(), chunk.rate, chunk.words.len());
     if !utterances.is_empty() {
         let mut model = Model::load(&environment, &chunk.model, voice.as_ref())
@@ -88,9 +102,8 @@ pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
             track.append(utterance, &audio);
         }
     }
-    let header =
-        json!({"sample_rate": voice.sample_rate(), "times": track.times, "unread": unread.len()});
-    let mut stdout = io::stdout().lock();
+    header["sample_rate"] = json!(voice.sample_rate());
+    header["times"] = json!(track.times);
     writeln!(stdout, "{header}")?;
     stdout.write_all(track.samples.as_flattened())?;
     Ok(stdout.flush()?)

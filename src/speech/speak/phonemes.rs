@@ -44,7 +44,10 @@ pub(super) fn utterances(
             spoken.push(part);
             continue;
         }
-        if part.word.text.contains(char::is_alphanumeric) {
+        // Some languages have no name for a symbol, such as Russian for `€`.
+        let has_meaning =
+            |character: char| character.is_alphanumeric() || "$€£¥₹₽₴₺₩%‰°§×÷±".contains(character);
+        if part.word.text.contains(has_meaning) {
             unread.insert(part.word.item);
         }
         if let Some(previous) = spoken.last_mut() {

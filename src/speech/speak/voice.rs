@@ -14,6 +14,10 @@ use super::onnx;
 pub(super) trait Voice {
     /// The name of the voice in eSpeak NG.
     fn language(&self) -> &str;
+    /// The major and minor version of Piper that has trained it.
+    fn piper_version(&self) -> Option<[u32; 2]> {
+        None
+    }
     fn sample_rate(&self) -> u32;
     /// Converts IPA to the symbols that the model knows.
     fn symbols(&self, ipa: &str) -> Vec<char>;

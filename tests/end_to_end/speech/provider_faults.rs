@@ -151,3 +151,30 @@ async fn any_format_becomes_a_wav_file_with_its_true_length() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_recording_that_98efc75b_cached_is_a_hit() -> Result<()> {
+    const REQUEST: &str = "6a7d10f33a799a35aa55866ab8c2198867993bb43172352de42dd0009b5a490b";
+    let _turn = shared_turn().await?;
+    let provider = Provider::start().await?;
+    let server = options(&provider, &[("FORMAT", "wav")]).start().await?;
+    let settings = format!(r#"["openai","{}/v1","m","v"]"#, provider.url());
+    let name = format!(
+        "voice-1-{}.json",
+        framelane::store::digest(settings.as_bytes())
+    );
+    let directory = server
+        .data_dir()
+        .join("objects/segments/default/speech-2")
+        .join(REQUEST);
+    std::fs::create_dir_all(&directory)?;
+    std::fs::write(
+        directory.join(name),
+        include_bytes!("../../fixtures/recording1.bin"),
+    )?;
+    let speech = json!({"text": "[sighs] **Main** St., 9am-5pm.", "pronunciations": {"St.": "Street"}, "provider": NAME});
+    let task = spoken(&server.api()?, &speech).await?;
+    assert_eq!(task["status"], "completed", "{task}");
+    assert_eq!(provider.account().accepted, [""; 0]);
+    Ok(())
+}

@@ -131,6 +131,55 @@ async fn captions_equal_the_text_and_unreadable_text_is_reported() -> Result<()>
 }
 
 #[tokio::test]
+async fn a_misreading_is_cached_with_its_warning_and_older_recordings_are_not_used() -> Result<()> {
+    let turn = shared_turn().await?;
+    let options = with_voice(node().segment_cache(1 << 30)).await?;
+    // The English model with Arabic phonemes.
+    let model = models().await?.join(format!("voices/{VOICE}.onnx"));
+    let mut config: Value =
+        serde_json::from_slice(&std::fs::read(model.with_extension("onnx.json"))?)?;
+    config["espeak"]["voice"] = json!("ar");
+    let directory = turn.bench.file("models");
+    std::fs::create_dir_all(directory.join("voices"))?;
+    std::fs::copy(model, directory.join("voices/ar_JO-test-medium.onnx"))?;
+    std::fs::write(
+        directory.join("voices/ar_JO-test-medium.onnx.json"),
+        config.to_string(),
+    )?;
+    let server = options
+        .with("SPEECH__DIRECTORY", &directory.display())
+        .start()
+        .await?;
+    let api = server.api()?;
+    let speech = json!({"text": "كتب"});
+    for _ in 0..2 {
+        assert_eq!(
+            warning_codes(&spoken(&api, &speech).await?),
+            ["speech_mispronounced"]
+        );
+        assert_eq!(counter(&api, "voice_characters").await?, 3);
+    }
+
+    // The name that 98efc75b gave it.
+    for source in server
+        .data_dir()
+        .join("objects/segments/default/speech-2")
+        .read_dir()?
+    {
+        for entry in source?.path().read_dir()? {
+            let path = entry?.path();
+            std::fs::rename(
+                &path,
+                path.to_string_lossy().replace("/voice-2-", "/voice-1-"),
+            )?;
+        }
+    }
+    spoken(&api, &speech).await?;
+    assert_eq!(counter(&api, "voice_characters").await?, 6);
+    Ok(())
+}
+
+#[tokio::test]
 async fn rows_share_their_common_speech_until_a_purge() -> Result<()> {
     let _turn = shared_turn().await?;
     let server = with_voice(node().slots(3).segment_cache(1 << 30))

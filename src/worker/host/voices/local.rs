@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use cluster::model::Digest;
-use framelane_model::speech::{Span, SynthesisRequest, TimedWord};
+use framelane_model::speech::{Misreading, Span, SynthesisRequest, TimedWord};
 use serde::Deserialize;
 use serde_json::json;
 use tokio::sync::OnceCell;
@@ -71,6 +71,7 @@ struct Header {
     sample_rate: u32,
     times: Vec<Option<Span>>,
     unread: usize,
+    misreadings: Vec<Misreading>,
 }
 
 impl LocalVoices {
@@ -139,7 +140,7 @@ impl LocalVoices {
         voice: &LocalVoice,
         request: &SynthesisRequest,
     ) -> Result<Recording, String> {
-        const INVALID: &str = "invalid output of the speech engine";
+        const INVALID: &str = "invalid output of the speech engine; install framelane and framelane-speech of the same version";
         let _permit = self.memory.acquire().await;
         let line = self.request(voice, &request.spoken, request.rate);
         let output = engine_process::run(&self.program, &line, &[], TIMEOUT).await?;
@@ -165,6 +166,7 @@ impl LocalVoices {
             });
         recording.words = Some(words.collect());
         recording.unread = header.unread.min(request.written.len());
+        recording.misreadings = header.misreadings;
         Ok(recording)
     }
 }

@@ -17,7 +17,7 @@ mod throttle;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::model::{Digest, Failure};
+use cluster::model::Failure;
 use framelane_model::capability::Capability;
 use framelane_model::speech::SynthesisRequest;
 
@@ -100,16 +100,17 @@ enum Speaker<'a> {
 }
 
 impl Speaker<'_> {
-    /// The start of the names of cached recordings. The number rises when the same request and model give other audio.
-    const ENTRIES: &'static str = "voice-1-";
+    /// The start of the names of local voices' cached recordings. The number rises when the same request and model give other audio.
+    const LOCAL_ENTRIES: &'static str = "voice-2-";
+    /// The same for providers. With another number, every text would be paid for again.
+    const PROVIDER_ENTRIES: &'static str = "voice-1-";
 
     /// The name of its cache entry for any request. `None`: its model cannot be read.
     async fn entry(self) -> Option<String> {
-        let digest: Digest = match self {
-            Self::Local(_, voice) => voice.digest().await?,
-            Self::Provider(provider) => provider.digest(),
-        };
-        Some(format!("{}{digest}", Self::ENTRIES))
+        Some(match self {
+            Self::Local(_, voice) => format!("{}{}", Self::LOCAL_ENTRIES, voice.digest().await?),
+            Self::Provider(provider) => format!("{}{}", Self::PROVIDER_ENTRIES, provider.digest()),
+        })
     }
 
     /// `path` is that of the `speech` field.

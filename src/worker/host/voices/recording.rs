@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use cluster::model::{Failure, ObjectRef};
-use framelane_model::speech::TimedWord;
+use framelane_model::speech::{Misreading, TimedWord};
 use serde::{Deserialize, Serialize};
 
 use crate::host::{Shared, stages};
@@ -22,6 +22,8 @@ pub(super) struct Recording {
     pub(super) words: Option<Vec<TimedWord>>,
     /// The number of words that the voice cannot read.
     pub(super) unread: usize,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) misreadings: Vec<Misreading>,
     /// The ID of the job that it was synthesised for, and whose usage it counts in.
     pub(super) job: String,
     /// Whether the node that has stored it can transcribe it.
@@ -45,6 +47,7 @@ impl Recording {
             sample_rate,
             words: None,
             unread: 0,
+            misreadings: Vec::new(),
             job: String::new(),
             can_transcribe: false,
             partly_timed: Vec::new(),

@@ -138,6 +138,7 @@ impl Track {
                 timing: Timing::Reported,
                 words: Vec::new(),
                 unread: 0,
+                misreadings: Vec::new(),
                 coverage: None,
             },
         })
@@ -170,6 +171,9 @@ impl Track {
             None => self.result.timing = Timing::Estimated,
         }
         self.result.unread += recording.unread;
+        self.result.misreadings.extend(recording.misreadings);
+        self.result.misreadings.sort_unstable();
+        self.result.misreadings.dedup();
         self.sample_rate = recording.sample_rate;
         if self.sample_rate.is_some() {
             self.file.seek(SeekFrom::Start(self.bytes().into())).await?;

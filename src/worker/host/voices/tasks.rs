@@ -216,7 +216,8 @@ pub(super) async fn cached(cache: Cache<'_>, request: &SynthesisRequest) -> Opti
     let entries = cache.entries(request.digest())?;
     let wanted = match cache.shared.voices.speaker(request, cache.workspace) {
         Ok(speaker) => speaker.entry().await?,
-        Err(_) => Speaker::ENTRIES.to_owned(),
+        Err(_) if request.provider.is_some() => Speaker::PROVIDER_ENTRIES.to_owned(),
+        Err(_) => Speaker::LOCAL_ENTRIES.to_owned(),
     };
     let found = entries.read(|name| name.starts_with(&wanted)).await;
     found
