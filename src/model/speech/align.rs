@@ -86,6 +86,7 @@ impl Chunk {
                 end: last.1,
                 confidence: (confidence * 1000.0).round() / 1000.0,
                 ends_line: false,
+                spoken: None,
             });
         }
         for group in words.chunk_by_mut(|one, next| self.region_of(one) == self.region_of(next)) {

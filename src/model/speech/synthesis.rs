@@ -117,6 +117,24 @@ pub struct Synthesised {
     pub coverage: Option<super::Coverage>,
 }
 
+impl Synthesised {
+    /// Gives the `words` of its text their spoken forms, if the voice reports them. That of a word which it has not timed is empty.
+    pub(crate) fn add_spoken_forms(&self, mut words: &mut [TimedWord]) {
+        if self.words.iter().all(|own| own.spoken.is_none()) {
+            return;
+        }
+        for word in words.iter_mut() {
+            word.spoken = Some(String::new());
+        }
+        for own in &self.words {
+            if let Some(index) = words.iter().position(|word| word.text == own.text) {
+                words[index].spoken.clone_from(&own.spoken);
+                words = &mut words[index + 1..];
+            }
+        }
+    }
+}
+
 /// The origin of word times.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Timing {

@@ -127,6 +127,7 @@ fn subtitles_read_back_with_their_text_and_times() {
         end: start + 200,
         confidence: 1.0,
         ends_line: false,
+        spoken: None,
     });
     let transcript = Transcript::new(words.into(), None);
     assert_eq!(transcript.text, "a<b> R&D --> ends.你好，世界");
@@ -163,6 +164,7 @@ fn subtitles_end_with_their_words_or_the_source() {
         end,
         confidence: 1.0,
         ends_line: false,
+        spoken: None,
     });
     let transcript = Transcript {
         audio_duration: 1.25,
@@ -232,6 +234,7 @@ fn an_abbreviation_ends_no_cue() {
         end: start + 200,
         confidence: 1.0,
         ends_line: false,
+        spoken: None,
     });
     let srt = Transcript::new(words.collect(), None).to_srt();
     assert_eq!(Vec::from_iter(srt.lines().skip(2).step_by(4)), sentences);

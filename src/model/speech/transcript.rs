@@ -31,6 +31,9 @@ pub struct TimedWord {
     /// Whether a line of the script ends with it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub ends_line: bool,
+    /// What a local voice has read for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub spoken: Option<String>,
 }
 
 impl TimedWord {
@@ -42,6 +45,7 @@ impl TimedWord {
             end,
             confidence: 1.0,
             ends_line: false,
+            spoken: None,
         }
     }
 }

@@ -230,6 +230,11 @@ impl Timeline {
             regions.unwrap_or(&whole),
             &mut heard.words,
         )?);
+        if let Some(voice) = &own.synthesised
+            && text.style.given_script().is_none()
+        {
+            voice.add_spoken_forms(&mut heard.words);
+        }
         let transcript = Transcript::new(heard.words, heard.language_code.as_deref());
         Ok((transcript, Some(Vec::new())))
     }

@@ -1,7 +1,7 @@
 //! Synthesises one chunk with Piper or Kokoro, on one thread.
 //!
-//! Stdout gets a line of JSON with the sample rate and the times of the items, and then mono s16le. Without items it only
-//! checks the libraries and the voice file.
+//! Stdout gets a line of JSON with the sample rate and the times and spoken forms of the items, and then mono s16le.
+//! Without items it only checks the libraries and the voice file.
 
 mod espeak;
 mod kokoro;
@@ -70,12 +70,14 @@ pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
     let mut reader = Reader::new(voice.language(), voice.piper_version())?;
 
     let (mut words, mut unread) = text::words(&chunk.words, voice.language());
+    let spoken = spoken_forms(&words, chunk.words.len());
     if let Some(last) = words.last_mut() {
         last.mark.get_or_insert('.');
     }
     let mut phonemise = |text: &str| voice.symbols(&reader.ipa(text));
     let utterances = phonemes::utterances(words, &mut unread, &mut phonemise);
-    let mut header = json!({"unread": unread.len(), "misreadings": reader.misreadings});
+    let mut header =
+        json!({"spoken": spoken, "unread": unread.len(), "misreadings": reader.misreadings});
     let mut stdout = io::stdout().lock();
     if request.only_phonemes {
         header["phonemes"] = utterances
@@ -107,6 +109,20 @@ pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
     writeln!(stdout, "{header}")?;
     stdout.write_all(track.samples.as_flattened())?;
     Ok(stdout.flush()?)
+}
+
+/// The words of each item, with their punctuation.
+fn spoken_forms(words: &[text::Word], items: usize) -> Vec<String> {
+    let mut forms = vec![String::new(); items];
+    for word in words {
+        let form = &mut forms[word.item];
+        if !form.is_empty() {
+            form.push(' ');
+        }
+        form.push_str(&word.text);
+        form.extend(word.mark);
+    }
+    forms
 }
 
 fn open_voice(path: &Path) -> anyhow::Result<Box<dyn Voice>> {

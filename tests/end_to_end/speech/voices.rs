@@ -91,6 +91,17 @@ async fn captions_equal_the_text_and_unreadable_text_is_reported() -> Result<()>
     assert!(audio.starts_with(b"RIFF") && (0..1000).contains(&after_last_word));
     assert_eq!(task["output"]["thumbnail_url"], Value::Null);
 
+    let speech = json!({"text": "New York has SQL.", "pronunciations": {"New York": "Gotham", "SQL": "the sequel"}});
+    let replaced = words(&api, &spoken(&api, &speech).await?).await?;
+    let forms = list(&replaced["words"]).iter().map(|word| &word["spoken"]);
+    assert_eq!(Vec::from_iter(forms), ["Gotham", "", "has", "the sequel."]);
+    assert!(
+        transcript["words"][5]["spoken"]
+            .to_string()
+            .contains("dollars"),
+        "{transcript}"
+    );
+
     for text in ["Hello 東京", "🎉", "<break/>"] {
         assert_eq!(
             warning_codes(&spoken(&api, &json!({"text": text, "markup": false})).await?),

@@ -70,6 +70,7 @@ pub struct LocalVoices {
 struct Header {
     sample_rate: u32,
     times: Vec<Option<Span>>,
+    spoken: Vec<String>,
     unread: usize,
     misreadings: Vec<Misreading>,
 }
@@ -147,6 +148,7 @@ impl LocalVoices {
         let (header, audio) = first_line(&output.into()).ok_or(INVALID)?;
         let header: Header = serde_json::from_slice(&header).map_err(|_| INVALID)?;
         if header.times.len() != request.written.len()
+            || header.spoken.len() != request.written.len()
             || !(8_000..=96_000).contains(&header.sample_rate)
         {
             return Err(INVALID.to_owned());
@@ -157,12 +159,13 @@ impl LocalVoices {
             .written
             .iter()
             .zip(header.times)
-            .filter_map(|(word, time)| {
+            .zip(header.spoken)
+            .filter_map(|((word, time), spoken)| {
                 let (start, end) = time?;
-                Some(TimedWord::new(
-                    word,
-                    (start.clamp(0, length), end.clamp(0, length)),
-                ))
+                Some(TimedWord {
+                    spoken: Some(spoken),
+                    ..TimedWord::new(word, (start.clamp(0, length), end.clamp(0, length)))
+                })
             });
         recording.words = Some(words.collect());
         recording.unread = header.unread.min(request.written.len());
