@@ -22,7 +22,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use self::reader::Reader;
-use self::track::Track;
+use self::track::{Pause, Track};
 use self::voice::{Model, Voice};
 
 #[derive(Deserialize)]
@@ -44,6 +44,9 @@ struct Chunk {
     rate: f32,
     /// The items that get times. One may hold any number of words.
     words: Vec<String>,
+    /// In order.
+    #[serde(default)]
+    pauses: Vec<Pause>,
 }
 
 pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
@@ -75,7 +78,10 @@ pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
         last.mark.get_or_insert('.');
     }
     let mut phonemise = |text: &str| voice.symbols(&reader.ipa(text));
-    let utterances = phonemes::utterances(words, &mut unread, &mut phonemise);
+    let mut utterances = Vec::new();
+    for passage in passages(words, &chunk.pauses) {
+        utterances.extend(phonemes::utterances(passage, &mut unread, &mut phonemise));
+    }
     let mut header =
         json!({"spoken": spoken, "unread": unread.len(), "misreadings": reader.misreadings});
     let mut stdout = io::stdout().lock();
@@ -94,6 +100,7 @@ pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
         )
     })?;
     let mut track = Track::new(voice.sample_rate(), chunk.rate, chunk.words.len());
+    track.pauses.clone_from(&chunk.pauses);
     if !utterances.is_empty() {
         let mut model = Model::load(&environment, &chunk.model, voice.as_ref())
             .with_context(|| unusable(&chunk.model))?;
@@ -104,11 +111,26 @@ pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
             track.append(utterance, &audio);
         }
     }
+    track.pause_before(chunk.words.len());
     header["sample_rate"] = json!(voice.sample_rate());
     header["times"] = json!(track.times);
     writeln!(stdout, "{header}")?;
     stdout.write_all(track.samples.as_flattened())?;
     Ok(stdout.flush()?)
+}
+
+/// The words between `pauses`. A pause ends a clause.
+fn passages(mut words: Vec<text::Word>, pauses: &[Pause]) -> Vec<Vec<text::Word>> {
+    let mut passages = Vec::new();
+    for pause in pauses {
+        let count = words.partition_point(|word| word.item < pause.before);
+        if let Some(last) = words[..count].last_mut() {
+            last.mark.get_or_insert(',');
+        }
+        passages.push(words.drain(..count).collect());
+    }
+    passages.push(words);
+    passages
 }
 
 /// The words of each item, with their punctuation.

@@ -1,5 +1,7 @@
 //! Joins utterances at one level and with even pauses, whatever the model's own are.
 
+use serde::Deserialize;
+
 use super::phonemes::Utterance;
 use super::text::ends_sentence;
 use super::voice::Audio;
@@ -17,9 +19,21 @@ const LEAD_MS: usize = 50;
 const SENTENCE_PAUSE_MS: f32 = 300.0;
 const CLAUSE_PAUSE_MS: f32 = 120.0;
 
+/// Silence that a script asks for. The rate does not change it.
+#[derive(Clone, Deserialize)]
+pub(super) struct Pause {
+    /// The index of the next item, or the number of items.
+    pub(super) before: usize,
+    millis: u32,
+}
+
 pub(super) struct Track {
     sample_rate: usize,
     rate: f32,
+    /// Those that are still to come.
+    pub(super) pauses: Vec<Pause>,
+    /// The sample at which the last utterance ends.
+    speech_end: usize,
     /// s16le.
     pub(super) samples: Vec<[u8; 2]>,
     /// The start and end of each item that is spoken, in milliseconds.
@@ -31,6 +45,8 @@ impl Track {
         Self {
             sample_rate: sample_rate as usize,
             rate,
+            pauses: Vec::new(),
+            speech_end: 0,
             samples: Vec::new(),
             times: vec![None; items],
         }
@@ -42,6 +58,9 @@ impl Track {
         reason = "samples and pauses are bounded"
     )]
     pub(super) fn append(&mut self, utterance: &Utterance, audio: &Audio) {
+        if let Some((item, _)) = utterance.words.first() {
+            self.pause_before(*item);
+        }
         let frame = self.count(FRAME_MS);
         let power = |samples: &[f32]| {
             samples.iter().map(|sample| sample * sample).sum::<f32>() / frame as f32
@@ -75,12 +94,21 @@ impl Track {
                 .iter()
                 .map(|sample| ((sample * gain).round() as i16).to_le_bytes()),
         );
+        self.speech_end = self.samples.len();
         let pause = match utterance.mark {
             Some(mark) if ends_sentence(mark) => SENTENCE_PAUSE_MS,
             Some(_) => CLAUSE_PAUSE_MS,
             None => 0.0,
         };
         let length = self.samples.len() + self.count((pause / self.rate) as usize);
+        self.samples.resize(length, [0; 2]);
+    }
+
+    /// Lengthens the silence at the end to the sum of the pauses up to `item`.
+    pub(super) fn pause_before(&mut self, item: usize) {
+        let due = self.pauses.extract_if(.., |pause| pause.before <= item);
+        let millis = due.map(|pause| pause.millis as usize).sum();
+        let length = self.samples.len().max(self.speech_end + self.count(millis));
         self.samples.resize(length, [0; 2]);
     }
 

@@ -191,6 +191,37 @@ async fn a_misreading_is_cached_with_its_warning_and_older_recordings_are_not_us
 }
 
 #[tokio::test]
+async fn pauses_last_as_long_as_the_script_says() -> Result<()> {
+    let _turn = shared_turn().await?;
+    let server = with_voice(node()).await?.start().await?;
+    let api = server.api()?;
+    let text = "|One | two. | | Go.|".replace('|', r#"<break time="1s"/>"#);
+    let task = spoken(&api, &json!({"text": text, "markup": true, "rate": 1.2})).await?;
+    let transcript = words(&api, &task).await?;
+    let mut times = vec![0.0];
+    for word in list(&transcript["words"]) {
+        times.extend(
+            ["start", "end"]
+                .iter()
+                .filter_map(|field| word[field].as_f64()),
+        );
+    }
+    times.extend(
+        transcript["audio_duration"]
+            .as_f64()
+            .map(|seconds| seconds * 1000.0),
+    );
+    assert_eq!(times.len(), 8, "{transcript}");
+    for (gap, expected) in times.chunks(2).zip([1000.0, 1000.0, 2000.0, 1000.0]) {
+        assert!(
+            (-1.0..400.0).contains(&(gap[1] - gap[0] - expected)),
+            "{transcript}"
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn rows_share_their_common_speech_until_a_purge() -> Result<()> {
     let _turn = shared_turn().await?;
     let server = with_voice(node().slots(3).segment_cache(1 << 30))

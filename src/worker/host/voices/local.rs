@@ -143,7 +143,8 @@ impl LocalVoices {
     ) -> Result<Recording, String> {
         const INVALID: &str = "invalid output of the speech engine; install framelane and framelane-speech of the same version";
         let _permit = self.memory.acquire().await;
-        let line = self.request(voice, &request.spoken, request.rate);
+        let mut line = self.request(voice, &request.spoken, request.rate);
+        line["speak"]["pauses"] = json!(request.pauses);
         let output = engine_process::run(&self.program, &line, &[], TIMEOUT).await?;
         let (header, audio) = first_line(&output.into()).ok_or(INVALID)?;
         let header: Header = serde_json::from_slice(&header).map_err(|_| INVALID)?;
