@@ -38,8 +38,7 @@ const PUNCTUATION: &[(&str, &str)] = &[
 const MARKS: [char; 6] = ['.', '!', '?', ',', ';', ':'];
 
 /// Abbreviations that do not end a sentence.
-const TITLES: &str =
-    "Mr Mrs Ms Prof Mt Gen Gov Sen Rev Capt Lt Sgt Sra Srta Dra Mme Mlle Sig Dott Nr vs cf ca bzw";
+const TITLES: &str = "Mr Mrs Ms Prof Mt Gen Gov Sen Rev Capt Lt Sgt Sra Srta Dra Mme Mlle Sig Dott Nr vs cf ca bzw f.eks bl.a t.ex p.ex p.ej";
 /// These, initials and acronyms with dots end a sentence only before a word that usually opens one.
 const ABBREVIATIONS: &str =
     "Dr St Sr Jr Inc Ltd Co Corp Ave Rd Blvd Dept Fig Vol Ph.D etc ft oz lb lbs";
@@ -140,6 +139,9 @@ pub(super) fn words(items: &[String], voice: &str) -> (Vec<Word>, BTreeSet<usize
     } else {
         // eSpeak NG names a currency where its sign is.
         rewrite(&mut text, r"(R?\p{Sc})([0-9]+(?:[.,][0-9]+)*)", "$2 $1");
+        // Alone, a group of thousands is read as three zeros.
+        let groups = r"\b([0-9]{1,3}) (\t?)(?:([0-9]{3}) (\t?))?000\b";
+        rewrite(&mut text, groups, "${1}${3}000 $2$4");
     }
     for (pattern, replacement) in PUNCTUATION {
         rewrite(&mut text, pattern, replacement);
@@ -165,6 +167,10 @@ fn plain(item: &str, language: &str) -> String {
             '‐' | '‑' | '−' => text.push('-'),
             '。' | '।' | '॥' | '۔' | '։' => text.push_str(". "),
             '、' | '،' | '؛' => text.push_str(", "),
+            // As in `col·legi`.
+            '·' if language == "ca" => {}
+            // Armenian writes these within a word.
+            '՛' | '՜' | '՞' if language.starts_with("hy") => {}
             '؟' => text.push('?'),
             'ª' | 'º' => text.push(character),
             '…' | '‼' | '⁉' | '℃' | '℉' | '①'..='⑳' | '！'..='～' | '𝟎'..='𝟿' =>
@@ -256,9 +262,13 @@ fn split(text: &str, language: &str) -> Vec<Word> {
 
 /// Whether a dot between the two words leaves the sentence open.
 fn is_abbreviation(word: &str, next: &str) -> bool {
+    // A Chinese or Korean character is a whole word.
+    let is_letter = |first: char| {
+        first.is_alphabetic() && !matches!(first.script(), Script::Han | Script::Hangul)
+    };
     let is_initials = word
         .split('.')
-        .all(|part| part.chars().count() == 1 && part.starts_with(char::is_alphabetic));
+        .all(|part| part.chars().count() == 1 && part.starts_with(is_letter));
     let opener = next.split(['\'', ',']).next().unwrap_or(next);
     is_in(TITLES, word) || ((is_initials || is_in(ABBREVIATIONS, word)) && !opens_sentence(opener))
 }
