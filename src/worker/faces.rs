@@ -163,6 +163,7 @@ fn analyse(
             time: 0,
             is_cut: false,
             faces: detect(&still.frame)?,
+            luma: String::new(),
         }];
         return Ok((Analysis { section, samples }, still.is_damaged));
     }

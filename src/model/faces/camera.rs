@@ -3,7 +3,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Face, SECOND, Sample, Section, tracks};
+use super::groups::{self, Framing};
+use super::{Face, SECOND, Sample, Section, tracks, transitions};
 
 /// Points of the path in a second.
 const RATE: usize = 15;
@@ -11,10 +12,16 @@ const STEP: i64 = SECOND / RATE as i64;
 /// The face may be off its target by this part of the spare room, and by at most this part of the window.
 const SLACK: f64 = 0.25;
 const MAX_SLACK: f64 = 0.15;
+/// A group leaves little spare room, so it may use nearly all that there is on either side.
+const GROUP_SLACK: f64 = 0.45;
+/// The part of the room on either side of a face that smoothing may use. The rest is for its motion between samples.
+const LEEWAY: f64 = 0.6;
+/// The detector's noise, as a part of the window.
+const JITTER: f64 = 0.03;
 /// The target is above the centre by up to this part of the window, which leaves less empty room over the head.
 const RAISE: f64 = 0.1;
 /// Smoothing passes that keep to the corridor, which spread a move over about two seconds; and free ones, which round the
-/// corners that it has left.
+/// corners that it has left, and keep only to the leeway.
 const BOUND_PASSES: usize = 100;
 const FREE_PASSES: usize = 6;
 /// Positions are stored in parts of this.
@@ -27,6 +34,8 @@ pub(crate) struct View {
     pub(crate) part: (f64, f64),
     /// The extent that is visible.
     pub(crate) window: f64,
+    /// The same at the wide end of a Ken Burns motion.
+    pub(crate) widest: f64,
 }
 
 /// A sample that is played, with the element's views at that time.
@@ -39,11 +48,7 @@ pub(crate) struct Camera(Vec<(i64, [u16; 2])>);
 impl Camera {
     /// Plans the `played` ones of `all` samples. `aspect` is the source's width over its height. `None`: there is no face.
     pub(crate) fn plan(played: &[Played<'_>], all: &[&Sample], aspect: f64) -> Option<Self> {
-        let cuts: Vec<i64> = all
-            .iter()
-            .filter(|sample| sample.is_cut)
-            .map(|sample| sample.time)
-            .collect();
+        let cuts = transitions::shot_starts(all, aspect);
         let shot = |sample: &Sample| cuts.partition_point(|cut| *cut <= sample.time);
         let shots = played.chunk_by(|(one, _), (next, _)| {
             shot(one) == shot(next) && Section::at(next.time).0 <= Section::at(one.time).0 + 1
@@ -52,29 +57,50 @@ impl Camera {
         let mut has_face = false;
         for shot in shots {
             let faces: Vec<Vec<Face>> = shot.iter().map(uncropped_faces).collect();
-            let subject = tracks::subject(&faces, aspect);
+            let people = tracks::people(&faces, aspect);
+            let subject = tracks::subject(&people, shot.len(), aspect);
             has_face |= subject.iter().any(Option::is_some);
-            let end = shot[shot.len() - 1].0.time;
-            let steps = std::iter::successors(Some(shot[0].0.time), |time| {
-                (*time < end).then(|| end.min(time + STEP))
-            });
-            let times: Vec<i64> = steps.collect();
-            let [x, y] = [0, 1].map(|axis| {
-                let sightings = shot
-                    .iter()
-                    .zip(&subject)
-                    .filter_map(|((sample, views), face)| {
-                        Some((sample.time, Corridor::of(face.as_ref()?, views[axis], axis)))
-                    });
-                let (start, end) = shot[0].1[axis].part;
-                path(&sightings.collect::<Vec<_>>(), &times)
-                    .unwrap_or_else(|| vec![start.midpoint(end); times.len()])
-            });
-            for (index, time) in times.into_iter().enumerate() {
-                camera.push(time, [x[index], y[index]]);
+            let start = shot[0].0.time;
+            // There are frames between the samples on the two sides of a gradual transition.
+            if let Some(&(_, focus)) = camera.0.last()
+                && !shot[0].0.is_cut
+                && cuts.binary_search(&start).is_ok()
+            {
+                camera.0.push((start - 1, focus));
             }
+            camera
+                .0
+                .extend(groups::camera(shot, &people, &subject, aspect).0);
         }
         has_face.then_some(camera)
+    }
+
+    /// Plans one shot, given what to keep in view in each of its samples.
+    pub(super) fn following(shot: &[Played<'_>], framings: &[Option<Framing>]) -> Self {
+        let end = shot[shot.len() - 1].0.time;
+        let steps = std::iter::successors(Some(shot[0].0.time), |time| {
+            (*time < end).then(|| end.min(time + STEP))
+        });
+        let times: Vec<i64> = steps.collect();
+        let [x, y] = [0, 1].map(|axis| {
+            let sightings = shot
+                .iter()
+                .zip(framings)
+                .filter_map(|((sample, views), framing)| {
+                    Some((
+                        sample.time,
+                        Corridor::of(framing.as_ref()?, views[axis], axis),
+                    ))
+                });
+            let (start, end) = shot[0].1[axis].part;
+            path(&sightings.collect::<Vec<_>>(), &times)
+                .unwrap_or_else(|| vec![start.midpoint(end); times.len()])
+        });
+        let mut camera = Self(Vec::new());
+        for (index, time) in times.into_iter().enumerate() {
+            camera.push(time, [x[index], y[index]]);
+        }
+        camera
     }
 
     fn push(&mut self, time: i64, focus: [f64; 2]) {
@@ -124,7 +150,7 @@ fn around<T: Copy>(keys: &[Key<T>], time: i64) -> Option<(Key<T>, Key<T>, f64)> 
     Some((from, to, progress.min(1.0)))
 }
 
-fn mix(from: f64, to: f64, progress: f64) -> f64 {
+pub(super) fn mix(from: f64, to: f64, progress: f64) -> f64 {
     from + (to - from) * progress
 }
 
@@ -133,13 +159,15 @@ fn mix(from: f64, to: f64, progress: f64) -> f64 {
 struct Corridor {
     target: f64,
     slack: f64,
+    /// The larger distance from the target at which the face is still whole.
+    leeway: f64,
     /// The positions at which the window touches the edges. Any beyond show the same.
     reach: (f64, f64),
 }
 
 impl Corridor {
-    fn of(face: &Face, View { part, window }: View, axis: usize) -> Self {
-        let size = face.size[axis];
+    fn of(framing: &Framing, View { part, window, .. }: View, axis: usize) -> Self {
+        let size = framing.size[axis];
         let hidden = (part.1 - part.0 - window).max(0.0);
         // A head is about twice as high as its face.
         let raise = ((window - 2.0 * size) * SLACK)
@@ -147,16 +175,31 @@ impl Corridor {
             .min(hidden)
             .max(0.0);
         let middle = part.0.midpoint(part.1);
+        let offset = [0.0, raise][axis];
+        let spare = window - size;
+        let slack = if framing.is_group {
+            (spare * GROUP_SLACK).max(JITTER * window)
+        } else {
+            spare * SLACK
+        };
+        let slack = slack.min(MAX_SLACK * window).max(0.0);
         Self {
-            target: face.centre[axis] + [0.0, raise][axis],
-            slack: ((window - size) * SLACK).min(MAX_SLACK * window).max(0.0),
+            target: framing.centre[axis] + offset,
+            slack,
+            leeway: ((spare / 2.0 - offset) * LEEWAY)
+                .max(JITTER * window)
+                .max(slack),
             reach: (middle - hidden / 2.0, middle + hidden / 2.0),
         }
     }
 
     fn limits(&self) -> (f64, f64) {
-        let low = (self.target - self.slack).min(self.reach.1);
-        let high = (self.target + self.slack).max(self.reach.0);
+        self.limits_at(self.slack)
+    }
+
+    fn limits_at(&self, distance: f64) -> (f64, f64) {
+        let low = (self.target - distance).min(self.reach.1);
+        let high = (self.target + distance).max(self.reach.0);
         (
             if low > self.reach.0 { low } else { 0.0 },
             if high < self.reach.1 { high } else { 1.0 },
@@ -197,7 +240,9 @@ fn path(sightings: &[Key<Corridor>], times: &[i64]) -> Option<Vec<f64>> {
             path[index] = if pass < BOUND_PASSES {
                 within(smoothed, *limits)
             } else {
-                smoothed
+                corridors[index].map_or(smoothed, |corridor| {
+                    within(smoothed, corridor.limits_at(corridor.leeway))
+                })
             };
             previous = own;
         }

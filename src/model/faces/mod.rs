@@ -1,10 +1,14 @@
 //! The faces and cuts of a source, and the camera that follows them. All times are nanoseconds of source time.
 
 pub(crate) mod camera;
+#[cfg(test)]
+mod cases;
+mod groups;
 mod scan;
 #[cfg(test)]
 mod tests;
 mod tracks;
+mod transitions;
 pub mod yunet;
 
 use framelane_types::Label;
@@ -66,10 +70,13 @@ impl Face {
 pub struct Sample {
     /// The frame's time.
     pub time: i64,
-    /// Whether the frame starts a shot.
+    /// Whether the frame follows a hard cut.
     pub is_cut: bool,
     /// The largest first.
     pub faces: Vec<Face>,
+    /// The frame's luma at 16 × 9, in hexadecimal. It is empty for a still image, and in version 1.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub luma: String,
 }
 
 /// The result of one task. It is stored as JSON.
@@ -83,5 +90,5 @@ pub struct Analysis {
 
 impl Analysis {
     /// Part of the names of cache entries. It rises when the format or the method changes.
-    pub const VERSION: u32 = 1;
+    pub const VERSION: u32 = 2;
 }

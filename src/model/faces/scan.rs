@@ -48,10 +48,26 @@ pub fn scan<F, E>(
                 time,
                 is_cut,
                 faces: detect(&pixels)?,
+                luma: stored_luma(&thumbnails[thumbnails.len() - waiting.len() - 1]),
             });
         }
         is_cut = ends_shot;
     }
+}
+
+/// The [`Sample::luma`] of a thumbnail.
+fn stored_luma(thumbnail: &[u8]) -> String {
+    const BLOCK: usize = 4;
+    const WIDTH: usize = THUMBNAIL[0] as usize;
+    let mut means = Vec::new();
+    for rows in thumbnail.chunks(BLOCK * WIDTH) {
+        let mut sums = [0; WIDTH / BLOCK];
+        for (index, value) in rows.iter().enumerate() {
+            sums[index % WIDTH / BLOCK] += usize::from(*value);
+        }
+        means.extend(sums.map(|sum| u8::try_from(sum / (BLOCK * BLOCK)).unwrap_or(u8::MAX)));
+    }
+    hex::encode(means)
 }
 
 /// Whether there is a cut before frame `index`, which is not the first.

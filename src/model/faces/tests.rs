@@ -291,14 +291,27 @@ fn without_a_face_the_crop_is_centred() {
     );
 }
 
+const VERSION_1: &str = r#"{"section":0,"samples":[{"time":0,"is_cut":false,"faces":[{"centre":[0.25,0.3],"size":[0.1,0.2],"score":0.9}]}]}"#;
+
+#[test]
+fn stored_analyses_keep_their_format() {
+    let versions = [VERSION_1, include_str!("analysis_v2.json").trim_end()];
+    for json in versions {
+        let stored: Analysis = serde_json::from_str(json).unwrap();
+        assert_eq!(serde_json::to_string(&stored).unwrap(), json);
+    }
+    let gradient = (0..36).flat_map(|y| (0..64).map(move |x| x + 4 * y));
+    let frames = [(0, gradient.collect(), ())].into_iter();
+    let current = scan(Section(0), frames, |()| Ok::<_, ()>(vec![face(0.25, 0.5)]));
+    assert_eq!(
+        serde_json::to_string(&current.unwrap()).unwrap(),
+        versions[Analysis::VERSION as usize - 1]
+    );
+}
+
 #[test]
 fn an_image_covers_its_box_around_the_stored_face() {
-    const VERSION_1: &str = r#"{"section":0,"samples":[{"time":0,"is_cut":false,"faces":[{"centre":[0.25,0.3],"size":[0.1,0.2],"score":0.9}]}]}"#;
     let stored: Analysis = serde_json::from_str(VERSION_1).unwrap();
-    assert_eq!(
-        (Analysis::VERSION, &*serde_json::to_string(&stored).unwrap()),
-        (1, VERSION_1)
-    );
     let (mut timeline, _) = try_resolve(
         &request(&json!({"type": "image", "duration": 1})),
         vec![picture(400, 160)],
@@ -335,6 +348,7 @@ fn a_ken_burns_zoom_keeps_a_head_at_the_edge_in_view() {
         time: 0,
         is_cut: false,
         faces,
+        luma: String::new(),
     }];
     timeline.reframe(0, &[(Section(0), samples)].into(), &mut Vec::new(), || ());
     let camera = timeline
@@ -346,6 +360,13 @@ fn a_ken_burns_zoom_keeps_a_head_at_the_edge_in_view() {
         .camera;
     let top = 0.5 + camera.pan.1 - 0.5 / camera.zoom;
     assert!(camera.zoom > 1.9 && top.abs() < 1e-9, "{camera:?}");
+}
+
+#[test]
+fn a_face_that_only_the_wide_end_of_a_ken_burns_zoom_cuts_is_framed() {
+    let fields = json!({"duration": 1, "motion": [{"type": "ken_burns_in", "amount": 25}]});
+    let (centres, ..) = reframed(&fields, |_| vec![face(0.42, 0.11), face(0.58, 0.1)]);
+    assert!((centres[0] - 0.5).abs() < 0.01, "{centres:.2?}");
 }
 
 #[test]

@@ -3,24 +3,31 @@
 use std::ops::Range;
 
 use super::Face;
+use super::camera::mix;
 
 /// From one detection of a person to the next: the distance in face heights, and the ratio of the heights.
 const MAX_DISTANCE: f64 = 1.5;
 const MAX_RATIO: f64 = 1.6;
+/// The distance in frame heights that a face of any size may move between detections, if it is alone or moves on.
+const MAX_STRIDE: f64 = 0.4;
+/// Samples in a row in which motion blur may hide such a face.
+const MAX_BLURRED: usize = 2;
 /// Samples in a second. Counting them, rather than time, ignores what the edit has removed.
-const SECOND: usize = 5;
+pub(super) const SECOND: usize = 5;
 /// Fewer detections are a false one, unless the shot is as short.
 const MIN_DETECTIONS: usize = 3;
 /// How long the camera waits for its subject before it turns to someone who was there too.
-const PATIENCE: usize = 5 * SECOND;
+pub(super) const PATIENCE: usize = 5 * SECOND;
 /// Samples on each side of a change of subject in which the camera is free to pan.
 const PAN: usize = 3;
+/// Samples in which a transition may show the people of both its shots.
+const MAX_OVERLAP: usize = 2 * SECOND;
 
 /// One person: indices of samples, in order, with the face in each.
-type Track = Vec<(usize, Face)>;
+pub(super) type Track = Vec<(usize, Face)>;
 
-/// The face to follow in each of the `samples` of a shot. `aspect` is the frame's width over its height.
-pub(super) fn subject(samples: &[Vec<Face>], aspect: f64) -> Vec<Option<Face>> {
+/// The people in the `samples` of a shot, the most prominent first. `aspect` is the frame's width over its height.
+pub(super) fn people(samples: &[Vec<Face>], aspect: f64) -> Vec<Track> {
     let weight = |track: &Track| {
         track
             .iter()
@@ -33,21 +40,29 @@ pub(super) fn subject(samples: &[Vec<Face>], aspect: f64) -> Vec<Option<Face>> {
             && track.iter().any(|(_, face)| face.is_certain())
     });
     tracks.sort_by(|one, other| weight(other).total_cmp(&weight(one)));
-    let mut chosen = vec![None; samples.len()];
-    for track in &tracks {
-        // Someone who is never seen with the subject is the same person elsewhere, or follows a cut that was missed.
+    tracks
+}
+
+/// The face to follow in each sample of a shot that has `length` of them.
+pub(super) fn subject(people: &[Track], length: usize, aspect: f64) -> Vec<Option<Face>> {
+    let mut chosen = vec![None; length];
+    let mut owners = vec![0; length];
+    for (person, track) in people.iter().enumerate() {
+        // Someone who is hardly seen with the subject is the same person elsewhere, or follows a transition that was missed.
         let together = track
             .iter()
             .filter(|(index, _)| chosen[*index].is_some())
             .count();
-        let is_bystander = together * 10 > track.len();
+        let is_bystander =
+            together * 10 > track.len() && together > MAX_OVERLAP.min(track.len() / 2);
         for gap in gaps(&chosen) {
             let [first, end] =
                 [gap.start, gap.end].map(|edge| track.partition_point(|(index, _)| *index < edge));
             let needed = if is_bystander { PATIENCE } else { SECOND + PAN };
-            if gap.len() == samples.len() || end - first >= needed {
+            if gap.len() == length || end - first >= needed {
                 for (index, face) in &track[first..end] {
                     chosen[*index] = Some(*face);
+                    owners[*index] = person;
                 }
             }
         }
@@ -58,9 +73,12 @@ pub(super) fn subject(samples: &[Vec<Face>], aspect: f64) -> Vec<Option<Face>> {
         .filter_map(|(index, face)| Some((index, (*face)?)))
         .collect();
     for [(last, from), (first, to)] in seen.array_windows() {
-        if distance(from, to, aspect) > 2.0 * MAX_DISTANCE && first - last < 2 * PAN {
+        if owners[*last] != owners[*first]
+            && distance(from, to, aspect) > 2.0 * MAX_DISTANCE
+            && first - last < 2 * PAN
+        {
             let middle = last.midpoint(first + 1);
-            chosen[middle.saturating_sub(PAN).max(seen[0].0 + 1)..samples.len().min(middle + PAN)]
+            chosen[middle.saturating_sub(PAN).max(seen[0].0 + 1)..length.min(middle + PAN)]
                 .fill(None);
         }
     }
@@ -68,9 +86,32 @@ pub(super) fn subject(samples: &[Vec<Face>], aspect: f64) -> Vec<Option<Face>> {
 }
 
 /// In face heights.
-fn distance(one: &Face, other: &Face, aspect: f64) -> f64 {
+pub(super) fn distance(one: &Face, other: &Face, aspect: f64) -> f64 {
     let across = (one.centre[0] - other.centre[0]) * aspect;
     libm::hypot(across, one.centre[1] - other.centre[1]) / one.size[1].max(other.size[1])
+}
+
+/// The height of the larger face over that of the smaller one.
+pub(super) fn size_ratio(one: &Face, other: &Face) -> f64 {
+    (one.size[1] / other.size[1]).max(other.size[1] / one.size[1])
+}
+
+/// The face at sample `index`, if it keeps the velocity that it has between two detections.
+pub(super) fn extrapolated(from: &(usize, Face), to: &(usize, Face), index: f64) -> Face {
+    let progress = (index - from.0 as f64) / (to.0 as f64 - from.0 as f64);
+    Face {
+        centre: [0, 1].map(|axis| mix(from.1.centre[axis], to.1.centre[axis], progress)),
+        ..to.1
+    }
+}
+
+/// Whether the sample after two detections has a face where their motion leads.
+fn moves_on(from: &(usize, Face), to: &(usize, Face), samples: &[Vec<Face>], aspect: f64) -> bool {
+    let next = to.0 + 1;
+    let expected = extrapolated(from, to, next as f64);
+    let tolerance = distance(&to.1, &expected, aspect) / 2.0;
+    let mut faces = samples.get(next).into_iter().flatten();
+    faces.any(|face| distance(face, &expected, aspect) < tolerance)
 }
 
 /// A track never expires: someone who turns away is found at the same position again.
@@ -79,10 +120,26 @@ fn link(samples: &[Vec<Face>], aspect: f64) -> Vec<Track> {
     for (index, faces) in samples.iter().enumerate() {
         let mut links = Vec::new();
         for (track, (seen, last)) in tracks.iter().filter_map(|track| track.last()).enumerate() {
+            // Someone who does not stop slows down or keeps the speed.
+            let expected =
+                match &tracks[track][..] {
+                    [.., from, to] if index - from.0 <= SECOND => Some([0.5, 1.0].map(|speed| {
+                        extrapolated(from, to, mix(*seen as f64, index as f64, speed))
+                    })),
+                    _ => None,
+                };
+            let is_alone = faces.len() == 1 && samples[*seen].len() == 1;
             for (number, face) in faces.iter().enumerate() {
-                let distance = distance(last, face, aspect);
-                let ratio = (last.size[1] / face.size[1]).max(face.size[1] / last.size[1]);
-                if distance <= MAX_DISTANCE && ratio <= MAX_RATIO {
+                let distances = expected
+                    .iter()
+                    .flatten()
+                    .map(|at| distance(at, face, aspect));
+                let distance = distances.fold(distance(last, face, aspect), f64::min);
+                let ratio = size_ratio(last, face);
+                let is_stride = index - seen <= MAX_BLURRED + 1
+                    && distance * face.size[1] <= MAX_STRIDE
+                    && (is_alone || moves_on(&(*seen, *last), &(index, *face), samples, aspect));
+                if (distance <= MAX_DISTANCE || is_stride) && ratio <= MAX_RATIO {
                     let staleness = if index - seen > SECOND {
                         MAX_DISTANCE / 2.0
                     } else {

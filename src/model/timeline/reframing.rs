@@ -154,6 +154,7 @@ impl Timeline {
         let view = |start: f64, extent: f64, visible: f64| View {
             part: (start, start + extent),
             window: extent * visible / zoom,
+            widest: extent * visible,
         };
         Some([
             view(part.x, part.width, size.0 / area.width),
