@@ -73,7 +73,7 @@ test-schema:
 # These targets run in the build cache, so that CI and every checkout on this machine reuse each other's builds.
 ifneq ($(CURDIR),$(BUILD_CACHE_COPY))
 lint test test-long: setup-test
-	@.ci/cached $(MAKE) --no-print-directory $@
+	@.ci/cached $(MAKE) --no-print-directory $@ $(if $(FACES),FACES=$(abspath $(FACES)))
 else
 # Some end-to-end tests measure time and memory, so nothing runs beside them.
 test: $(CONSOLE_TOOLS) ## everything: units, properties, goldens, media, end to end and in a browser (SKIP="name …")
@@ -84,7 +84,7 @@ test: $(CONSOLE_TOOLS) ## everything: units, properties, goldens, media, end to 
 	ended=$$(date +%s) && { ((status == 0)) || { echo "make test: end-to-end tests failed; see above"; false; }; } && \
 	echo "make test: ok; build $$((built - begun)) s, end to end $$((tested - built)) s, other tests $$((ended - tested)) s"
 
-test-long: ## the large forms of the simulation, the corpus and the property tests
+test-long: ## the large forms of the simulation, the corpus and the property tests, and real faces (FACES=directory)
 	$(MAKE) --no-print-directory simulation SEEDS=1000
 	$(MAKE) --no-print-directory acceptance CLAIMS=corpus
 	FRAMELANE_CASES=500 $(TEST) --test main -- random:: media::splicing::
@@ -92,6 +92,8 @@ test-long: ## the large forms of the simulation, the corpus and the property tes
 	FRAMELANE_CASES=all FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::edits:: --nocapture
 	FRAMELANE_CASES=500 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::sequences:: caches::audio_chunks:: gpu_traffic:: --nocapture
 	FRAMELANE_CASES=500 $(TEST) --test main -- speech::voices::rows
+	.ci/setup portraits
+	$(TEST) --test main -- speech::portraits --ignored
 	@echo "make test-long: ok"
 
 lint: $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, tsc, ESLint, layers, file sizes, links, stale mutants and unreachable tests

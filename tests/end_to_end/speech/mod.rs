@@ -5,6 +5,7 @@ mod cluster;
 mod cuts;
 mod faces;
 mod models;
+mod portraits;
 mod provider_faults;
 mod providers;
 mod pull_voices;
