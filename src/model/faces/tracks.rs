@@ -53,12 +53,17 @@ pub(super) fn subject(people: &[Track], length: usize, aspect: f64) -> Vec<Optio
             .iter()
             .filter(|(index, _)| chosen[*index].is_some())
             .count();
-        let is_bystander =
-            together * 10 > track.len() && together > MAX_OVERLAP.min(track.len() / 2);
+        let is_bystander = together * 10 > track.len();
+        let overlaps_briefly = together <= MAX_OVERLAP.min(track.len() / 2);
         for gap in gaps(&chosen) {
             let [first, end] =
                 [gap.start, gap.end].map(|edge| track.partition_point(|(index, _)| *index < edge));
-            let needed = if is_bystander { PATIENCE } else { SECOND + PAN };
+            let is_handover = overlaps_briefly && (gap.start == 0 || gap.end == length);
+            let needed = if is_bystander && !is_handover {
+                PATIENCE
+            } else {
+                SECOND + PAN
+            };
             if gap.len() == length || end - first >= needed {
                 for (index, face) in &track[first..end] {
                     chosen[*index] = Some(*face);
