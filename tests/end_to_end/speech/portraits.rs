@@ -182,12 +182,7 @@ async fn faults(case: &Case, output: &Path) -> Result<Vec<String>> {
 }
 
 /// Renders a template, which must give audio, no warning, and captions whose highlight moves. Returns a small copy.
-async fn template(
-    bench: &Bench,
-    server: &str,
-    name: &str,
-    variables: &[String],
-) -> Result<PathBuf> {
+async fn template(bench: &Bench, server: &str, name: &str, variables: &[&str]) -> Result<PathBuf> {
     let output = kept(name)?;
     let mut command = framelane(bench.scratch());
     command.args([
@@ -279,20 +274,22 @@ async fn real_faces_stay_whole_and_the_templates_with_models_render() -> Result<
     }
     ensure!(found.is_empty(), "{found:#?}");
 
-    let edge = api.edge().to_string();
-    template(bench, &edge, "narrated-short", &[]).await?;
+    let story = [
+        "title=The sky",
+        "scenes.1.text=Rockets carry telescopes.",
+        "scenes.1.media=docs/examples/media/rocket.webp",
+        "scenes.2.text=Every dot is a galaxy.",
+        "scenes.2.media=docs/examples/media/galaxies.webp",
+    ];
+    template(bench, api.edge(), "narrated-short", &story).await?;
     let dubbed = format!(
         "-i {} -ss 0.8 -i docs/examples/media/talk.mp4 -map 0:v -map 1:a -c:v copy -t 6",
         bench.file("dissolve.mp4").display()
     );
     ffmpeg(bench, &dubbed, "talk.mp4").await?;
-    let podcast = template(
-        bench,
-        &edge,
-        "podcast-clip",
-        &[format!("video={}", origin.url("talk.mp4"))],
-    )
-    .await?;
+    let video = format!("video={}", origin.url("talk.mp4"));
+    let episode = ["headline=Slow mornings", "show=The Sample Show", &video];
+    let podcast = template(bench, api.edge(), "podcast-clip", &episode).await?;
     for person in [Person::Collins, Person::Hopper] {
         let whole = positions(&podcast, VERTICAL, person)
             .await?
