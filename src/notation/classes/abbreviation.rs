@@ -8,14 +8,15 @@ use crate::reader::{DASHES, Reader, require};
 use crate::table::Table;
 use crate::token::Token;
 
-pub(super) static TITLES: Table = Table::new("titles");
+static TITLES: Table = Table::new("titles");
+static SURNAMES: Table = Table::new("names that also open sentences");
 static PHRASES: Table = Table::new("phrases");
 static WORDS: Table = Table::new("abbreviations");
 static NUMBER_PREFIXES: Table = Table::new("abbreviations before a number");
 static INITIALISMS: Table = Table::new("initialisms");
 static SYMBOLS: Table = Table::new("symbols");
 static OBJECT_CUES: Table = Table::new("before the pronoun us");
-static DETERMINERS: Table = Table::new("determiners");
+pub(super) static DETERMINERS: Table = Table::new("determiners");
 static QUALIFIED: Table = Table::new("after the acronyms US and IT");
 
 /// A fixed reading that overrides the other classes: `24/7`, `401(k)`, `w/o`.
@@ -38,10 +39,13 @@ pub(super) fn phrase(reader: &mut Reader<'_>) -> Option<()> {
 
 /// `Dr. Lee`, `St Paul`, `Gov. Hale`.
 pub(super) fn title(reader: &mut Reader<'_>) -> Option<()> {
+    let is_noun = reader.is_in(-1, &DETERMINERS);
     let title = reader.entry(&TITLES)?;
     reader.say(title.spoken);
     let has_dot = reader.suffix(".").is_some();
-    require((has_dot || !title.has_flag("dotted")) && reader.precedes_name())
+    // "Dr. He", unlike "the Dr. He" and "Elm St. He".
+    let has_surname = title.has_flag("personal") && !is_noun && reader.is_in(0, &SURNAMES);
+    require((has_dot || !title.has_flag("dotted")) && (reader.precedes_name() || has_surname))
 }
 
 /// `No. 5`, `#1`, `~$20`.

@@ -1,8 +1,7 @@
 //! House numbers, streets, states and ZIP codes.
 
-use super::abbreviation::{self, TITLES};
 use super::date::{MONTHS, WEEKDAYS};
-use super::{quantity, unit};
+use super::{abbreviation, quantity, unit};
 use crate::numbers;
 use crate::reader::{OPENERS, Reader, require};
 use crate::table::Table;
@@ -70,9 +69,8 @@ pub(super) fn street(reader: &mut Reader<'_>) -> Option<()> {
 /// Whether the next word may be the start of `Dr. Lee`, `St. Paul` or `Ave Maria`.
 fn may_be_title(reader: &Reader<'_>) -> bool {
     reader.could(|next| {
-        next.entry(&TITLES)?;
-        next.suffix(".");
-        require(next.precedes_name() && !next.is_in(0, &DIRECTIONS))
+        abbreviation::title(next)?;
+        require(!next.is_in(0, &DIRECTIONS))
     })
 }
 

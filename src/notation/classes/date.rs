@@ -13,6 +13,9 @@ pub(super) static WEEKDAYS: Table = Table::new("weekdays");
 static MONTH_NUMBERS: Table = Table::new("month numbers");
 static ERAS: Table = Table::new("eras");
 static DATE_CUES: Table = Table::new("before a date");
+static TIMED_VERBS: Table = Table::new("before seconds");
+static TIMED_NOUNS: Table = Table::new("after seconds");
+static DECADE_CUES: Table = Table::new("before a decade");
 static DURATION_CUES: Table = Table::new("before a duration");
 static CONJUNCTIONS: Table = Table::new("between days");
 
@@ -262,6 +265,9 @@ pub(super) fn decade(reader: &mut Reader<'_>) -> Option<()> {
 }
 
 fn plural_number(reader: &mut Reader<'_>) -> Option<()> {
+    let has_decade_cue = reader.is_in(-1, &DECADE_CUES) || reader.is_one_of(-1, "'’‘");
+    let has_timed_verb =
+        reader.follows(&TIMED_VERBS) || reader.is_word(-1, "for") && reader.is_in(-2, &TIMED_VERBS);
     let has_duration_cue = reader.follows(&DURATION_CUES);
     let number = Number::take(reader).filter(|number| number.decimals.is_none())?;
     let digits = number.whole.as_str();
@@ -275,7 +281,8 @@ fn plural_number(reader: &mut Reader<'_>) -> Option<()> {
     })?;
     // "For 90s kids".
     let is_attribute = digits.ends_with('0') && digits != "30" && reader.is(0, Token::is_word);
-    let is_duration = has_duration_cue && !is_attribute;
+    let is_timed = has_timed_verb || !has_decade_cue && reader.is_in(0, &TIMED_NOUNS);
+    let is_duration = is_timed || has_duration_cue && !is_attribute;
     require(digits.len() >= 4 || !is_duration)?;
     let words = numbers::plural(&numbers::in_pairs(digits, reader.dialect));
     reader.say(match digits {

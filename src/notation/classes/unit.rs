@@ -1,5 +1,6 @@
 //! The units of a quantity, and of a rate.
 
+use super::abbreviation::DETERMINERS;
 use crate::numbers::Count;
 use crate::reader::{APOSTROPHES, Reader, require};
 use crate::table::{Entry, Table};
@@ -44,7 +45,12 @@ pub(super) fn read(reader: &mut Reader<'_>, count: Count) -> Option<()> {
         }
     }
     reader.say(count.inflect(unit.spoken));
-    if unit.has_flag("dotted") {
+    // A verb and its object, as in "185 lbs. Lift 3 times", unlike the name in "2 tbsp. Dijon".
+    let precedes_sentence = reader.is(1, Token::is_capitalised)
+        && (reader.is(2, Token::is_number)
+            || reader.is_in(2, &DETERMINERS)
+            || reader.is_word(2, "a"));
+    if unit.has_flag("dotted") && !precedes_sentence {
         reader.leading_dot();
     } else if reader.is(-1, Token::is_word) {
         reader.abbreviation_dot();
