@@ -27,7 +27,7 @@ pub(super) fn check_pauses(element: &Element, report: &mut Report<'_>) {
     }
 }
 
-/// Warns about markup that is read literally by default, and about words that a voice leaves out.
+/// Warns about markup that is read literally by default, and about words and interpretations that a voice leaves out.
 pub(super) fn warn(element: &Element, fields: &Value, report: &mut Report<'_>) {
     if let Some(utterance) = element.utterance() {
         let path = format!("{}.speech.text", element.path());
@@ -39,9 +39,21 @@ pub(super) fn warn(element: &Element, fields: &Value, report: &mut Report<'_>) {
                 !mark.is_tag() && (mark.has_words() || mark.pause().is_some())
             }
         };
-        if let Some(words) = markup::list(utterance.reading().marks.iter().filter(is_omitted)) {
+        let marks = utterance.reading().marks;
+        if let Some(words) = markup::list(marks.iter().filter(is_omitted)) {
             let message = format!("labels and directions are neither spoken nor shown: {words}");
             report.warning(&path, "words_omitted", message);
+        }
+        let unsupported = marks
+            .iter()
+            .filter(|mark| mark.has_unsupported_interpretation());
+        if utterance.is_local()
+            && let Some(tags) = markup::list(unsupported)
+        {
+            let message = format!(
+                "a local voice ignores these tags, so write their content in words or use <sub>: {tags}"
+            );
+            report.warning(&path, "markup_ignored", message);
         }
     } else if let ElementKind::Text(text) = &element.kind
         && let Some(script) = text.style.given_script()

@@ -34,10 +34,18 @@ static TIMESTAMP: LazyLock<Regex> = LazyLock::new(|| {
 
 pub(super) fn claim(document: &mut Document) {
     let text = document.unclaimed();
+    let mut prose_end = None;
     for found in BRACKETS.find_iter(&text) {
         let content = &text[found.start() + 1..found.end() - 1];
-        if let Some(kind) = of_brackets(&text[..found.start()], content, &text[found.end()..]) {
-            document.claim(found.range(), kind);
+        // As in `a[1][2]`.
+        let kind = if prose_end == Some(found.start()) && known(content).is_none() {
+            None
+        } else {
+            of_brackets(&text[..found.start()], content, &text[found.end()..])
+        };
+        match kind {
+            Some(kind) => document.claim(found.range(), kind),
+            None => prose_end = Some(found.end()),
         }
     }
     let text = document.unclaimed();
@@ -59,7 +67,7 @@ fn of_brackets(before: &str, content: &str, after: &str) -> Option<Kind> {
     // As in `list[i]` and `[T]he`.
     let is_in_word =
         is_attached(before) || content.len() == 1 && after.starts_with(char::is_lowercase);
-    let is_footnote = content.trim_start_matches('^').parse::<u8>().is_ok();
+    let is_footnote = content.parse::<u8>().is_ok();
     let is_label = after.starts_with(':') || vocabulary::has("labels", content);
     if is_in_word && known(content).is_none() || content.contains("\n\n") {
         None

@@ -9,6 +9,9 @@ use super::document::{Document, pattern, starts_sentence};
 use super::{Kind, vocabulary};
 
 const MAX_NAME_WORDS: usize = 3;
+/// The pattern of any emoji and bullets that decorate a label.
+const ICONS: &str =
+    r"(?:(?:[\p{So}\u{1f3fb}-\u{1f3ff}\u{fe0f}\u{200d}•→]|[0-9]\u{fe0f}?\u{20e3}) *)*";
 
 /// A scene heading or a transition.
 static SCREENPLAY: LazyLock<Regex> = LazyLock::new(|| {
@@ -22,12 +25,27 @@ static TIMESTAMP: LazyLock<Regex> = LazyLock::new(|| {
 });
 static LABEL: LazyLock<Regex> = LazyLock::new(|| {
     pattern(
-        r"(?<name>(?:(?:Dr|DR|Mrs?|MRS?|Ms|MS)\. )?\p{L}(?:[\p{L}\p{M}0-9 _#'’-]|\.O\.)*)(?:\([^()\n]*\) *)?[:：]",
+        &[
+            ICONS,
+            r"(?<name>(?:(?:Dr|DR|Mrs?|MRS?|Ms|MS)\. )?\p{L}(?:[\p{L}\p{M}0-9 _#'’-]|\.O\.)*)",
+            ICONS,
+            r"(?:\([^()\n]*\) *)?[:：]",
+        ]
+        .concat(),
     )
 });
 /// A line with only a name, or only the title of a section.
 static CUE: LazyLock<Regex> = LazyLock::new(|| {
-    pattern(r"(?m)^ *(?<cue>(?<name>\p{Lu}[\p{L}0-9 #'’-]*)(?:\([^()\n]*\))?) *$")
+    pattern(
+        &[
+            "(?m)^ *(?<cue>",
+            ICONS,
+            r"(?<name>\p{Lu}[\p{L}0-9 #'’-]*)",
+            ICONS,
+            r"(?:\([^()\n]*\))?) *$",
+        ]
+        .concat(),
+    )
 });
 static EXTENSION: LazyLock<Regex> = LazyLock::new(|| pattern(r"\((?:V\.?O|O\.[SC]|CONT.D)\.?\)"));
 static PARENTHETICAL: LazyLock<Regex> = LazyLock::new(|| pattern(r"(?m)^\([^()\n]*\)$"));
@@ -102,7 +120,10 @@ fn claim_labels(document: &mut Document) {
     for (name, range) in names {
         let before = text[..range.start].trim_end_matches(' ');
         let starts_line = before.is_empty() || before.ends_with('\n');
-        let is_speaker = take_turns && starts_line || has_several && is_upper_case(name);
+        // Announcements list their details after emoji.
+        let has_icon = !text[range.start..].starts_with(name);
+        let is_speaker =
+            take_turns && starts_line || has_several && is_upper_case(name) && !has_icon;
         document.claim(
             range,
             if is_speaker {

@@ -68,6 +68,41 @@ struct Reader<'a> {
     /// The table column that is being read, and the one whose header says that it is spoken.
     column: usize,
     spoken_column: Option<usize>,
+    spoken_header: Header,
+}
+
+/// How clearly a table's header says that its column is spoken.
+#[derive(Default, Clone, Copy, PartialEq, PartialOrd)]
+enum Header {
+    #[default]
+    Other,
+    Audio,
+    Speech,
+}
+
+impl Header {
+    /// Classifies a header such as `Voiceover (VO)` or `Audio / Narration text`.
+    fn of(text: &str) -> Self {
+        let title = text.split(['(', '[', '（']).next().unwrap_or_default();
+        let is_in = |list| {
+            title
+                .split(['/', '&', '+', ',', ':', '–', '—'])
+                .any(|name| {
+                    let mut words = vocabulary::words(name);
+                    let has_suffix = words.len() > 1;
+                    words.pop_if(|last| has_suffix && vocabulary::has("column-suffixes", last));
+                    vocabulary::has(list, &words.join(" "))
+                })
+                || vocabulary::has(list, text)
+        };
+        if is_in("columns") {
+            Self::Speech
+        } else if is_in("audio-columns") {
+            Self::Audio
+        } else {
+            Self::Other
+        }
+    }
 }
 
 /// An element whose end is still to come.
@@ -139,7 +174,10 @@ impl<'a> Reader<'a> {
                 self.document.push(&format!(" {words}\n"));
             }
             Tag::Heading { .. } | Tag::BlockQuote(_) => self.end_line("\n"),
-            Tag::Table(_) => self.spoken_column = None,
+            Tag::Table(_) => {
+                self.spoken_column = None;
+                self.spoken_header = Header::Other;
+            }
             Tag::TableHead | Tag::TableRow => self.column = 0,
             _ => {}
         }
@@ -167,8 +205,10 @@ impl<'a> Reader<'a> {
             Tag::TableCell => {
                 let row = self.open.last();
                 if row.is_some_and(|row| row.tag == Tag::TableHead)
-                    && vocabulary::has("columns", &self.document.text[content])
+                    && let header = Header::of(&self.document.text[content])
+                    && header > self.spoken_header
                 {
+                    self.spoken_header = header;
                     self.spoken_column = Some(self.column);
                 }
                 self.column += 1;
@@ -198,6 +238,10 @@ impl<'a> Reader<'a> {
                 Some(Kind::Optional)
             }
             Tag::Strikethrough | Tag::Image { .. } => Some(Kind::Direction),
+            // A citation, as in `spoils[1](https://example.com)`.
+            Tag::Link { .. } if content.parse::<u8>().is_ok() => (is_attached(before)
+                || before.ends_with(['.', ',', '!', '?']))
+            .then_some(Kind::Direction),
             Tag::TableHead => self.spoken_column.map(|_| Kind::Direction),
             Tag::TableCell if self.spoken_column? != self.column => Some(Kind::Direction),
             // As in `Well. *sighs* Go.`

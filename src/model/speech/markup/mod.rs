@@ -1,8 +1,9 @@
 //! Parses a script with markup into what is shown, what is spoken, and pauses.
 //!
-//! [`markdown`] reduces it to a [`document`] of plain text, in which [`tags`], [`directions`] and [`labels`] claim ranges.
-//! What none of them claims is prose.
+//! [`markdown`] reduces it to a [`document`] of plain text, in which [`tags`], [`citations`], [`directions`] and [`labels`]
+//! claim ranges. What none of them claims is prose.
 
+mod citations;
 mod directions;
 mod document;
 mod labels;
@@ -49,6 +50,7 @@ impl Script {
     pub(crate) fn parse(source: &str) -> Self {
         let mut document = markdown::read(source);
         tags::claim(&mut document);
+        citations::claim(&mut document);
         directions::claim(&mut document);
         labels::claim(&mut document);
         Self {

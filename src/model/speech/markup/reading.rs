@@ -59,6 +59,10 @@ impl Mark {
         }
     }
 
+    pub(crate) fn has_unsupported_interpretation(&self) -> bool {
+        self.kind == Kind::Ssml && tags::has_unsupported_interpretation(&self.text)
+    }
+
     pub(crate) fn is_invalid_pause(&self) -> bool {
         self.kind == Kind::Pause(None)
     }

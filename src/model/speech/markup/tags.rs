@@ -17,15 +17,34 @@ static TAG: LazyLock<Regex> = LazyLock::new(|| {
         | <(?<address>https?://[^\s<>]+ | [^\s<>@]+@[^\s<>]+)>"#,
     )
 });
-static COMMENT: LazyLock<Regex> = LazyLock::new(|| pattern(r"(?s)<!--.*?-->"));
+/// A comment, a language model's reasoning, and reasoning that lacks one of its tags.
+static ASIDES: LazyLock<[Regex; 3]> = LazyLock::new(|| {
+    let names = [
+        "think",
+        "thinking",
+        "thought",
+        "reasoning",
+        "reflection",
+        "scratchpad",
+    ];
+    let blocks = names.map(|name| format!("(?s:<{name}>.*?</{name}>)"));
+    [
+        r"(?s)<!--.*?-->",
+        &blocks.join("|"),
+        r"(?s)^<think>\n.*|^.*?\n</think>",
+    ]
+    .map(pattern)
+});
 /// A word processor may have changed the quotes.
 static ATTRIBUTE: LazyLock<Regex> = LazyLock::new(|| {
     pattern(r#"([a-zA-Z:_-]+)\s*=\s*(?:["“”]([^"“”]*)|['‘’]([^'‘’]*)|([^\s/>]+))"#)
 });
 
 pub(super) fn claim(document: &mut Document) {
-    for comment in COMMENT.find_iter(&document.unclaimed()) {
-        document.claim(comment.range(), Kind::Direction);
+    for aside in ASIDES.iter() {
+        for found in aside.find_iter(&document.unclaimed()) {
+            document.claim(found.range(), Kind::Direction);
+        }
     }
     let text = document.unclaimed();
     let mut previous = 0..0;
@@ -105,11 +124,7 @@ fn of_content(tag: &str, content: &str) -> Option<Kind> {
     if let Some(alias) = attribute(tag, "alias") {
         return Some(Kind::Alias(alias.to_owned()));
     }
-    let is_spelled = matches!(
-        attribute(tag, "interpret-as"),
-        Some("characters" | "spell-out" | "verbatim" | "digits" | "telephone")
-    );
-    if is_spelled || tag == "<spell>" {
+    if attribute(tag, "interpret-as").is_some_and(is_spelled) || tag == "<spell>" {
         let characters = content
             .chars()
             .filter(|character| character.is_alphanumeric());
@@ -123,6 +138,15 @@ fn of_content(tag: &str, content: &str) -> Option<Kind> {
         return Some(Kind::Alias(spelled.trim_start().to_owned()));
     }
     (tag == "<desc>").then_some(Kind::Direction)
+}
+
+fn is_spelled(interpretation: &str) -> bool {
+    vocabulary::has("spelled", interpretation)
+}
+
+/// Whether a `<say-as>` tag asks for a reading that a local voice does not apply.
+pub(super) fn has_unsupported_interpretation(tag: &str) -> bool {
+    attribute(tag, "interpret-as").is_some_and(|interpretation| !is_spelled(interpretation))
 }
 
 /// Whether an SSML tag starts or ends a paragraph or a sentence.
