@@ -72,6 +72,21 @@ pub fn busy(clip: &str, size: (u32, u32), seconds: u32) -> Value {
     })
 }
 
+/// One second for each kind of segment under `rate_control: auto`: footage, a moving photo, graphics that stop halfway, and
+/// moving graphics.
+pub fn mixed_content(clip: &str, photo: &str, (width, height): (u32, u32)) -> Value {
+    let title = |time: u32, moving: f64| {
+        json!({"type": "text", "text": "Title", "time": time, "duration": 1, "font_size": height / 4,
+            "keyframes": {"x": [{"time": 0, "value": width / 4}, {"time": moving, "value": width / 2}]}})
+    };
+    json!({"width": width, "height": height, "background_color": "teal", "encoding": {"rate_control": "auto"}, "elements": [
+        {"type": "video", "source_url": clip, "duration": 1},
+        {"type": "image", "source_url": photo, "time": 1, "duration": 1, "motion": [{"type": "ken_burns_in"}]},
+        title(2, 0.5),
+        title(3, 1.0),
+    ]})
+}
+
 /// [`busy`] with smart copy, and the inset and the title only in parts: copied segments alternate with conformed ones.
 ///
 /// # Errors

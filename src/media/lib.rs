@@ -57,6 +57,7 @@ pub use selection::{CodecSelection, VideoDecoder, VideoEncoder};
 
 use framelane_model::composition::time::FrameRate;
 use framelane_model::output::{Coding, Container};
+use framelane_model::plan::SegmentClass;
 pub use framelane_model::timeline::{
     AudioInfo, Course, FrameTable, Matrix, MediaInfo, MixClip, MixDuck, MixPlan, VideoInfo,
     YuvColor,
@@ -280,6 +281,21 @@ pub trait MediaEngine: Send + Sync {
         &self,
         settings: &EncodeSettings,
         _conformance: &Conformance,
+        file: &Path,
+    ) -> Result<Box<dyn FrameSink>, MediaError> {
+        self.encode(settings, file)
+    }
+
+    /// [`MediaEngine::encode`] for an H.264 segment of `class`, with [`Conformance::holds`]. The SPS and PPS are the same.
+    ///
+    /// # Errors
+    /// As [`MediaEngine::encode_conformed`].
+    #[doc(hidden)]
+    fn encode_auto(
+        &self,
+        settings: &EncodeSettings,
+        _class: SegmentClass,
+        _holds: &[u32],
         file: &Path,
     ) -> Result<Box<dyn FrameSink>, MediaError> {
         self.encode(settings, file)

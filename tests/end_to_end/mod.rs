@@ -45,6 +45,7 @@ mod new;
 mod observe;
 mod pictures;
 mod probe;
+mod rate_control;
 mod remote_cli;
 mod render_nodes;
 mod responses;

@@ -21,7 +21,7 @@ async fn command(line: &str) -> Result<Vec<u8>> {
 }
 
 /// Four seconds with a keyframe every 20 frames. No two frames are alike.
-async fn source(bench: &Bench, name: &str, options: &str) -> Result<()> {
+pub(super) async fn source(bench: &Bench, name: &str, options: &str) -> Result<()> {
     let inputs = "-f lavfi -i testsrc2=320x180:30:4,hue=h=n*40 -f lavfi -i anoisesrc=d=4:a=0.2:c=brown:r=48000";
     let file = bench.file(name);
     command(&format!(
@@ -45,7 +45,7 @@ async fn decoded(file: &Path, input_options: &str) -> Result<Vec<Vec<u8>>> {
 }
 
 /// The frames of an output, which are the same in `GStreamer`, after a seek, and after a remux to Annex B.
-async fn frames(file: &Path) -> Result<Vec<Vec<u8>>> {
+pub(super) async fn frames(file: &Path) -> Result<Vec<Vec<u8>>> {
     let (path, remuxed) = (file.display(), file.with_extension("ts"));
     let all = decoded(file, "").await?;
     let gstreamer = command(&format!("gst-launch-1.0 -q filesrc location={path} ! qtdemux ! avdec_h264 ! video/x-raw,format=I420 ! fdsink")).await?;
@@ -315,6 +315,7 @@ async fn repeated_frames_are_skipped_and_equal_segments_are_encoded_once() -> Re
     let mut painted = 0;
     for encoding in [
         json!({}),
+        json!({"rate_control": "auto"}),
         json!({"speed": "ultrafast"}),
         json!({"speed": "slow", "quality": "high"}),
         json!({"smart_copy": true}),

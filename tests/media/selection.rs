@@ -4,8 +4,11 @@ use std::path::Path;
 
 use framelane::composition::time::FrameRate;
 use framelane::media::gst::GstEngine;
-use framelane::media::{CodecSelection, EncodeSettings, MediaEngine, VideoDecoder, VideoEncoder};
+use framelane::media::{
+    CodecSelection, EncodeSettings, Frame, FrameSink, MediaEngine, VideoDecoder, VideoEncoder,
+};
 use framelane::output::VideoCodec;
+use framelane::plan::SegmentClass;
 
 use super::engine;
 use super::writing::{planes, settings};
@@ -24,6 +27,34 @@ fn the_fingerprint_covers_the_selection() {
     let encoder = selecting(VideoEncoder::Openh264, VideoDecoder::Software).fingerprint();
     let decoder = selecting(VideoEncoder::Software, VideoDecoder::Openh264).fingerprint();
     assert!(default != encoder && default != decoder && encoder != decoder);
+}
+
+#[test]
+fn auto_means_crf_with_a_selected_encoder_and_with_its_fallback() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("segment.mp4");
+    let engine = selecting(VideoEncoder::Openh264, VideoDecoder::Software);
+    for (width, height) in [(320, 180), (4096, 2320)] {
+        let settings = EncodeSettings {
+            width,
+            height,
+            frames: 1,
+            ..settings(FrameRate::new(30, 1).unwrap())
+        };
+        let frame = Frame::grey(width, height);
+        let encode = |mut sink: Box<dyn FrameSink>| {
+            sink.push(&frame).unwrap();
+            sink.finish().unwrap()
+        };
+        let expected = encode(engine.encode(&settings, &file).unwrap());
+        for (class, holds) in [
+            (SegmentClass::Photos, vec![]),
+            (SegmentClass::Graphics, vec![1]),
+        ] {
+            let sink = engine.encode_auto(&settings, class, &holds, &file).unwrap();
+            assert_eq!(encode(sink), expected, "{width}: {class:?}");
+        }
+    }
 }
 
 #[test]

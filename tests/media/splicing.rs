@@ -7,6 +7,7 @@ use std::process::Command;
 use framelane::composition::time::FrameRate;
 use framelane::media::{Conformance, EncodeSettings, JoinSettings, MediaEngine};
 use framelane::output::{Container, VideoCodec};
+use framelane::plan::SegmentClass::{self, Graphics, Photos};
 use framelane_types::FrameRange;
 use proptest::prelude::*;
 
@@ -25,6 +26,12 @@ enum Segment {
     Static {
         frames: u32,
     },
+    /// Encoded for `rate_control: auto`, with each of its frames shown `hold` times.
+    Auto {
+        class: SegmentClass,
+        frames: u32,
+        hold: u32,
+    },
     /// With one of these, the others are conformed to the source's SPS and PPS.
     Copied {
         gop: usize,
@@ -33,7 +40,7 @@ enum Segment {
     Duplicate,
 }
 
-use Segment::{Copied, Duplicate, Encoded, Static};
+use Segment::{Auto, Copied, Duplicate, Encoded, Static};
 
 fn source(directory: &Path) -> PathBuf {
     let keyframes = GOPS.map(|frame| format!("eq(n,{frame})")).join("+");
@@ -66,9 +73,13 @@ fn join(directory: &Path, segments: &[Segment], settings: &EncodeSettings) -> (P
                 avc_config: avc_config.clone(),
                 holds,
             };
-            let mut sink = engine
-                .encode_conformed(&settings, &conformance, &file)
-                .unwrap();
+            let sink = match segment {
+                Auto { class, .. } => {
+                    engine.encode_auto(&settings, *class, &conformance.holds, &file)
+                }
+                _ => engine.encode_conformed(&settings, &conformance, &file),
+            };
+            let mut sink = sink.unwrap();
             for number in &numbers {
                 sink.push(&picture(*number)).unwrap();
             }
@@ -76,8 +87,18 @@ fn join(directory: &Path, segments: &[Segment], settings: &EncodeSettings) -> (P
             (file.clone(), numbers)
         };
         let part = match (*segment, parts.last()) {
-            (Encoded { frames }, _) => encode((first..first + u64::from(frames)).collect(), vec![]),
+            (
+                Encoded { frames }
+                | Auto {
+                    frames, hold: 1, ..
+                },
+                _,
+            ) => encode((first..first + u64::from(frames)).collect(), vec![]),
             (Static { frames }, _) => encode(vec![first; frames as usize], vec![frames]),
+            (Auto { frames, hold, .. }, _) => {
+                let numbers = (0..frames * hold).map(|frame| first + u64::from(frame / hold));
+                encode(numbers.collect(), vec![hold; frames as usize])
+            }
             (Copied { gop }, _) => {
                 let frames = FrameRange::new(GOPS[gop], GOPS[gop + 1]).unwrap();
                 engine
@@ -167,6 +188,28 @@ fn one_frame_segments_join_before_b_frames_and_each_other() {
         settings.coding.codec = Some(codec);
         assert_joins(&[one, many, one, Duplicate, one, many], &settings);
     }
+}
+
+#[test]
+fn constant_qp_segments_join_with_crf_and_skip_frames_in_any_order() {
+    let auto = |class, frames, hold| Auto {
+        class,
+        frames,
+        hold,
+    };
+    let kinds = [
+        auto(Photos, 19, 1),
+        auto(Graphics, 10, 1),
+        auto(Graphics, 1, 1),
+        auto(Graphics, 3, 2),
+        Encoded { frames: 9 },
+    ];
+    let pairs = kinds.map(|first| kinds.map(|second| [first, second]).concat());
+    let settings = EncodeSettings {
+        keyframe_interval: 250,
+        ..settings(FrameRate::new(30_000, 1001).unwrap())
+    };
+    assert_joins(&pairs.concat(), &settings);
 }
 
 fn sequences() -> impl Strategy<Value = Vec<Segment>> {

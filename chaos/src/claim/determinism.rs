@@ -4,7 +4,7 @@
 use anyhow::{Result, ensure};
 
 use super::{Bench, Figure, Figures, Scale};
-use crate::compositions::{everything, partly_copied};
+use crate::compositions::{everything, mixed_content, partly_copied};
 use crate::measure::probe::stream_digests;
 
 /// A table of colours that makes pictures a little warmer.
@@ -21,9 +21,12 @@ const WORDS: &str = "1\n00:00:00,700 --> 00:00:02,900\nWords that fly\n\n2\n00:0
 pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
     let clip = bench.repository_file("tests/media/bigbuckbunny.mp4")?;
     tokio::fs::copy(clip, bench.file("clip.mp4")).await?;
+    let picture = bench.repository_file("src/worker/golden/picture.jpg")?;
+    tokio::fs::copy(picture, bench.file("picture.jpg")).await?;
     let origin = bench.origin().await?;
     let size = scale.pick((480, 270), (1280, 720));
     let composition = partly_copied(&origin, size, scale.pick(4, 10)).await?;
+    let mixed = mixed_content(&origin.url("copied.mp4"), &origin.url("picture.jpg"), size);
     let mut digests = Vec::new();
     for slots in [1, 2] {
         let node = bench.node().slots(slots).segment_frames(30).start().await?;
@@ -34,7 +37,10 @@ pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
                 "nothing was copied: {}",
                 made.render
             );
-            digests.push(stream_digests(&made.file).await?);
+            let mut streams = stream_digests(&made.file).await?;
+            let auto = bench.rendered(&node.api()?, &mixed).await?;
+            streams.extend(stream_digests(&auto.file).await?);
+            digests.push(streams);
         }
     }
     for other in &digests[1..] {
@@ -57,8 +63,6 @@ pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
 
 /// Renders in different cuts, with 1 slot and 2, and compares frames.
 async fn frames(bench: &Bench, scale: Scale, files: &str) -> Result<Figures> {
-    let picture = bench.repository_file("src/worker/golden/picture.jpg")?;
-    tokio::fs::copy(picture, bench.file("picture.jpg")).await?;
     tokio::fs::write(bench.file("warm.cube"), TABLE).await?;
     tokio::fs::write(bench.file("words.srt"), WORDS).await?;
     let (size, seconds) = scale.pick(((160, 90), 4), ((640, 360), 12));

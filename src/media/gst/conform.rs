@@ -1,7 +1,10 @@
 //! Encodes a segment for a given SPS and PPS, with skip frames in place of repeated frames.
 
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+
+use framelane_model::plan::SegmentClass;
 
 use super::encode::SegmentWriter;
 use super::encoders::h264;
@@ -30,6 +33,7 @@ impl ConformedWriter {
     pub(super) fn create(
         settings: &EncodeSettings,
         conformance: &Conformance,
+        class: Option<SegmentClass>,
         out: &Path,
         stall: Duration,
     ) -> Result<Self, MediaError> {
@@ -40,7 +44,7 @@ impl ConformedWriter {
         };
         let target = ParameterSets::parse(&Codec::H264, &config, &[])?;
         let holds = conformance.holds.clone();
-        let configure = |encoder: &_| h264::conform(encoder, settings, &target, &holds);
+        let configure = |encoder: &_| h264::conform(encoder, settings, &target, &holds, class);
         Ok(Self {
             encoder: Box::new(SegmentWriter::configured(
                 settings,
@@ -97,16 +101,28 @@ fn repeats(holds: &[u32], frame: usize) -> u32 {
     holds.get(frame).map_or(0, |hold| hold.saturating_sub(1))
 }
 
-/// The `avcC` record of the render's other segments. x264 derives it from the settings alone.
+/// The `avcC` record of the render's other segments. x264 derives it from the settings alone, whatever the number of
+/// frames. Finding it costs an encoded frame, so the latest one is cached.
 fn default_config(
     settings: &EncodeSettings,
     file: &Path,
     stall: Duration,
 ) -> Result<Vec<u8>, MediaError> {
-    let mut encoder = Box::new(SegmentWriter::create(settings, None, file, stall)?);
+    static LATEST: Mutex<Option<(EncodeSettings, Vec<u8>)>> = Mutex::new(None);
+    let latest = || LATEST.lock().unwrap_or_else(PoisonError::into_inner);
+    let key = EncodeSettings {
+        frames: 1,
+        ..settings.clone()
+    };
+    if let Some((_, config)) = latest().as_ref().filter(|(cached, _)| *cached == key) {
+        return Ok(config.clone());
+    }
+    let mut encoder = Box::new(SegmentWriter::create(&key, None, file, stall)?);
     encoder.push(&Frame::grey(settings.width, settings.height))?;
     encoder.finish()?;
-    Ok(only_track(file)?.1)
+    let (_, config) = only_track(file)?;
+    *latest() = Some((key, config.clone()));
+    Ok(config)
 }
 
 /// The track of a segment, and its `avcC` record.

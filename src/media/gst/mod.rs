@@ -40,6 +40,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use framelane_model::output::Container;
+use framelane_model::plan::SegmentClass;
 use framelane_types::{FrameRange, FrameRate};
 
 use self::selected::{SelectedDecoder, SelectedEncoder};
@@ -226,9 +227,41 @@ impl MediaEngine for GstEngine {
         Ok(Box::new(conform::ConformedWriter::create(
             settings,
             conformance,
+            None,
             file,
             self.stall,
         )?))
+    }
+
+    fn encode_auto(
+        &self,
+        settings: &EncodeSettings,
+        class: SegmentClass,
+        holds: &[u32],
+        file: &Path,
+    ) -> Result<Box<dyn FrameSink>, MediaError> {
+        // Only x264 is tuned for the classes.
+        if self.selected(settings).is_some() {
+            return self.encode(settings, file);
+        }
+        if holds.is_empty() {
+            let configure = |encoder: &_| encoders::h264::auto(encoder, settings, class);
+            let writer =
+                encode::SegmentWriter::configured(settings, None, &configure, file, self.stall)?;
+            return Ok(Box::new(writer));
+        }
+        let conformance = Conformance {
+            avc_config: None,
+            holds: holds.to_vec(),
+        };
+        let writer = conform::ConformedWriter::create(
+            settings,
+            &conformance,
+            Some(class),
+            file,
+            self.stall,
+        )?;
+        Ok(Box::new(writer))
     }
 
     fn keyframes(&self, file: &Path) -> Result<Vec<u64>, MediaError> {

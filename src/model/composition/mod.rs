@@ -41,7 +41,7 @@ pub use contract::{
     Fill, FillRule, Fit, Focus, FontStyle, Gradient, GradientKind, GradientStop, Group, Image,
     ImportRequest, KeyTime, Keyframes, LayoutType, Letterbox, LineCap, LineJoin, Motion,
     MotionScope, Offset, OverflowWrap, PageBreaks, PictureLook, Point, Primitive, ProbeRequest,
-    Quality, RadialGeometry, RadialSize, RelativeDuration, RelativeEnd, RelativeTime,
+    Quality, RadialGeometry, RadialSize, RateControl, RelativeDuration, RelativeEnd, RelativeTime,
     S3Destination, SceneElement, Shape, Share, SilenceRemoval, SourceRange, Speed, StackAlign,
     StackDirection, StackLayout, StyledWord, Text, TextAlign, TextDecoration, TextDirection,
     TextFit, TextStyle, TextTransform, TextWrap, TranscribeRequest, Transition, TransitionAudio,

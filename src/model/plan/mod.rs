@@ -9,6 +9,7 @@ mod findings;
 mod passes;
 mod preview;
 mod probe;
+mod rate_control;
 mod reads;
 mod request;
 mod reuse;
@@ -29,6 +30,8 @@ pub use findings::Findings;
 pub use passes::split_by_passes;
 pub use preview::{Placeholder, placeholders};
 pub use probe::{Probe, ProbeAudio, ProbeColor};
+#[doc(hidden)]
+pub use rate_control::{SegmentAnalysis, SegmentClass};
 #[doc(hidden)]
 pub use reads::Reads;
 pub use request::{RequestObject, RequestObjectError};

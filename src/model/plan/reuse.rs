@@ -5,15 +5,9 @@ use std::collections::BTreeMap;
 use framelane_types::{FrameIndex, FrameRange};
 use serde::{Deserialize, Serialize};
 
-use super::content::encoded;
 use super::{ContentHasher, Plan};
 use crate::output::VideoCodec;
 use crate::timeline::MixClip;
-
-/// A segment is static if its frames are shown this often on average.
-const MIN_MEAN_HOLD: u64 = 4;
-/// In a shorter segment, skip frames save less than rewriting costs.
-const MIN_STATIC_FRAMES: u64 = 15;
 
 /// The segments of a plan that are not encoded.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,23 +86,7 @@ impl Plan {
 
     /// How often each distinct frame of a static segment is shown. Empty: every frame is to be encoded.
     pub fn holds(&self, segment: FrameRange) -> Vec<u32> {
-        if !self.allows_skip_frames() || segment.count() < MIN_STATIC_FRAMES {
-            return Vec::new();
-        }
-        let (mut holds, mut previous) = (Vec::<u32>::new(), None);
-        for frame in segment.iter() {
-            // Cache keys are made of the same bytes, so equal keys give equal holds.
-            let scene = encoded(&self.timeline.evaluate(frame).scene);
-            match holds.last_mut() {
-                Some(hold) if scene.is_some() && scene == previous => *hold += 1,
-                _ => holds.push(1),
-            }
-            if holds.len() as u64 * MIN_MEAN_HOLD > segment.count() {
-                return Vec::new();
-            }
-            previous = scene;
-        }
-        holds
+        self.analyze(segment).holds
     }
 
     /// The audio clip that smart copy may take from its source: the only one, unprocessed, and playing throughout.

@@ -141,6 +141,7 @@ pub(super) async fn key(shared: &Shared, assignment: &Assignment) -> Option<Cont
                     salt,
                     encode_settings(plan, frames),
                     plan.allows_skip_frames(),
+                    plan.has_auto_rate_control(),
                     &reuse.avc_config,
                     reuse.duplicates.contains_key(&index),
                 );

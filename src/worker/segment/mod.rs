@@ -8,7 +8,7 @@ mod painter;
 mod tests;
 
 use std::collections::VecDeque;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use cluster::model::{Failure, FrameIndex, FrameRange};
@@ -23,8 +23,8 @@ use super::order::{Made, SegmentsOrder};
 use super::stages::StageTimes;
 use super::tools::{Font, Tools};
 use crate::composition::Named;
-use crate::media::{Conformance, EncodeSettings, Frame, MediaError};
-use crate::plan::Plan;
+use crate::media::{Conformance, EncodeSettings, Frame, FrameSink, MediaEngine, MediaError};
+use crate::plan::{Plan, SegmentAnalysis};
 use crate::render::path::PathCounts;
 use crate::render::text::TextEngine;
 use crate::render::{GpuTraffic, Stage};
@@ -70,7 +70,7 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
             continue;
         }
         let mut digests = keeps_digests.then(FrameDigests::default);
-        let (start, settings) = (painter.stage_times(), encode_settings(&plan, range));
+        let start = painter.stage_times();
         let encoded = if let Some(copied) = plan.reuse.copies.get(&index) {
             if digests.is_some() {
                 paint(&mut painter, range, (run, &mut digests), |_| Ok(()))?;
@@ -80,15 +80,10 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
                 .get(copied.source)
                 .ok_or_else(|| failure::engine("a copy has no source"))?;
             engine
-                .copy(source, copied.frames, &settings, &file)
+                .copy(source, copied.frames, &encode_settings(&plan, range), &file)
                 .inspect(|_| run.reach(range.count()))
         } else {
-            let conformance = Conformance {
-                avc_config: plan.reuse.avc_config.clone(),
-                holds: plan.holds(range),
-            };
-            let mut sink = engine
-                .encode_conformed(&settings, &conformance, &file)
+            let mut sink = begin_encoding(&*engine, &plan, range, &file)
                 .map_err(|error| of_encoder(&error))?;
             painter.prefers_nv12 = sink.takes_nv12();
             paint(&mut painter, range, (run, &mut digests), |frame| {
@@ -128,6 +123,24 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
         })?;
     }
     Ok(())
+}
+
+fn begin_encoding(
+    engine: &dyn MediaEngine,
+    plan: &Plan,
+    segment: FrameRange,
+    file: &Path,
+) -> Result<Box<dyn FrameSink>, MediaError> {
+    let settings = encode_settings(plan, segment);
+    let SegmentAnalysis { class, holds } = plan.analyze(segment);
+    if let Some(class) = class {
+        return engine.encode_auto(&settings, class, &holds, file);
+    }
+    let conformance = Conformance {
+        avc_config: plan.reuse.avc_config.clone(),
+        holds,
+    };
+    engine.encode_conformed(&settings, &conformance, file)
 }
 
 fn of_encoder(error: &MediaError) -> Failure {

@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result, ensure};
 use chaos::api::list;
 use chaos::claim::Bench;
 use chaos::client::{Client, Keys};
+use chaos::compositions::mixed_content;
 use chaos::origin::Origin;
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
@@ -144,6 +145,19 @@ impl Pair {
             .with_context(|| edit.to_owned())?;
         assert_eq!((&cached, 0), (&uncached.0, uncached.1), "{edit}");
         Ok((cached, hits))
+    }
+
+    /// Segments of every class are reused under `auto`, whatever the others show, but never those of `crf`.
+    async fn rate_control_edits(&self, origin: &Origin) -> Result<()> {
+        let mut auto = mixed_content(&origin.url("clip.mp4"), &origin.url("logo.png"), (64, 36));
+        auto["frame_rate"] = 10.into();
+        let mut crf = auto.clone();
+        crf["encoding"]["rate_control"] = "crf".into();
+        self.compare(&crf, "crf").await?;
+        assert_eq!(self.compare(&auto, "auto").await?.1, 0);
+        auto["elements"][0] = json!({"type": "text", "counter": {"to_value": 99}, "duration": 1});
+        assert_eq!(self.compare(&auto, "auto without video").await?.1, 6);
+        Ok(())
     }
 
     /// Edits the fields in random order, each once before any is repeated.
@@ -298,6 +312,8 @@ async fn a_cached_render_equals_an_uncached_one_after_any_edit() -> Result<()> {
         edited[field] = value;
         pair.compare(&edited, field).await?;
     }
+
+    pair.rate_control_edits(&origin).await?;
 
     for name in SOURCES {
         let old = fs::read(bench.file(name))?;

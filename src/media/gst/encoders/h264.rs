@@ -7,6 +7,7 @@ use super::{Encoder, ending, pace, set_preset};
 use crate::bitstream::avc::ParameterSets;
 use crate::{EncodeSettings, MediaError};
 use framelane_model::output::VideoCodec;
+use framelane_model::plan::SegmentClass;
 
 pub(super) const ENCODER: Encoder = Encoder {
     codec: VideoCodec::H264,
@@ -17,7 +18,7 @@ pub(super) const ENCODER: Encoder = Encoder {
     parser: Some("h264parse"),
     muxer: "mp4mux",
     tidy: None,
-    revision: "x264 sliced-threads cpu-independent=1 vbv=0 bframes=3 high ending",
+    revision: "x264 sliced-threads cpu-independent=1 vbv=0 bframes=3 high ending auto=1",
 };
 
 fn stored() -> gst::Caps {
@@ -52,12 +53,37 @@ fn configure(encoder: &gst::Element, settings: &EncodeSettings) -> Result<(), Me
     Ok(())
 }
 
+/// Reconfigures the encoder for `rate_control: auto`. The QPs match the size and SSIM of CRF 20 at `veryfast`.
+pub(in crate::gst) fn auto(
+    encoder: &gst::Element,
+    settings: &EncodeSettings,
+    class: SegmentClass,
+) -> Result<(), MediaError> {
+    /// MB-tree, which `qcomp=1` turns off, and frame type decisions analyse every frame. B-frames add up to 3 to the QP.
+    const SHARED: &str = "cpu-independent=1:qcomp=1:b-adapt=0:scenecut=0:subme=1:pbratio=1.41";
+    let end = settings.frames.max(1);
+    // Zones set the QPs of the keyframe and the P-frames. `pass=quant` would change the PPS, and turn off adaptive
+    // quantisation, without which gradients band.
+    let options = match class {
+        // A static segment's keyframe has the same QP, so nothing pulses between the two.
+        SegmentClass::Graphics => format!("zones=0,0,q=18/1,{end},q=23"),
+        SegmentClass::Photos => {
+            // Seven would change the SPS.
+            set(encoder, "bframes", 5_u32)?;
+            // A photo moves as a whole, so it needs no inter partitions.
+            format!("aq-strength=0.5:partitions=i8x8,i4x4:zones=0,0,q=16/1,{end},q=22")
+        }
+    };
+    set(encoder, "option-string", format!("{SHARED}:{options}"))
+}
+
 /// Reconfigures the encoder for frames that are rewritten for `target`. `holds`: how often each is shown, unless once.
 pub(in crate::gst) fn conform(
     encoder: &gst::Element,
     settings: &EncodeSettings,
     target: &ParameterSets,
     holds: &[u32],
+    class: Option<SegmentClass>,
 ) -> Result<(), MediaError> {
     let zones = if holds.is_empty() {
         ending(settings.frames)
@@ -66,7 +92,13 @@ pub(in crate::gst) fn conform(
     };
     // From subme 6, which starts at `fast`, psy-RD shifts the chroma QP offset, and I_PCM macroblocks are possible, whose
     // alignment a new header would break.
-    let subme = if pace(settings)? >= 4 { ":subme=5" } else { "" };
+    let subme = if pace(settings)? >= 4 {
+        ":subme=5"
+    } else if class == Some(SegmentClass::Graphics) {
+        ":subme=1"
+    } else {
+        ""
+    };
     set(
         encoder,
         "option-string",

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use shaders::catalogue;
 
-use super::names::{Quality, Speed, TransitionAudio};
+use super::names::{Quality, RateControl, Speed, TransitionAudio};
 use super::{CustomAnimations, Dialect, Gradient, Group, RelativeEnd};
 use super::{Element, Elements, Z_INDEX};
 use crate::composition::Rgba;
@@ -112,6 +112,9 @@ object! {
         /// Copies the H.264 GOPs that are shown unchanged, instead of encoding them again. The source must match the
         /// output's size and frame rate. Copied video and audio keep their own bitrate.
         smart_copy: bool, or "false" = Bool;
+        /// `auto`, which is recommended for designs, encodes segments without video faster, at a similar size and quality. It
+        /// applies to x264 with the default video settings, and otherwise means `crf`.
+        rate_control: RateControl, or "\"crf\"" = Choice::<RateControl>::NEW;
     }
 
     /// External storage that the finished output is copied to.

@@ -42,6 +42,14 @@ names! {
         High = "high";
     }
 
+    /// How the encoder distributes bits.
+    RateControl {
+        /// By `quality`, `crf` or `video_bitrate`.
+        Crf = "crf";
+        /// By what each segment shows.
+        Auto = "auto";
+    }
+
     /// x264's presets, fastest first.
     Speed {
         /// x264's `ultrafast`.

@@ -1,0 +1,98 @@
+//! The choice of a segment's rate control and skip frames.
+//!
+//! It depends on the segment's scenes alone. Cache keys are made of the same scenes, so equal keys give equal bytes.
+
+mod classifier;
+#[cfg(test)]
+mod tests;
+
+use framelane_types::FrameRange;
+
+use super::Plan;
+use super::content::encoded;
+use crate::composition::{Quality, RateControl, Speed};
+use classifier::Classifier;
+
+/// A segment is static if its frames are shown this often on average.
+const MIN_MEAN_HOLD: u64 = 4;
+/// In a shorter segment, skip frames save less than rewriting costs.
+const MIN_STATIC_FRAMES: u64 = 15;
+
+/// The kinds of segment that `rate_control: auto` encodes at a constant QP.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SegmentClass {
+    /// Text, shapes and small images, over large images and gradients that are at rest.
+    Graphics,
+    /// Large images that move or fade almost throughout.
+    Photos,
+}
+
+/// How a segment is to be encoded.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct SegmentAnalysis {
+    /// `None`: the segment is encoded as with `rate_control: crf`.
+    pub class: Option<SegmentClass>,
+    /// How often each distinct frame is shown. Empty: every frame is to be encoded.
+    pub holds: Vec<u32>,
+}
+
+impl Plan {
+    /// Whether `rate_control: auto` applies. Its QPs are tuned for the default encoder settings only.
+    #[doc(hidden)]
+    pub fn has_auto_rate_control(&self) -> bool {
+        let encoding = &self.timeline.composition.encoding;
+        encoding.rate_control == RateControl::Auto
+            && encoding.quality == Quality::Standard
+            && encoding.speed == Speed::Veryfast
+            && !encoding.smart_copy
+            && self.allows_skip_frames()
+    }
+
+    /// Evaluates each frame of `segment` at most once.
+    #[doc(hidden)]
+    pub fn analyze(&self, segment: FrameRange) -> SegmentAnalysis {
+        if !self.allows_skip_frames() {
+            return SegmentAnalysis::default();
+        }
+        let frames = segment.count();
+        let mut classifier = self.has_auto_rate_control().then(Classifier::default);
+        let mut holds = Some(Vec::<u32>::new());
+        let mut previous = None;
+        for frame in segment.iter() {
+            let scene = self.timeline.evaluate(frame).scene;
+            if let Some(classifier) = &mut classifier {
+                classifier.add(&scene);
+            }
+            if let Some(holds) = &mut holds {
+                let current = encoded(&scene);
+                match holds.last_mut() {
+                    Some(hold) if current.is_some() && current == previous => *hold += 1,
+                    _ => holds.push(1),
+                }
+                previous = current;
+            }
+            // The limit never rises, because no frame turns a segment back into graphics.
+            let limit =
+                max_distinct_frames(frames, classifier.as_ref().and_then(Classifier::class));
+            holds = holds.filter(|holds| holds.len() as u64 <= limit);
+            if holds.is_none() && classifier.as_ref().is_none_or(Classifier::is_final) {
+                break;
+            }
+        }
+        SegmentAnalysis {
+            class: classifier.as_ref().and_then(Classifier::class),
+            holds: holds.unwrap_or_default(),
+        }
+    }
+}
+
+/// The most distinct frames in a segment with skip frames. It has no B-frames, which graphics need least.
+fn max_distinct_frames(frames: u64, class: Option<SegmentClass>) -> u64 {
+    if frames < MIN_STATIC_FRAMES {
+        0
+    } else if class == Some(SegmentClass::Graphics) {
+        frames - frames.div_ceil(3)
+    } else {
+        frames / MIN_MEAN_HOLD
+    }
+}

@@ -1,0 +1,187 @@
+//! Finds a segment's [`SegmentClass`] from its scenes.
+
+use shaders::catalogue::Mixing;
+use shaders::programs::grade::Step;
+use shaders::raster::Pass;
+
+use super::SegmentClass;
+use crate::composition::{Fill, Rgba};
+use crate::plan::content::encoded;
+use crate::scene::{Content, Layer, Node, Scene};
+
+/// Images and gradients are large if together they cover this share of the canvas.
+const LARGE_SHARE: f64 = 0.125;
+/// A colour is dark if all its 8-bit channels are below this.
+const DARK_LEVEL: u32 = 80;
+
+/// Takes the scenes of a segment in order.
+#[derive(Default)]
+pub(super) struct Classifier {
+    has_video_or_noise: bool,
+    /// A large one, which at a constant QP bands behind whatever moves over it.
+    has_dark_gradient: bool,
+    /// Large images or gradients differ between two frames.
+    has_large_change: bool,
+    /// The frames after the first.
+    compared_frames: u64,
+    /// Those of them in which large moving images dominate.
+    photo_frames: u64,
+    /// The sorted states of the previous frame's textures.
+    previous: Option<Vec<Vec<u8>>>,
+}
+
+/// An image or a gradient in one frame. Unlike flat colours, they lose detail at the QP of a P-frame.
+struct Texture {
+    is_image: bool,
+    placement: Placement,
+}
+
+/// How a layer appears on the canvas.
+struct Placement {
+    /// The covered share of the canvas, 0–1, ignoring occlusion.
+    share: f64,
+    /// Equal in two frames if neither the layer nor the scenes around it have changed.
+    state: Vec<u8>,
+}
+
+impl Classifier {
+    pub(super) fn add(&mut self, scene: &Scene) {
+        let canvas = Placement {
+            share: 1.0,
+            state: Vec::new(),
+        };
+        let mut textures = Vec::new();
+        self.visit(scene, &canvas, &mut textures);
+        if let Some(previous) = self.previous.take() {
+            self.compare(&textures, &previous);
+        }
+        let mut states: Vec<_> = textures
+            .into_iter()
+            .map(|texture| texture.placement.state)
+            .collect();
+        states.sort_unstable();
+        self.previous = Some(states);
+    }
+
+    /// The class of the frames so far. `None`: they need MB-tree, which saves bits on noise, and refines an image or a
+    /// gradient once it is at rest or uncovered.
+    pub(super) fn class(&self) -> Option<SegmentClass> {
+        if self.has_video_or_noise {
+            None
+        } else if self.has_large_change {
+            (self.photo_frames * 4 >= self.compared_frames * 3).then_some(SegmentClass::Photos)
+        } else {
+            (!self.has_dark_gradient).then_some(SegmentClass::Graphics)
+        }
+    }
+
+    /// Whether no further frame can change the class.
+    pub(super) fn is_final(&self) -> bool {
+        self.has_video_or_noise
+    }
+
+    fn compare(&mut self, textures: &[Texture], previous: &[Vec<u8>]) {
+        let mut changed = 0.0;
+        let mut moving_images = 0.0;
+        let mut others = 0.0_f64;
+        for texture in textures {
+            let share = texture.placement.share;
+            let has_changed = previous.binary_search(&texture.placement.state).is_err();
+            if has_changed {
+                changed += share;
+            }
+            if has_changed && texture.is_image {
+                moving_images += share;
+            } else {
+                others += share;
+            }
+        }
+        self.compared_frames += 1;
+        self.has_large_change |= changed >= LARGE_SHARE;
+        // Photos get little adaptive quantisation, so a gradient around them would band.
+        let required = others.clamp(LARGE_SHARE, 1.0 - LARGE_SHARE);
+        self.photo_frames += u64::from(moving_images >= required);
+    }
+
+    fn visit(&mut self, scene: &Scene, parent: &Placement, textures: &mut Vec<Texture>) {
+        for node in &scene.nodes {
+            let mut progress = None;
+            if let Node::Change(change) = node {
+                progress = Some(change.progress);
+                self.has_video_or_noise |=
+                    matches!(change.transition.mixing, Some(Mixing::Filter(_)));
+            }
+            for layer in node.layers() {
+                self.has_video_or_noise |= is_video_or_noise(layer);
+                let fill = layer.graphic.as_ref().map(|graphic| &graphic.fill);
+                if let Some(nested) = &layer.nested {
+                    self.visit(
+                        &nested.scene,
+                        &parent.place(layer, scene, progress),
+                        textures,
+                    );
+                } else if let Some(Fill::Gradient(gradient)) = fill {
+                    let placement = parent.place(layer, scene, progress);
+                    let mut stops = gradient.stops.iter();
+                    self.has_dark_gradient |= placement.share >= LARGE_SHARE
+                        && stops.any(|stop| is_dark(stop.color, scene.background));
+                    textures.push(Texture {
+                        is_image: false,
+                        placement,
+                    });
+                } else if matches!(layer.content, Content::Still { .. }) {
+                    textures.push(Texture {
+                        is_image: true,
+                        placement: parent.place(layer, scene, progress),
+                    });
+                }
+            }
+        }
+    }
+}
+
+impl Placement {
+    /// The placement of a layer of `scene`, which has this one. `progress` is that of the layer's transition.
+    fn place(&self, layer: &Layer, scene: &Scene, progress: Option<f64>) -> Self {
+        let width = layer.area.width.min(layer.size.0);
+        let height = layer.area.height.min(layer.size.1);
+        let pixels = width * height * layer.transform.determinant().abs();
+        let share = pixels / (f64::from(scene.width) * f64::from(scene.height));
+        let mut own = layer.clone();
+        if own.nested.is_some() {
+            // A scene's digest changes with any layer in it.
+            own.content = Content::Shape;
+        }
+        let state = encoded(&(own, progress)).unwrap_or_default();
+        Self {
+            share: self.share * share.min(1.0),
+            state: [self.state.as_slice(), &state].concat(),
+        }
+    }
+}
+
+fn is_dark(color: Rgba, background: Rgba) -> bool {
+    let alpha = u32::from(color.a);
+    let blend =
+        |top: u8, bottom: u8| (u32::from(top) * alpha + u32::from(bottom) * (255 - alpha)) / 255;
+    blend(color.r, background.r) < DARK_LEVEL
+        && blend(color.g, background.g) < DARK_LEVEL
+        && blend(color.b, background.b) < DARK_LEVEL
+}
+
+/// Every filter graph counts as noise, since a scene does not tell which ones add any.
+fn is_video_or_noise(layer: &Layer) -> bool {
+    let is_noisy = |pass: &Pass| match pass {
+        Pass::Grade(steps) => steps.iter().any(|step| matches!(step, Step::Noise(..))),
+        Pass::Filter { .. } => true,
+        _ => false,
+    };
+    let is_scattered = layer.distortion.as_ref().is_some_and(|distortion| {
+        distortion.glitch.is_some()
+            || distortion.evaporation.is_some()
+            || distortion.explosion.is_some()
+    });
+    matches!(layer.content, Content::Video { .. })
+        || layer.passes.iter().any(is_noisy)
+        || is_scattered
+}

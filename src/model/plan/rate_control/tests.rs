@@ -1,0 +1,153 @@
+use serde_json::{Value, json};
+
+use super::SegmentClass::{Graphics, Photos};
+use super::*;
+use crate::plan::Reuse;
+use crate::timeline::testing::{frames, picture, timeline, video};
+
+const IMAGE: &str = "https://example.com/image";
+const VIDEO: &str = "https://example.com/video";
+
+fn with(mut object: Value, fields: &Value) -> Value {
+    for (name, value) in fields.as_object().unwrap() {
+        object[name] = value.clone();
+    }
+    object
+}
+
+/// Analyses 30 frames of a composition with at most one source.
+fn analyze(fields: &Value) -> SegmentAnalysis {
+    let body = with(
+        json!({"duration": 1, "encoding": {"rate_control": "auto"}}),
+        fields,
+    );
+    let text = body.to_string();
+    let mut sources = Vec::new();
+    sources.extend(text.contains(IMAGE).then(|| picture(1280, 720)));
+    sources.extend(
+        text.contains(VIDEO)
+            .then(|| video(16, 9, frames(0, 30, 60))),
+    );
+    let plan = Plan {
+        timeline: timeline(&body, sources),
+        sources: Vec::new(),
+        fonts: Vec::new(),
+        segments: Vec::new(),
+        encoder_threads: 0,
+        parallel_audio: false,
+        reuse: Reuse::default(),
+    };
+    plan.analyze(FrameRange::new(0, 30).unwrap())
+}
+
+/// A shape with so many distinct frames.
+fn moving_shape(distinct: u32) -> Value {
+    let end = (f64::from(distinct) - 1.1) / 30.0;
+    json!({"type": "shape", "shape": "ellipse", "duration": 1,
+        "keyframes": {"x": [{"time": 0, "value": 0}, {"time": end, "value": 900}]}})
+}
+
+#[test]
+fn the_layers_decide_the_class() {
+    let image = |fields| {
+        with(
+            json!({"type": "image", "source_url": IMAGE, "duration": 1}),
+            &fields,
+        )
+    };
+    let scene = |elements: Value, fields| {
+        with(
+            json!({"type": "scene", "duration": 1, "elements": elements}),
+            &fields,
+        )
+    };
+    let zooming = |size: &str| {
+        image(json!({"width": size, "height": size, "motion": [{"type": "ken_burns_in"}]}))
+    };
+    let fade = |seconds: f64| json!({"motion": [{"type": "fade", "duration": seconds}]});
+    let still = image(json!({}));
+    let shape = moving_shape(30);
+    let gradient = json!({"type": "shape", "shape": "rectangle", "duration": 1, "fill": "linear-gradient(red, white)"});
+    let late_video =
+        json!({"type": "video", "source_url": VIDEO, "time": 0.9, "width": 64, "height": 36});
+    let thumbnail = json!({"width": "20%", "height": "20%"});
+    for (elements, expected) in [
+        (json!([shape, gradient]), Some(Graphics)),
+        (
+            json!([scene(json!([shape, still]), json!({"opacity": 90}))]),
+            Some(Graphics),
+        ),
+        (json!([zooming("20%")]), Some(Graphics)),
+        (
+            json!([scene(json!([zooming("100%")]), thumbnail)]),
+            Some(Graphics),
+        ),
+        (json!([zooming("60%")]), Some(Photos)),
+        (json!([gradient, zooming("100%")]), Some(Photos)),
+        (json!([scene(json!([still]), fade(1.0))]), Some(Photos)),
+        (json!([zooming("60%"), gradient]), None),
+        (json!([image(fade(0.5))]), None),
+        (json!([image(json!({"time": 0.5}))]), None),
+        (json!([with(gradient.clone(), &fade(1.0))]), None),
+        (
+            json!([image(json!({"noise": 20, "width": 64, "height": 36}))]),
+            None,
+        ),
+        (json!([scene(json!([late_video, shape]), json!({}))]), None),
+    ] {
+        let class = analyze(&json!({"elements": elements})).class;
+        assert_eq!(class, expected, "{elements}");
+    }
+}
+
+#[test]
+fn a_gradient_that_is_dark_on_its_background_keeps_crf() {
+    for (background, expected) in [("#2563eb", Some(Graphics)), ("#101830", None)] {
+        let body = json!({"background_color": background, "background_gradient": "linear-gradient(#ffffff55, #00000077)"});
+        assert_eq!(analyze(&body).class, expected, "{background}");
+    }
+}
+
+#[test]
+fn a_transition_with_a_filter_counts_as_noise() {
+    let scene = json!({"type": "scene", "duration": 0.5, "elements": [moving_shape(30)]});
+    for (transition, expected) in [("push_left", Some(Graphics)), ("crosshatch", None)] {
+        let body = json!({"elements": [scene, scene], "transitions": [{"type": transition, "duration": 0.2}]});
+        assert_eq!(analyze(&body).class, expected, "{transition}");
+    }
+}
+
+#[test]
+fn only_graphics_get_skip_frames_from_a_third_of_repeats() {
+    let slowed = |speed: f64| json!({"type": "video", "source_url": VIDEO, "speed": speed});
+    for (rate_control, element, has_skip_frames) in [
+        ("auto", moving_shape(20), true),
+        ("auto", moving_shape(21), false),
+        ("auto", slowed(0.5), false),
+        ("auto", slowed(0.2), true),
+        ("crf", moving_shape(8), false),
+        ("crf", moving_shape(7), true),
+    ] {
+        let body = json!({"encoding": {"rate_control": rate_control}, "elements": [element]});
+        let held: u32 = analyze(&body).holds.iter().sum();
+        assert_eq!(held, if has_skip_frames { 30 } else { 0 }, "{body}");
+    }
+}
+
+#[test]
+fn other_encoder_settings_turn_auto_off() {
+    for fields in [
+        json!({"rate_control": null}),
+        json!({"quality": "high"}),
+        json!({"speed": "fast"}),
+        json!({"crf": 20}),
+        json!({"video_bitrate": 900}),
+        json!({"keyframe_interval": 60}),
+        json!({"smart_copy": true}),
+        json!({"video_codec": "h265"}),
+    ] {
+        let encoding = with(json!({"rate_control": "auto"}), &fields);
+        let body = json!({"encoding": encoding, "elements": [moving_shape(15)]});
+        assert_eq!(analyze(&body), SegmentAnalysis::default(), "{fields}");
+    }
+}

@@ -1,0 +1,65 @@
+//! `encoding.rate_control`.
+
+use std::path::Path;
+
+use anyhow::Result;
+use chaos::compositions::mixed_content;
+use chaos::measure::pictures::mean_distance;
+use serde_json::json;
+
+use super::smart_copy::{frames, source};
+use crate::support::clips::output_of;
+use crate::support::server::{node, shared_turn};
+
+/// One letter for each frame, in presentation order.
+fn frame_types(file: &Path) -> Result<String> {
+    let arguments = [
+        "-show_entries",
+        "frame=pict_type",
+        "-of",
+        "default=nw=1:nk=1",
+    ];
+    let lines = String::from_utf8(output_of("ffprobe", &arguments, file))?;
+    Ok(lines.lines().filter(|line| line.len() == 1).collect())
+}
+
+#[tokio::test]
+async fn footage_photos_graphics_and_skip_frames_decode_as_one_stream() -> Result<()> {
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    source(bench, "clip.mp4", "-an -g 30").await?;
+    let photo = bench.repository_file("src/worker/golden/picture.jpg")?;
+    tokio::fs::copy(photo, bench.file("photo.jpg")).await?;
+    let origin = bench.origin().await?;
+    let server = node().segment_frames(30).start().await?;
+    let api = server.api()?;
+    let mut composition = mixed_content(
+        &origin.url("clip.mp4"),
+        &origin.url("photo.jpg"),
+        (320, 180),
+    );
+    let auto = bench.rendered(&api, &composition).await?;
+
+    let types = frame_types(&auto.file)?;
+    assert!(types[30..].starts_with("IBBBBBPBBBBBP"), "photo: {types}");
+    assert_eq!(types[61..90], "P".repeat(29), "skip frames");
+    assert!(
+        types[90..].starts_with("IBBBPBBBPBBBP"),
+        "graphics: {types}"
+    );
+
+    let decoded = frames(&auto.file).await?;
+    assert_eq!(decoded.len(), 120);
+    assert!(decoded[76..90].iter().all(|frame| *frame == decoded[75]));
+    composition["encoding"] = json!({"crf": 1});
+    let exact = frames(&bench.rendered(&api, &composition).await?.file).await?;
+    composition["encoding"] = json!({});
+    let crf = frames(&bench.rendered(&api, &composition).await?.file).await?;
+    assert!(decoded[..30] == crf[..30], "footage");
+    for (index, exact) in exact.iter().enumerate() {
+        let error = mean_distance(&decoded[index], exact);
+        let limit = 1.5 * mean_distance(&crf[index], exact) + 0.1;
+        assert!(error < limit, "frame {index}: {error} exceeds {limit}");
+    }
+    Ok(())
+}
