@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 19;
+pub const VERSION: u32 = 20;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -120,8 +120,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                19,
-                "39e1c09a38d6a9e3d2ae4e03627f183cb57b8aab786ed1a1ee5bbfa0377894df"
+                20,
+                "b23ede2c3bc4963ac0ef7fc3d454c90116f778ca2aa80061dc41f8b24b66daca"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );
