@@ -41,6 +41,8 @@ struct Shot {
     background: f64,
     /// The speed of the background, in widths a second.
     pan: f64,
+    /// The luma of its people on a plain backdrop of 128, which replaces the texture.
+    on_grey: Option<f64>,
     people: Vec<Person>,
 }
 
@@ -73,6 +75,8 @@ struct Person {
     may_be_cut: bool,
     /// The start and the end of the time in which it may be cut all the same.
     except: [f64; 2],
+    /// The time after which it may be cut too.
+    until: Option<f64>,
 }
 
 impl Person {
@@ -97,13 +101,18 @@ impl Shot {
     fn luma(&self, time: f64, [x, y]: [f64; 2]) -> f64 {
         let seed = self.background;
         let across = libm::sin((x + self.pan * time) * (7.0 + 4.0 * seed) + seed);
-        let mut luma =
+        let texture =
             seed.min(1.0) * (100.0 + 40.0 * across + 30.0 * libm::sin(y * 8.0 + 2.0 * seed));
+        let mut luma = self.on_grey.map_or(texture, |_| 128.0);
         for person in &self.people {
             let Face { centre, size, .. } = person.face(time);
             // A body has soft edges, so that it moves by less than a square.
             let depth = (size[0] - (x - centre[0]).abs()).min(y - centre[1] + size[1]);
-            luma = mix(luma, 220.0, (0.5 + 16.0 * depth).clamp(0.0, 1.0));
+            luma = mix(
+                luma,
+                self.on_grey.unwrap_or(220.0),
+                (0.5 + 16.0 * depth).clamp(0.0, 1.0),
+            );
         }
         luma
     }
@@ -248,8 +257,9 @@ impl Case {
             let [_, shot] = self.shots_at(time);
             let is_cut = |person: &Person| {
                 let face = person.face(time);
-                let is_excused =
-                    person.may_be_cut || (person.except[0]..person.except[1]).contains(&time);
+                let is_excused = person.may_be_cut
+                    || person.until.is_some_and(|until| time > until)
+                    || (person.except[0]..person.except[1]).contains(&time);
                 !is_excused
                     && (0..2).any(|axis| {
                         2.0 * (face.centre[axis] - centre[axis]).abs() + face.size[axis]

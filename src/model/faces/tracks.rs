@@ -22,6 +22,10 @@ pub(super) const PATIENCE: usize = 5 * SECOND;
 const PAN: usize = 3;
 /// Samples in which a transition may show the people of both its shots.
 const MAX_OVERLAP: usize = 2 * SECOND;
+/// The distance in face heights within which a face that returns may only have turned away.
+const MAX_SHIFT: f64 = 1.0;
+/// Samples by which the detector may lose a face before that reaches an edge.
+pub(super) const LEAD: f64 = 2.0;
 
 /// One person: indices of samples, in order, with the face in each.
 pub(super) type Track = Vec<(usize, Face)>;
@@ -58,8 +62,15 @@ pub(super) fn subject(people: &[Track], length: usize, aspect: f64) -> Vec<Optio
         for gap in gaps(&chosen) {
             let [first, end] =
                 [gap.start, gap.end].map(|edge| track.partition_point(|(index, _)| *index < edge));
-            let is_handover = overlaps_briefly && (gap.start == 0 || gap.end == length);
-            let needed = if is_bystander && !is_handover {
+            let before = gap.start.checked_sub(1).and_then(|index| chosen[index]);
+            let after = chosen.get(gap.end).copied().flatten();
+            let returns = before
+                .zip(after)
+                .is_some_and(|(before, after)| distance(&before, &after, aspect) <= MAX_SHIFT);
+            let is_handover = overlaps_briefly && !returns;
+            let needed = if is_handover || is_out_of_frame(&chosen, &owners, &gap) {
+                SECOND
+            } else if is_bystander {
                 PATIENCE
             } else {
                 SECOND + PAN
@@ -77,17 +88,41 @@ pub(super) fn subject(people: &[Track], length: usize, aspect: f64) -> Vec<Optio
         .enumerate()
         .filter_map(|(index, face)| Some((index, (*face)?)))
         .collect();
-    for [(last, from), (first, to)] in seen.array_windows() {
-        if owners[*last] != owners[*first]
-            && distance(from, to, aspect) > 2.0 * MAX_DISTANCE
-            && first - last < 2 * PAN
-        {
+    let turns: Vec<_> = seen
+        .chunk_by(|(last, from), (first, to)| {
+            owners[*last] == owners[*first] || distance(from, to, aspect) <= 2.0 * MAX_DISTANCE
+        })
+        .collect();
+    for [old, new] in turns.array_windows() {
+        let last = old[old.len() - 1].0;
+        let first = new[0].0;
+        if first - last < 2 * PAN {
+            // The pans to and from someone leave the middle third of that person's turn.
             let middle = last.midpoint(first + 1);
-            chosen[middle.saturating_sub(PAN).max(seen[0].0 + 1)..length.min(middle + PAN)]
-                .fill(None);
+            let start = middle
+                .saturating_sub(PAN)
+                .max(old[old.len() - 1 - old.len() / 3].0 + 1);
+            let end = (middle + PAN).min(new[new.len() / 3].0);
+            chosen[start..end].fill(None);
         }
     }
     chosen
+}
+
+/// Whether the subject walks out of the frame before `gap`, or into it afterwards.
+fn is_out_of_frame(chosen: &[Option<Face>], owners: &[usize], gap: &Range<usize>) -> bool {
+    let sighting = |index: Option<usize>| Some((index?, (*chosen.get(index?)?)?));
+    let sides = [
+        [3, 1].map(|offset| sighting(gap.start.checked_sub(offset))),
+        [2, 0].map(|offset| sighting(gap.end.checked_add(offset))),
+    ];
+    sides.iter().zip([LEAD, -LEAD]).any(|(side, lead)| {
+        let [Some(far), Some(near)] = side else {
+            return false;
+        };
+        let centre = extrapolated(far, near, near.0 as f64 + lead).centre;
+        owners[far.0] == owners[near.0] && centre.iter().any(|at| !(0.0..=1.0).contains(at))
+    })
 }
 
 /// In face heights.

@@ -6,14 +6,14 @@
 
 use std::ops::Range;
 
-use super::tracks::{self, SECOND};
+use super::tracks::{self, LEAD, SECOND};
 use super::{Face, Sample, Section};
 
 /// Samples in the longest transition.
 const MAX_LENGTH: usize = 3 * SECOND + 1;
 /// Samples in the shortest shot.
 const MIN_SHOT: usize = 3;
-/// The mean deviation of luma, in code values, below which a frame is blank.
+/// The mean deviation of luma, in code values, below which a frame without a face is blank.
 const MIN_CONTRAST: f64 = 2.0;
 /// The [`Image::distance`] between shots with different people, which may share a background; and between any others.
 const MIN_DISTANCE: f64 = 0.35;
@@ -63,7 +63,9 @@ impl<'a> Image<'a> {
         let values = luma.iter().copied().map(f64::from);
         let mean = values.clone().sum::<f64>() / count;
         let contrast = values.map(|value| (value - mean).abs()).sum::<f64>() / count;
-        (contrast >= MIN_CONTRAST).then_some(Self {
+        // A person hardly raises the contrast of a plain backdrop.
+        let shows_face = contrast > 0.0 && sample.faces.iter().any(Face::is_certain);
+        (shows_face || contrast >= MIN_CONTRAST).then_some(Self {
             sample,
             luma,
             mean,
@@ -110,8 +112,6 @@ struct Appearance {
 
 /// In the order of their starts.
 fn appearances(images: &[Image<'_>], aspect: f64) -> Vec<Appearance> {
-    /// Samples by which the detector may lose a face before that reaches an edge.
-    const LEAD: f64 = 2.0;
     let is_inside = |face: Face| {
         (0..2).all(|axis| (face.centre[axis] - 0.5).abs() + face.size[axis] / 2.0 < 0.5)
     };
