@@ -290,8 +290,26 @@ impl Canvas {
         }
     }
 
+    /// The canvas whose content became `frame` when `overlays` were blended into it at full opacity.
+    pub(crate) fn resumed(frame: Frame, overlays: &[PreparedOverlay]) -> Self {
+        let mut canvas = Self::of(frame);
+        for overlay in overlays {
+            if canvas.is_replaced_by(overlay) {
+                canvas.seams = Seams::default();
+            } else {
+                canvas.seams.record(overlay, canvas.rect);
+            }
+        }
+        canvas
+    }
+
+    /// Whether `overlay` is opaque and covers the canvas.
+    pub(crate) fn is_replaced_by(&self, overlay: &PreparedOverlay) -> bool {
+        overlay.alpha.is_empty() && overlay.at == self.rect
+    }
+
     pub(crate) fn blend(&mut self, overlay: &PreparedOverlay, opacity: f32) {
-        if opacity >= 1.0 && overlay.alpha.is_empty() && overlay.at == self.rect {
+        if opacity >= 1.0 && self.is_replaced_by(overlay) {
             self.content = Content::Shared(overlay.color.clone());
             self.seams = Seams::default();
         } else {

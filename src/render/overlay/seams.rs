@@ -58,6 +58,17 @@ impl Seams {
                 }
             }
         }
+        self.evict(canvas);
+    }
+
+    /// Adds an overlay of full opacity whose seams are already mended.
+    pub(super) fn record(&mut self, overlay: &PreparedOverlay, canvas: PixelRect) {
+        self.0
+            .push_front((overlay.clone(), !overlay.alpha.is_empty()));
+        self.evict(canvas);
+    }
+
+    fn evict(&mut self, canvas: PixelRect) {
         let area = |rect: PixelRect| index(rect.width) * index(rect.height);
         let mut total = 0;
         let fitting = self.0.iter().take(MAX_OVERLAYS).take_while(|(overlay, _)| {

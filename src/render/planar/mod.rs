@@ -1,11 +1,14 @@
 //! Compositing directly in the encoder's I420 planes, on both backends.
 //!
 //! Each draw becomes an overlay in Y, U and V, which is cached while the draw does not change. Upright video gets
-//! there without leaving YUV; other layers are drawn in RGB, in their own rectangle only. Every choice depends on
-//! the frame's graph alone, so any segmentation gives the same bytes.
+//! there without leaving YUV; other layers are drawn in RGB, in their own rectangle
+//! only. Every choice that affects a sample depends on the frame's graph alone, so any segmentation gives the same bytes.
 
+mod base;
 mod flatten;
 mod routing;
+#[cfg(test)]
+mod tests;
 mod video;
 
 use std::collections::BTreeMap;
@@ -33,7 +36,7 @@ pub type DrawOnGpu<'a> = &'a mut dyn FnMut(&Graph) -> Result<Frame, RenderError>
 #[derive(Debug)]
 pub struct PlanarCompositor {
     cpu: CpuCompositor,
-    overlays: FrameCache<(Vec<PictureKey>, Graph), PreparedOverlay>,
+    overlays: FrameCache<Key, PreparedOverlay>,
     /// Nested scenes, and NV12 frames as I420, by picture ID.
     flattened: BTreeMap<u64, Frame>,
 }
@@ -117,10 +120,7 @@ impl PlanarCompositor {
         let has_planes = draws[..first]
             .iter()
             .any(|draw| stays_in_yuv(draw, pictures));
-        let mut canvas = Canvas::new(graph.region, graph.background);
-        for draw in &draws[..first] {
-            self.paint(&mut canvas, draw, pictures);
-        }
+        let mut canvas = self.painted(graph, &draws[..first], pictures);
         if let Some(bounds) = draws[first..end]
             .iter()
             .map(|draw| draw.bounds)
@@ -179,20 +179,9 @@ impl PlanarCompositor {
 
     /// `draw` at full opacity, so that a fading layer stays cached.
     fn overlay(&mut self, draw: &Draw, pictures: &[Picture], canvas: PixelRect) -> PreparedOverlay {
-        let draws = vec![Draw {
-            opacity: 1.0,
-            ..draw.clone()
-        }];
-        let key = key(
-            Graph {
-                region: canvas,
-                background: [0; 4],
-                draws,
-            },
-            pictures,
-        );
+        let key = Key::of_layer(draw, pictures, canvas);
         self.overlays.get(&key).unwrap_or_else(|| {
-            let draw = &key.1.draws[0];
+            let draw = &key.graph.draws[0];
             let overlay = if let Some((frame, color)) = video::source(draw, pictures) {
                 video::overlay(draw, frame, color)
             } else if let Some(frame) = self.reduced_photo(draw, pictures) {
@@ -222,14 +211,15 @@ impl PlanarCompositor {
             return None;
         }
         let region = PixelRect::sized(frame.width, frame.height);
-        let key = (
-            vec![PictureKey::of(&pictures[index])],
-            Graph {
+        let key = Key {
+            kind: Kind::Overlay,
+            pictures: vec![PictureKey::of(&pictures[index])],
+            graph: Graph {
                 region,
                 background: [0; 4],
                 draws: Vec::new(),
             },
-        );
+        };
         let converted = self.overlays.get(&key).or_else(|| {
             let rows = Bitmap::new(frame.clone()).all_rows();
             let converted =
@@ -240,23 +230,55 @@ impl PlanarCompositor {
     }
 
     fn group_overlay(&mut self, group: Graph, pictures: &[Picture]) -> PreparedOverlay {
-        let key = key(group, pictures);
+        let key = Key::new(Kind::Overlay, group, pictures);
         self.overlays.get(&key).unwrap_or_else(|| {
-            let bitmap = Bitmap::opaque(self.cpu.compose(&key.1, pictures));
-            let overlay = PreparedOverlay::from_rows(bitmap.all_rows(), key.1.region);
+            let bitmap = Bitmap::opaque(self.cpu.compose(&key.graph, pictures));
+            let overlay = PreparedOverlay::from_rows(bitmap.all_rows(), key.graph.region);
             self.overlays.insert(key, overlay.bytes(), overlay)
         })
     }
 }
 
-fn key(graph: Graph, pictures: &[Picture]) -> (Vec<PictureKey>, Graph) {
-    let layers = graph.draws.iter().flat_map(Draw::layers);
-    (
-        layers
+/// Identifies a cached overlay.
+#[derive(Debug, PartialEq)]
+struct Key {
+    kind: Kind,
+    pictures: Vec<PictureKey>,
+    graph: Graph,
+}
+
+#[derive(Debug, PartialEq)]
+enum Kind {
+    Overlay,
+    /// A canvas into which the overlays of the draws are blended.
+    Base,
+}
+
+impl Key {
+    fn new(kind: Kind, graph: Graph, pictures: &[Picture]) -> Self {
+        let layers = graph.draws.iter().flat_map(Draw::layers);
+        let pictures = layers
             .map(|layer| PictureKey::of(&pictures[layer]))
-            .collect(),
-        graph,
-    )
+            .collect();
+        Self {
+            kind,
+            pictures,
+            graph,
+        }
+    }
+
+    /// The key of `draw` alone, at full opacity.
+    fn of_layer(draw: &Draw, pictures: &[Picture], canvas: PixelRect) -> Self {
+        let graph = Graph {
+            region: canvas,
+            background: [0; 4],
+            draws: vec![Draw {
+                opacity: 1.0,
+                ..draw.clone()
+            }],
+        };
+        Self::new(Kind::Overlay, graph, pictures)
+    }
 }
 
 /// The two sides and the progress of a cross dissolve.

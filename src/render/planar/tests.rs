@@ -1,0 +1,64 @@
+//! The shortcuts of the planar compositor against its plain paths.
+
+use framelane_model::scene::Layer;
+
+use super::*;
+use crate::pixels::rgba_frame;
+use crate::testing::{layer, scene, shift};
+
+const MEMORY: u64 = 64 << 20;
+
+/// Premultiplied noise that fills `layer`.
+fn noise(id: u32, layer: &Layer, (width, height): (u32, u32), alpha: u8) -> Picture {
+    let pixels = (0..width * height).flat_map(|n| {
+        let [hash, ..] = shaders::noise::pcg3d([n, id, 0]);
+        let [r, g, b, _] = hash.to_le_bytes().map(|code| code.min(alpha));
+        [r, g, b, alpha]
+    });
+    Picture::new(
+        id.into(),
+        rgba_frame(width, height, pixels.collect()),
+        layer.area,
+    )
+}
+
+fn samples(frame: &Frame) -> Vec<u8> {
+    frame
+        .planes
+        .iter()
+        .flat_map(|plane| plane.data.to_vec())
+        .collect()
+}
+
+#[test]
+fn a_cached_base_gives_the_bytes_of_a_first_frame() {
+    let mut warm = PlanarCompositor::new(MEMORY);
+    for frame in 0..24 {
+        let mut wash = layer((64.0, 48.0), shift(0.0, 0.0));
+        wash.opacity = if frame == 9 { 0.5 } else { 1.0 };
+        // The tiles share chroma samples, and the right one changes in every frame.
+        let left = layer((21.0, 20.0), shift(4.0, 6.0));
+        let right = layer((21.0, 20.0), shift(25.0, 6.0));
+        let pictures = [
+            noise(frame / 20, &wash, (64, 48), 128),
+            noise(10 + frame / 4, &left, (21, 20), 255),
+            noise(20 + frame, &right, (21, 20), 255),
+        ];
+        let mut graph = Graph::whole(&scene((64, 48), vec![wash, left, right]), &pictures);
+        if frame >= 14 {
+            graph.background = [200, 90, 30, 255];
+        }
+        let [cached, plain] = [&mut warm, &mut PlanarCompositor::new(0)].map(|compositor| {
+            let (_, drawn) = compositor.draw(&graph, &pictures, None).unwrap().unwrap();
+            samples(&drawn)
+        });
+        assert!(cached == plain, "frame {frame}");
+        graph.draws.pop();
+        let base = warm.overlays.get(&Key::new(Kind::Base, graph, &pictures));
+        assert_eq!(
+            base.is_some(),
+            frame % 4 != 0 && frame != 9,
+            "frame {frame}"
+        );
+    }
+}
