@@ -86,6 +86,49 @@ impl Axis {
         })
     }
 
+    /// Multiplies the outputs from `first` on by `factors`, and all others by zero.
+    #[doc(hidden)]
+    pub fn mask(&mut self, first: usize, factors: &[f32]) {
+        for (output, (_, taps)) in self.windows.iter().enumerate() {
+            let factor = output.checked_sub(first).and_then(|n| factors.get(n));
+            for weight in &mut self.weights[taps.clone()] {
+                *weight *= factor.unwrap_or(&0.0);
+            }
+        }
+    }
+
+    /// The single filter that applies `next` to the outputs of this one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn followed_by(&self, next: &Self) -> Self {
+        let mut windows = Vec::with_capacity(next.windows.len());
+        let mut weights = Vec::new();
+        for (start, factors) in &next.windows {
+            let inner = &self.windows[*start..][..factors.len()];
+            let first = inner.iter().map(|(start, _)| *start).min().unwrap_or(0);
+            let offset = weights.len();
+            for ((start, taps), factor) in inner.iter().zip(&next.weights[factors.clone()]) {
+                let at = offset + start - first;
+                weights.resize(weights.len().max(at + taps.len()), 0.0);
+                for (sum, weight) in weights[at..].iter_mut().zip(&self.weights[taps.clone()]) {
+                    *sum += weight * factor;
+                }
+            }
+            windows.push((first, offset..weights.len()));
+        }
+        Self { windows, weights }
+    }
+
+    /// The sum of each output's weights.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn gains(&self) -> Vec<f32> {
+        self.windows
+            .iter()
+            .map(|(_, taps)| self.weights[taps.clone()].iter().sum())
+            .collect()
+    }
+
     /// The limits that allow all of `length` inputs.
     pub(crate) fn all(length: usize) -> (i64, i64) {
         (0, length as i64 - 1)
@@ -287,6 +330,7 @@ impl HorizontalFilter {
         unsafe {
             match (self.vectors, self.taps) {
                 (1, 2) => self.permute::<1, 2>(out),
+                (1, 3) => self.permute::<1, 3>(out),
                 (1, _) => self.permute::<1, 0>(out),
                 (2, 4) => self.permute::<2, 4>(out),
                 (2, _) => self.permute::<2, 0>(out),

@@ -1,11 +1,12 @@
 //! Compositing directly in the encoder's I420 planes, on both backends.
 //!
 //! Each draw becomes an overlay in Y, U and V, which is cached while the draw does not change. Upright video gets
-//! there without leaving YUV; other layers are drawn in RGB, in their own rectangle
+//! there without leaving YUV, and photos are scaled in YUV; other layers are drawn in RGB, in their own rectangle
 //! only. Every choice that affects a sample depends on the frame's graph alone, so any segmentation gives the same bytes.
 
 mod base;
 mod flatten;
+mod photo;
 mod routing;
 #[cfg(test)]
 mod tests;
@@ -37,6 +38,7 @@ pub type DrawOnGpu<'a> = &'a mut dyn FnMut(&Graph) -> Result<Frame, RenderError>
 pub struct PlanarCompositor {
     cpu: CpuCompositor,
     overlays: FrameCache<Key, PreparedOverlay>,
+    photos: photo::Photos,
     /// Nested scenes, and NV12 frames as I420, by picture ID.
     flattened: BTreeMap<u64, Frame>,
 }
@@ -47,7 +49,8 @@ impl PlanarCompositor {
     pub fn new(memory: u64) -> Self {
         Self {
             cpu: CpuCompositor::new(memory / 2).with_shortcuts(),
-            overlays: FrameCache::new(memory / 2),
+            overlays: FrameCache::new(memory / 8 * 3),
+            photos: FrameCache::new(memory / 8),
             flattened: BTreeMap::new(),
         }
     }
@@ -72,6 +75,7 @@ impl PlanarCompositor {
     #[doc(hidden)]
     pub fn end_frame(&mut self, pictures: &[Picture]) {
         self.overlays.end_frame();
+        self.photos.end_frame();
         self.cpu.end_frame();
         let ids = crate::nested::all_ids(pictures);
         self.flattened.retain(|id, _| ids.contains(id));
@@ -191,7 +195,9 @@ impl PlanarCompositor {
                 if !draw.placement.covers(rect) {
                     rect = damage::grown(draw.bounds, canvas.width, canvas.height);
                 }
-                PreparedOverlay::from_rows(self.cpu.layer(draw, pictures, rect), rect)
+                photo::overlay(&mut self.photos, draw, pictures, rect).unwrap_or_else(|| {
+                    PreparedOverlay::from_rows(self.cpu.layer(draw, pictures, rect), rect)
+                })
             };
             self.overlays.insert(key, overlay.bytes(), overlay)
         })

@@ -1,6 +1,6 @@
 //! The shortcuts of the planar compositor against its plain paths.
 
-use framelane_model::scene::Layer;
+use framelane_model::scene::{Homography, Layer};
 
 use super::*;
 use crate::pixels::rgba_frame;
@@ -28,6 +28,48 @@ fn samples(frame: &Frame) -> Vec<u8> {
         .iter()
         .flat_map(|plane| plane.data.to_vec())
         .collect()
+}
+
+#[test]
+fn a_photo_scaled_in_yuv_differs_from_rgb_by_rounding_alone() {
+    let mirrored = Homography {
+        a: -1.0,
+        d: -1.0,
+        ..shift(571.3, 563.1)
+    };
+    let layers = [
+        layer((1701.0, 1603.0), shift(-300.3, -200.7)),
+        layer((540.0, 530.0), shift(10.0, 20.0)),
+        layer((540.0, 530.0), shift(11.0, 21.0)),
+        layer((540.4, 530.0), shift(10.3, 20.8)),
+        layer((640.0, 610.0), shift(-9.1, 36.8)),
+        layer((540.0, 530.0), mirrored),
+    ];
+    for (case, layer) in layers.into_iter().enumerate() {
+        let opaque = [noise(0, &layer, (501, 477), 255)];
+        let translucent = [noise(1, &layer, (501, 477), 254)];
+        let graph = Graph::whole(&scene((600, 580), vec![layer]), &opaque);
+        let draw = &graph.draws[0];
+        let mut cpu = CpuCompositor::new(MEMORY).with_shortcuts();
+        let mut photos = FrameCache::new(MEMORY);
+        for at in [draw.bounds.even(), damage::grown(draw.bounds, 600, 580)] {
+            assert!(photo::overlay(&mut photos, draw, &translucent, at).is_none());
+            let fast = photo::overlay(&mut photos, draw, &opaque, at).unwrap();
+            let plain = PreparedOverlay::from_rows(cpu.layer(draw, &opaque, at), at);
+            let [fast, plain] = [fast, plain].map(|overlay| {
+                let mut canvas = Canvas::new(graph.region, [200, 90, 30, 255]);
+                canvas.blend(&overlay, 1.0);
+                samples(&canvas.finish())
+            });
+            let errors = fast
+                .iter()
+                .zip(&plain)
+                .map(|(a, b)| i32::from(*a) - i32::from(*b));
+            assert!(errors.clone().all(|error| error.abs() <= 1), "case {case}");
+            let bias = f64::from(errors.sum::<i32>()) / plain.len() as f64;
+            assert!(bias.abs() < 0.01, "case {case}: {bias}");
+        }
+    }
 }
 
 #[test]

@@ -101,7 +101,7 @@ pub(super) fn overlay(draw: &Draw, frame: &Frame, color: YuvColor) -> PreparedOv
     )
 }
 
-fn collect(mut rows: Rows) -> Plane {
+pub(super) fn collect(mut rows: Rows) -> Plane {
     let (mut row, mut plane) = (rows.buffer(), PlaneBuffer::new(rows.width, rows.height));
     for y in 0..rows.height {
         rows.read(y, &mut row);
@@ -110,7 +110,7 @@ fn collect(mut rows: Rows) -> Plane {
     plane.freeze()
 }
 
-fn alpha_plane([per_column, per_row]: &[Vec<f32>; 2]) -> Plane {
+pub(super) fn alpha_plane([per_column, per_row]: &[Vec<f32>; 2]) -> Plane {
     let mut plane = PlaneBuffer::new(per_column.len(), per_row.len());
     for (y, coverage) in per_row.iter().enumerate() {
         store(per_column, coverage * 255.0, plane.row(y));

@@ -1,7 +1,7 @@
 //! 8-bit YUV planes on the CPU: loads, stores, conversion and blending. Samples are on the scale 0–255.
 
 use crate::cpu::simd::{lerp, saturate, to_code};
-use crate::cpu::{Channel, Row, Rows};
+use crate::cpu::{Axis, Channel, Row, Rows};
 use crate::simd;
 
 /// An affine map of three components: three coefficients and an offset per output.
@@ -107,6 +107,18 @@ fn subsample_row(
     for (out, ([a, b], [c, d])) in out.iter_mut().zip(pairs) {
         *out = ((a + c) + (b + d)) * 0.125;
     }
+}
+
+/// The horizontal and the vertical filter of [`subsample`], for an image of even size.
+#[doc(hidden)]
+#[must_use]
+pub fn chroma_filters((width, height): (usize, usize), repeats_edge: bool) -> [Axis; 2] {
+    let horizontal = Axis::new(width / 2, Axis::all(width), |x| {
+        let left = if x > 0 || repeats_edge { 0.25 } else { 0.0 };
+        (2 * x as i64 - 1, [left, 0.5, 0.25])
+    });
+    let vertical = Axis::new(height / 2, Axis::all(height), |y| (2 * y as i64, [0.5; 2]));
+    [horizontal, vertical]
 }
 
 /// Converts one luma row to another YCbCr matrix or range, with the nearest chroma samples.
