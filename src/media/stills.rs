@@ -10,7 +10,7 @@ const FULL_COLORS: u8 = 90;
 const JPEG_SIDE: u32 = 65_500;
 /// What of this file changes the bytes of a render.
 #[cfg(feature = "gst")]
-pub(super) const REVISION: &str = "jpeg turbo 3";
+pub(super) const REVISION: &str = "jpeg turbo 3, png 2";
 
 /// Premultiplied RGBA as PNG, transparency kept. What is made in a hurry is larger.
 ///
@@ -22,9 +22,9 @@ pub fn png(frame: &Frame, is_urgent: bool) -> Result<Vec<u8>, MediaError> {
     let is_opaque = texels.iter().all(|[.., opacity]| *opacity == u8::MAX);
     let mut pixels;
     let color = if is_opaque {
-        pixels = Vec::with_capacity(texels.len() * 3);
-        for [color @ .., _] in texels {
-            pixels.extend_from_slice(color);
+        pixels = vec![0_u8; texels.len() * 3];
+        for (pixel, [color @ .., _]) in pixels.as_chunks_mut::<3>().0.iter_mut().zip(texels) {
+            *pixel = *color;
         }
         png::ColorType::Rgb
     } else {
@@ -43,16 +43,37 @@ pub fn png(frame: &Frame, is_urgent: bool) -> Result<Vec<u8>, MediaError> {
     let mut bytes = Vec::new();
     let mut encoder = png::Encoder::new(&mut bytes, frame.width, frame.height);
     encoder.set_color(color);
-    encoder.set_compression(if is_urgent {
-        png::Compression::Fast
+    if is_urgent {
+        encoder.set_compression(png::Compression::Fast);
+    } else if is_photographic(&pixels, frame.width as usize * color.samples()) {
+        // A third of the time for about 3 % more bytes. Gradients would grow by a quarter or more.
+        encoder.set_deflate_compression(png::DeflateCompression::Level(4));
+        encoder.set_filter(png::Filter::Up);
     } else {
-        png::Compression::Balanced
-    });
+        encoder.set_compression(png::Compression::Balanced);
+    }
     encoder.set_source_srgb(png::SrgbRenderingIntent::Perceptual);
     let mut writer = encoder.write_header().map_err(failed)?;
     writer.write_image_data(&pixels).map_err(failed)?;
     writer.finish().map_err(failed)?;
     Ok(bytes)
+}
+
+/// Whether fine detail dominates the size of a PNG, so that a long search for matches gains little.
+fn is_photographic(pixels: &[u8], stride: usize) -> bool {
+    /// Prime, so that the sampled rows do not follow a grid in the image.
+    const ROW_STEP: usize = 13;
+    const MIN_PERCENT: usize = 3;
+    let rows = pixels.chunks_exact(stride);
+    let mut sampled = 0;
+    let mut detailed = 0;
+    for (above, below) in rows.clone().zip(rows.skip(1)).step_by(ROW_STEP) {
+        let steps = above.iter().zip(below).map(|(a, b)| a.abs_diff(*b));
+        // Gradients have smaller steps, and the edges of text and shapes larger ones.
+        detailed += steps.filter(|step| (2..16).contains(step)).count();
+        sampled += stride;
+    }
+    detailed * 100 > sampled * MIN_PERCENT
 }
 
 /// Premultiplied RGBA over black as JPEG of `quality` 1–100.
@@ -210,6 +231,32 @@ mod tests {
                 let apart = got.iter().zip(want).map(|(got, want)| got.abs_diff(want));
                 assert!(apart.max() <= Some(4), "{got:?} for {want:?}");
             }
+        }
+    }
+
+    #[test]
+    fn a_png_is_lossless_and_only_a_photo_gets_the_faster_deflate() {
+        let photo = include_bytes!("../../docs/examples/media/facade.webp");
+        let photo = image::load_from_memory(photo).unwrap();
+        let photo = photo.crop_imm(400, 400, 256, 256).into_rgba8();
+        let gradient = image::RgbaImage::from_fn(256, 256, |x, y| {
+            image::Rgba([u8::try_from((x + y) / 3).unwrap(), 40, 90, 255])
+        });
+        for (source, is_photo) in [(photo, true), (gradient, false)] {
+            let frame = Frame {
+                width: 256,
+                height: 256,
+                format: PixelFormat::Rgba,
+                planes: vec![Plane {
+                    data: source.to_vec().into(),
+                    stride: 1024,
+                }],
+            };
+            let is_urgent = false;
+            let bytes = png(&frame, is_urgent).unwrap();
+            let decoded = image::load_from_memory(&bytes).unwrap();
+            assert_eq!(is_photographic(&decoded.to_rgb8(), 768), is_photo);
+            assert!(decoded.into_rgba8() == source);
         }
     }
 
