@@ -248,6 +248,11 @@ pub trait TaskHost: Send + Sync + 'static {
         false
     }
 
+    /// Whether each slot starts its worker with its first run, instead of with the node.
+    fn starts_workers_on_demand(&self) -> bool {
+        false
+    }
+
     /// The task's output from the cache, as durable as one from [`Self::publish`].
     fn cached_output(&self, _assignment: Assignment) -> BoxFuture<'static, Option<TaskOutput>> {
         async { None }.boxed()

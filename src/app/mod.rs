@@ -19,7 +19,7 @@ use tokio_util::sync::CancellationToken;
 use crate::edge::{self, Edge};
 use crate::roles::coordinator::{self, HttpWebhooks, InternalListener, LeaderSight, PreviewRelay};
 use crate::roles::edge::{Addresses, Listeners, ProcessObserver};
-use crate::roles::render::{self, Workers};
+use crate::roles::render::{self, Lifetime, Workers};
 use crate::roles::{
     ClusterLog, OwnPreviews, OwnProcess, Processes, draw_for_others, report_to_leader, storage,
 };
@@ -72,7 +72,13 @@ impl App {
     ///
     /// # Errors
     /// As [`App::start`].
-    pub async fn start_with_worker(
+    pub async fn start_with_worker(settings: Settings, program: PathBuf) -> anyhow::Result<Self> {
+        Box::pin(Self::start_for(Lifetime::Server, settings, program)).await
+    }
+
+    /// The same for a node of any lifetime.
+    pub(crate) async fn start_for(
+        lifetime: Lifetime,
         mut settings: Settings,
         program: PathBuf,
     ) -> anyhow::Result<Self> {
@@ -94,12 +100,13 @@ impl App {
         };
 
         let (access, workers) = if settings.runs(Role::Coordinator) {
-            let check = Workers::check_if_needed(&program, &settings, &data_dir);
+            let check = Workers::check_if_needed(&program, &settings, &data_dir, lifetime);
             let joined = ClusterAccess::of_coordinator(&settings, &data_dir, addresses);
             tokio::try_join!(joined, check)?
         } else {
             let access = ClusterAccess::elsewhere(&mut settings, &data_dir).await?;
-            let workers = Workers::check_if_needed(&program, &settings, &data_dir).await?;
+            let workers =
+                Workers::check_if_needed(&program, &settings, &data_dir, lifetime).await?;
             (access, workers)
         };
         if let Some(identity) = &access.identity {

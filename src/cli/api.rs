@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
+use framelane_model::capability::SpeechUse;
 use reqwest::header::{CONTENT_TYPE, RETRY_AFTER};
 use reqwest::{Client, Method, RequestBuilder, Response};
 use serde_json::Value;
@@ -45,12 +46,13 @@ pub(super) struct ApiFlags {
 }
 
 impl ApiFlags {
-    /// Runs `work` against the selected server.
+    /// Runs `work` against the selected server. A private one has only the engines of `speech`.
     pub(super) fn run<T>(
         &self,
+        speech: SpeechUse,
         work: impl AsyncFnOnce(&Api) -> anyhow::Result<T>,
     ) -> anyhow::Result<T> {
-        self.run_on(Private::TEMPORARY, work)
+        self.run_on(Private::one_shot(speech), work)
     }
 
     /// The same, with the options of the private server.

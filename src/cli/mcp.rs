@@ -9,6 +9,7 @@ use std::process::ExitCode;
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use framelane_mcp::{ACCEPT, Backend, Call};
+use framelane_model::capability::SpeechUse;
 use serde_json::Value;
 use tokio::sync::{Mutex, OnceCell};
 
@@ -18,6 +19,7 @@ use super::local_files::{local_path, upload_file};
 use super::private::Private;
 use super::render;
 use crate::plan::asset_of;
+use crate::roles::render::Lifetime;
 
 #[derive(Debug, Args)]
 pub(super) struct McpCall {
@@ -43,6 +45,8 @@ pub(super) fn run(call: &McpCall) -> anyhow::Result<ExitCode> {
     let private = Private {
         data_dir: data_dir.clone(),
         trusts_urls: false,
+        lifetime: Lifetime::Server,
+        speech: SpeechUse::ALL,
     };
     call.flags.run_on(private, async |api| {
         let record = match (&data_dir, &call.flags.server) {

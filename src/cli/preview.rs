@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use anyhow::Context;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use framelane_model::capability::SpeechUse;
 use framelane_model::template::Missing;
 use serde_json::{Value, json};
 
@@ -44,7 +45,7 @@ pub(super) fn run(
         "application/json, image/png;q=0.5"
     };
     flags
-        .run(async |api| {
+        .run(SpeechUse::of(&body), async |api| {
             let body =
                 super::local_files::upload(api, file, serde_json::to_vec(&body)?, false).await?;
             let response = api

@@ -5,12 +5,15 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context;
+use framelane_model::capability::SpeechUse;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::api::Api;
 use super::{ConfigFlags, LAST_CALLS};
 use crate::app::App;
+use crate::roles::render::Lifetime;
 use crate::settings::{Admin, Cluster, Quota, Settings, Storage};
+use crate::worker::program;
 
 /// Options of the server.
 pub(super) struct Private {
@@ -18,13 +21,20 @@ pub(super) struct Private {
     pub(super) data_dir: Option<PathBuf>,
     /// Turns SSRF protection off.
     pub(super) trusts_urls: bool,
+    pub(super) lifetime: Lifetime,
+    /// Only these engines are tested and offered.
+    pub(super) speech: SpeechUse,
 }
 
 impl Private {
-    pub(super) const TEMPORARY: Self = Self {
-        data_dir: None,
-        trusts_urls: true,
-    };
+    pub(super) const fn one_shot(speech: SpeechUse) -> Self {
+        Self {
+            data_dir: None,
+            trusts_urls: true,
+            lifetime: Lifetime::OneShot,
+            speech,
+        }
+    }
 }
 
 /// Starts the server, does `work` with it, and ends it.
@@ -56,6 +66,12 @@ pub(super) fn with_server<T>(
         settings.log.filter = "warn,framelane::roles::edge=error".into();
     }
     settings.validate()?;
+    if !private.speech.transcription {
+        "off".clone_into(&mut settings.speech.model);
+    }
+    if !private.speech.synthesis {
+        "off".clone_into(&mut settings.speech.voice);
+    }
     super::start_logging(&settings.log)?;
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
@@ -64,9 +80,14 @@ pub(super) fn with_server<T>(
     let outcome = runtime.block_on(async {
         let mut terminate =
             signal(SignalKind::terminate()).context("failed to install the signal handler")?;
+        let start = Box::pin(App::start_for(
+            private.lifetime,
+            settings,
+            program::OWN.into(),
+        ));
         let mut app = tokio::select! {
             _ = terminate.recv() => anyhow::bail!("terminated"),
-            started = App::start(settings) => started?,
+            started = start => started?,
             _ = tokio::signal::ctrl_c() => anyhow::bail!("interrupted"),
         };
         let private = Api::new(&app.base_url(), Some(&app.make_key("default").await?))?;

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context, bail};
+use framelane_model::capability::SpeechUse;
 use serde_json::{Value, json};
 
 use super::ConfigFlags;
@@ -21,7 +22,7 @@ const HEAD: usize = 4096;
 /// Probes a file of this machine, or what a URL leads to.
 pub(super) fn run(subject: &str, as_json: bool, flags: &ConfigFlags) -> anyhow::Result<ExitCode> {
     let report = if subject.starts_with("http://") || subject.starts_with("https://") {
-        with_server(flags, Private::TEMPORARY, async |private| {
+        with_server(flags, Private::one_shot(SpeechUse::NONE), async |private| {
             fetched(private, subject).await
         })?
     } else {

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::{Context, bail, ensure};
+use framelane_model::capability::SpeechUse;
 use framelane_model::template::Missing;
 use serde_json::Value;
 
@@ -32,7 +33,9 @@ pub(super) fn run(
         .and_then(|(body, expanded)| {
             let body = with_format(body, output)?;
             check_place(output, &super::local_files::inputs(file, &body, values))?;
-            let outcome = flags.run(async |api| {
+            let speech = serde_json::from_slice::<Value>(&body)
+                .map_or(SpeechUse::ALL, |request| SpeechUse::of(&request));
+            let outcome = flags.run(speech, async |api| {
                 let body = super::local_files::upload(api, file, body, json).await?;
                 let mut render = render_to(api, body, output, json).await?;
                 add_warnings(&mut render, expanded.as_ref());

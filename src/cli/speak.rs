@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, ensure};
 use clap::Args;
+use framelane_model::capability::SpeechUse;
 use serde_json::{Map, Value, json};
 
 use super::api::ApiFlags;
@@ -72,7 +73,7 @@ pub(super) fn run(call: &SpeakCall) -> anyhow::Result<ExitCode> {
     if call.markup {
         body["markup"] = true.into();
     }
-    call.flags.run(async |api| {
+    call.flags.run(SpeechUse::ALL, async |api| {
         let done = task::run(api, "speak", &body).await?;
         for (file, format) in &outputs {
             task::save(api, &done, format.as_deref(), file).await?;

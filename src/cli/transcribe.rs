@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::Args;
+use framelane_model::capability::SpeechUse;
 use serde_json::json;
 
 use super::api::ApiFlags;
@@ -47,7 +48,7 @@ pub(super) fn run(call: &TranscribeCall) -> anyhow::Result<ExitCode> {
             .with_context(|| format!("failed to read `{}`", file.display()))
     };
     let script = call.script.as_ref().map(read).transpose()?;
-    call.flags.run(async |api| {
+    call.flags.run(SpeechUse::TRANSCRIPTION, async |api| {
         let url = match &local {
             Some(path) => local_files::upload_file(api, path, false)
                 .await

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use framelane_types::Requirement;
+use serde_json::Value;
 
 use crate::composition::{Composition, Element};
 
@@ -62,6 +63,55 @@ impl Capability {
     /// The requirement of a stage that needs it.
     pub fn requirement(&self) -> Requirement {
         Requirement::new(&self.name(), &self.advice())
+    }
+}
+
+/// The speech engines that a request may use, known before it is validated: a superset of those in
+/// [`Composition::capabilities`].
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct SpeechUse {
+    /// The recognition model.
+    pub transcription: bool,
+    /// The local voices.
+    pub synthesis: bool,
+}
+
+impl SpeechUse {
+    /// Neither engine.
+    pub const NONE: Self = Self {
+        transcription: false,
+        synthesis: false,
+    };
+    /// Recognition alone.
+    pub const TRANSCRIPTION: Self = Self {
+        transcription: true,
+        synthesis: false,
+    };
+    /// Both engines.
+    pub const ALL: Self = Self {
+        transcription: true,
+        synthesis: true,
+    };
+
+    /// Those of a composition or template.
+    pub fn of(request: &Value) -> Self {
+        let synthesis = has_field(request, "speech");
+        Self {
+            // Recognition also times the words of a provider that returns no timestamps.
+            transcription: synthesis || has_field(request, "transcript_source"),
+            synthesis,
+        }
+    }
+}
+
+fn has_field(value: &Value, name: &str) -> bool {
+    match value {
+        Value::Object(fields) => {
+            fields.contains_key(name) || fields.values().any(|field| has_field(field, name))
+        }
+        Value::Array(items) => items.iter().any(|item| has_field(item, name)),
+        _ => false,
     }
 }
 

@@ -33,6 +33,14 @@ use crate::worker::settings::WorkerSettings;
 pub use remote_leader::{Places, RemoteLeader};
 pub(crate) use workers::{seed_registry, settings as worker_settings};
 
+/// How long a node and its data last.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Lifetime {
+    Server,
+    /// One CLI command. Workers start on demand; see also [`WorkerSettings::is_one_shot`].
+    OneShot,
+}
+
 /// The workers of this machine, before any of them has a task.
 pub(crate) struct Workers {
     program: PathBuf,
@@ -53,11 +61,12 @@ impl Workers {
         program: &Path,
         settings: &Settings,
         data_dir: &Path,
+        lifetime: Lifetime,
     ) -> anyhow::Result<Option<Self>> {
         if !settings.runs(Role::Render) {
             return Ok(None);
         }
-        Self::check(program.to_owned(), settings, data_dir)
+        Self::check(program.to_owned(), settings, data_dir, lifetime)
             .await
             .map(Some)
     }
@@ -71,10 +80,12 @@ impl Workers {
         program: PathBuf,
         settings: &Settings,
         data_dir: &Path,
+        lifetime: Lifetime,
     ) -> anyhow::Result<Self> {
         let fonts = super::fonts::list_for_workers(settings, data_dir);
         let mut worker = WorkerSettings {
             fonts,
+            is_one_shot: lifetime == Lifetime::OneShot,
             ..workers::settings(settings, data_dir)
         };
         seed_registry(&worker);
@@ -179,6 +190,7 @@ impl Workers {
                 ..actors::Inventory::default()
             },
         )
+        .with_workers_on_demand(self.settings.is_one_shot)
         .with_speech(self.speech)
         .with_voices(self.voices)
         .with_faces(self.settings.faces.as_ref());

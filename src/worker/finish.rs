@@ -99,8 +99,13 @@ pub(super) fn join(tools: &Tools, order: &JoinOrder, run: &Run) -> Result<(), Fa
             serde_json::to_vec(&digests).map_err(|error| failure::engine(error.to_string()))?;
         fs::write(&frames, json).map_err(|error| failure::of_io(&error))?;
     }
+    let thumbnail = if tools.settings().is_one_shot {
+        None
+    } else {
+        thumbnail(engine.as_ref(), &file, order, &plan)?
+    };
     run.made(&Made::Artifact {
-        thumbnail: thumbnail(engine.as_ref(), &file, order, &plan)?,
+        thumbnail,
         file,
         frames: (!digests.is_empty()).then_some(frames),
         warnings,

@@ -79,6 +79,9 @@ pub struct WorkerSettings {
     /// The files of face detection, if the node has them.
     #[doc(hidden)]
     pub faces: Option<super::FaceModel>,
+    /// The node and its data end with one CLI command, so nothing compares its fingerprint or downloads its thumbnails.
+    #[doc(hidden)]
+    pub is_one_shot: bool,
 }
 
 impl Default for WorkerSettings {
@@ -98,6 +101,7 @@ impl Default for WorkerSettings {
             registry: None,
             fonts: None,
             faces: None,
+            is_one_shot: false,
         }
     }
 }

@@ -43,6 +43,7 @@ mod monitoring;
 mod mutants;
 mod new;
 mod observe;
+mod one_shot;
 mod pictures;
 mod probe;
 mod rate_control;

@@ -141,16 +141,22 @@ impl Actor for NodeActor {
         let render = usize::try_from(args.info.slots).unwrap_or(usize::MAX);
         let probe = usize::try_from(args.probe_slots).unwrap_or(usize::MAX);
         let transfers = usize::try_from(args.transfers).unwrap_or(usize::MAX);
-        let eager = render.saturating_add(probe);
-        let count = eager.saturating_add(args.host.has_overflow_slot().into());
+        let regular = render.saturating_add(probe);
+        let count = regular.saturating_add(args.host.has_overflow_slot().into());
         let (command, timings) = (args.worker.clone(), args.timings);
         // Starting threads blocks for a moment.
         let (system, slots) =
             tokio::task::spawn_blocking(move || start_slots(count, &command, timings, &myself))
                 .await??;
-        slots.iter().take(eager).for_each(SlotHandle::start_worker);
         let mut book = Book::new(args.timings, render, probe, transfers);
-        if count > eager {
+        for (index, slot) in slots.iter().enumerate().take(regular) {
+            if args.host.starts_workers_on_demand() {
+                book.slots.ready(index);
+            } else {
+                slot.start_worker();
+            }
+        }
+        if count > regular {
             book.slots.add_overflow();
         }
         book.caches_outputs = args.host.caches_outputs();

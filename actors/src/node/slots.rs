@@ -13,7 +13,7 @@ pub(crate) struct RunId(pub(crate) u64);
 pub(crate) enum SlotState {
     /// Its child is not up (yet): it takes nothing.
     Down,
-    /// Its child waits for an order.
+    /// Its child waits for an order, or starts with the first one.
     Free,
     /// It has a run: being staged, or with the child.
     Busy(RunId),

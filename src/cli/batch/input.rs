@@ -5,6 +5,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use framelane_model::capability::SpeechUse;
 use framelane_model::template::{
     FileName, Missing, Row, Table, Template, Values, number_duplicates,
 };
@@ -110,6 +111,11 @@ impl Input {
             outputs,
             warnings,
         })
+    }
+
+    /// The speech engines that any row may use. Values cannot add fields to the template.
+    pub(super) fn speech_use(&self) -> SpeechUse {
+        SpeechUse::of(&self.request)
     }
 
     /// The body of a batch of `rows`. Local files that are not among `uploads` become a URL that is never fetched.

@@ -69,7 +69,7 @@ pub(super) fn run(call: &BatchCall) -> anyhow::Result<ExitCode> {
         call.only.iter().all(|range| *range.start() <= count),
         "--rows: the file has {count} rows"
     );
-    call.flags.run(async |api| {
+    call.flags.run(input.speech_use(), async |api| {
         validate(api, &input, call).await?;
         let Some(directory) = call.output.as_ref().filter(|_| !call.dry_run) else {
             outln!("{count} rows are valid");

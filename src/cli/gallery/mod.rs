@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, ensure};
+use framelane_model::capability::SpeechUse;
 use futures::{StreamExt as _, TryStreamExt as _};
 use serde_json::json;
 
@@ -42,7 +43,7 @@ pub(super) fn run(
             super::render::check_place(&directory.join(name), &[clip.to_owned()])?;
         }
     }
-    flags.run(async |api| {
+    flags.run(SpeechUse::NONE, async |api| {
         let proxy = proxy(api, clip)
             .await
             .with_context(|| format!("failed to use `{}`", clip.display()))?;

@@ -25,7 +25,7 @@ const ROOM: u64 = 16 << 20;
 pub(crate) struct GoldenWorker {
     pub(crate) program: PathBuf,
     pub(crate) settings: WorkerSettings,
-    /// Digest of the one at the start; none where that failed.
+    /// Digest of the one at the start; none where that failed or was skipped.
     pub(crate) at_start: Option<String>,
     pub(crate) store: Arc<dyn ObjectStore>,
     pub(crate) scratch: Scratch,
@@ -39,7 +39,12 @@ impl std::fmt::Debug for GoldenWorker {
 
 impl GoldenRender for GoldenWorker {
     fn render(&self) -> BoxFuture<'static, Result<(), String>> {
-        let (program, settings) = (self.program.clone(), self.settings.clone());
+        let program = self.program.clone();
+        let is_one_shot = self.settings.is_one_shot;
+        let settings = WorkerSettings {
+            is_one_shot: false,
+            ..self.settings.clone()
+        };
         let at_start = self.at_start.clone();
         let (store, scratch) = (Arc::clone(&self.store), self.scratch.clone());
         async move {
@@ -54,7 +59,9 @@ impl GoldenRender for GoldenWorker {
             }
             let facts = RenderFacts::ask(&program, &settings).await;
             let facts = facts.map_err(|error| error.to_string())?;
-            compare(&facts, at_start.as_deref())
+            // A one-shot node may have skipped the first one. Then this one only has to succeed.
+            let expected = at_start.or_else(|| facts.golden.clone().filter(|_| is_one_shot));
+            compare(&facts, expected.as_deref())
         }
         .boxed()
     }

@@ -56,9 +56,9 @@ pub struct RenderFacts {
     pub media: String,
     /// Digest of the fonts: the bundled ones, and those that the machine has beside them.
     pub fonts: String,
-    /// SHA-256 of the golden render's file in hexadecimal; none where it failed.
+    /// SHA-256 of the golden render's file in hexadecimal; none where it failed, or a one-shot node skipped it.
     pub golden: Option<String>,
-    /// Why there is no golden render.
+    /// Why the golden render failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub golden_failure: Option<String>,
     /// The program and every library whose code was mapped after the golden render.
@@ -111,9 +111,9 @@ impl RenderFacts {
 }
 
 /// Opens the compositor, tests the selected codecs and makes the golden render, all inside the sandbox.
+/// A one-shot node on the CPU omits the golden render, the fonts and the libraries.
 fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Result<RenderFacts> {
     let (backend, codecs) = (tools.backend(), tools.settings().codecs);
-    let fonts = fonts_digest(&tools.settings().library());
     let gpu = tools.compositor()?.fingerprint();
     let engine = tools.engine().map_err(|failure| failure.message);
     let mut warnings = Vec::new();
@@ -121,12 +121,36 @@ fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Resul
         let engine = engine.clone().map_err(anyhow::Error::msg)?;
         warnings = codec_check::run(&*engine, codecs, &directory)?;
     }
+    // The golden render also decides whether a GPU is usable, and explains a broken media engine.
+    let skips_golden = tools.settings().is_one_shot
+        && backend == Backend::Cpu
+        && !tools.settings().has_hardware_codecs()
+        && engine.is_ok();
     let media = engine.map_or_else(|message| message, |engine| engine.fingerprint());
     if tools.settings().has_hardware_codecs() {
         // Their output is not reproducible.
         tools.use_default_codecs();
     }
-    let reserved = reserved();
+    let mut facts = RenderFacts {
+        fingerprint: Fingerprint(Digest([0; 32])),
+        backend,
+        gpu,
+        media,
+        fonts: String::new(),
+        golden: None,
+        golden_failure: None,
+        libraries: Vec::new(),
+        paths: Vec::new(),
+        reserved: reserved(),
+        adapters: Vec::new(),
+        gpus: Vec::new(),
+        warnings,
+    };
+    if skips_golden {
+        facts.fingerprint = facts.digest();
+        return Ok(facts);
+    }
+    facts.fonts = fonts_digest(&tools.settings().library());
     let (sender, golden) = mpsc::channel();
     // The thread is abandoned if it hangs.
     thread::Builder::new()
@@ -142,21 +166,10 @@ fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Resul
         Err(RecvTimeoutError::Timeout) => Err(format!("timed out after {GOLDEN_LIMIT:?}")),
         Err(RecvTimeoutError::Disconnected) => Err("the golden render panicked".to_owned()),
     };
-    let mut facts = RenderFacts {
-        fingerprint: Fingerprint(Digest([0; 32])),
-        backend,
-        gpu,
-        media,
-        fonts,
-        golden: golden.as_ref().ok().map(ToString::to_string),
-        golden_failure: golden.err(),
-        libraries: libraries::of_this_process(memory)?,
-        paths: libraries::paths_of_this_process()?,
-        reserved,
-        adapters: Vec::new(),
-        gpus: Vec::new(),
-        warnings,
-    };
+    facts.golden = golden.as_ref().ok().map(ToString::to_string);
+    facts.golden_failure = golden.err();
+    facts.libraries = libraries::of_this_process(memory)?;
+    facts.paths = libraries::paths_of_this_process()?;
     facts.fingerprint = facts.digest();
     Ok(facts)
 }

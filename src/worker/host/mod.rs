@@ -111,6 +111,7 @@ struct Shared {
     purge_check: Arc<tokio::sync::Mutex<()>>,
     /// The constant part of its inventory.
     inventory: Inventory,
+    starts_workers_on_demand: bool,
 }
 
 impl std::fmt::Debug for Host {
@@ -149,6 +150,7 @@ impl Host {
                 single: OnceLock::new(),
                 purge_check: Arc::default(),
                 inventory: Inventory::default(),
+                starts_workers_on_demand: false,
             }),
         }
     }
@@ -180,6 +182,14 @@ impl Host {
             .inventory
             .capabilities
             .extend(shared.face_model.map(|_| Capability::Faces.name()));
+        self
+    }
+
+    /// Sets [`TaskHost::starts_workers_on_demand`], under the same conditions.
+    #[doc(hidden)]
+    pub fn with_workers_on_demand(mut self, is_on_demand: bool) -> Self {
+        let shared = Arc::get_mut(&mut self.shared).expect("a new host has no clones");
+        shared.starts_workers_on_demand = is_on_demand;
         self
     }
 
@@ -269,6 +279,10 @@ impl TaskHost for Host {
 
     fn has_overflow_slot(&self) -> bool {
         self.shared.inventory.has_overflow_slot
+    }
+
+    fn starts_workers_on_demand(&self) -> bool {
+        self.shared.starts_workers_on_demand
     }
 
     fn cached_output(&self, assignment: Assignment) -> BoxFuture<'static, Option<TaskOutput>> {
