@@ -144,15 +144,16 @@ pictures: setup-test ## regenerate the contact sheets in docs/pictures
 golden-diff: setup-test ## render the previous version of changed goldens (NAMES="text_bold")
 	@.ci/golden-diff $(NAMES)
 
-bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=audio, batch, cache, copy, cuts, graphics, layout, play, ranges, ripple, scale, scale-short, speech, static, threads or voices; FIELDS=1: the cost of single fields)
+bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=audio, batch, cache, copy, cuts, graphics, layout, play, ranges, ripple, scale, scale-short, speech, static, templates, threads or voices; FIELDS=1: the cost of single fields; FORMER=binary: against that build)
 	@.ci/setup bench
-	$(RELEASE) $(if $(findstring speech,$(ONLY))$(findstring voices,$(ONLY)),--bin framelane-speech) $(if $(findstring scale,$(ONLY)),--bin s3)
+	$(RELEASE) $(if $(findstring speech,$(ONLY))$(findstring voices,$(ONLY))$(findstring templates,$(ONLY)),--bin framelane-speech) $(if $(findstring scale,$(ONLY)),--bin s3)
 ifeq ($(ONLY),play)
 	@$(MAKE) --no-print-directory $(CONSOLE_TOOLS)
 	@BENCH=1 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) npm --prefix src/console test
 else
 	@python3 -B tests/bench/bench.py --binary "$(BIN)/framelane" \
-	--media "$(TARGET)/bench" --only "$(ONLY)" $(if $(PAIRS),--pairs $(PAIRS)) $(if $(FIELDS),--fields)
+	--media "$(TARGET)/bench" --only "$(ONLY)" $(if $(PAIRS),--pairs $(PAIRS)) $(if $(FIELDS),--fields) \
+	$(if $(FORMER),--former "$(FORMER)")
 endif
 
 chaos: setup-test ## inject faults into a loaded cluster (LINE=leader-killed RUNS=n SEED=s FORMER=binary)

@@ -1,4 +1,4 @@
-"""Benchmarks framelane against ffmpeg and melt. See docs/performance.md."""
+"""Benchmarks framelane against ffmpeg, melt, HyperFrames and its previous build. See docs/performance.md."""
 
 import argparse
 from pathlib import Path
@@ -7,6 +7,7 @@ from statistics import median
 import batch
 import cache
 import fields
+import former
 import graphics
 import layout
 import peers
@@ -15,13 +16,10 @@ import reuse
 import scale
 import sources
 import speech
+import templates
 import voices
 from rows import EXTRA_ROWS, ROWS, Row
-from server import Run, serve
-
-
-def median_run(runs: list[Run]) -> Run:
-    return sorted(runs, key=lambda run: run.wall)[len(runs) // 2]
+from server import median_run, serve
 
 
 def measure(row: Row, binary: Path, media: Path, pairs: int) -> report.Result:
@@ -59,8 +57,16 @@ def main() -> None:
     parser.add_argument("--pairs", type=int, default=3, choices=range(1, 100), metavar="N")
     parser.add_argument("--fields", action="store_true", help="measure the compositing cost of single fields instead")
     parser.add_argument("--seconds", type=int, default=120, help="length of the footage for --only cache")
+    parser.add_argument("--former", type=Path, help="compare with this previous binary instead")
     arguments = parser.parse_args()
     only = arguments.only.replace(",", " ").split()
+    # These two run commands in other directories.
+    binary = arguments.binary.absolute()
+    media = arguments.media.absolute()
+    if arguments.former:
+        raise SystemExit(0 if former.measure(binary, arguments.former.absolute(), media, only, arguments.pairs) else 1)
+    if only[:1] == ["templates"]:
+        raise SystemExit(0 if templates.measure(binary, media, only[1:], arguments.pairs) else 1)
     if only == ["cache"]:
         raise SystemExit(0 if cache.measure(arguments.binary, arguments.media, arguments.seconds) else 1)
     single = {"batch": batch.measure, "graphics": graphics.measure, "layout": layout.measure, "voices": voices.measure}
@@ -70,7 +76,8 @@ def main() -> None:
         raise SystemExit(0 if all(within_bounds) else 1)
     known = {row.name: row for row in ROWS + EXTRA_ROWS}
     if not arguments.fields and (unknown := set(only) - set(known)):
-        parser.error(f"unknown rows: {sorted(unknown)}; known: {', '.join(known)}; or: cache, {', '.join(groups)}")
+        others = ", ".join(["cache", "templates", *groups])
+        parser.error(f"unknown rows: {sorted(unknown)}; known: {', '.join(known)}; or: {others}")
     sources.derive(arguments.media)
     if arguments.fields:
         with serve(arguments.binary, arguments.media) as server:

@@ -34,6 +34,10 @@ class Run:
     segments_from_cache: int = 0
 
 
+def median_run(runs: list[Run]) -> Run:
+    return sorted(runs, key=lambda run: run.wall)[len(runs) // 2]
+
+
 class Origin(SimpleHTTPRequestHandler):
     # Bytes written for URLs with an ETag, by all origins, with what abandoned responses left in socket buffers.
     range_bytes = 0
