@@ -46,9 +46,9 @@ pub fn png(frame: &Frame, is_urgent: bool) -> Result<Vec<u8>, MediaError> {
     if is_urgent {
         encoder.set_compression(png::Compression::Fast);
     } else if is_photographic(&pixels, frame.width as usize * color.samples()) {
-        // A third of the time for about 3 % more bytes. Gradients would grow by a quarter or more.
-        encoder.set_deflate_compression(png::DeflateCompression::Level(4));
-        encoder.set_filter(png::Filter::Up);
+        // Half the time for about 3 % more bytes. Gradients would grow by a fifth or more.
+        encoder.set_deflate_compression(png::DeflateCompression::Level(5));
+        encoder.set_filter(png::Filter::Adaptive);
     } else {
         encoder.set_compression(png::Compression::Balanced);
     }
