@@ -162,7 +162,7 @@ fn guarded_admin_routes(edge: &Edge) -> OpenApiRouter<Edge> {
 
 fn finished(routes: OpenApiRouter<Edge>, edge: Edge) -> Router {
     let (router, described) = routes.split_for_parts();
-    let document = Document::new(&described, edge.config());
+    let document = Document::new(described, edge.config().clone());
     let router = router.fallback(|| async { ApiError::not_found("route") });
     enveloped(router.with_state(edge).layer(Extension(document)))
 }

@@ -7,7 +7,7 @@ mod schemas;
 pub(super) mod viewer;
 mod webhooks;
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use axum::extract::State;
 use axum::http::{HeaderValue, header};
@@ -67,13 +67,24 @@ pub(crate) struct PreviewRequest {}
 #[schema(value_type = String, format = Binary)]
 pub(crate) struct FileBytes(#[expect(dead_code, reason = "it stands for a schema")] Vec<u8>);
 
-/// The document a router serves, built from the descriptions of its routes.
+/// The document a router serves, built at first use from the descriptions of its routes.
 #[derive(Debug, Clone)]
-pub(super) struct Document(Arc<Value>);
+pub(super) struct Document(Arc<LazyLock<Arc<Value>, Builder>>);
+
+type Builder = Box<dyn FnOnce() -> Arc<Value> + Send>;
 
 impl Document {
     /// The document of routes annotated as `described`.
-    pub(super) fn new(described: &utoipa::openapi::OpenApi, config: &EdgeConfig) -> Self {
+    pub(super) fn new(described: utoipa::openapi::OpenApi, config: EdgeConfig) -> Self {
+        let build: Builder = Box::new(move || Arc::new(Self::build(&described, &config)));
+        Self(Arc::new(LazyLock::new(build)))
+    }
+
+    fn json(&self) -> Arc<Value> {
+        Arc::clone(LazyLock::force(&*self.0))
+    }
+
+    fn build(described: &utoipa::openapi::OpenApi, config: &EdgeConfig) -> Value {
         // A document made of strings and maps serialises; an empty one would fail every test.
         let mut document = serde_json::to_value(described).unwrap_or_default();
         document["info"] = json!({
@@ -123,7 +134,7 @@ impl Document {
                 }
             }
         }
-        Self(Arc::new(document))
+        document
     }
 }
 
@@ -141,11 +152,11 @@ fn composition_schema() -> Value {
         (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
     ))]
 pub(crate) async fn openapi(
-    Extension(Document(document)): Extension<Document>,
+    Extension(document): Extension<Document>,
     params: Params,
 ) -> Result<Json<Arc<Value>>, ApiError> {
     params.only(&[])?;
-    Ok(Json(document))
+    Ok(Json(document.json()))
 }
 
 /// Get the standalone JSON Schema of a composition.

@@ -29,7 +29,8 @@ const SCRIPTS: [&str; 3] = [
 /// Get the landing page.
 #[utoipa::path(get, path = "/", tag = "documents", operation_id = "get_index",
     responses((status = 200, body = String, content_type = "text/html", description = "Links to the API reference and status endpoints")))]
-pub(crate) async fn index(Extension(Document(document)): Extension<Document>) -> Response {
+pub(crate) async fn index(Extension(document): Extension<Document>) -> Response {
+    let document = document.json();
     let links: String = [
         ("/play", "playground"),
         ("/admin", "operator console"),

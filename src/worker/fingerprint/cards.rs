@@ -41,6 +41,13 @@ pub(super) fn unusable(root: &Path, has_adapter: bool) -> Vec<String> {
     warnings.collect()
 }
 
+/// Whether the system under `root` has the device node of any GPU: DRM, NVIDIA, Tegra, WSL, Mali or Adreno.
+pub(super) fn has_device(root: &Path) -> bool {
+    const PREFIXES: [&str; 6] = ["dri", "nvidia", "nvhost", "dxg", "mali", "kgsl"];
+    entries(&root.join("dev"))
+        .any(|(name, _)| PREFIXES.iter().any(|prefix| name.starts_with(prefix)))
+}
+
 fn denied(root: &Path, open: impl Fn(&Path) -> io::Result<File>) -> Vec<String> {
     let devices = entries(&root.join("dev/dri")).chain(entries(&root.join("dev")));
     devices
@@ -84,7 +91,10 @@ mod tests {
             fs::write(device.join("class"), class).unwrap();
             fs::write(device.join("vendor"), vendor).unwrap();
         }
+        fs::create_dir_all(root.join("dev/shm")).unwrap();
+        assert!(!has_device(root));
         fs::create_dir_all(root.join("dev/dri")).unwrap();
+        assert!(has_device(root));
         for name in ["dev/dri/card0", "dev/dri/renderD128"] {
             fs::write(root.join(name), "").unwrap();
         }

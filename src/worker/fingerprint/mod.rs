@@ -69,7 +69,7 @@ pub struct RenderFacts {
     /// Address space that the libraries and the driver took before anything was drawn, in bytes.
     #[serde(default)]
     pub reserved: u64,
-    /// All Vulkan adapters; empty if `render.backend` is `cpu`.
+    /// All Vulkan adapters; empty if `render.backend` is `cpu`, or a one-shot node has no GPU device.
     #[serde(default)]
     pub adapters: Vec<Adapter>,
     /// Those that workers use.

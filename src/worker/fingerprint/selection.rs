@@ -26,9 +26,14 @@ pub(super) fn select(settings: &WorkerSettings) -> anyhow::Result<RenderFacts> {
             .filter(|_| problems.is_empty())
             .ok_or_else(|| anyhow!(problems.join("; ")));
     }
-    let adapters = Adapter::all();
-    let has_hardware = adapters.first().is_some_and(Adapter::is_hardware);
     let needs_gpu = settings.backend == Backend::Gpu || settings.adapter != "auto";
+    // Loading the drivers is slow, and without a device they offer only software adapters.
+    let adapters = if settings.is_one_shot && !needs_gpu && !cards::has_device(Path::new("/")) {
+        Vec::new()
+    } else {
+        Adapter::all()
+    };
+    let has_hardware = adapters.first().is_some_and(Adapter::is_hardware);
     let mut warnings = cards::unusable(Path::new("/"), has_hardware);
     let mut facts = None;
     if has_hardware || needs_gpu {
