@@ -13,7 +13,7 @@ use shaders::catalogue::{Mixing, Moment};
 use super::{MixChunk, Plan};
 use crate::composition::{ElementKind, TextStyle};
 use crate::scene::{Change, Content, Node};
-use crate::timeline::{MixClip, MixPlan};
+use crate::timeline::{MixClip, MixPlan, TextBlock, Timeline};
 
 /// Most character poses that are evaluated for one segment's digest, about 0.4 s of CPU time. Servers compute digests, so
 /// a costlier segment is not cached.
@@ -45,13 +45,7 @@ impl ContentHasher {
         if plan.sources.len() != timeline.sources.len() {
             return None;
         }
-        let elements = timeline.composition.elements.iter().zip(&timeline.texts);
-        let titles = elements.filter_map(|(element, lines)| match &element.kind {
-            ElementKind::Text(text) => Some((&text.style, lines.as_ref()?)),
-            _ => None,
-        });
-        let cues = timeline.captions.iter().map(|cue| (&cue.style, &cue.lines));
-        let texts = titles.chain(cues).map(|(style, lines)| {
+        let texts = styled_texts(timeline).map(|(style, lines)| {
             let font = plan
                 .fonts
                 .iter()
@@ -172,6 +166,17 @@ impl ContentHasher {
             context: digest(&self.plan.timeline.heard_elements())?,
         })
     }
+}
+
+/// Every text and caption with its measured lines.
+pub(super) fn styled_texts(timeline: &Timeline) -> impl Iterator<Item = (&TextStyle, &TextBlock)> {
+    let elements = timeline.composition.elements.iter().zip(&timeline.texts);
+    let titles = elements.filter_map(|(element, lines)| match &element.kind {
+        ElementKind::Text(text) => Some((&text.style, lines.as_ref()?)),
+        _ => None,
+    });
+    let cues = timeline.captions.iter().map(|cue| (&cue.style, &cue.lines));
+    titles.chain(cues)
 }
 
 /// Replaces a transition's seed, which derives from IDs or URLs, by its effect: only some filters use it.

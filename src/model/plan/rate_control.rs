@@ -55,7 +55,9 @@ impl Plan {
             return SegmentAnalysis::default();
         }
         let frames = segment.count();
-        let mut classifier = self.has_auto_rate_control().then(Classifier::default);
+        let mut classifier = self
+            .has_auto_rate_control()
+            .then(|| Classifier::new(&self.timeline));
         let mut holds = Some(Vec::<u32>::new());
         let mut previous = None;
         for frame in segment.iter() {
@@ -80,7 +82,9 @@ impl Plan {
             }
         }
         SegmentAnalysis {
-            class: classifier.as_ref().and_then(Classifier::class),
+            class: classifier
+                .filter(|classifier| !classifier.is_scrolling())
+                .and_then(|classifier| classifier.class()),
             holds: holds.unwrap_or_default(),
         }
     }

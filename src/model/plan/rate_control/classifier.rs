@@ -1,22 +1,30 @@
 //! Finds a segment's [`SegmentClass`] from its scenes.
 
+use std::collections::BTreeMap;
+
+use framelane_types::Digest;
 use shaders::catalogue::Mixing;
 use shaders::programs::grade::Step;
 use shaders::raster::Pass;
 
 use super::SegmentClass;
 use crate::composition::{Fill, Rgba};
-use crate::plan::content::encoded;
+use crate::plan::content::{encoded, styled_texts};
 use crate::scene::{Content, Layer, Node, Scene};
+use crate::timeline::Timeline;
 
 /// Images and gradients are large if together they cover this share of the canvas.
 const LARGE_SHARE: f64 = 0.125;
 /// A colour is dark if all its 8-bit channels are below this.
 const DARK_LEVEL: u32 = 80;
+/// The width of an average character, in em.
+const CHARACTER_WIDTH: f64 = 0.5;
 
 /// Takes the scenes of a segment in order.
 #[derive(Default)]
 pub(super) struct Classifier {
+    /// The estimated size of each text on one line, by the name that scenes use. Its box may be much larger.
+    text_sizes: BTreeMap<Digest, (f64, f64)>,
     has_video_or_noise: bool,
     /// A large one, which at a constant QP bands behind whatever moves over it.
     has_dark_gradient: bool,
@@ -26,14 +34,23 @@ pub(super) struct Classifier {
     compared_frames: u64,
     /// Those of them in which large moving images dominate.
     photo_frames: u64,
+    /// Those in which much text moves, as in a credit roll, which a constant QP makes a quarter larger.
+    scrolling_frames: u64,
     /// The sorted states of the previous frame's textures.
     previous: Option<Vec<Vec<u8>>>,
 }
 
-/// An image or a gradient in one frame. Unlike flat colours, they lose detail at the QP of a P-frame.
+/// A layer with detail, in one frame. Unlike flat colours, it loses some at the QP of a P-frame.
 struct Texture {
-    is_image: bool,
+    kind: Kind,
     placement: Placement,
+}
+
+#[derive(PartialEq)]
+enum Kind {
+    Image,
+    Gradient,
+    Text,
 }
 
 /// How a layer appears on the canvas.
@@ -45,6 +62,18 @@ struct Placement {
 }
 
 impl Classifier {
+    pub(super) fn new(timeline: &Timeline) -> Self {
+        let sizes = styled_texts(timeline).map(|(style, lines)| {
+            let characters = style.text.as_deref().unwrap_or_default().chars().count();
+            let width = characters as f64 * CHARACTER_WIDTH * style.font_size;
+            (lines.digest, (width, style.font_size))
+        });
+        Self {
+            text_sizes: sizes.collect(),
+            ..Self::default()
+        }
+    }
+
     pub(super) fn add(&mut self, scene: &Scene) {
         let canvas = Placement {
             share: 1.0,
@@ -75,6 +104,11 @@ impl Classifier {
         }
     }
 
+    /// Whether much text moves almost throughout. Unlike the class, it is known only after the last frame.
+    pub(super) fn is_scrolling(&self) -> bool {
+        self.scrolling_frames * 4 > self.compared_frames * 3
+    }
+
     /// Whether no further frame can change the class.
     pub(super) fn is_final(&self) -> bool {
         self.has_video_or_noise
@@ -83,20 +117,26 @@ impl Classifier {
     fn compare(&mut self, textures: &[Texture], previous: &[Vec<u8>]) {
         let mut changed = 0.0;
         let mut moving_images = 0.0;
+        let mut moving_text = 0.0;
         let mut others = 0.0_f64;
         for texture in textures {
             let share = texture.placement.share;
             let has_changed = previous.binary_search(&texture.placement.state).is_err();
+            if texture.kind == Kind::Text {
+                moving_text += if has_changed { share } else { 0.0 };
+                continue;
+            }
             if has_changed {
                 changed += share;
             }
-            if has_changed && texture.is_image {
+            if has_changed && texture.kind == Kind::Image {
                 moving_images += share;
             } else {
                 others += share;
             }
         }
         self.compared_frames += 1;
+        self.scrolling_frames += u64::from(moving_text >= LARGE_SHARE);
         self.has_large_change |= changed >= LARGE_SHARE;
         // Photos get little adaptive quantisation, so a gradient around them would band.
         let required = others.clamp(LARGE_SHARE, 1.0 - LARGE_SHARE);
@@ -126,13 +166,25 @@ impl Classifier {
                     self.has_dark_gradient |= placement.share >= LARGE_SHARE
                         && stops.any(|stop| is_dark(stop.color, scene.background));
                     textures.push(Texture {
-                        is_image: false,
+                        kind: Kind::Gradient,
                         placement,
                     });
                 } else if matches!(layer.content, Content::Still { .. }) {
                     textures.push(Texture {
-                        is_image: true,
+                        kind: Kind::Image,
                         placement: parent.place(layer, scene, progress),
+                    });
+                } else if let Content::Text { text } = layer.content
+                    && let Some(size) = self.text_sizes.get(&text)
+                {
+                    // Only its movement counts.
+                    let moved = Layer {
+                        transform: layer.transform,
+                        ..Layer::plain(layer.content, *size)
+                    };
+                    textures.push(Texture {
+                        kind: Kind::Text,
+                        placement: parent.place(&moved, scene, progress),
                     });
                 }
             }

@@ -101,6 +101,23 @@ fn the_layers_decide_the_class() {
 }
 
 #[test]
+fn a_credit_roll_keeps_crf() {
+    for (lines, seconds, expected) in [
+        (40, 1.0, None),
+        (40, 0.5, Some(Graphics)),
+        (1, 1.0, Some(Graphics)),
+    ] {
+        let text = json!({"type": "text", "text": "A line of the credits\n".repeat(lines), "duration": 1, "font_size": 40,
+            "keyframes": {"y": [{"time": 0, "value": "60%"}, {"time": seconds, "value": "40%"}]}});
+        assert_eq!(
+            analyze(&json!({"elements": [text]})).class,
+            expected,
+            "{text}"
+        );
+    }
+}
+
+#[test]
 fn a_gradient_that_is_dark_on_its_background_keeps_crf() {
     for (background, expected) in [("#2563eb", Some(Graphics)), ("#101830", None)] {
         let body = json!({"background_color": background, "background_gradient": "linear-gradient(#ffffff55, #00000077)"});
