@@ -1,9 +1,12 @@
-//! Numbers, currencies, percentages, dates and plurals in a locale, by ICU4X.
+//! Numbers, currencies, percentages, dates, times and plurals in a locale, by ICU4X.
 
 use fixed_decimal::{Decimal, Sign, SignedRoundingMode, UnsignedRoundingMode};
-use icu_datetime::FixedCalendarDateTimeFormatter;
-use icu_datetime::fieldsets::{E, YMD};
-use icu_datetime::input::Date;
+use icu_datetime::fieldsets::enums::{
+    CalendarPeriodFieldSet, CompositeDateTimeFieldSet, DateFieldSet,
+};
+use icu_datetime::fieldsets::{E, M, MD, T, YMD, YMDE};
+use icu_datetime::input::{Date, DateTime, Time};
+use icu_datetime::{FixedCalendarDateTimeFormatter, NoCalendarFormatter};
 use icu_decimal::DecimalFormatter;
 use icu_experimental::dimension::currency::CurrencyType;
 use icu_experimental::dimension::currency::formatter::CurrencyFormatter;
@@ -25,13 +28,22 @@ pub(super) fn parse_currency(code: &str) -> Result<CurrencyType, String> {
     })
 }
 
-pub(super) fn parse_date_style(style: &str) -> Result<YMD, String> {
+/// A length, or a CLDR skeleton.
+pub(super) fn parse_date_style(style: &str) -> Result<CompositeDateTimeFieldSet, String> {
+    let day = CompositeDateTimeFieldSet::Date;
+    let period = CompositeDateTimeFieldSet::CalendarPeriod;
     match style {
-        "short" => Ok(YMD::short()),
-        "medium" => Ok(YMD::medium()),
-        "long" => Ok(YMD::long()),
+        "short" => Ok(day(DateFieldSet::YMD(YMD::short()))),
+        "medium" => Ok(day(DateFieldSet::YMD(YMD::medium()))),
+        "long" => Ok(day(DateFieldSet::YMD(YMD::long()))),
+        "full" => Ok(day(DateFieldSet::YMDE(YMDE::long()))),
+        "EEE" => Ok(day(DateFieldSet::E(E::medium()))),
+        "EEEE" => Ok(day(DateFieldSet::E(E::long()))),
+        "MMM" => Ok(period(CalendarPeriodFieldSet::M(M::medium()))),
+        "MMMM" => Ok(period(CalendarPeriodFieldSet::M(M::long()))),
+        "MMMd" => Ok(day(DateFieldSet::MD(MD::medium()))),
         _ => Err(format!(
-            "the style must be 'short', 'medium' or 'long', not '{style:.32}'"
+            "the style must be 'short', 'medium', 'long', 'full', 'EEE', 'EEEE', 'MMM', 'MMMM' or 'MMMd', not '{style:.32}'"
         )),
     }
 }
@@ -156,7 +168,30 @@ pub(super) fn date(locale: &Locale, date: CivilDate, style: &str) -> Result<Stri
     let formatter =
         FixedCalendarDateTimeFormatter::try_new(locale.into(), parse_date_style(style)?)
             .map_err(no_data)?;
-    Ok(formatter.format(&date).to_string())
+    let time = Time::start_of_day();
+    Ok(formatter.format(&DateTime { date, time }).to_string())
+}
+
+pub(super) fn time(locale: &Locale, time: Time) -> Result<String, String> {
+    let formatter = NoCalendarFormatter::try_new(locale.into(), T::hm()).map_err(no_data)?;
+    Ok(formatter.format(&time).to_string())
+}
+
+/// `m:ss`, or `h:mm:ss` from one hour, in the locale's digits.
+pub(super) fn duration(locale: &Locale, seconds: i64) -> Result<String, String> {
+    let total = seconds.unsigned_abs();
+    let fields = [total / 3600, total / 60 % 60, total % 60];
+    let mut parts = Vec::new();
+    for field in fields.into_iter().skip(usize::from(total < 3600)) {
+        let mut field = Decimal::from(field);
+        if !parts.is_empty() {
+            field.absolute.pad_start(2);
+        } else if seconds < 0 {
+            field.sign = Sign::Negative;
+        }
+        parts.push(digits(locale, &field)?);
+    }
+    Ok(parts.join(":"))
 }
 
 /// For each month, a text with its names: one of its dates in the medium and long styles, and every weekday.

@@ -1,11 +1,12 @@
-//! The signatures and result types of filters and tests.
+//! The signatures and result types of filters, tests and `range`.
 
 use minijinja::Value;
 use minijinja::machinery::ast::{self, CallArg, Expr};
 
 use super::check::{Checked, Checker, Typed, apply, constant, node, string_literal};
 use super::dates::parse_order;
-use super::filters::{PLURAL_FORMS, decimals, precision};
+use super::filters::{PLURAL_FORMS, RANGE, decimals, precision};
+use super::lists::tick_count;
 use super::strings::parse_count;
 use super::type_error;
 use super::types::Type;
@@ -25,6 +26,8 @@ const FILTERS: &[Signature] = &[
     ("currency", &["code", "decimals"], &["code"]),
     ("percent", &["decimals"], &[]),
     ("date", &["style", "order"], &[]),
+    ("time", &[], &[]),
+    ("duration", &[], &[]),
     ("plural", &PLURAL_FORMS, &["other"]),
     ("abs", &[], &[]),
     ("default", &["default_value", "boolean"], &["default_value"]),
@@ -55,6 +58,12 @@ const FILTERS: &[Signature] = &[
     ("title", &[], &[]),
     ("truncate", &["length", "killwords", "end", "leeway"], &[]),
     ("wordcount", &[], &[]),
+    ("sort", &["reverse", "case_sensitive", "attribute"], &[]),
+    ("reverse", &[], &[]),
+    ("ticks", &["count"], &[]),
+    ("sin", &[], &[]),
+    ("cos", &[], &[]),
+    ("contrast_color", &[], &[]),
 ];
 /// The parameters that are printed like the input of a string filter, and restrict its result as that does.
 const STRING_PARAMETERS: [&str; 4] = ["chars", "old", "new", "end"];
@@ -138,13 +147,19 @@ impl<'a> Call<'a> {
     fn filter(self, mut input: Typed<'a>) -> Checked<'a> {
         let name = self.name;
         let ty = match name {
-            "number" | "currency" | "percent" | "plural" => {
+            "number" | "currency" | "percent" | "plural" | "duration" => {
                 input.ty.require_number(name)?;
                 Type::Text
             }
-            "date" if input.ty.is_string() => Type::Text,
+            "date" | "time" if input.ty.is_string() => Type::Text,
             "date" => return Err(input.ty.mismatch(name, "a string such as 2026-03-05")),
-            "abs" | "round" => {
+            "time" => return Err(input.ty.mismatch(name, "a string such as 2026-03-05T14:30")),
+            "contrast_color" if input.ty.is_string() => {
+                input = input.string(name)?;
+                Type::Color
+            }
+            "contrast_color" => return Err(input.ty.mismatch(name, "a colour")),
+            "abs" | "round" | "sin" | "cos" => {
                 input.expr = Typed::new(input.expr, input.ty).number(name)?;
                 Type::Number
             }
@@ -205,6 +220,22 @@ impl<'a> Call<'a> {
                 }
                 input.ty
             }
+            "sort" => match self.selected(&input.ty)? {
+                Type::Null | Type::Number | Type::Boolean => input.ty,
+                key if key.is_string() => input.ty,
+                key => {
+                    return Err(key.mismatch(name, "numbers, strings, or an attribute with them"));
+                }
+            },
+            "reverse" if matches!(input.ty, Type::List(_)) => input.ty,
+            "reverse" => {
+                input = input.sequence(name)?;
+                input.ty
+            }
+            "ticks" => match input.ty.item(name)? {
+                Type::Null | Type::Number => Type::List(Box::new(Type::Number)),
+                item => return Err(item.mismatch(name, "numbers, as from map(attribute='price')")),
+            },
             // The string filters.
             _ => {
                 input = input.string(name)?;
@@ -222,12 +253,18 @@ impl<'a> Call<'a> {
 }
 
 /// Checks an argument's type, and the range of a literal.
-fn check_argument(parameter: &str, argument: &Typed<'_>) -> Result<(), Violation> {
+fn check_argument(name: &str, parameter: &str, argument: &Typed<'_>) -> Result<(), Violation> {
     let ty = &argument.ty;
     match parameter {
         "decimals" | "precision" | "count" | "length" | "leeway" => ty.require_number(parameter)?,
         // Liquid's second argument is the ellipsis.
         "killwords" if ty.is_string() => return Err(ty.mismatch(parameter, "a boolean")),
+        // Liquid's first argument is the field.
+        "reverse" | "case_sensitive" if ty.is_string() => {
+            return Err(type_error(format!(
+                "{parameter} needs a boolean, not a string; name a field as in sort(attribute='name')"
+            )));
+        }
         "attribute" | "test" if string_literal(&argument.expr).is_none() => {
             return Err(type_error(format!("{parameter} must be a name in quotes")));
         }
@@ -249,6 +286,7 @@ fn check_argument(parameter: &str, argument: &Typed<'_>) -> Result<(), Violation
     let problem = match parameter {
         "decimals" => decimals(&literal.value).err(),
         "precision" => precision(&literal.value).err(),
+        "count" if name == "ticks" => tick_count(&literal.value).err(),
         "count" | "length" | "leeway" => parse_count(&literal.value, parameter).err(),
         "code" => format::parse_currency(text).err(),
         "style" => format::parse_date_style(text).err(),
@@ -270,6 +308,33 @@ impl<'a> Checker<'a> {
         let input = self.check(input)?;
         self.bind(signature(FILTERS, "filter", filter.name)?, &filter.args)?
             .filter(input)
+    }
+
+    /// The only function is `range`, which runs as a filter of its start.
+    pub(super) fn call(&mut self, call: &ast::Call<'_>) -> Checked<'a> {
+        if !matches!(&call.expr, Expr::Var(function) if function.id == RANGE) {
+            return Err(type_error(
+                "calls other than range are not supported; use a filter, as in `name|upper` or `[a, b]|max`",
+            ));
+        }
+        let usage =
+            || type_error("write range(stop), range(start, stop) or range(start, stop, step)");
+        let mut numbers = Vec::new();
+        for argument in &call.args {
+            let CallArg::Pos(expr) = argument else {
+                return Err(usage());
+            };
+            numbers.push(self.check(expr)?.number(RANGE)?);
+        }
+        if numbers.len() == 1 {
+            numbers.insert(0, constant(0));
+        }
+        if numbers.len() == 2 {
+            numbers.push(constant(1));
+        }
+        let [start, stop, step] = <[_; 3]>::try_from(numbers).map_err(|_| usage())?;
+        let expr = apply(RANGE, start, vec![CallArg::Pos(stop), CallArg::Pos(step)]);
+        Ok(Typed::new(expr, Type::List(Box::new(Type::Number))))
     }
 
     pub(super) fn test(&mut self, test: &ast::Test<'_>) -> Checked<'a> {
@@ -318,7 +383,7 @@ impl<'a> Checker<'a> {
             if STRING_PARAMETERS.contains(parameter) {
                 checked = checked.string(name)?;
             }
-            check_argument(parameter, slot.insert(checked))?;
+            check_argument(name, parameter, slot.insert(checked))?;
         }
         match required
             .iter()

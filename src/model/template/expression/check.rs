@@ -132,9 +132,7 @@ impl<'a> Checker<'a> {
             Expr::Tuple(tuple) => self.list(&tuple.items),
             Expr::Filter(filter) => self.filter(filter),
             Expr::Test(test) => self.test(test),
-            Expr::Call(_) => Err(type_error(
-                "calls are not supported; use a filter, as in `name|upper` or `[a, b]|max`",
-            )),
+            Expr::Call(call) => self.call(call),
             Expr::Map(_) => Err(type_error("maps and nested braces are not supported")),
         }
     }

@@ -6,7 +6,7 @@ use icu_datetime::input::Date;
 
 use crate::template::format::CivilDate;
 
-const MAX_BYTES: usize = 128;
+pub(super) const MAX_BYTES: usize = 128;
 /// The first year that two digits stand for.
 const PIVOT_YEAR: i32 = 1950;
 const MIN_ABBREVIATION_BYTES: usize = 3;
@@ -65,6 +65,11 @@ pub(super) fn parse(
     }
 }
 
+/// Whether the text can mean at least one date.
+pub(super) fn is_date(text: &str, local_months: impl FnOnce() -> Vec<String>) -> bool {
+    iso(text).is_some() || readings(text, None, local_months).is_some_and(|dates| !dates.is_empty())
+}
+
 fn existing(year: i32, month: u8, day: u8) -> Option<CivilDate> {
     Date::try_new_gregorian(year, month, day).ok()?;
     Some(CivilDate { year, month, day })
@@ -96,7 +101,7 @@ fn is_clock(text: &str) -> bool {
 }
 
 /// The text with ASCII digits and spaces. Directional marks become spaces.
-fn normalised(text: &str) -> String {
+pub(super) fn normalised(text: &str) -> String {
     let ascii = |character: char| {
         if character.is_whitespace() || matches!(character, '\u{200e}' | '\u{200f}' | '\u{61c}') {
             return ' ';

@@ -9,7 +9,7 @@ use minijinja::{Environment, Error, ErrorKind, State, UndefinedBehavior, Value, 
 use serde_json::Value as Json;
 
 use super::context::{locale, to_json};
-use super::{arithmetic, dates, strings};
+use super::{arithmetic, colors, dates, lists, strings, times};
 use crate::template::format;
 use crate::template::notation::denoised;
 
@@ -19,6 +19,7 @@ pub(super) const CONTAINS: &str = "contains";
 pub(super) const INDEX: &str = "index";
 pub(super) const NEGATE: &str = "negate";
 pub(super) const OPERAND: &str = "operand";
+pub(super) const RANGE: &str = "range";
 pub(super) const ROUNDED: &str = "rounded";
 pub(super) const STRING: &str = "string";
 
@@ -42,12 +43,16 @@ pub(super) fn environment(fuel: u64) -> Environment<'static> {
     environment.add_filter(INDEX, index);
     environment.add_filter(NEGATE, negate);
     environment.add_filter(OPERAND, operand);
+    environment.add_filter(RANGE, lists::range);
     environment.add_filter(ROUNDED, arithmetic::rounded);
     environment.add_filter(STRING, string);
     environment.add_filter("abs", filters::abs);
+    environment.add_filter("contrast_color", colors::contrast_color);
+    environment.add_filter("cos", cos);
     environment.add_filter("currency", currency);
     environment.add_filter("date", date);
     environment.add_filter("default", filters::default);
+    environment.add_filter("duration", duration);
     environment.add_filter("first", filters::first);
     environment.add_filter("int", int);
     environment.add_filter("join", join);
@@ -61,9 +66,14 @@ pub(super) fn environment(fuel: u64) -> Environment<'static> {
     environment.add_filter("number", number);
     environment.add_filter("percent", percent);
     environment.add_filter("plural", plural);
+    environment.add_filter("reverse", lists::reverse);
     environment.add_filter("round", round);
     environment.add_filter("selectattr", filters::selectattr);
+    environment.add_filter("sin", sin);
+    environment.add_filter("sort", lists::sort);
     environment.add_filter("sum", sum);
+    environment.add_filter("ticks", lists::ticks);
+    environment.add_filter("time", time);
     environment.add_filter("upper", upper);
     environment.add_filter("capitalize", strings::capitalize);
     environment.add_filter("graphemes", strings::graphemes);
@@ -181,7 +191,7 @@ fn int(value: &Value) -> Outcome {
 }
 
 /// The items of a list, each after its key: itself or its `attribute`. Null keys are skipped.
-fn keyed(
+pub(super) fn keyed(
     state: &State<'_, '_>,
     list: &Value,
     attribute: Option<&str>,
@@ -281,6 +291,14 @@ fn round(value: &Value, digits: Option<&Value>, method: Option<&str>) -> Outcome
     Ok(rounded.to_string().parse().unwrap_or(f64::NAN))
 }
 
+fn sin(radians: &Value) -> Outcome<f64> {
+    finite(radians).map(libm::sin)
+}
+
+fn cos(radians: &Value) -> Outcome<f64> {
+    finite(radians).map(libm::cos)
+}
+
 fn localised<T>(
     state: &State<'_, '_>,
     format: impl FnOnce(&Locale) -> Result<T, String>,
@@ -332,6 +350,23 @@ fn date(
     localised(state, |locale| {
         format::date(locale, date?, style.unwrap_or("medium"))
     })
+}
+
+fn time(state: &State<'_, '_>, value: &Value) -> Outcome<String> {
+    let mut fuel = 0;
+    let time = times::parse(&text(value)?, || {
+        fuel = MONTH_NAMES_FUEL;
+        format::month_names(&locale(state))
+    });
+    state.consume_fuel(fuel)?;
+    localised(state, |locale| format::time(locale, time?))
+}
+
+fn duration(state: &State<'_, '_>, value: &Value) -> Outcome<String> {
+    let seconds = Value::from(denoised(finite(value)?).round()).as_i64();
+    let seconds =
+        seconds.ok_or_else(|| invalid("the seconds of a duration must fit a 64-bit integer"))?;
+    localised(state, |locale| format::duration(locale, seconds))
 }
 
 fn plural(state: &State<'_, '_>, value: &Value, Rest(forms): Rest<Value>) -> Outcome<String> {

@@ -3,13 +3,16 @@
 mod arithmetic;
 mod calls;
 mod check;
+mod colors;
 mod context;
 mod dates;
 mod filters;
+mod lists;
 mod literals;
 mod strings;
 #[cfg(test)]
 mod tests;
+mod times;
 mod types;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -75,6 +78,8 @@ fn evaluation_error(error: &Error) -> Violation {
         let message = format!(
             "the expression exceeds the limit of {MAX_FUEL} fuel; shorten its lists or texts"
         );
+        // A filter that reaches another limit names it.
+        let message = error.detail().map_or(message, str::to_owned);
         violation("", ViolationCode::LimitExceeded, message)
     } else {
         violation("", ViolationCode::Range, detail(error))

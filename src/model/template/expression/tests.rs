@@ -403,7 +403,7 @@ fn the_files_of_a_choice_are_found() {
 }
 
 /// Expressions that return their operand `$`, by every operation that can carry a string.
-const IDENTITIES: [&str; 21] = [
+const IDENTITIES: [&str; 24] = [
     "'a'|replace('a', $)",
     "$|replace('a', 'a')",
     "$|truncate(9999)",
@@ -425,6 +425,9 @@ const IDENTITIES: [&str; 21] = [
     "['', '']|join($)",
     "$|list|join",
     "$[::-1][::-1]",
+    "$|reverse|reverse",
+    "[$, 1]|reverse|last",
+    "[$, '']|sort|last",
 ];
 const SOURCES: [&str; 5] = [
     "name",
