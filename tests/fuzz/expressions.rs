@@ -88,14 +88,30 @@ pub fn expansions(bytes: &[u8]) {
             assert!(placeholder.get(range).is_some(), "{source}");
         }
         for (field, prefix) in [("if", ""), ("x", ""), ("source_url", "https://a.example/")] {
-            let element = json!({"type": "image", "repeat": {"over": "l", "as": "r"}, field: format!("{prefix}{placeholder}")});
+            let mut element = json!({"type": "image", "repeat": {"over": "l", "as": "r"}, field: format!("{prefix}{placeholder}")});
+            let mut pointer = format!("/elements/0/{field}");
+            // The result reaches the field directly, through a `let`, or as the items of an inner repeat.
+            let named = format!("{prefix}{{{{v}}}}");
+            match rest.len() % 4 {
+                1 => {
+                    element["let"] = json!({"v": "w", "w": source});
+                    element[field] = named.into();
+                }
+                2 => {
+                    let inner = json!({"type": "image", "repeat": {"over": source, "as": "v"}, field: named});
+                    element =
+                        json!({"type": "scene", "repeat": element["repeat"], "elements": [inner]});
+                    pointer.insert_str(0, "/elements/0");
+                }
+                _ => {}
+            }
             let request = json!({"variables": variables, "locale": LOCALES[bytes.len() % LOCALES.len()], "elements": [element]});
             let expanded = Template::new(request, Dialect::Native)
                 .and_then(|template| template.expand(&[&values], Missing::Reject, 500, 1 << 20));
             if let Ok(expanded) = expanded
                 && !source.contains([MARK, '\\'])
             {
-                let result = &expanded.json.value()["elements"][0][field];
+                let result = json!(expanded.json.value().pointer(&pointer));
                 assert!(!result.to_string().contains(MARK), "{source}: {result}");
             }
         }

@@ -1,11 +1,13 @@
 //! The contract's objects as JSON Schema 2020-12.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Map, Value, json};
 
-use super::Composition;
 use super::contract::{Elements, ImportRequest, ProbeRequest, UploadRequest, WebhookRequest};
 use super::fields::object::Object;
 use super::fields::schema::object_schema;
+use super::{Composition, Group};
 
 /// The composition. A field with `x-unsupported` is part of the contract and refused by this build:
 /// `true` for any value but the default, else the values.
@@ -57,17 +59,40 @@ fn add_templates(schema: &mut Map<String, Value>, definitions: &mut Map<String, 
     );
     schema["properties"]["values"] =
         field(object(), "Values of the template's variables, by name.");
-    for table in Elements::TABLES {
-        let fields = &mut definitions[table.name]["properties"];
+    let names = field(
+        object(),
+        r#"In a template: names for expressions, as in `{"total": "price * count"}`."#,
+    );
+    schema["properties"]["let"] = names.clone();
+    let mut items = BTreeSet::from(Elements::TABLES.map(|table| table.name.to_owned()));
+    for object in schema.values().chain(definitions.values()) {
+        collect_array_items(object, &mut items);
+    }
+    items.remove(Group::TABLE.name);
+    for name in items {
+        let Some(fields) = definitions[&name].get_mut("properties") else {
+            continue;
+        };
+        fields["let"] = names.clone();
         fields["if"] = field(
             condition(),
-            "In a template: keeps the element only if this variable is set, this expression is true, or these variables have these values.",
+            "In a template: keeps this object only if this variable is set, this expression is true, or these variables have these values.",
         );
         fields["unless"] = field(condition(), "In a template: the opposite of `if`.");
         fields["repeat"] = field(
             object(),
             r#"In a template: one copy for each item of a list, as in `{"over": "slides", "as": "slide"}`."#,
         );
+    }
+}
+
+/// Adds the names of the definitions that are items of an array in `schema`.
+fn collect_array_items(schema: &Value, names: &mut BTreeSet<String>) {
+    let reference = schema["items"]["$ref"].as_str();
+    names.extend(reference.and_then(|path| Some(path.strip_prefix("#/$defs/")?.to_owned())));
+    let fields = schema.as_object().into_iter().flat_map(Map::values);
+    for part in fields.chain(schema.as_array().into_iter().flatten()) {
+        collect_array_items(part, names);
     }
 }
 
@@ -159,7 +184,7 @@ mod tests {
     #[test]
     fn no_object_names_a_field_twice_and_every_change_is_of_a_field() {
         for object in Elements::TABLES.into_iter().chain([Composition::TABLE]) {
-            let mut seen = std::collections::BTreeSet::new();
+            let mut seen = BTreeSet::new();
             for field in object.fields() {
                 assert!(seen.insert(field.name), "{}.{}", object.name, field.name);
             }

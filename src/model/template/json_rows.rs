@@ -83,19 +83,20 @@ impl Table {
 
 /// The first row in which a variable, or a field of its items, has the error of a spreadsheet formula.
 fn formula_error(name: &str, rows: &[Row]) -> Option<Warning> {
-    let is_error = |value: &Value| {
-        value
-            .as_str()
-            .is_some_and(|text| is_formula_error(text.trim()))
-    };
-    let index = rows.iter().position(|row| match row.values.get(name) {
-        Some(Value::Array(items)) => items
-            .iter()
-            .filter_map(Value::as_object)
-            .flat_map(Values::values)
-            .any(is_error),
-        value => value.is_some_and(is_error),
-    })?;
+    fn has_error(value: &Value) -> bool {
+        match value {
+            Value::String(text) => is_formula_error(text.trim()),
+            Value::Array(items) => items
+                .iter()
+                .filter_map(Value::as_object)
+                .flat_map(Values::values)
+                .any(has_error),
+            _ => false,
+        }
+    }
+    let index = rows
+        .iter()
+        .position(|row| row.values.get(name).is_some_and(has_error))?;
     Some(Warning::new(
         format!("rows[{index}].{name}"),
         SUSPICIOUS,
@@ -162,7 +163,12 @@ fn match_keys(
         match &variable.kind {
             Kind::List(fields) => {
                 let lists = values.filter_map(Value::as_array_mut).collect();
-                match_items(fields, lists, &format!("{}.", variable.name), unused);
+                match_items(
+                    fields,
+                    lists,
+                    &format!("{prefix}{}.", variable.name),
+                    unused,
+                );
             }
             Kind::Enum(options) => {
                 for value in values {

@@ -7,9 +7,12 @@ use serde_json::{Map, Value, json};
 
 use super::budget::{Budget, ENTRY_BYTES, object_bytes};
 use super::fields::MAX_QUOTED;
+use super::origins::{Origin, Origins};
+use super::scope::MAX_REPEAT_LEVELS;
 use crate::composition::{Warning, clip_id_fields, item, member};
 
-/// Keys that mark objects during expansion: the template's path with the copy's index, and a dropped element's stand-in.
+/// Keys that mark objects during expansion: the template's path with the copy and the length of the ID as written,
+/// and a dropped element's stand-in.
 pub(super) const ORIGIN: &str = "\0origin";
 pub(super) const STUB: &str = "\0stub";
 /// A duration cannot be zero, so references to a stub's end are redirected to its start.
@@ -17,9 +20,6 @@ pub(super) const STUB_SECONDS: f64 = 1.0;
 
 /// Validation rejects more, so copying can stop there.
 const MAX_GROUPS: usize = 200;
-
-/// For each element, transition and group of an expansion: its path in the template, and which copy it is.
-pub(super) type Origins = BTreeMap<String, (String, Option<usize>)>;
 
 /// Calls `visit` on a composition or element, and on all elements in it.
 pub(super) fn walk<'a>(container: &'a Value, visit: &mut impl FnMut(&'a Value)) {
@@ -56,15 +56,58 @@ fn numbered(id: &str, number: usize) -> String {
     [id, ".", &number.to_string()].concat()
 }
 
+/// The ID of an element in a copy: as it is written, and then a number for each repeat that has ended.
+#[derive(Clone, Copy)]
+struct NumberedId<'a> {
+    whole: &'a str,
+    written: &'a str,
+    is_stub: bool,
+}
+
+impl<'a> NumberedId<'a> {
+    fn of(element: &'a Value) -> Option<Self> {
+        let whole = element["id"].as_str().filter(|id| !id.is_empty())?;
+        let length = usize::try_from(element[ORIGIN][2].as_u64()?).ok()?;
+        Some(Self {
+            whole,
+            written: whole.get(..length)?,
+            is_stub: element[STUB] == true,
+        })
+    }
+
+    fn all(copy: &'a [Value]) -> Vec<Self> {
+        let mut ids = Vec::new();
+        for element in copy {
+            walk(element, &mut |element| ids.extend(Self::of(element)));
+        }
+        ids
+    }
+
+    /// The names that stand for it among other copies: `cell` and `cell.2` for `cell.2.1`.
+    fn prefixes(self) -> impl Iterator<Item = &'a str> {
+        let start = self.written.len();
+        let dots = self.whole[start..].match_indices('.');
+        dots.map(move |(offset, _)| &self.whole[..start + offset])
+    }
+
+    /// Outermost first.
+    fn numbers(self) -> impl Iterator<Item = usize> {
+        let numbers = self.whole[self.written.len()..].split('.');
+        numbers.filter_map(|number| number.parse().ok())
+    }
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Links {
     /// The IDs of each repeated element's copies.
     copies: BTreeMap<String, Vec<String>>,
-    /// The elements and groups inside repeated scenes.
-    pub(super) nested: BTreeSet<String>,
+    /// The number of repeated scenes around an element, by its ID in the template.
+    enclosing_repeats: BTreeMap<String, usize>,
+    /// For an element or group inside a repeated scene: the number of that scene's copies.
+    scene_copies: BTreeMap<String, usize>,
     pub(super) dropped: BTreeSet<String>,
     /// The elements of repeats over empty lists.
-    pub(super) emptied: Vec<String>,
+    pub(super) emptied: BTreeSet<String>,
     /// Dropped elements whose start is referred to.
     anchors: BTreeSet<String>,
     /// Why elements were dropped, by their ID in the template.
@@ -85,12 +128,34 @@ pub(super) struct Notes {
 }
 
 impl Links {
-    /// Appends `.number` to the IDs in one copy, and to its references to them.
-    pub(super) fn number(&mut self, copy: &mut [Value], number: usize, budget: &mut Budget) {
-        let ids = copy.iter().flat_map(ids);
-        let copies = ids
-            .map(|id| (id.to_owned(), vec![numbered(id, number)]))
-            .collect();
+    /// Notes that the elements in `container` are inside a repeat at this level.
+    pub(super) fn enclose(&mut self, container: &Value, level: usize) {
+        let children = container["elements"].as_array().into_iter().flatten();
+        for id in children.flat_map(ids) {
+            let known = self.enclosing_repeats.entry(id.to_owned()).or_default();
+            *known = level.max(*known);
+        }
+    }
+
+    /// Inserts `.number` into the IDs in one copy and its references to them, before the numbers of inner repeats.
+    pub(super) fn number(&self, copy: &mut [Value], number: usize, budget: &mut Budget) {
+        let mut copies = BTreeMap::new();
+        let suffix = format!(".{number}");
+        for id in NumberedId::all(copy) {
+            let renamed =
+                |name: &str| vec![[id.written, &suffix, &name[id.written.len()..]].concat()];
+            copies.insert(id.whole.to_owned(), renamed(id.whole));
+            for prefix in id.prefixes() {
+                if !copies.contains_key(prefix) && budget.spend(ENTRY_BYTES + 2 * prefix.len()) {
+                    copies.insert(prefix.to_owned(), renamed(prefix));
+                }
+            }
+            // As in `finish`, the stub of an empty repeat stands for its first copy.
+            if id.is_stub && self.emptied.contains(id.written) {
+                let first = copies.entry(numbered(id.whole, 1));
+                first.or_insert_with(|| renamed(id.whole));
+            }
+        }
         let mut inner = Self {
             copies,
             budget: *budget,
@@ -103,8 +168,26 @@ impl Links {
             });
         }
         *budget = inner.budget;
-        for (id, copies) in inner.copies {
-            self.copies.entry(id).or_default().extend(copies);
+    }
+
+    /// Records the final IDs in a copy of an outermost repeat, for the references that name several copies.
+    pub(super) fn register(&mut self, copy: &[Value], budget: &mut Budget) {
+        let ids = NumberedId::all(copy);
+        // Alternatives share an ID, and only one of them may be repeated.
+        let mut seen: BTreeSet<&str> = ids.iter().flat_map(|id| id.prefixes().skip(1)).collect();
+        for id in ids.into_iter().filter(|id| seen.insert(id.whole)) {
+            let scenes = self.enclosing_repeats.get(id.written).copied().unwrap_or(0);
+            for (level, (prefix, number)) in id.prefixes().zip(id.numbers()).enumerate() {
+                if level > 0 && !budget.spend(3 * (ENTRY_BYTES + id.whole.len())) {
+                    return;
+                }
+                let copies = self.copies.entry(prefix.to_owned()).or_default();
+                copies.push(id.whole.to_owned());
+                if level < scenes {
+                    let count = self.scene_copies.entry(prefix.to_owned()).or_default();
+                    *count = number.max(*count);
+                }
+            }
         }
     }
 
@@ -114,7 +197,8 @@ impl Links {
         mut self,
         composition: &mut Value,
         budget: Budget,
-    ) -> Option<(Origins, Notes)> {
+        origins: &mut Origins,
+    ) -> Option<Notes> {
         if budget.is_exhausted() {
             return None;
         }
@@ -160,9 +244,8 @@ impl Links {
             }
         }
         walk_mut(composition, &mut |object| self.relink(object));
-        let mut origins = Origins::new();
-        self.unmark(composition, "", &mut origins);
-        (!self.budget.is_exhausted()).then_some((origins, self.notes))
+        self.unmark(composition, "", origins);
+        (!self.budget.is_exhausted()).then_some(self.notes)
     }
 
     /// Copies each group whose members are in a repeated scene: a group cannot span scenes. `None`: the budget is exhausted.
@@ -171,7 +254,7 @@ impl Links {
             let count_of = |group: &Value| {
                 let members = group["member_ids"].as_array()?.iter();
                 members
-                    .map(|id| Some(self.copies.get(self.nested.get(id.as_str()?)?)?.len()))
+                    .map(|id| self.scene_copies.get(id.as_str()?).copied())
                     .min()?
             };
             let mut counts = groups
@@ -202,7 +285,7 @@ impl Links {
                 if !self.budget.spend((count + 2) * (ENTRY_BYTES + id.len())) {
                     return None;
                 }
-                self.nested.insert(id.to_owned());
+                self.scene_copies.insert(id.to_owned(), count);
                 self.copies.insert(
                     id.to_owned(),
                     (1..=count).map(|number| numbered(id, number)).collect(),
@@ -224,10 +307,14 @@ impl Links {
                 self.unmark(one, &path, origins);
                 if let Value::Object(object) = one {
                     object.shift_remove(STUB);
-                    let origin = object
-                        .shift_remove(ORIGIN)
-                        .and_then(|origin| serde_json::from_value(origin).ok());
-                    origins.extend(origin.map(|origin| (path, origin)));
+                    let tag = object.shift_remove(ORIGIN).unwrap_or_default();
+                    if let Some(written) = tag[0].as_str() {
+                        let origin = Origin {
+                            path: written.to_owned(),
+                            copy: tag[1].as_u64().and_then(|id| id.try_into().ok()),
+                        };
+                        origins.tagged.insert(path, origin);
+                    }
                 }
             }
         }
@@ -252,8 +339,9 @@ impl Links {
 
     /// Records why the `field` of the element at `path` is invalid: it needs the dropped element `id`.
     fn explain(&mut self, path: &str, field: &str, id: &str) {
-        let original = id.rsplit_once('.').map_or(id, |(original, _)| original);
-        if let Some(reason) = self.reasons.get(id).or(self.reasons.get(original)) {
+        let prefixes = std::iter::successors(Some(id), |id| Some(id.rsplit_once('.')?.0));
+        let mut originals = prefixes.take(MAX_REPEAT_LEVELS + 1);
+        if let Some(reason) = originals.find_map(|id| self.reasons.get(id)) {
             let id = format!("{id:.MAX_QUOTED$}");
             let message =
                 format!("refers to {id:?}, but {reason}; give this element the same condition");

@@ -5,6 +5,7 @@ mod budget;
 #[cfg(test)]
 mod built_in_tests;
 mod cells;
+mod definitions;
 mod edit;
 mod expand;
 mod expression;
@@ -16,12 +17,15 @@ mod links;
 mod notation;
 mod number_uses;
 mod numbers;
+mod origins;
 mod placeholders;
 mod record;
 mod row_slips;
 #[cfg(test)]
 mod row_tests;
 mod scope;
+#[cfg(test)]
+mod scope_tests;
 mod slips;
 mod table;
 #[cfg(test)]
@@ -41,7 +45,7 @@ use serde_json::{Map, Value};
 
 pub use edit::{Changes, Document, MAX_OPS};
 #[doc(hidden)]
-pub use expression::chosen_literals;
+pub use expression::{Choices, chosen_literals};
 pub use fields::Fields;
 #[doc(hidden)]
 pub use file_names::{FileName, number_duplicates};
@@ -51,9 +55,10 @@ pub use unused::merge_unused_data;
 
 use self::expand::{Expansion, Expressions, Filled};
 use self::fields::wrong_type;
-use self::links::{Notes, Origins};
+use self::links::Notes;
 use self::number_uses::NumberUses;
 use self::numbers::NumberReader;
+use self::origins::{Origin, Origins};
 use self::variables::{Kind, Variables};
 use crate::composition::{
     Dialect, Json, Limits, Named, Violation, ViolationCode, Warning, validate,
@@ -114,8 +119,8 @@ impl Template {
                 .shift_remove(name)
                 .filter(|value| !value.is_null())
         };
-        let variables =
-            take("variables").map(|declared| Variables::read(&declared, "variables", &mut errors));
+        let variables = take("variables")
+            .map(|declared| Variables::read(&declared, "variables", 0, &mut errors));
         let values = match take("values") {
             None => Values::new(),
             Some(Value::Object(values)) => values,
@@ -209,13 +214,14 @@ impl Template {
             "values",
             &mut errors,
         );
+        drop(localized);
         if !errors.is_empty() {
             return Err(errors);
         }
         let Some(variables) = &self.variables else {
             return Ok(Expanded {
                 json: self.body.clone(),
-                origins: Origins::new(),
+                origins: Origins::default(),
                 filled: Filled::new(),
                 fuel: 0,
                 notes: Notes {
@@ -270,7 +276,7 @@ impl Template {
                     (Some(Kind::List(fields)), Value::Array(items)) => {
                         for (index, item) in items.iter_mut().enumerate() {
                             if let Value::Object(item) = item {
-                                collect(fields, item, &format!("{name}[{index}]."), urls);
+                                collect(fields, item, &format!("{prefix}{name}[{index}]."), urls);
                             }
                         }
                     }
@@ -305,14 +311,11 @@ impl Expanded {
         self
     }
 
-    /// The template's path for one of the composition, and which copy of a repeated element it is in.
+    /// The template's path for one of the composition, and which copy of the innermost repeat it is in.
     pub fn origin(&self, path: &str) -> (String, Option<usize>) {
-        let mut ends = path.rmatch_indices(']').map(|(index, _)| index + 1);
-        let found = ends.find_map(|end| {
-            let (origin, copy) = self.origins.get(&path[..end])?;
-            Some((format!("{origin}{}", &path[end..]), *copy))
-        });
-        found.unwrap_or_else(|| (path.to_owned(), None))
+        let Origin { path, copy } = self.origins.of(path);
+        let copy = copy.and_then(|id| self.origins.copies.get(id));
+        (path, copy.map(|copy| copy.index))
     }
 
     /// Warnings about the template and its values, which the composition no longer shows.
@@ -337,11 +340,12 @@ impl Expanded {
     pub fn blame(&self, violations: Vec<Violation>) -> Vec<Violation> {
         let mut blamed: Vec<Violation> = Vec::new();
         for mut violation in violations {
-            let (field, copy) = self.origin(&violation.path);
+            let Origin { path: field, copy } = self.origins.of(&violation.path);
             if let Some(cause) = self.notes.causes.get(&field) {
                 violation.message.clone_from(cause);
             }
-            violation.path = match self.filled.get(&field).and_then(Option::as_ref) {
+            let source = self.filled.get(&field).and_then(Option::as_ref);
+            violation.path = match source.and_then(|value| self.origins.value_path(value, copy)) {
                 Some(value) => {
                     let is_null = violation.code == ViolationCode::Required;
                     let remedy = if is_null {
@@ -350,12 +354,12 @@ impl Expanded {
                         ""
                     };
                     violation.message = format!("{field}: {}{remedy}", violation.message);
-                    value.in_copy(copy)
+                    value
                 }
                 None => field,
             };
             // The copies of an element share its faults.
-            if self.origins.is_empty() || !blamed.contains(&violation) {
+            if self.origins.tagged.is_empty() || !blamed.contains(&violation) {
                 blamed.push(violation);
             }
         }

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use minijinja::machinery::ast::{BinOpKind, CallArg, Expr};
 use serde_json::Value;
 
-use super::placeholders::{Part, parts};
-use super::{expression, units};
+use super::placeholders::{Part, parts, unbraced};
+use super::{definitions, expression, units};
 
 /// For one variable. Each is compared with every row.
 const MAX_UNITS: usize = 16;
@@ -26,27 +26,87 @@ pub(super) enum Unit {
 #[derive(Debug, Default)]
 pub(super) struct NumberUses(pub(super) BTreeMap<String, BTreeSet<Unit>>);
 
+/// The names of `let` and `repeat` in scope, innermost last.
+#[derive(Default)]
+struct Aliases(Vec<Alias>);
+
+struct Alias {
+    name: String,
+    /// The path of the list that its items come from.
+    list: Option<String>,
+}
+
+impl Aliases {
+    fn push(&mut self, name: &str, source: &str) {
+        let expr = expression::parse(source).ok();
+        self.0.push(Alias {
+            name: name.to_owned(),
+            list: expr.and_then(|expr| self.list_of(&expr)),
+        });
+    }
+
+    /// The path of the list that `expr` selects one or more items of.
+    fn list_of(&self, expr: &Expr<'_>) -> Option<String> {
+        match expr {
+            Expr::Var(variable) => match self.0.iter().rfind(|alias| alias.name == variable.id) {
+                Some(alias) => alias.list.clone(),
+                None => Some(format!("values.{}", variable.id)),
+            },
+            Expr::GetAttr(field) => Some(format!("{}.{}", self.list_of(&field.expr)?, field.name)),
+            Expr::GetItem(access) => self.list_of(&access.expr),
+            Expr::Slice(slice) => self.list_of(&slice.expr),
+            Expr::List(list) => self.list_of(list.items.first()?),
+            Expr::Filter(filter) if filter.name != "map" => self.list_of(filter.expr.as_ref()?),
+            _ => None,
+        }
+    }
+}
+
 impl NumberUses {
     pub(super) fn of(template: &Value) -> Self {
         let mut uses = Self::default();
-        uses.visit(template, "");
+        uses.visit(template, &mut Aliases::default());
         uses
     }
 
-    /// `list` is that of the enclosing repeat.
-    fn visit(&mut self, value: &Value, list: &str) {
+    fn visit(&mut self, value: &Value, aliases: &mut Aliases) {
         match value {
-            Value::Object(fields) => {
-                let list = value["repeat"]["over"].as_str().unwrap_or(list);
-                fields.values().for_each(|field| self.visit(field, list));
-            }
-            Value::Array(items) => items.iter().for_each(|item| self.visit(item, list)),
-            Value::String(text) => self.visit_text(text, list),
+            Value::Object(_) => self.visit_object(value, aliases),
+            Value::Array(items) => items.iter().for_each(|item| self.visit(item, aliases)),
+            Value::String(text) => self.visit_text(text, aliases),
             _ => {}
         }
     }
 
-    fn visit_text(&mut self, text: &str, list: &str) {
+    fn visit_object(&mut self, object: &Value, aliases: &mut Aliases) {
+        let outer = aliases.0.len();
+        let repeat = &object["repeat"];
+        if let Some((alias, over)) = repeat["as"].as_str().zip(repeat["over"].as_str()) {
+            aliases.push(alias, unbraced(over));
+        }
+        let definitions = object
+            .get("let")
+            .and_then(|written| definitions::ordered(written, "").ok())
+            .unwrap_or_default();
+        for definition in &definitions {
+            aliases.push(&definition.name, &definition.source);
+        }
+        for (_, field) in object.as_object().into_iter().flatten() {
+            self.visit(field, aliases);
+        }
+        // A name has collected units like a variable, and passes them on to its expression.
+        for definition in definitions.iter().rev() {
+            let units = self.0.remove(&format!("values.{}", definition.name));
+            if let Ok(expr) = expression::parse(&definition.source) {
+                for unit in units.iter().flatten().map(Some).chain([None]) {
+                    self.visit_expr(&expr, unit, aliases);
+                }
+            }
+        }
+        aliases.0.truncate(outer);
+    }
+
+    fn visit_text(&mut self, text: &str, aliases: &Aliases) {
         let is_symbol = |character: &char| units::is_symbol(*character);
         let mut before = None;
         let mut parts = parts(text).peekable();
@@ -67,7 +127,7 @@ impl NumberUses {
                         .or(after)
                         .map(|symbol| Unit::Currency(symbol.into()));
                     if let Ok(expr) = expression::parse(source) {
-                        self.visit_expr(&expr, unit.as_ref(), list);
+                        self.visit_expr(&expr, unit.as_ref(), aliases);
                     }
                 }
                 Part::Unclosed => {}
@@ -76,19 +136,13 @@ impl NumberUses {
     }
 
     /// The result of `expr` is shown in `unit`.
-    fn visit_expr(&mut self, expr: &Expr<'_>, unit: Option<&Unit>, list: &str) {
+    fn visit_expr(&mut self, expr: &Expr<'_>, unit: Option<&Unit>, aliases: &Aliases) {
         match expr {
             Expr::Var(variable) => self.add(format!("values.{}", variable.id), unit),
             Expr::GetAttr(field) => {
-                let owner = match &field.expr {
-                    Expr::Var(_) => list,
-                    Expr::GetItem(access) => match &access.expr {
-                        Expr::Var(variable) => variable.id,
-                        _ => return,
-                    },
-                    _ => return,
-                };
-                self.add(format!("values.{owner}.{}", field.name), unit);
+                if let Some(list) = aliases.list_of(&field.expr) {
+                    self.add(format!("{list}.{}", field.name), unit);
+                }
             }
             Expr::Filter(filter) => {
                 let unit = match filter.name {
@@ -97,16 +151,16 @@ impl NumberUses {
                     _ => unit.cloned(),
                 };
                 if let Some(input) = &filter.expr {
-                    self.visit_expr(input, unit.as_ref(), list);
+                    self.visit_expr(input, unit.as_ref(), aliases);
                 }
             }
             Expr::IfExpr(choice) => {
-                self.visit_expr(&choice.true_expr, unit, list);
+                self.visit_expr(&choice.true_expr, unit, aliases);
                 if let Some(other) = &choice.false_expr {
-                    self.visit_expr(other, unit, list);
+                    self.visit_expr(other, unit, aliases);
                 }
             }
-            Expr::UnaryOp(operation) => self.visit_expr(&operation.expr, unit, list),
+            Expr::UnaryOp(operation) => self.visit_expr(&operation.expr, unit, aliases),
             Expr::BinOp(operation) => {
                 // A product or quotient may convert the unit, as `share / 100` does.
                 let keeps_unit = matches!(
@@ -117,11 +171,11 @@ impl NumberUses {
                 let is_factor = matches!(operation.op, BinOpKind::Add | BinOpKind::Sub)
                     && matches!(&operation.left, Expr::Const(one) if one.value.as_i64() == Some(1));
                 if is_factor && let Expr::Var(_) | Expr::GetAttr(_) = &operation.right {
-                    self.visit_expr(&operation.right, Some(&Unit::Percent), list);
+                    self.visit_expr(&operation.right, Some(&Unit::Percent), aliases);
                 }
                 let unit = unit.filter(|_| keeps_unit);
-                self.visit_expr(&operation.left, unit, list);
-                self.visit_expr(&operation.right, unit, list);
+                self.visit_expr(&operation.left, unit, aliases);
+                self.visit_expr(&operation.right, unit, aliases);
             }
             _ => {}
         }

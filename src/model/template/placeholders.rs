@@ -69,6 +69,11 @@ pub(super) fn sole_placeholder(text: &str) -> Option<&str> {
     rest.is_empty().then(|| source.trim())
 }
 
+/// An expression whose braces are optional, without them.
+pub(super) fn unbraced(text: &str) -> &str {
+    sole_placeholder(text).unwrap_or(text.trim())
+}
+
 /// What a field is for, as far as substitution depends on it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Place {
@@ -94,7 +99,7 @@ impl Place {
             "pronunciations" => Self::Pronunciations,
             "metadata" => Self::Metadata,
             "text" | "script" | "prefix" | "suffix" | "font_family" | "word" | "word_boost"
-            | "name" => Self::Text,
+            | "name" | "qr" => Self::Text,
             "output_filename" | "key" => Self::Name,
             "webhook_url" => Self::Webhook,
             "type" | "id" => Self::Fixed,
@@ -134,7 +139,7 @@ impl Place {
             ),
             Kind::Text { .. } if self == Self::Other => Some(
                 "a text variable may only be in text, script, pronunciations, prefix, suffix, font_family, word, word_boost, name, \
-                 locale, metadata, file names and URLs: use a number, color or enum variable",
+                 qr, locale, metadata, file names and URLs: use a number, color or enum variable",
             ),
             _ => None,
         }

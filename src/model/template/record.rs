@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde_json::{Number, Value};
 
-use super::variables::{Variable, Variables};
+use super::variables::{Kind, Variable, Variables};
 
 /// The value of a variable, a field or an expression.
 #[derive(Debug, Clone)]
@@ -115,6 +115,26 @@ impl Record {
 
     pub(super) fn fields(&self) -> impl Iterator<Item = (&Variable, &Datum)> {
         (0..self.variables.0.len()).map(|index| self.at(index))
+    }
+
+    /// The memory of the lists inside lists, in these values and their declarations. Only a request's size bounds it.
+    pub(super) fn inner_list_bytes(&self) -> usize {
+        let mut bytes = 0;
+        for (index, variable) in self.variables.0.iter().enumerate() {
+            let Kind::List(fields) = &variable.kind else {
+                continue;
+            };
+            let given = self.given.iter().filter(|entry| entry.index == index);
+            let lists = given.map(|entry| &entry.value).chain(variable.fallbacks());
+            let entries = lists.flat_map(Datum::items).flat_map(|item| &item.given);
+            let declared = fields.0.iter().flat_map(Variable::fallbacks);
+            let values = entries.map(|entry| &entry.value).chain(declared);
+            for item in values.flat_map(Datum::items) {
+                // With the allocations that they point to.
+                bytes += 2 * (size_of::<Self>() + size_of_val(&*item.given));
+            }
+        }
+        bytes
     }
 
     fn at(&self, index: usize) -> (&Variable, &Datum) {

@@ -18,7 +18,7 @@ pub(super) const DRAWN: [&str; 3] = ["text", "prefix", "suffix"];
 /// Whether two of a repeated element's `copies` have the same time and position. Scenes without `time` are in sequence,
 /// and a box lays out its children.
 pub(super) fn pile_up(container: &Value, copies: &[Value]) -> bool {
-    const PLACEMENT: [&str; 13] = [
+    const PLACEMENT: [&str; 17] = [
         "time",
         "x",
         "y",
@@ -30,6 +30,10 @@ pub(super) fn pile_up(container: &Value, copies: &[Value]) -> bool {
         "keyframes",
         "motion",
         "path",
+        "points",
+        "offset_path",
+        "offset_distance",
+        "mask",
         "trim",
         "word_animation",
     ];
@@ -115,7 +119,7 @@ fn is_placeholder(text: &str) -> bool {
 fn is_declared(variables: &Variables, name: &str) -> bool {
     match name.split_once('.') {
         Some((_, field)) => variables.0.iter().any(
-            |variable| matches!(&variable.kind, Kind::List(fields) if fields.get(field).is_some()),
+            |variable| matches!(&variable.kind, Kind::List(fields) if fields.get(field).is_some() || is_declared(fields, name)),
         ),
         None => variables.get(name).is_some(),
     }

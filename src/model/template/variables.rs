@@ -15,6 +15,7 @@ const MAX_VARIABLES: usize = 100;
 // A set of variables is kept in the bits of a `u128`.
 const _: () = assert!(MAX_VARIABLES <= 128);
 pub(super) const MAX_ITEMS: usize = 1000;
+const MAX_LIST_LEVELS: usize = 2;
 /// Violations after which no further declaration or list item is read.
 const MAX_ERRORS: usize = 1000;
 pub(crate) const TYPES: [&str; 7] = ["text", "number", "boolean", "color", "url", "enum", "list"];
@@ -58,7 +59,13 @@ pub(super) fn is_word_character(character: char) -> bool {
 }
 
 impl Variables {
-    pub(super) fn read(declared: &Value, path: &str, errors: &mut Vec<Violation>) -> Self {
+    /// `level` is the number of lists around them.
+    pub(super) fn read(
+        declared: &Value,
+        path: &str,
+        level: usize,
+        errors: &mut Vec<Violation>,
+    ) -> Self {
         let Some(declared) = declared.as_object() else {
             errors.push(wrong_type(path, "an object", declared));
             return Self::default();
@@ -75,9 +82,14 @@ impl Variables {
             if errors.len() >= MAX_ERRORS {
                 return None;
             }
-            Variable::read(name, declaration, &member(path, name), errors)
+            Variable::read(name, declaration, &member(path, name), level, errors)
         };
         Self(declared.iter().filter_map(read).collect())
+    }
+
+    /// Whether both are one declaration.
+    pub(super) fn is(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
     }
 
     pub(super) fn names(&self) -> impl Iterator<Item = &str> + Clone {
@@ -142,7 +154,7 @@ impl Variables {
     pub(super) fn unset(&self, given: &[&Map<String, Value>]) -> Vec<&str> {
         let unset = self.0.iter().filter(|variable| {
             let mut values = given.iter().filter_map(|values| values.get(&variable.name));
-            let mut declared = variable.example.iter().chain(&variable.default);
+            let mut declared = variable.fallbacks();
             values.all(|value| variable.kind.is_absent(value)) && declared.all(Datum::is_null)
         });
         unset.map(|variable| variable.name.as_str()).collect()
@@ -158,6 +170,11 @@ impl Variables {
 }
 
 impl Variable {
+    /// Its example and its default.
+    pub(super) fn fallbacks(&self) -> impl Iterator<Item = &Datum> {
+        self.example.iter().chain(&self.default)
+    }
+
     /// Its value in the first object that has one.
     pub(super) fn value_in<'a>(&self, given: &[&'a Map<String, Value>]) -> Option<&'a Value> {
         let mut values = given.iter().filter_map(|values| values.get(&self.name));
@@ -168,6 +185,7 @@ impl Variable {
         name: &str,
         declaration: &Value,
         path: &str,
+        level: usize,
         errors: &mut Vec<Violation>,
     ) -> Option<Self> {
         if !is_name(name) {
@@ -187,16 +205,20 @@ impl Variable {
             "color" => Kind::Color,
             "url" => Kind::Url,
             "enum" => Kind::Enum(fields.required("options")),
-            // `variables.NAME`, not `variables.NAME.fields.NAME`.
-            "list" if !path.trim_start_matches("variables.").contains(".fields") => {
+            "list" if level < MAX_LIST_LEVELS => {
                 let declared = fields.raw("fields").unwrap_or(&Value::Null);
-                Kind::List(Variables::read(declared, &member(path, "fields"), errors))
+                Kind::List(Variables::read(
+                    declared,
+                    &member(path, "fields"),
+                    level + 1,
+                    errors,
+                ))
             }
             "list" => {
                 errors.push(violation(
                     path,
-                    ViolationCode::UnsupportedCombination,
-                    "lists do not nest",
+                    ViolationCode::LimitExceeded,
+                    format!("lists exceed the limit of {MAX_LIST_LEVELS} levels"),
                 ));
                 return None;
             }

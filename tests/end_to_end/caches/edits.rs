@@ -32,7 +32,7 @@ const COUPLED: [&str; 8] = [
     "to_id",
 ];
 /// Fields that are expanded before a render is planned.
-const TEMPLATE: [&str; 5] = ["if", "repeat", "unless", "values", "variables"];
+const TEMPLATE: [&str; 6] = ["if", "let", "repeat", "unless", "values", "variables"];
 /// Fields that need a speech model or a voice, which these servers lack.
 const SPEECH: [&str; 6] = [
     "language",

@@ -396,6 +396,9 @@ pub(super) fn reader_except<'a, 'r, 'l>(
         } else if let Some(others) = table.tag.and_then(|_| Elements::types_with(name)) {
             message = format!("{message}; {name} is a field of {others}");
         }
+        if ["let", "repeat"].contains(&name.as_str()) && map[name].is_object() {
+            message += "; it needs a template with `variables`, which may be {}, and applies to array items other than groups";
+        }
         let path = member(path, name);
         report.suggesting(&path, ViolationCode::UnknownField, message, suggestion);
     }

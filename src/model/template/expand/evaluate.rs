@@ -4,11 +4,11 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use super::Expansion;
-use super::substitute::ValuePath;
 use crate::composition::{Violation, ViolationCode};
 use crate::template::expression::{Context, Expression, Input, to_json};
+use crate::template::origins::{Copied, ValuePath};
 use crate::template::record::Datum;
-use crate::template::scope::Scope;
+use crate::template::scope::{Provenance, Scope};
 use crate::template::variables::Kind;
 
 /// The memory of a template's cached expressions. Further ones are compiled at each use.
@@ -17,8 +17,8 @@ const MAX_CACHE_BYTES: usize = 16 << 20;
 /// A template's compiled expressions.
 #[derive(Debug, Clone, Default)]
 pub(in crate::template) struct Expressions {
-    /// By the list and alias of their repeat and by their source.
-    cached: HashMap<[String; 3], Arc<Expression>>,
+    /// By the key of their scope and by their source.
+    cached: HashMap<(Option<u64>, String), Arc<Expression>>,
     bytes: usize,
 }
 
@@ -26,16 +26,14 @@ pub(in crate::template) struct Expressions {
 pub(super) struct Computed {
     pub(super) kind: Kind,
     pub(super) value: Datum,
-    /// The path of the value to blame if the result is invalid.
-    pub(super) source: Option<ValuePath>,
-    pub(super) varies_by_copy: bool,
+    pub(super) provenance: Provenance,
 }
 
-impl<'a> Expansion<'a> {
-    pub(super) fn scope(&self) -> Scope<'a> {
+impl Expansion<'_> {
+    pub(super) fn scope(&self) -> Scope<'_> {
         Scope {
             variables: &self.values.variables,
-            repeat: self.repeat,
+            innermost: self.bindings.as_deref(),
         }
     }
 
@@ -43,7 +41,7 @@ impl<'a> Expansion<'a> {
         let expression = self.compile(source, path)?;
         match self.evaluate(&expression) {
             Ok(value) => Some(value.is_true()),
-            Err(_) if self.sampled_input(&expression).is_some() => None,
+            Err(_) if self.provenance(&expression).is_sampled => None,
             Err(error) => self.fail(error, source, path),
         }
     }
@@ -55,39 +53,29 @@ impl<'a> Expansion<'a> {
             Err(error) => return self.fail(error, source, path),
         };
         self.lint_plural_forms(&expression, path);
-        let sampled = self.sampled_input(&expression);
+        let provenance = self.provenance(&expression);
         let value = match self.evaluate(&expression).map(|value| to_json(&value)) {
             // Samples are all alike: `end - start` is 0, `rows[1]` is null, and no text is a date.
-            Ok(value) if sampled.is_some() && (value.is_null() || value == 0 || value == "") => {
+            Ok(value)
+                if provenance.is_sampled && (value.is_null() || value == 0 || value == "") =>
+            {
                 kind.sample()
             }
             Ok(value) => Datum::from_scalar(&value),
-            Err(_) if sampled.is_some() => kind.sample(),
+            Err(_) if provenance.is_sampled => kind.sample(),
             // The condition may be what guards this expression.
             Err(_) if self.is_dropping => Datum::Number(0.into()),
             Err(error) => return self.fail(error, source, path),
         };
-        let inputs = &expression.inputs;
-        let blamed = sampled.or(inputs
-            .first()
-            .filter(|input| inputs.len() == 1 && **input != Input::Repeat));
         Some(Computed {
             kind,
             value,
-            source: blamed.and_then(|input| self.path_of(input)),
-            varies_by_copy: inputs
-                .iter()
-                .any(|input| !matches!(input, Input::Variable(_))),
+            provenance,
         })
     }
 
-    fn compile(&mut self, source: &str, path: &str) -> Option<Arc<Expression>> {
-        let key = self
-            .repeat
-            .map_or(["", "", source], |repeat| {
-                [repeat.list, repeat.alias, source]
-            })
-            .map(str::to_owned);
+    pub(super) fn compile(&mut self, source: &str, path: &str) -> Option<Arc<Expression>> {
+        let key = (self.scope().key(), source.to_owned());
         if let Some(expression) = self.expressions.cached.get(&key) {
             return Some(Arc::clone(expression));
         }
@@ -104,38 +92,66 @@ impl<'a> Expansion<'a> {
         }
     }
 
-    fn evaluate(&mut self, expression: &Expression) -> Result<minijinja::Value, Violation> {
+    pub(super) fn evaluate(
+        &mut self,
+        expression: &Expression,
+    ) -> Result<minijinja::Value, Violation> {
         let context = self
             .context
             .get_or_insert_with(|| Context::new(self.values, self.locale.clone()));
-        expression.evaluate(context.within(self.repeat), &mut self.fuel)
+        expression.evaluate(context.within(self.bindings.clone()), &mut self.fuel)
     }
 
-    /// An input whose value is only a stand-in.
-    fn sampled_input<'e>(&self, expression: &'e Expression) -> Option<&'e Input> {
-        expression.inputs.iter().find(|input| match input {
-            Input::Variable(name) => self.sampled.contains(&name.as_str()),
-            _ => self
-                .repeat
-                .is_some_and(|repeat| self.sampled.contains(&repeat.list)),
-        })
+    /// An expression is blamed on its first input that is a stand-in, or else on its only one.
+    pub(super) fn provenance(&self, expression: &Expression) -> Provenance {
+        let mut result = Provenance::default();
+        let inputs = &expression.inputs;
+        for input in inputs.iter().filter_map(|input| self.provenance_of(input)) {
+            result.level = result.level.max(input.level);
+            if !result.is_sampled && (input.is_sampled || inputs.len() == 1) {
+                result.is_sampled = input.is_sampled;
+                result.source = input.source;
+            }
+        }
+        result
     }
 
-    fn path_of(&self, input: &Input) -> Option<ValuePath> {
+    fn provenance_of(&self, input: &Input) -> Option<Provenance> {
+        let scope = self.scope();
         Some(match input {
-            Input::Variable(name) => ValuePath::variable(name),
-            Input::Field(name) => ValuePath::field(self.repeat?.list, name),
-            Input::Repeat => ValuePath::item(self.repeat?.list),
+            Input::Variable(name) => Provenance {
+                source: Some(ValuePath::Variable(name.clone())),
+                is_sampled: self.sampled.contains(&name.as_str()),
+                level: 0,
+            },
+            Input::Field { owner, name } => {
+                let binding = scope.get(owner)?;
+                let mut provenance = binding.bound.provenance.clone();
+                if binding.repeat().is_some() {
+                    provenance.source = Some(ValuePath::Field {
+                        level: provenance.level,
+                        name: name.clone(),
+                    });
+                }
+                provenance
+            }
+            Input::Binding(name) => scope.get(name)?.bound.provenance.clone(),
+            Input::Loop => scope.aliases().next()?.bound.provenance.clone(),
         })
     }
 
-    fn fail<T>(&mut self, mut error: Violation, source: &str, path: &str) -> Option<T> {
+    pub(super) fn fail<T>(&mut self, mut error: Violation, source: &str, path: &str) -> Option<T> {
         // The message of an unknown name quotes it.
         if error.code != ViolationCode::UnknownReference {
-            let item = self.path_of(&Input::Repeat).filter(|_| !self.keeps_all);
-            let item = item.map_or_else(String::new, |item| {
-                format!(" for {}", item.in_copy(self.copy()))
-            });
+            let copy = self.copy.filter(|_| !self.keeps_all);
+            let item = match copy.map(|id| &self.origins.copies[id]) {
+                Some(Copied {
+                    item_path: Some(path),
+                    ..
+                }) => format!(" for {path}"),
+                Some(Copied { index, .. }) => format!(" for copy {}", index + 1),
+                None => String::new(),
+            };
             error.message = format!("{{{{ {source:.100} }}}}{item}: {}", error.message);
         }
         if error.code == ViolationCode::Type && (source.starts_with("- ") || source.ends_with('-'))

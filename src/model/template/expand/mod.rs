@@ -1,13 +1,17 @@
-//! One pass over a template: substitutes values, evaluates conditions and copies repeated elements.
+//! One pass over a template: substitutes values, evaluates conditions and copies repeated objects.
 
+mod bindings;
+mod conditions;
+mod copies;
 mod evaluate;
 mod lints;
 mod locale;
 mod substitute;
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
+use std::sync::Arc;
 
 use icu_locale_core::Locale;
 use serde_json::{Value, json};
@@ -15,15 +19,18 @@ use serde_json::{Value, json};
 pub(super) use evaluate::Expressions;
 pub(super) use substitute::Filled;
 
+use self::copies::{DIRECTIVES, Role, Verdict};
 use super::budget::{Budget, ENTRY_BYTES, object_bytes};
+use super::definitions::Definition;
 use super::expression::Context;
-use super::fields::{Fields, violation, wrong_type};
+use super::fields::violation;
 use super::format::DEFAULT_LOCALE;
-use super::links::{self, Links, Notes, ORIGIN, Origins, STUB};
-use super::placeholders::{Place, sole_placeholder};
-use super::record::{Datum, Record};
-use super::scope::Repeat;
-use super::variables::{Kind, Variable, is_name, is_word_character};
+use super::links::{self, Links, Notes, ORIGIN, STUB};
+use super::origins::{CopyId, Origins};
+use super::placeholders::Place;
+use super::record::Record;
+use super::scope::Binding;
+use super::variables::{is_name, is_word_character};
 use super::{MAX_VIOLATIONS, slips};
 use crate::composition::{Violation, ViolationCode, Warning, item, member};
 
@@ -34,15 +41,30 @@ const MAX_FUEL: u64 = 1_000_000;
 /// A stub's fields, with `time` and [`ORIGIN`].
 const STUB_FIELDS: usize = 7;
 
+/// The `time` of the innermost repeated element.
+#[derive(Default)]
+struct RepeatedTime {
+    path: String,
+    /// The level of that repeat.
+    level: usize,
+    /// Whether it has read that repeat's `loop` or item in this copy.
+    varies: bool,
+}
+
 pub(super) struct Expansion<'a> {
     values: &'a Record,
     /// Checks the template itself: no element is dropped.
     keeps_all: bool,
-    repeat: Option<Repeat<'a>>,
-    /// The path of the repeated element's `time`.
-    time_path: String,
-    /// Whether that `time` has read `loop` or the item in this copy.
-    has_own_time: bool,
+    /// The innermost binding in scope.
+    bindings: Option<Arc<Binding>>,
+    /// The most memory that the values in scope have taken.
+    peak_bound_bytes: usize,
+    /// Each `let` that has been read, by its address in the template.
+    definitions: HashMap<*const Value, Rc<[Definition]>>,
+    /// The innermost copy that is being expanded.
+    copy: Option<CopyId>,
+    origins: Origins,
+    repeated_time: RepeatedTime,
     /// When it is exhausted, an expansion fails, and a check continues without building a tree.
     budget: Budget,
     /// Elements and bytes: so far, and at most.
@@ -78,13 +100,18 @@ impl<'a> Expansion<'a> {
         expressions: Cow<'a, Expressions>,
         limit: Option<(usize, usize)>,
     ) -> Self {
+        let mut budget = limit.map_or(Budget::CHECK, |(_, bytes)| Budget::for_expansion(bytes));
+        budget.spend(values.inner_list_bytes());
         Self {
             values,
             keeps_all: limit.is_none(),
-            repeat: None,
-            time_path: String::new(),
-            has_own_time: false,
-            budget: limit.map_or(Budget::CHECK, |(_, bytes)| Budget::for_expansion(bytes)),
+            bindings: None,
+            peak_bound_bytes: 0,
+            definitions: HashMap::new(),
+            copy: None,
+            origins: Origins::default(),
+            repeated_time: RepeatedTime::default(),
+            budget,
             size: (0, 0),
             dropped: 0,
             dropped_time: None,
@@ -117,11 +144,6 @@ impl<'a> Expansion<'a> {
                 .is_some_and(|error| error.code == ViolationCode::LimitExceeded)
     }
 
-    /// The index of the copy that is being expanded.
-    fn copy(&self) -> Option<usize> {
-        self.repeat.map(|repeat| repeat.index)
-    }
-
     fn reject(&mut self, path: &str, code: ViolationCode, message: impl Into<String>) {
         self.errors.push(violation(path, code, message));
     }
@@ -130,7 +152,10 @@ impl<'a> Expansion<'a> {
         if let Some(locale) = template.get("locale") {
             self.read_locale(locale);
         }
-        let mut expanded = self.container(template, "");
+        let mut expanded = match self.bind_let(template, "") {
+            Some(()) => self.container(template, ""),
+            None => Value::Null,
+        };
         self.write_locale(&mut expanded);
         let (elements, bytes) = self.limit;
         if self.size.0 > elements {
@@ -155,7 +180,7 @@ impl<'a> Expansion<'a> {
             );
         } else if self.fuel > MAX_FUEL {
             let message = format!(
-                "the template's expressions exceed the limit of {MAX_FUEL} fuel; shorten the lists, or pass totals as values"
+                "the template's expressions exceed the limit of {MAX_FUEL} fuel; shorten the lists, or compute totals once, in `let`"
             );
             self.reject("elements", ViolationCode::LimitExceeded, message);
         }
@@ -165,7 +190,8 @@ impl<'a> Expansion<'a> {
     /// Resolves the references of a composition without violations.
     pub(super) fn link(&mut self, composition: &mut Value) -> Result<(Origins, Notes), Violation> {
         let links = std::mem::take(&mut self.links);
-        let (origins, mut notes) = links.finish(composition, self.budget).ok_or_else(|| {
+        let mut origins = std::mem::take(&mut self.origins);
+        let mut notes = links.finish(composition, self.budget, &mut origins).ok_or_else(|| {
         let message = format!(
             "the expanded template exceeds the limit of {} MiB of memory; shorten the lists or the repeated elements",
             self.budget.limit >> 20
@@ -184,28 +210,35 @@ impl<'a> Expansion<'a> {
         for (key, value) in template.as_object().into_iter().flatten() {
             let at = member(path, key);
             let expanded = match (key.as_str(), value) {
-                ("if" | "unless" | "repeat", _) if !path.is_empty() => None,
-                ("locale", _) if path.is_empty() => None,
+                (key, _) if !path.is_empty() && DIRECTIVES.contains(&key) => None,
+                ("locale" | "let", _) if path.is_empty() => None,
                 ("elements", Value::Array(elements)) => {
                     Some(self.elements(template, elements, &at).into())
                 }
                 ("transitions" | "groups", Value::Array(items)) => {
-                    Some(self.array(items, &at, |this, one, path| {
-                        let one = this.fill_reserving(one, Place::Other, path, 1)?;
+                    let role = match key.as_str() {
+                        "groups" => Role::Group,
+                        _ => Role::Transition,
+                    };
+                    let items = self.array(items, &at, role, |this, one, path| {
+                        let one = this.fill_item(one, Place::Other, path, role)?;
                         this.tagged(one, path)
-                    }))
+                    });
+                    Some(items.into())
                 }
                 // An empty text styles and boosts nothing.
                 ("words" | "word_boost", Value::Array(items)) => {
-                    Some(self.array(items, &at, |this, template, path| {
-                        let one = this.fill(template, Place::Other.child(key), path)?;
+                    let place = Place::Other.child(key);
+                    let words = self.array(items, &at, Role::Other, |this, template, path| {
+                        let one = this.fill_item(template, place, path, Role::Other)?;
                         let word = if one.is_object() { &one["word"] } else { &one };
                         let written = template.get("word").unwrap_or(template);
                         let is_emptied = written.is_string()
                             && written != word
                             && (word.is_null() || word == "");
                         (!is_emptied).then_some(one)
-                    }))
+                    });
+                    Some(words.into())
                 }
                 _ => self.fill(value, Place::Other.child(key), &at),
             };
@@ -231,9 +264,11 @@ impl<'a> Expansion<'a> {
             let start = list.len();
             self.repeated(template, &item(path, index), &mut list);
             if list.len() > start + 1 && slips::pile_up(container, &list[start..]) {
-                self.links
-                    .piles
-                    .push((item(path, index), template["id"].as_str().into()));
+                let pile = (item(path, index), template["id"].as_str().into());
+                // An outer repeat finds it in each of its copies.
+                if !self.links.piles.contains(&pile) {
+                    self.links.piles.push(pile);
+                }
             }
             let dropped_time = self.dropped_time.take();
             if template["type"] != "scene" {
@@ -259,10 +294,11 @@ impl<'a> Expansion<'a> {
 
     fn tagged(&mut self, mut object: Value, path: &str) -> Option<Value> {
         if object.is_object() {
-            object[ORIGIN] = json!([path, self.copy()]);
+            let id_bytes = object["id"].as_str().map(str::len);
+            object[ORIGIN] = json!([path, self.copy, id_bytes]);
             // The tag, and the entry of `Origins` that it becomes.
             self.budget
-                .spend(2 * (size_of::<Value>() + path.len()) + ENTRY_BYTES);
+                .spend(3 * size_of::<Value>() + 2 * path.len() + ENTRY_BYTES);
         }
         (!self.budget.is_exhausted()).then_some(object)
     }
@@ -276,120 +312,71 @@ impl<'a> Expansion<'a> {
     /// Appends an element, or a copy of it for each item of its list.
     fn repeated(&mut self, element: &'a Value, path: &str, list: &mut Vec<Value>) {
         if element["repeat"].is_null() {
-            return self.conditional(element, path, list);
+            return self.each_copy(element, path, Role::Element, &mut |this, verdict| {
+                this.element(element, path, verdict, list);
+                true
+            });
         }
-        let Some(repeat) = self.repeat_of(&element["repeat"], &member(path, "repeat")) else {
-            return;
+        let level = self.scope().level() + 1;
+        let time = RepeatedTime {
+            path: member(path, "time"),
+            level,
+            varies: false,
         };
-        let count = repeat.items.len();
-        self.time_path = member(path, "time");
-        self.repeat = Some(repeat);
-        let children = element["elements"].as_array().into_iter().flatten();
-        self.links
-            .nested
-            .extend(children.flat_map(links::ids).map(str::to_owned));
-        if count == 0 {
-            self.links
-                .emptied
-                .extend(links::ids(element).into_iter().map(str::to_owned));
-            self.stubs(
-                element,
-                path,
-                || format!("the list {} of its repeat is empty", repeat.list),
-                list,
-            );
-        }
+        let outer_time = std::mem::replace(&mut self.repeated_time, time);
+        self.links.enclose(element, level);
         let mut follows = false;
-        for index in 0..count {
-            if self.must_stop() {
-                break;
-            }
-            self.repeat = Some(Repeat { index, ..repeat });
-            self.has_own_time = false;
-            let mut copy = Vec::new();
-            self.conditional(element, path, &mut copy);
+        self.each_copy(element, path, Role::Element, &mut |this, verdict| {
+            this.repeated_time.varies = false;
+            let start = list.len();
+            this.element(element, path, verdict, list);
+            let copy = &mut list[start..];
             if element["type"] == "scene"
+                && verdict == Verdict::Kept
                 && let Some(Value::Object(scene)) = copy.first_mut()
-                && !scene.contains_key(STUB)
             {
-                if follows && !self.has_own_time {
+                if follows && !this.repeated_time.varies {
                     scene.shift_remove("time");
                 }
                 follows = true;
             }
-            self.links.number(&mut copy, index + 1, &mut self.budget);
-            list.append(&mut copy);
-        }
-        self.repeat = None;
+            if let Some(id) = this.copy.filter(|_| verdict != Verdict::NoItems) {
+                let number = this.origins.copies[id].index + 1;
+                this.links.number(copy, number, &mut this.budget);
+                if level == 1 {
+                    this.links.register(copy, &mut this.budget);
+                }
+            }
+            !copy.is_empty()
+        });
+        self.repeated_time = outer_time;
     }
 
-    fn repeat_of(&mut self, repeat: &'a Value, path: &str) -> Option<Repeat<'a>> {
-        let mut fields = Fields::of(repeat, path);
-        let [_, _]: [String; 2] = ["over", "as"].map(|name| fields.required(name));
-        if let Err(mut errors) = fields.finish() {
-            self.errors.append(&mut errors);
-            return None;
+    /// Appends one copy of an element, or its stubs.
+    fn element(&mut self, element: &'a Value, path: &str, verdict: Verdict, list: &mut Vec<Value>) {
+        match verdict {
+            Verdict::Kept => {
+                self.size.0 += 1;
+                let expanded = if element.is_object() {
+                    self.container(element, path)
+                } else {
+                    self.budget.copy(element).unwrap_or_default()
+                };
+                self.push(expanded, path, list);
+            }
+            Verdict::Dropped(field) => {
+                self.dropped += element_count(element);
+                let reason = || format!("of \"{field}\": {:.200}", element[field].to_string());
+                self.stubs(element, path, reason, list);
+            }
+            Verdict::NoItems => {
+                let ids = links::ids(element).into_iter().map(str::to_owned);
+                self.links.emptied.extend(ids);
+                let over = element["repeat"]["over"].as_str().unwrap_or_default();
+                let reason = || format!("the list {over:.200} of its repeat is empty");
+                self.stubs(element, path, reason, list);
+            }
         }
-        let (list, alias) = (repeat["over"].as_str()?, repeat["as"].as_str()?);
-        if self.repeat.is_some() {
-            self.reject(
-                path,
-                ViolationCode::UnsupportedCombination,
-                "repeats do not nest",
-            );
-        } else if !is_name(alias) {
-            self.reject(
-                &member(path, "as"),
-                ViolationCode::Range,
-                "must be a name of letters, digits and underscores",
-            );
-        } else if let (variable, value) = self.lookup(list, &member(path, "over"))?
-            && let Kind::List(fields) = &variable.kind
-        {
-            return Some(Repeat {
-                list,
-                alias,
-                fields,
-                items: value.items(),
-                index: 0,
-            });
-        } else {
-            self.reject(
-                &member(path, "over"),
-                ViolationCode::Type,
-                format!("{list} is not a list variable"),
-            );
-        }
-        None
-    }
-
-    fn conditional(&mut self, element: &'a Value, path: &str, list: &mut Vec<Value>) {
-        if self.must_stop() {
-            return;
-        }
-        let [wanted, unwanted] =
-            ["if", "unless"].map(|field| self.condition(&element[field], path, field));
-        if !self.keeps_all && (wanted == Some(false) || unwanted == Some(true)) {
-            self.dropped += element_count(element);
-            let field = if wanted == Some(false) {
-                "if"
-            } else {
-                "unless"
-            };
-            return self.stubs(
-                element,
-                path,
-                || format!("of \"{field}\": {:.200}", element[field].to_string()),
-                list,
-            );
-        }
-        self.size.0 += 1;
-        let expanded = if element.is_object() {
-            self.container(element, path)
-        } else {
-            self.budget.copy(element).unwrap_or_default()
-        };
-        self.push(expanded, path, list);
     }
 
     /// Appends an invisible scene for each ID in a dropped element. It marks the start that references inherit.
@@ -431,52 +418,6 @@ impl<'a> Expansion<'a> {
             self.push(stub, path, list);
         }
         self.dropped_time = time;
-    }
-
-    fn condition(&mut self, condition: &Value, path: &str, field: &str) -> Option<bool> {
-        let path = || member(path, field);
-        match condition {
-            Value::Null => None,
-            Value::String(text) => {
-                let source = sole_placeholder(text).unwrap_or(text.trim());
-                let Some((_, value)) = self.declared(source) else {
-                    let path = path();
-                    self.lint_whitespace_control(text, source, &path);
-                    return self.holds(source, &path);
-                };
-                Some(match value {
-                    Datum::Null | Datum::Boolean(false) => false,
-                    Datum::Text(text) => !text.is_empty(),
-                    Datum::List(items) => !items.is_empty(),
-                    _ => true,
-                })
-            }
-            Value::Object(expected) if !expected.is_empty() => {
-                let mut holds = true;
-                for (name, expected) in expected {
-                    let path = member(&path(), name);
-                    let (Variable { kind, .. }, value) = self.lookup(name, &path)?;
-                    let converted = kind.converted(expected);
-                    let expected = converted.as_ref().unwrap_or(expected);
-                    if self.keeps_all && !expected.is_null() {
-                        kind.accept(expected, super::Missing::Sample, &path, &mut self.errors);
-                    }
-                    holds &= match value {
-                        Datum::Number(number) => number.as_f64() == expected.as_f64(),
-                        _ => value.equals(expected),
-                    };
-                }
-                Some(holds)
-            }
-            other => {
-                self.errors.push(wrong_type(
-                    &path(),
-                    r#"a variable's name, an expression or an object such as {"plan": "pro"}"#,
-                    other,
-                ));
-                None
-            }
-        }
     }
 }
 

@@ -2,14 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::Expansion;
-use crate::composition::{ViolationCode, item, member};
+use super::copies::{DIRECTIVES, Role};
+use crate::composition::{ViolationCode, member};
 use crate::template::budget::ENTRY_BYTES;
-use crate::template::expression::printed;
+use crate::template::expression::{Item, Type, printed};
+use crate::template::origins::ValuePath;
 use crate::template::placeholders::{Part, Place, parts};
 use crate::template::record::Datum;
+use crate::template::scope::{Binder, Binding};
 use crate::template::slips;
 use crate::template::variables::{Kind, Variable};
 
@@ -20,72 +23,89 @@ const MAX_CHECKED_BYTES: usize = 2 << 20;
 /// combined several.
 pub(in crate::template) type Filled = BTreeMap<String, Option<ValuePath>>;
 
-/// The path of a value for all copies of an element, such as `values.slides[].photo`.
-#[derive(Debug)]
-pub(in crate::template) struct ValuePath(String);
-
-impl ValuePath {
-    pub(super) fn variable(name: &str) -> Self {
-        Self(["values.", name].concat())
-    }
-
-    pub(super) fn item(list: &str) -> Self {
-        Self(["values.", list, "[]"].concat())
-    }
-
-    pub(super) fn field(list: &str, name: &str) -> Self {
-        Self(["values.", list, "[].", name].concat())
-    }
-
-    pub(in crate::template) fn in_copy(&self, copy: Option<usize>) -> String {
-        self.0.replace("[]", &item("", copy.unwrap_or(0)))
-    }
+/// A variable, or a field of a repeat's item.
+pub(super) struct Declared<'a> {
+    pub(super) variable: &'a Variable,
+    pub(super) value: &'a Datum,
+    /// The repeat's level, or 0.
+    level: usize,
 }
 
 impl<'a> Expansion<'a> {
-    /// The declaration and value of `name` or `alias.field`.
-    pub(super) fn declared(&self, name: &str) -> Option<(&'a Variable, &'a Datum)> {
-        match (self.repeat, name.split_once('.')) {
-            (Some(repeat), Some((alias, field))) if alias == repeat.alias => {
-                match repeat.items.get(repeat.index) {
-                    Some(item) => item.get(field),
-                    None => Some((repeat.fields.get(field)?, &Datum::Null)),
-                }
-            }
-            _ => self.values.get(name),
-        }
-    }
-
-    /// The same, or else a violation at `path`.
-    pub(super) fn lookup(&mut self, name: &str, path: &str) -> Option<(&'a Variable, &'a Datum)> {
-        let found = self.declared(name);
-        if found.is_none() {
-            self.errors.push(self.scope().unknown(name, path));
-        }
-        found
-    }
-
-    /// The path of the value, if `name` is declared.
-    fn declared_path(&self, name: &str) -> Option<ValuePath> {
-        self.declared(name)?;
-        Some(match name.split_once('.') {
-            Some((_, field)) => ValuePath::field(self.repeat?.list, field),
-            None => ValuePath::variable(name),
+    /// Looks up `name` or `alias.field`. The result borrows the `bindings`, so that the expansion can change meanwhile.
+    pub(super) fn declared<'b>(
+        &self,
+        name: &str,
+        bindings: Option<&'b Binding>,
+    ) -> Option<Declared<'b>>
+    where
+        'a: 'b,
+    {
+        let Some((alias, field)) = name.split_once('.') else {
+            let (variable, value) = self.values.get(name)?;
+            return Some(Declared {
+                variable,
+                value,
+                level: 0,
+            });
+        };
+        let binding = bindings?.chain().find(|binding| binding.name == alias)?;
+        let (Binder::Repeat(_), Type::Item(fields)) = (&binding.binder, &binding.bound.ty) else {
+            return None;
+        };
+        let (variable, value) = match binding.bound.value.downcast_object_ref::<Item>() {
+            Some(item) => item.record.get(field)?,
+            None => (fields.get(field)?, &Datum::Null),
+        };
+        Some(Declared {
+            variable,
+            value,
+            level: binding.bound.provenance.level,
         })
+    }
+
+    /// The value that `name` stands for, if it is declared, or a `let` for such a name.
+    pub(super) fn named_value(&self, name: &str) -> Option<ValuePath> {
+        let Some(declared) = self.declared(name, self.bindings.as_deref()) else {
+            return match &self.scope().get(name)?.binder {
+                Binder::Let { renamed } => renamed.clone(),
+                Binder::Repeat(_) => None,
+            };
+        };
+        let name = declared.variable.name.clone();
+        Some(match declared.level {
+            0 => ValuePath::Variable(name),
+            level => ValuePath::Field { level, name },
+        })
+    }
+
+    /// The path of a value in the current copy.
+    fn value_path(&self, value: Option<ValuePath>) -> Option<String> {
+        self.origins.value_path(&value?, self.copy)
     }
 
     /// `value` with its placeholders replaced. `None` omits it.
     pub(super) fn fill(&mut self, value: &Value, place: Place, path: &str) -> Option<Value> {
-        self.fill_reserving(value, place, path, 0)
+        self.fill_as(value, place, path, None)
     }
 
-    /// The same. An object gets the capacity for `spare` more fields.
-    pub(super) fn fill_reserving(
+    /// The same for an item of an array, whose directives have been applied.
+    pub(super) fn fill_item(
         &mut self,
         value: &Value,
         place: Place,
         path: &str,
-        spare: usize,
+        role: Role,
+    ) -> Option<Value> {
+        self.fill_as(value, place, path, Some(role))
+    }
+
+    fn fill_as(
+        &mut self,
+        value: &Value,
+        place: Place,
+        path: &str,
+        role: Option<Role>,
     ) -> Option<Value> {
         if self.must_stop() {
             return None;
@@ -94,17 +114,15 @@ impl<'a> Expansion<'a> {
         let filled = match value {
             Value::String(text) if text.contains("{{") => self.substitute(text, place, path)?,
             Value::Array(items) => {
-                self.array(items, path, |this, one, path| this.fill(one, place, path))
-            }
-            Value::Object(fields) => {
-                let mut object = self.budget.object(fields.len() + spare).unwrap_or_default();
-                for (key, value) in fields {
-                    if let Some((key, value)) = self.fill_field(key, value, place, path) {
-                        object.insert(key, value);
-                    }
+                let array = self.array(items, path, Role::Other, |this, one, path| {
+                    this.fill_item(one, place, path, Role::Other)
+                });
+                if array.is_empty() && !items.is_empty() && is_keyframe_track(path) {
+                    return None;
                 }
-                Value::Object(object)
+                Value::Array(array)
             }
+            Value::Object(fields) => self.fill_object(fields, place, path, role),
             other => {
                 self.size.1 += other.as_str().map_or(0, str::len);
                 self.budget.copy(other)?
@@ -113,21 +131,26 @@ impl<'a> Expansion<'a> {
         (!self.budget.is_exhausted()).then_some(filled)
     }
 
-    /// The results of `expand` for each item and its path.
-    pub(super) fn array(
+    fn fill_object(
         &mut self,
-        items: &[Value],
+        fields: &Map<String, Value>,
+        place: Place,
         path: &str,
-        expand: impl Fn(&mut Self, &Value, &str) -> Option<Value>,
+        role: Option<Role>,
     ) -> Value {
-        let mut array = self.budget.array(items.len()).unwrap_or_default();
-        for (index, one) in items.iter().enumerate() {
-            if self.must_stop() {
-                break;
+        let has_directives = role.is_some_and(|role| role != Role::Group);
+        let gets_tag = role.is_some_and(|role| role != Role::Other);
+        let fields = fields
+            .iter()
+            .filter(|(key, _)| !(has_directives && DIRECTIVES.contains(&key.as_str())));
+        let capacity = fields.clone().count() + usize::from(gets_tag);
+        let mut object = self.budget.object(capacity).unwrap_or_default();
+        for (key, value) in fields {
+            if let Some((key, value)) = self.fill_field(key, value, place, path) {
+                object.insert(key, value);
             }
-            array.extend(expand(self, one, &item(path, index)));
         }
-        Value::Array(array)
+        Value::Object(object)
     }
 
     fn fill_field(
@@ -153,6 +176,7 @@ impl<'a> Expansion<'a> {
         let collects_drawn =
             self.keeps_all && slips::DRAWN.iter().any(|field| path.ends_with(field));
         let mut is_recorded = self.keeps_all || self.filled.contains_key(path);
+        let bindings = self.bindings.clone();
         let mut text = String::new();
         let mut parts = parts(template).enumerate().peekable();
         while let Some((index, part)) = parts.next() {
@@ -169,12 +193,16 @@ impl<'a> Expansion<'a> {
                     let is_whole = index == 0 && parts.peek().is_none();
                     let mut source = None;
                     let mut computed;
-                    let varies_by_copy;
-                    let (kind, value) = if let Some((variable, value)) = self.declared(name) {
-                        varies_by_copy = name.contains('.');
-                        if collects_drawn && let Some(drawn) = self.declared_path(name) {
-                            self.drawn.insert(slips::unindexed(&drawn.0));
-                        }
+                    if collects_drawn && let Some(drawn) = self.value_path(self.named_value(name)) {
+                        self.drawn.insert(slips::unindexed(&drawn));
+                    }
+                    let level;
+                    let declared = self.declared(name, bindings.as_deref());
+                    let (kind, value) = if let Some(declared) = declared {
+                        let Declared {
+                            variable, value, ..
+                        } = declared;
+                        level = declared.level;
                         let default = variable.default.as_ref().filter(|_| {
                             matches!(variable.kind, Kind::Url) && value.is_empty_text()
                         });
@@ -182,8 +210,8 @@ impl<'a> Expansion<'a> {
                     } else {
                         self.lint_whitespace_control(template, name, path);
                         computed = self.compute(name, path)?;
-                        varies_by_copy = computed.varies_by_copy;
-                        source = computed.source;
+                        level = computed.provenance.level;
+                        source = computed.provenance.source;
                         if let Datum::Number(number) = &computed.value
                             && !(is_whole && place.takes_type())
                         {
@@ -191,7 +219,8 @@ impl<'a> Expansion<'a> {
                         }
                         (&computed.kind, &computed.value)
                     };
-                    self.has_own_time |= varies_by_copy && path.starts_with(&self.time_path);
+                    let time = &mut self.repeated_time;
+                    time.varies |= level == time.level && path.starts_with(&time.path);
                     if let Some(reason) = place.rejects(kind, is_whole, literal) {
                         self.reject(
                             path,
@@ -201,15 +230,15 @@ impl<'a> Expansion<'a> {
                     } else if !self.budget.is_exhausted()
                         && let Err(reason) = place.append(&mut text, kind, value)
                     {
-                        let source = source.or_else(|| self.declared_path(name));
-                        let blamed = source.map(|source| source.in_copy(self.copy()));
+                        let source = source.or_else(|| self.named_value(name));
+                        let blamed = self.value_path(source);
                         self.reject(
                             blamed.as_deref().unwrap_or(path),
                             ViolationCode::Range,
                             format!("{path}: {reason}"),
                         );
                     } else if !is_recorded {
-                        self.record(path, source.or_else(|| self.declared_path(name)));
+                        self.record(path, source.or_else(|| self.named_value(name)));
                         is_recorded = true;
                     }
                     if is_whole && (value.is_null() || place.takes_type()) {
@@ -226,8 +255,11 @@ impl<'a> Expansion<'a> {
         Some(text.into())
     }
 
-    fn record(&mut self, path: &str, source: Option<ValuePath>) {
-        let source_bytes = source.as_ref().map_or(0, |source| source.0.len());
+    pub(super) fn record(&mut self, path: &str, source: Option<ValuePath>) {
+        let source_bytes = match &source {
+            Some(ValuePath::Variable(name) | ValuePath::Field { name, .. }) => name.len(),
+            None => 0,
+        };
         self.budget.spend(ENTRY_BYTES + path.len() + source_bytes);
         self.filled.insert(path.to_owned(), source);
     }
@@ -240,4 +272,9 @@ impl<'a> Expansion<'a> {
             self.budget.exhaust();
         }
     }
+}
+
+/// Whether `path` is like `keyframes.x` or `trim_keyframes`. Such an array must not be empty, but may be absent.
+fn is_keyframe_track(path: &str) -> bool {
+    path.ends_with("_keyframes") || path.rsplit('.').nth(1) == Some("keyframes")
 }

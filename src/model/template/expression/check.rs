@@ -10,13 +10,13 @@ use minijinja::machinery::ast::{
 };
 use minijinja::value::ValueKind;
 
-use super::context::{ITEM, LOOP_FIELDS, VALUES};
+use super::context::{LOOP_FIELDS, READ, VALUES, slot_name};
 use super::filters::{CALCULATE, CONTAINS, INDEX, NEGATE, OPERAND, ROUNDED, STRING};
 use super::types::Type;
 use super::{Input, arithmetic, type_error};
 use crate::composition::{Violation, ViolationCode};
 use crate::template::fields::{unknown, violation};
-use crate::template::scope::Scope;
+use crate::template::scope::{Binding, Scope};
 
 pub(super) struct Typed<'a> {
     pub(super) expr: Expr<'static>,
@@ -49,6 +49,14 @@ pub(super) fn apply(
 
 fn root(id: &'static str) -> Expr<'static> {
     Expr::Var(node(ast::Var { id }))
+}
+
+fn value_of(binding: &Binding) -> Expr<'static> {
+    let value = root(slot_name(binding.slot));
+    match binding.repeat() {
+        Some(_) => value,
+        None => apply(READ, value, Vec::new()),
+    }
 }
 
 fn subscript(expr: Expr<'static>, subscript_expr: Expr<'static>) -> Expr<'static> {
@@ -137,7 +145,7 @@ impl<'a> Checker<'a> {
         }
     }
 
-    fn variable(&mut self, name: &str) -> Checked<'a> {
+    pub(super) fn variable(&mut self, name: &str) -> Checked<'a> {
         if let Some(variable) = self.scope.variables.get(name) {
             self.inputs.insert(Input::Variable(name.to_owned()));
             return Ok(Typed::new(
@@ -145,21 +153,26 @@ impl<'a> Checker<'a> {
                 Type::of(&variable.kind),
             ));
         }
-        let repeat = self.scope.repeat.filter(|repeat| repeat.alias == name);
-        let repeat = repeat.ok_or_else(|| self.scope.unknown(name, ""))?;
-        self.inputs.insert(Input::Repeat);
-        Ok(Typed::new(root(ITEM), Type::Item(repeat.fields)))
+        let binding = self.scope.get(name);
+        let binding = binding.ok_or_else(|| self.scope.unknown(name, ""))?;
+        self.inputs.insert(Input::Binding(name.to_owned()));
+        Ok(Typed::new(value_of(binding), binding.bound.ty.clone()))
     }
 
     fn field(&mut self, owner: &Expr<'_>, name: &str) -> Checked<'a> {
         let scope = self.scope;
         if let Expr::Var(owner) = owner {
             let undeclared = || scope.unknown(&format!("{}.{name}", owner.id), "");
-            if let Some(repeat) = scope.repeat.filter(|repeat| repeat.alias == owner.id) {
-                let field = repeat.fields.get(name).ok_or_else(undeclared)?;
-                self.inputs.insert(Input::Field(name.to_owned()));
+            if let Some(binding) = scope.get(owner.id)
+                && let Type::Item(fields) = &binding.bound.ty
+            {
+                let field = fields.get(name).ok_or_else(undeclared)?;
+                self.inputs.insert(Input::Field {
+                    owner: owner.id.to_owned(),
+                    name: name.to_owned(),
+                });
                 return Ok(Typed::new(
-                    subscript(root(ITEM), constant(name)),
+                    subscript(value_of(binding), constant(name)),
                     Type::of(&field.kind),
                 ));
             }
@@ -182,17 +195,17 @@ impl<'a> Checker<'a> {
 
     fn loop_field(&mut self, name: &str) -> Checked<'a> {
         let code = ViolationCode::UnknownReference;
-        if self.scope.repeat.is_none() {
+        if self.scope.level() == 0 {
             return Err(violation(
                 "",
                 code,
-                "loop exists only in an element with repeat",
+                "loop exists only in an object with repeat",
             ));
         }
         let Some(field) = LOOP_FIELDS.into_iter().find(|field| *field == name) else {
             return Err(unknown("", code, "field", name, LOOP_FIELDS.into_iter()));
         };
-        self.inputs.insert(Input::Repeat);
+        self.inputs.insert(Input::Loop);
         let ty = match field {
             "first" | "last" => Type::Boolean,
             _ => Type::Number,

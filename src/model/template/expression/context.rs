@@ -1,20 +1,23 @@
 //! Values on their way into and out of an expression. Null is Jinja's undefined, which `default` replaces.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use icu_locale_core::Locale;
-use minijinja::value::{Enumerator, Object, ValueKind};
+use minijinja::value::{Object, ValueKind};
 use minijinja::{State, Value};
 use serde_json::Value as Json;
 
+use super::filters::{Outcome, invalid};
+use super::records::Items;
 use crate::template::format::DEFAULT_LOCALE;
 use crate::template::notation::denoised;
 use crate::template::record::{Datum, Record};
-use crate::template::scope::Repeat;
+use crate::template::scope::{Binding, Loop, MAX_LETS, MAX_REPEAT_LEVELS};
 use crate::template::variables::{Kind, Variable};
 
 pub(super) const VALUES: &str = "values";
-pub(super) const ITEM: &str = "item";
+/// The filter through which a name of a `let` is read.
+pub(super) const READ: &str = "read";
 const LOCALE: &str = "locale";
 pub(super) const LOOP_FIELDS: [&str; 5] = ["index", "index0", "length", "first", "last"];
 
@@ -23,9 +26,31 @@ pub(super) const LOOP_FIELDS: [&str; 5] = ["index", "index0", "length", "first",
 pub(in crate::template) struct Context {
     values: Value,
     locale: Value,
-    /// The list of the repeat.
-    items: Value,
-    index: usize,
+    bindings: Option<Arc<Binding>>,
+}
+
+/// The name of the binding at `slot` in a checked expression, which borrows no source text.
+pub(super) fn slot_name(slot: usize) -> &'static str {
+    static NAMES: LazyLock<[String; MAX_LETS + MAX_REPEAT_LEVELS]> =
+        LazyLock::new(|| std::array::from_fn(|slot| slot.to_string()));
+    &NAMES[slot]
+}
+
+#[derive(Debug)]
+struct DeferredError(String);
+
+impl Object for DeferredError {}
+
+/// A value for a `let` that fails the expressions that read it.
+pub(in crate::template) fn deferred_error(message: String) -> Value {
+    Value::from_object(DeferredError(message))
+}
+
+pub(super) fn read(value: &Value) -> Outcome {
+    match value.downcast_object_ref() {
+        Some(DeferredError(message)) => Err(invalid(message)),
+        None => Ok(value.clone()),
+    }
 }
 
 #[derive(Debug)]
@@ -45,40 +70,45 @@ impl Object for EmptyUrl {
 
 impl Context {
     pub(in crate::template) fn new(values: &Record, locale: Locale) -> Self {
-        let pairs = values
-            .fields()
-            .map(|(variable, value)| (variable.name.as_str(), shared(variable, value)));
+        let pairs = values.fields().map(|(variable, value)| {
+            let value = shared(variable, value, || VALUES.to_owned());
+            (variable.name.as_str(), value)
+        });
         Self {
             values: Value::from_pairs(pairs),
             locale: Value::from_object(SharedLocale(locale)),
-            items: Value::UNDEFINED,
-            index: 0,
+            bindings: None,
         }
     }
 
-    pub(in crate::template) fn within(&self, repeat: Option<Repeat<'_>>) -> Self {
-        let mut context = self.clone();
-        if let Some(repeat) = repeat {
-            context.items = self.values.get_attr(repeat.list).unwrap_or_default();
-            context.index = repeat.index;
+    pub(in crate::template) fn within(&self, bindings: Option<Arc<Binding>>) -> Self {
+        Self {
+            bindings,
+            ..self.clone()
         }
-        context
+    }
+
+    fn position(&self) -> Option<Loop> {
+        self.bindings.as_ref()?.chain().find_map(Binding::repeat)
     }
 }
 
 impl Object for Context {
     fn get_value(self: &Arc<Self>, key: &Value) -> Option<Value> {
-        let length = || self.items.len().unwrap_or(0);
         Some(match key.as_str()? {
             VALUES => self.values.clone(),
             LOCALE => self.locale.clone(),
-            ITEM => self.items.get_item_by_index(self.index).ok()?,
-            "index" => (self.index + 1).into(),
-            "index0" => self.index.into(),
-            "length" => length().into(),
-            "first" => (self.index == 0).into(),
-            "last" => (self.index + 1 >= length()).into(),
-            _ => return None,
+            "index" => (self.position()?.index + 1).into(),
+            "index0" => self.position()?.index.into(),
+            "length" => self.position()?.length.into(),
+            "first" => (self.position()?.index == 0).into(),
+            "last" => (self.position()?.index + 1 >= self.position()?.length).into(),
+            slot => {
+                let slot: usize = slot.parse().ok()?;
+                let mut bindings = self.bindings.as_ref()?.chain();
+                let binding = bindings.find(|binding| binding.slot == slot)?;
+                binding.bound.value.clone()
+            }
         })
     }
 }
@@ -90,24 +120,13 @@ pub(super) fn locale(state: &State<'_, '_>) -> Locale {
         .map_or(DEFAULT_LOCALE, |shared| shared.0.clone())
 }
 
-impl Object for Record {
-    fn get_value(self: &Arc<Self>, key: &Value) -> Option<Value> {
-        let (variable, value) = self.get(key.as_str()?)?;
-        Some(shared(variable, value))
-    }
-
-    fn enumerate(self: &Arc<Self>) -> Enumerator {
-        Enumerator::Values(self.variables.names().map(Value::from).collect())
-    }
-
-    fn enumerator_len(self: &Arc<Self>) -> Option<usize> {
-        Some(self.variables.0.len())
-    }
-}
-
-fn shared(variable: &Variable, value: &Datum) -> Value {
+/// `owner` gives the path of the object that has the value.
+pub(super) fn shared(variable: &Variable, value: &Datum, owner: impl Fn() -> String) -> Value {
     match (&variable.kind, value) {
-        (_, Datum::List(items)) => items.iter().cloned().map(Value::from_dyn_object).collect(),
+        (_, Datum::List(records)) => Value::from_object(Items {
+            records: Arc::clone(records),
+            path: format!("{}.{}", owner(), variable.name).into(),
+        }),
         (Kind::Url, Datum::Text(url)) if url.is_empty() => match &variable.default {
             Some(Datum::Text(default)) => Value::from_object(EmptyUrl(Arc::clone(default))),
             _ => Value::UNDEFINED,

@@ -9,6 +9,8 @@ mod dates;
 mod filters;
 mod lists;
 mod literals;
+mod names;
+mod records;
 mod strings;
 #[cfg(test)]
 mod tests;
@@ -21,9 +23,12 @@ use std::sync::LazyLock;
 use minijinja::machinery::{self, CodeGenerator, Instruction, Instructions, ast::Expr};
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, Value};
 
-pub(super) use context::{Context, to_json};
+pub(super) use context::{Context, deferred_error, to_json};
 pub(super) use filters::printed;
-pub use literals::chosen_literals;
+pub use literals::{Choices, chosen_literals};
+pub(super) use names::names_read;
+pub(super) use records::{Item, Items};
+pub(super) use types::Type;
 
 use self::check::Checker;
 use super::budget::ENTRY_BYTES;
@@ -37,25 +42,34 @@ const MAX_FUEL: u64 = 10_000;
 /// The charge for an evaluation that fails within this much fuel.
 const EARLY_FAILURE_FUEL: u64 = 200;
 
-static ENVIRONMENT: LazyLock<Environment<'static>> =
-    LazyLock::new(|| filters::environment(MAX_FUEL));
-static LOW_FUEL: LazyLock<Environment<'static>> =
-    LazyLock::new(|| filters::environment(EARLY_FAILURE_FUEL));
+static ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| environment(MAX_FUEL));
+static LOW_FUEL: LazyLock<Environment<'static>> = LazyLock::new(|| environment(EARLY_FAILURE_FUEL));
+
+fn environment(fuel: u64) -> Environment<'static> {
+    let mut environment = filters::environment(fuel);
+    environment.add_filter(context::READ, context::read);
+    environment
+}
 
 /// What an expression reads.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Input {
     Variable(String),
-    /// A field of the repeat's item.
-    Field(String),
-    /// `loop`, or the whole item.
-    Repeat,
+    /// A field of the item that a binding holds.
+    Field {
+        owner: String,
+        name: String,
+    },
+    /// The whole value of a binding.
+    Binding(String),
+    Loop,
 }
 
 /// A checked and compiled expression. Its violations have no path yet.
 #[derive(Debug)]
 pub(super) struct Expression {
     instructions: Instructions<'static>,
+    pub(super) ty: Type<'static>,
     /// The type of variable that the result counts as, or why it is only a condition.
     pub(super) kind: Result<Kind, Violation>,
     pub(super) inputs: BTreeSet<Input>,
@@ -105,11 +119,16 @@ impl Expression {
             inputs: BTreeSet::new(),
             rare_plural_forms: BTreeSet::new(),
         };
-        let checked = checker.check(&parse(source)?)?;
+        let checked = match scope.variables.get(source) {
+            // Its name may be a word of Jinja.
+            Some(_) => checker.variable(source)?,
+            None => checker.check(&parse(source)?)?,
+        };
         let mut generator = CodeGenerator::new("", "");
         generator.compile_expr(&checked.expr);
         Ok(Self {
             instructions: generator.finish().0,
+            ty: checked.ty.detached(),
             kind: checked.ty.kind(),
             inputs: checker.inputs,
             rare_plural_forms: checker.rare_plural_forms,
@@ -120,8 +139,8 @@ impl Expression {
     pub(super) fn memory(&self) -> usize {
         /// The capacity that `minijinja` reserves, and then doubles.
         const MIN_INSTRUCTIONS: u32 = 256;
-        /// Its line table, literals and cache entry.
-        const OTHER_BYTES: usize = 2048;
+        /// Its line table, literals, type and cache entry.
+        const OTHER_BYTES: usize = 3072;
         let mut capacity = MIN_INSTRUCTIONS;
         while self.instructions.get(capacity).is_some() {
             capacity *= 2;

@@ -1,5 +1,7 @@
 //! The types of expressions. They decide where a result may stand, and how it is escaped.
 
+use std::borrow::Cow;
+
 use super::type_error;
 use crate::composition::{Violation, ViolationCode};
 use crate::template::fields::unknown;
@@ -10,7 +12,7 @@ const SAMPLE_LENGTH: usize = 200;
 
 /// Every type includes null.
 #[derive(Debug, Clone)]
-pub(super) enum Type<'a> {
+pub(in crate::template) enum Type<'a> {
     Null,
     Boolean,
     Number,
@@ -21,7 +23,7 @@ pub(super) enum Type<'a> {
     Url,
     List(Box<Self>),
     /// An item of a list variable.
-    Item(&'a Variables),
+    Item(Cow<'a, Variables>),
     /// A choice between types that no field accepts together. It is only true or false.
     Mixed,
 }
@@ -38,7 +40,23 @@ impl<'a> Type<'a> {
                 let first = options.first().map_or("", String::as_str);
                 Self::Enum(first.chars().take(SAMPLE_LENGTH).collect())
             }
-            Kind::List(fields) => Self::List(Box::new(Self::Item(fields))),
+            Kind::List(fields) => Self::List(Box::new(Self::Item(Cow::Borrowed(fields)))),
+        }
+    }
+
+    /// The type for a name to keep. The sample is truncated, because each `a ~ a` in a chain of names doubles it.
+    pub(super) fn detached(&self) -> Type<'static> {
+        match self {
+            Self::Null => Type::Null,
+            Self::Boolean => Type::Boolean,
+            Self::Number => Type::Number,
+            Self::Enum(sample) => Type::Enum(sample.chars().take(SAMPLE_LENGTH).collect()),
+            Self::Color => Type::Color,
+            Self::Text => Type::Text,
+            Self::Url => Type::Url,
+            Self::List(item) => Type::List(Box::new(item.detached())),
+            Self::Item(fields) => Type::Item(Cow::Owned(Variables::clone(fields))),
+            Self::Mixed => Type::Mixed,
         }
     }
 
@@ -58,7 +76,7 @@ impl<'a> Type<'a> {
         })
     }
 
-    pub(super) fn name(&self) -> &'static str {
+    pub(in crate::template) fn name(&self) -> &'static str {
         match self {
             Self::Null => "none",
             Self::Boolean => "a boolean",
@@ -112,14 +130,14 @@ impl<'a> Type<'a> {
     }
 
     pub(super) fn field(&self, name: &str) -> Result<Self, Violation> {
-        let Self::Item(fields) = *self else {
+        let Self::Item(fields) = self else {
             return Err(type_error(format!(
                 "{} has no field {name:?}; filters are written like `rows|length`",
                 self.name()
             )));
         };
         match fields.get(name) {
-            Some(field) => Ok(Self::of(&field.kind)),
+            Some(field) => Ok(Type::of(&field.kind).detached()),
             None => Err(unknown(
                 "",
                 ViolationCode::UnknownReference,
@@ -150,7 +168,7 @@ impl<'a> Type<'a> {
         match (self, other) {
             (Self::Null, ty) | (ty, Self::Null) => ty,
             (Self::List(one), Self::List(other)) => Self::List(Box::new(one.or(*other))),
-            (Self::Item(one), Self::Item(other)) if std::ptr::eq(one, other) => Self::Item(one),
+            (Self::Item(one), Self::Item(other)) if one.is(&other) => Self::Item(one),
             // A URL is not escaped, so no text may take its place.
             (Self::Url, Self::Url | Self::Enum(_)) | (Self::Enum(_), Self::Url) => Self::Url,
             (Self::Url | Self::List(_) | Self::Item(_) | Self::Mixed, _)

@@ -52,6 +52,8 @@ pub(crate) const FIELDS: &[&str] = &[
     "time",
     "if",
     "repeat",
+    "let",
+    "let.a",
     "text_color",
     "words",
     "word_boost.0",
@@ -187,6 +189,99 @@ pub(crate) const STRESSORS: &[Stressor] = &[
         add: |request, size| {
             let expression = format!("'' if n else {}@", "choice~".repeat(65));
             request.element(text_with("text", placeholders(size, &expression)));
+        },
+    },
+    Stressor {
+        name: "a chain of names that doubles a sample",
+        size: Size {
+            bytes: 0,
+            copies: 99,
+        },
+        violation: None,
+        add: |request, size| {
+            let mut names = json!({"a0": "choice"});
+            for index in 0..size.copies {
+                names[format!("a{}", index + 1)] = json!(format!("a{index} ~ a{index}"));
+            }
+            request.element(text_with("let", names));
+        },
+    },
+    Stressor {
+        name: "many names for long texts",
+        size: Size {
+            bytes: 150_000,
+            copies: 100,
+        },
+        violation: Some("in scope exceed"),
+        add: |request, size| {
+            let name = request.variable(json!({"type": "text"}), json!(size.text("x")));
+            let names = fields(size.copies, &json!(format!("{name} ~ n")));
+            request.element(text_with("let", names));
+        },
+    },
+    Stressor {
+        name: "the most names for the longest lists",
+        size: Size {
+            bytes: 0,
+            copies: 1000,
+        },
+        violation: None,
+        add: |request, size| {
+            let list = request.list(&json!({}), vec![json!({}); size.copies]);
+            request.element(text_with(
+                "let",
+                fields(100, &json!(format!("{list}|list"))),
+            ));
+        },
+    },
+    Stressor {
+        name: "a long default list in many items",
+        size: Size {
+            bytes: 0,
+            copies: 1000,
+        },
+        violation: None,
+        add: |request, size| {
+            let items = vec![json!({}); size.copies];
+            let declared = json!({"f": {"type": "list", "fields": {}, "default": items}});
+            let list = request.list(&declared, items);
+            let names = fields(20, &json!(format!("{list}|map(attribute='f')")));
+            request.element(text_with("let", names));
+        },
+    },
+    Stressor {
+        name: "many inner items, and copies of copies of an empty object",
+        size: Size {
+            bytes: 1_500_000,
+            copies: 1000,
+        },
+        violation: Some("of memory"),
+        add: |request, size| {
+            let declared = json!({"f": {"type": "list", "fields": {}}});
+            let item = json!({"f": vec![json!({}); size.copies]});
+            let list = request.list(&declared, vec![item; size.bytes / 3010]);
+            let inner = json!([{"repeat": {"over": "a.f", "as": "b"}}]);
+            request.element(text_with(
+                "x",
+                json!([{"repeat": {"over": list, "as": "a"}, "x": inner}]),
+            ));
+        },
+    },
+    Stressor {
+        name: "dropped IDs in four levels of repeats",
+        size: Size {
+            bytes: 2000,
+            copies: 500,
+        },
+        violation: Some("exceeds the limit"),
+        add: |request, size| {
+            let children = size.array(|index| json!({"id": format!("d{index}")}));
+            let mut scene = json!({"type": "scene", "if": "no", "elements": children});
+            for alias in ["a", "b", "c"] {
+                scene["repeat"] = json!({"over": "[1, 2]", "as": alias});
+                scene = json!({"type": "scene", "elements": [scene]});
+            }
+            request.repeated(scene, size.copies);
         },
     },
     Stressor {

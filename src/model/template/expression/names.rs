@@ -1,0 +1,54 @@
+//! The names that an expression reads, before their types are known.
+
+use minijinja::machinery::ast::{CallArg, Expr};
+
+use super::parse;
+
+/// An invalid expression reads none.
+pub(in crate::template) fn names_read(source: &str) -> Vec<&str> {
+    let root = parse(source).ok();
+    let mut pending = Vec::from_iter(&root);
+    let mut names = Vec::new();
+    while let Some(expr) = pending.pop() {
+        match expr {
+            Expr::Var(variable) => names.push(variable.id),
+            // The checker rejects a map.
+            Expr::Const(_) | Expr::Map(_) => {}
+            Expr::GetAttr(access) => pending.push(&access.expr),
+            Expr::GetItem(access) => pending.extend([&access.expr, &access.subscript_expr]),
+            Expr::Slice(slice) => {
+                pending.push(&slice.expr);
+                pending.extend(slice.start.iter().chain(&slice.stop).chain(&slice.step));
+            }
+            Expr::UnaryOp(operation) => pending.push(&operation.expr),
+            Expr::BinOp(operation) => pending.extend([&operation.left, &operation.right]),
+            Expr::Compare(chain) => {
+                pending.push(&chain.expr);
+                pending.extend(chain.ops.iter().map(|next| &next.expr));
+            }
+            Expr::IfExpr(choice) => {
+                pending.extend([&choice.test_expr, &choice.true_expr]);
+                pending.extend(&choice.false_expr);
+            }
+            Expr::List(list) => pending.extend(&list.items),
+            Expr::Tuple(tuple) => pending.extend(&tuple.items),
+            Expr::Filter(filter) => {
+                pending.extend(&filter.expr);
+                pending.extend(filter.args.iter().filter_map(argument));
+            }
+            Expr::Test(test) => {
+                pending.push(&test.expr);
+                pending.extend(test.args.iter().filter_map(argument));
+            }
+            Expr::Call(call) => pending.extend(call.args.iter().filter_map(argument)),
+        }
+    }
+    names
+}
+
+fn argument<'e, 's>(argument: &'e CallArg<'s>) -> Option<&'e Expr<'s>> {
+    match argument {
+        CallArg::Pos(expr) | CallArg::Kwarg(_, expr) => Some(expr),
+        _ => None,
+    }
+}

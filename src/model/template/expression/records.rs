@@ -1,0 +1,87 @@
+//! List variables inside expressions. Their items know their paths, and share the accepted values.
+
+use std::sync::Arc;
+
+use minijinja::Value;
+use minijinja::value::{Enumerator, Object, ObjectRepr};
+
+use super::context::shared;
+use crate::composition::item;
+use crate::template::record::Record;
+use crate::template::variables::{Kind, Variables};
+
+/// Reading it takes constant time, as its fuel assumes.
+#[derive(Debug)]
+pub(in crate::template) struct Items {
+    pub(super) records: Arc<[Arc<Record>]>,
+    pub(in crate::template) path: Arc<str>,
+}
+
+#[derive(Debug)]
+pub(in crate::template) struct Item {
+    pub(in crate::template) record: Arc<Record>,
+    list_path: Arc<str>,
+    index: usize,
+}
+
+impl Item {
+    /// Such as `values.rows[2].cells[0]`.
+    pub(in crate::template) fn path(&self) -> String {
+        item(&self.list_path, self.index)
+    }
+
+    /// A first item for the list with these `fields`, which is one of the `variables` or a field of one.
+    pub(in crate::template) fn sample(fields: &Variables, variables: &Variables) -> Option<Self> {
+        variables.0.iter().find_map(|variable| {
+            let Kind::List(declared) = &variable.kind else {
+                return None;
+            };
+            let is_wanted = |kind: &Kind| matches!(kind, Kind::List(inner) if inner.is(fields));
+            let list_path = if declared.is(fields) {
+                format!("values.{}", variable.name)
+            } else {
+                let inner = declared.0.iter().find(|field| is_wanted(&field.kind))?;
+                format!("values.{}[0].{}", variable.name, inner.name)
+            };
+            Some(Self {
+                record: Arc::new(fields.samples()),
+                list_path: list_path.into(),
+                index: 0,
+            })
+        })
+    }
+}
+
+impl Object for Items {
+    fn repr(self: &Arc<Self>) -> ObjectRepr {
+        ObjectRepr::Seq
+    }
+
+    fn get_value(self: &Arc<Self>, key: &Value) -> Option<Value> {
+        let index = key.as_usize()?;
+        Some(Value::from_object(Item {
+            record: Arc::clone(self.records.get(index)?),
+            list_path: Arc::clone(&self.path),
+            index,
+        }))
+    }
+
+    fn enumerate(self: &Arc<Self>) -> Enumerator {
+        Enumerator::Seq(self.records.len())
+    }
+}
+
+impl Object for Item {
+    fn get_value(self: &Arc<Self>, key: &Value) -> Option<Value> {
+        let (variable, value) = self.record.get(key.as_str()?)?;
+        Some(shared(variable, value, || self.path()))
+    }
+
+    fn enumerate(self: &Arc<Self>) -> Enumerator {
+        Enumerator::Values(self.record.variables.names().map(Value::from).collect())
+    }
+
+    fn enumerator_len(self: &Arc<Self>) -> Option<usize> {
+        Some(self.record.variables.0.len())
+    }
+}
