@@ -97,7 +97,8 @@ pub(super) fn run(call: &NewCall) -> anyhow::Result<ExitCode> {
 fn print_columns(prefix: &str, variables: &Value) {
     for (name, variable) in variables.as_object().into_iter().flatten() {
         let column = format!("{prefix}{name}");
-        match variable.get("fields") {
+        // A list inside a list is one column of JSON.
+        match variable.get("fields").filter(|_| prefix.is_empty()) {
             Some(fields) => print_columns(&format!("{column}.1."), fields),
             None => outln!(
                 "  {column:20}{}",

@@ -10,7 +10,7 @@ use serde_json::Value;
 /// What n8n adds to the arguments.
 const FOREIGN: [&str; 5] = ["toolCallId", "tool", "sessionId", "action", "chatInput"];
 /// Objects whose keys and strings are the user's.
-const VERBATIM: [&str; 3] = ["values", "variables", "metadata"];
+const VERBATIM: [&str; 4] = ["let", "values", "variables", "metadata"];
 
 /// The names of the fields, in compositions, ops and preview options, that take another type than a string.
 static TYPED: LazyLock<BTreeSet<String>> = LazyLock::new(|| {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::ensure;
 use axum::http::Method;
-use framelane_model::template::chosen_literals;
+use framelane_model::template::Choices;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use rmcp::model::ContentBlock;
 use serde_json::{Value, json};
@@ -151,8 +151,8 @@ async fn upload(
     match media {
         Media::Url(url) if url.as_str().is_some_and(is_allowed) => api.upload(url).await?,
         Media::Url(_) => {}
-        Media::Placeholders(text) => {
-            let mut literals = chosen_literals(text);
+        Media::Expression(text) => {
+            let mut literals = Choices::of_expression(text).literals;
             literals.retain(|(_, literal)| is_allowed(literal));
             for (range, literal) in literals.into_iter().rev() {
                 let mut url = json!(literal);
@@ -411,5 +411,20 @@ mod tests {
             element["source_url"],
             r#"{{ "http://a/a" if plan == 'pro' else ["http://a/b", 'denied'][n] }}"#
         );
+    }
+
+    #[tokio::test]
+    async fn only_the_literals_that_reach_a_media_field_are_uploaded() {
+        let template = |a: &str, b: &str| {
+            let image = json!({"source_url": "{{photo}}", "name": "{{title}}", "repeat": {"over": format!("[{b}, logo][:n]"), "as": "photo"}});
+            json!({"let": {"plain": a, "logo": "{{ own or plain }}", "title": "'c'", "font_url": "d"}, "elements": [image]})
+        };
+        let mut request = template("'a'", "'b'");
+        let mut urls = Vec::new();
+        arguments::media(&mut request, &Value::Null, &mut urls);
+        for url in urls {
+            upload(&Files, url, |_| true).await.unwrap();
+        }
+        assert_eq!(request, template(r#""http://a/a""#, r#""http://a/b""#));
     }
 }

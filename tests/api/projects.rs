@@ -262,23 +262,31 @@ async fn a_stored_version_of_format_1_opens() {
 #[tokio::test]
 async fn a_project_retains_an_upload_that_an_expression_names() {
     let world = World::new();
-    let upload = world
-        .post(
-            "/v1/uploads",
-            &json!({"content_type": "video/mp4", "filename": "a.mp4"}),
-        )
-        .await
-        .json();
-    let id = upload["id"].as_str().unwrap();
-    world.ingest(id.parse().unwrap()).await;
-    let mut request = template();
-    request["elements"] = json!([{"type": "video", "source_url": format!("{{{{ {} if name }}}}", upload["source_url"])}]);
-    project(&world, &request).await;
-    assert_has(
-        &world
-            .ask("POST", &format!("/v1/uploads/{id}/purge"), None)
-            .await,
-        409,
-        "proj_",
-    );
+    for element in [
+        json!({"type": "video", "source_url": "{{ \"URL\" if name }}"}),
+        json!({"type": "video", "source_url": "{{clip}}", "let": {"clip": "'URL'"}}),
+        json!({"type": "video", "source_url": "{{clip}}", "repeat": {"over": "['URL']", "as": "clip"}}),
+    ] {
+        let upload = world
+            .post(
+                "/v1/uploads",
+                &json!({"content_type": "video/mp4", "filename": "a.mp4"}),
+            )
+            .await
+            .json();
+        let id = upload["id"].as_str().unwrap();
+        world.ingest(id.parse().unwrap()).await;
+        let mut request = template();
+        let url = upload["source_url"].as_str().unwrap();
+        request["elements"] =
+            serde_json::from_str(&json!([element]).to_string().replace("URL", url)).unwrap();
+        project(&world, &request).await;
+        assert_has(
+            &world
+                .ask("POST", &format!("/v1/uploads/{id}/purge"), None)
+                .await,
+            409,
+            "proj_",
+        );
+    }
 }

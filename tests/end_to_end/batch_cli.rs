@@ -188,6 +188,26 @@ async fn an_expression_chooses_a_path_only_where_its_condition_holds() -> Result
 }
 
 #[tokio::test]
+async fn local_paths_pass_through_let_and_nested_repeats() -> Result<()> {
+    let fields = json!({"photo": {"type": "url", "default": "photos/red.png"}});
+    let shelves = json!({"type": "list", "fields": {"items": {"type": "list", "fields": fields}}});
+    let image = json!({"type": "image", "repeat": {"over": "shelf.items[::-1]", "as": "item"}, "if": "loop.last", "duration": 1,
+        "source_url": "{{ item.photo if loop.length > 1 else plain }}"});
+    let scene = json!({"type": "scene", "repeat": {"over": "shelves[1:]", "as": "shelf"}, "let": {"plain": "'photos/blue.png'"}, "elements": [image]});
+    let directory = Directory::new(json!({"shelves": shelves}), json!([scene])).await?;
+    let rows = json!([
+        {"name": "0", "shelves": [{"items": [{}]}, {"items": [{}, {"photo": "photos/blue.png"}]}]},
+        {"name": "2", "shelves": [{"items": [{}]}, {"items": [{}]}]},
+    ]);
+    directory.expect(BATCH, &rows, "2 rendered").await?;
+    for channel in [0, 2] {
+        let frame = image::open(directory.file(&format!("out/{channel}.png")))?.to_rgb8();
+        assert!(frame.get_pixel(8, 8)[channel] > 200);
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_duplicate_keeps_its_number_whichever_rows_are_rendered() -> Result<()> {
     let image = json!({"type": "image", "source_url": "{{photo}}", "duration": 1});
     let directory = Directory::new(json!({"photo": {"type": "url"}}), json!([image])).await?;

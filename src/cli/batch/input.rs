@@ -175,17 +175,23 @@ fn each_url(request: &mut Value, template: &Template, visit: &mut impl FnMut(&mu
                 .is_some_and(|text| !text.contains("{{"))
         })
         .for_each(|field| visit(field.value));
-    let mut visit_values = |values: &mut Values| {
+    if let Some(Value::Object(values)) = request.get_mut("values") {
         template
             .urls(values)
             .into_iter()
             .for_each(|(_, url)| visit(url));
-    };
-    if let Some(Value::Object(values)) = request.get_mut("values") {
-        visit_values(values);
     }
-    for (name, variable) in request
-        .get_mut("variables")
+    each_default_url(request.get_mut("variables"), &[], template, visit);
+}
+
+/// Visits the URLs in the defaults of `declarations`, which are the fields of the innermost of `lists`.
+fn each_default_url(
+    declarations: Option<&mut Value>,
+    lists: &[&str],
+    template: &Template,
+    visit: &mut impl FnMut(&mut Value),
+) {
+    for (name, variable) in declarations
         .and_then(Value::as_object_mut)
         .into_iter()
         .flatten()
@@ -193,22 +199,21 @@ fn each_url(request: &mut Value, template: &Template, visit: &mut impl FnMut(&mu
         // Each default is visited as a value of its variable.
         if let Some(default) = variable.get_mut("default") {
             let mut values = Values::from_iter([(name.clone(), default.take())]);
-            visit_values(&mut values);
-            *default = values[name].take();
-        }
-        for (field, variable) in variable
-            .get_mut("fields")
-            .and_then(Value::as_object_mut)
-            .into_iter()
-            .flatten()
-        {
-            if let Some(default) = variable.get_mut("default") {
-                let mut values =
-                    Values::from_iter([(name.clone(), json!([{field: default.take()}]))]);
-                visit_values(&mut values);
-                *default = values[name][0][field].take();
+            for &list in lists.iter().rev() {
+                values = Values::from_iter([(list.to_owned(), json!([values]))]);
             }
+            template
+                .urls(&mut values)
+                .into_iter()
+                .for_each(|(_, url)| visit(url));
+            let mut item = Value::Object(values);
+            for &list in lists {
+                item = item[list][0].take();
+            }
+            *default = item[name].take();
         }
+        let lists = [lists, &[name.as_str()]].concat();
+        each_default_url(variable.get_mut("fields"), &lists, template, visit);
     }
 }
 

@@ -11,6 +11,9 @@ use crate::cli::local_files::local_fields;
 use crate::cli::values::{anchor, expand};
 use crate::composition::{Dialect, Violation};
 
+/// With a repeat's level, the name for the ID that a formula's image has in the current copy.
+const COPY_ID: &str = "_local_copy_";
+
 /// The fields of a template that were replaced.
 pub(super) struct ComputedPaths {
     fields: Vec<Field>,
@@ -22,10 +25,19 @@ struct Field {
     variable: String,
     /// The field's path in the template.
     path: String,
-    /// A template with an image for each of the field's values, inside its conditions and its repeat.
+    /// A template with an image for each of the field's values, inside its conditions, names and repeats.
     formula: Template,
-    /// In a repeat, the variable is a field of this list. It comes with the items that the template itself gives.
-    list: Option<(String, Value)>,
+    storage: Storage,
+}
+
+/// What the new variable is.
+enum Storage {
+    /// Outside repeats: a URL.
+    Single,
+    /// In one repeat over a list variable: a field of that list. `own` has the items that the template itself gives.
+    ItemField { list: String, own: Value },
+    /// In other repeats: a list with the ID and URL of each copy.
+    Table,
 }
 
 impl ComputedPaths {
@@ -37,10 +49,9 @@ impl ComputedPaths {
         for local in local_fields(request, Path::new("")) {
             let text = local.value.as_str().unwrap_or_default();
             let enclosing = enclosing(&original, &local.name);
-            let mut repeats = enclosing.iter().map(|element| &element["repeat"]);
-            let repeat = repeats
-                .find(|repeat| !repeat.is_null())
-                .unwrap_or(&Value::Null);
+            let repeats = enclosing.iter().map(|element| &element["repeat"]);
+            let repeats = Vec::from_iter(repeats.filter(|repeat| !repeat.is_null()));
+            let repeat = repeats.last().copied().unwrap_or(&Value::Null);
             if variables.is_null()
                 || !text.contains("{{")
                 || is_url_variable(text, variables, repeat)
@@ -49,34 +60,48 @@ impl ComputedPaths {
             }
             let mut element = json!({"type": "image", "id": "path", "source_url": text});
             for outer in enclosing.iter().rev() {
-                element = json!({"type": "scene", "if": outer["if"], "unless": outer["unless"], "repeat": outer["repeat"], "elements": [element]});
+                element = json!({"type": "scene", "let": outer["let"], "if": outer["if"], "unless": outer["unless"], "repeat": outer["repeat"], "elements": [element]});
             }
-            let formula = json!({"variables": variables, "values": original["values"], "locale": original["locale"], "elements": [element]});
+            let formula = json!({"variables": variables, "values": original["values"], "let": original["let"], "locale": original["locale"], "elements": [element]});
             let variable = format!("_local_path_{}", fields.len() + 1);
-            let alias = repeat["as"]
-                .as_str()
-                .map_or_else(String::new, |alias| format!("{alias}."));
-            *local.value = format!("{{{{{alias}{variable}}}}}").into();
-            let list = repeat["over"].as_str().map(|list| {
-                let own = Some(&original["values"][list]).filter(|items| !items.is_null());
-                (
-                    list.to_owned(),
-                    own.unwrap_or(&variables[list]["default"]).clone(),
-                )
-            });
+            let list = repeat["over"].as_str().unwrap_or_default();
+            let (storage, expression) = match repeats.len() {
+                0 => (Storage::Single, variable.clone()),
+                1 if variables[list].is_object() => {
+                    let own = Some(&original["values"][list]).filter(|items| !items.is_null());
+                    let storage = Storage::ItemField {
+                        list: list.to_owned(),
+                        own: own.unwrap_or(&variables[list]["default"]).clone(),
+                    };
+                    let alias = repeat["as"].as_str().unwrap_or_default();
+                    (storage, format!("{alias}.{variable}"))
+                }
+                level => (
+                    Storage::Table,
+                    format!("({variable}|selectattr('id', 'eq', {COPY_ID}{level})|first).url"),
+                ),
+            };
+            *local.value = format!("{{{{{expression}}}}}").into();
             fields.push(Field {
                 variable,
                 path: local.name.clone(),
                 formula: Template::new(formula, Dialect::Native)?,
-                list,
+                storage,
             });
         }
         for field in &fields {
-            let declarations = match &field.list {
-                Some((list, _)) => &mut request["variables"][list]["fields"],
-                None => &mut request["variables"],
-            };
-            declarations[&field.variable] = json!({"type": "url", "default": null});
+            let url = json!({"type": "url", "default": null});
+            let declarations = &mut request["variables"];
+            match &field.storage {
+                Storage::Single => declarations[&field.variable] = url,
+                Storage::ItemField { list, .. } => {
+                    declarations[list]["fields"][&field.variable] = url;
+                }
+                Storage::Table => {
+                    declarations[&field.variable] = json!({"type": "list", "default": [], "fields": {"id": {"type": "text"}, "url": url}});
+                    name_copies(request, &field.path);
+                }
+            }
         }
         Ok(Self {
             fields,
@@ -105,14 +130,22 @@ impl ComputedPaths {
                 .map_err(|found| field.locate(found))?;
             let mut paths = BTreeMap::new();
             collect_paths(expanded.json.value(), &mut paths);
-            let mut path_of = |id: &str| {
-                let mut path = paths.remove(id).unwrap_or_default();
+            let path_of = |id: &str| {
+                let mut path = paths.get(id).cloned().unwrap_or_default();
                 anchor(&mut path, &self.file);
                 path
             };
-            let Some((list, own)) = &field.list else {
-                completed.insert(field.variable.clone(), path_of("path"));
-                continue;
+            let (list, own) = match &field.storage {
+                Storage::ItemField { list, own } => (list, own),
+                Storage::Single => {
+                    completed.insert(field.variable.clone(), path_of("path"));
+                    continue;
+                }
+                Storage::Table => {
+                    let copies = paths.keys().map(|id| json!({"id": id, "url": path_of(id)}));
+                    completed.insert(field.variable.clone(), copies.collect());
+                    continue;
+                }
             };
             let items = completed.entry(list).or_insert(Value::Null);
             if items.is_null() {
@@ -136,7 +169,7 @@ impl Field {
     fn locate(&self, mut violations: Vec<Violation>) -> Vec<Violation> {
         for violation in &mut violations {
             let depth = violation.path.matches("elements[").count();
-            violation.path = match violation.path.rsplit_once('.') {
+            violation.path = match violation.path.rsplit_once("].") {
                 _ if violation.path.starts_with("values") => continue,
                 Some((_, "source_url")) => self.path.clone(),
                 Some((_, condition)) => self
@@ -164,14 +197,31 @@ fn collect_paths<'a>(container: &'a Value, paths: &mut BTreeMap<&'a str, Value>)
     }
 }
 
+fn indices(path: &str) -> impl Iterator<Item = usize> {
+    path.split(['[', ']']).filter_map(|part| part.parse().ok())
+}
+
+/// Defines [`COPY_ID`] in each repeat around the field at `path`.
+fn name_copies(request: &mut Value, path: &str) {
+    let mut element = request;
+    let mut outer = "'path'".to_owned();
+    let mut level = 0;
+    for index in indices(path) {
+        element = &mut element["elements"][index];
+        if !element["repeat"].is_null() {
+            level += 1;
+            let name = format!("{COPY_ID}{level}");
+            element["let"][&name] = format!("{outer} ~ '.' ~ loop.index").into();
+            outer = name;
+        }
+    }
+}
+
 /// The element with the field at `path` and those around it, outermost first.
 fn enclosing<'a>(request: &'a Value, path: &str) -> Vec<&'a Value> {
     let mut element = request;
     let mut elements = Vec::new();
-    for index in path
-        .split(['[', ']'])
-        .filter_map(|part| part.parse::<usize>().ok())
-    {
+    for index in indices(path) {
         element = &element["elements"][index];
         elements.push(element);
     }

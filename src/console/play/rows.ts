@@ -22,6 +22,7 @@ function columnsOf(variables: Record<string, Variable | null>, values: Values | 
   return Object.entries(variables).flatMap(([name, variable]): [string, string][] => {
     const value = values?.[name] ?? variable?.default;
     if (variable?.type !== "list") return [[prefix + name, asText(value)]];
+    if (prefix) return [[prefix + name, Array.isArray(value) ? JSON.stringify(value) : asText(value)]];
     const fields = variable.fields ?? {};
     if (!Array.isArray(value) || !value.length) return Object.keys(fields).map((field) => [`${name}.1.${field}`, ""]);
     return value.flatMap((item: Values | null, index) => columnsOf(fields, item, `${name}.${index + 1}.`));

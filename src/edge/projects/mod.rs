@@ -42,17 +42,31 @@ pub(super) fn unreadable(path: &str) -> Warning {
 /// Adds the uploads and imports that any string in `value` names.
 pub(super) fn named_assets(value: &Value, assets: &mut BTreeSet<AssetId>) {
     match value {
-        // An expression names them in string literals.
-        Value::String(text) if text.contains("{{") => {
-            assets.extend(text.split(['\'', '"']).filter_map(asset_of));
-        }
+        Value::String(text) if text.contains("{{") => assets.extend(quoted_assets(text)),
         Value::String(text) => assets.extend(asset_of(text)),
         Value::Array(items) => items.iter().for_each(|item| named_assets(item, assets)),
-        Value::Object(fields) => fields
-            .values()
-            .for_each(|field| named_assets(field, assets)),
+        Value::Object(fields) => {
+            // These expressions need no braces.
+            let definitions = value["let"].as_object().into_iter().flatten();
+            let expressions = definitions
+                .map(|(_, expression)| expression)
+                .chain([&value["repeat"]["over"]]);
+            assets.extend(
+                expressions
+                    .filter_map(Value::as_str)
+                    .flat_map(quoted_assets),
+            );
+            for field in fields.values() {
+                named_assets(field, assets);
+            }
+        }
         _ => {}
     }
+}
+
+/// The assets in the string literals of an expression.
+fn quoted_assets(expression: &str) -> impl Iterator<Item = AssetId> {
+    expression.split(['\'', '"']).filter_map(asset_of)
 }
 
 /// The uploads and imports that a stored project version names; `None` if `content` is not one.
