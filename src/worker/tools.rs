@@ -261,6 +261,7 @@ pub(super) fn text_warnings(
         )
     });
     let mut incomplete = BTreeSet::new();
+    let mut reported = BTreeSet::new();
     let mut seen = BTreeSet::new();
     for (element, style, written) in texts.chain(captions) {
         run.advance(1);
@@ -305,12 +306,15 @@ pub(super) fn text_warnings(
             };
             // What is wrong with all captions of a file is said once.
             if seen.insert((element, message.clone())) {
-                let element = timeline.composition.path_of(element);
+                let element = &timeline.composition.elements[element];
                 let path = match word {
-                    Some(word) => format!("{element}.words[{word}].style.font_family"),
-                    None => format!("{element}.{field}"),
+                    Some(word) => format!("{}.words[{word}].style.font_family", element.path()),
+                    None => timeline.composition.field_path(element, field),
                 };
-                warnings.push(Warning::new(path, code, message));
+                // So is what is wrong with a font that many texts inherit.
+                if reported.insert((path.clone(), message.clone())) {
+                    warnings.push(Warning::new(path, code, message));
+                }
             }
         }
     }

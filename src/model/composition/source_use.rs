@@ -85,7 +85,7 @@ impl Composition {
                     _ if element.utterance().is_some() => "speech",
                     _ => "source_url",
                 };
-                add(url, format!("{}.{field}", element.path()), kind);
+                add(url, self.field_path(element, field), kind);
             }
             if let Some(url) = element.captions_url() {
                 let path = format!("{}.captions_url", element.path());

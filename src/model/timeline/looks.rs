@@ -241,6 +241,7 @@ fn keep_seeding_fields(value: &mut Value, name: &str) {
         "visual" => "motion",
         "look" => "vignette",
         "style" => "animation_preset",
+        "Scene" => "look",
         _ => "",
     };
     match value {

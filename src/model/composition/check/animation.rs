@@ -69,11 +69,14 @@ fn keyframed_fields(element: &Value, path: &str, report: &mut Report<'_>) {
     };
     let fields = table.fields();
     for (name, _) in tracks.iter().filter(|(_, track)| !track.is_null()) {
-        // On text, `stroke` is a flag.
+        // On text, `stroke` is a flag. Texts inherit a colour, but no keyframes.
         let exists = fields
             .iter()
             .any(|field| field.name == name && field.is_rendered)
-            && (table.name, name.as_str()) != ("text", "stroke");
+            && !matches!(
+                (table.name, name.as_str()),
+                ("text", "stroke") | ("scene" | "box", "text_color")
+            );
         let path = member(path, name);
         if !exists && !report.has_at(&path) {
             report.violation(

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 
 use serde_json::{Value, json};
 
+use crate::composition::contract::text_defaults::InheritedStyle;
 use crate::composition::fields::object::{Part as _, read};
 use crate::composition::fields::report::{Report, element_at};
 use crate::composition::time::MediaTime;
@@ -35,6 +36,7 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
         );
         let followed = element.followed().and_then(|id| composition.element(id));
         let follows_voice = followed.and_then(Element::utterance).is_some();
+        let inherited = composition.inherited_style(element);
         let element = &mut composition.elements[index];
         element.common_mut().visible &= !is_hidden;
         let timed_by = match &element.kind {
@@ -75,6 +77,7 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                     counter.locale.clone_from(&composition.locale);
                 }
                 of_text(text, fields, canvas);
+                inherit(text, fields, inherited);
             }
             ElementKind::Image(image) if image.look.follows_face && fields["fit"].is_null() => {
                 image.fit = Fit::Cover;
@@ -182,6 +185,27 @@ fn of_text(text: &mut Text, fields: &Value, (width, height): (u32, u32)) {
     }
     if text.style.max_width.is_some() && lacks(&["width"]) {
         text.visual.width = Size::Auto;
+    }
+}
+
+/// Inherited values replace every default, those of captions included.
+fn inherit(text: &mut Text, fields: &Value, inherited: InheritedStyle) {
+    let lacks = |name: &str| fields[name].is_null();
+    let style = &mut text.style;
+    if lacks("font_family") && lacks("font_url") {
+        style.font_url = inherited.font_url;
+        if let Some(family) = inherited.font_family {
+            style.font_family = family;
+        }
+    }
+    if lacks("font_size") {
+        style.font_size = inherited.font_size.unwrap_or(style.font_size);
+    }
+    if lacks("font_weight") {
+        style.font_weight = inherited.font_weight.unwrap_or(style.font_weight);
+    }
+    if lacks("text_color") {
+        style.text_color = inherited.text_color.unwrap_or(style.text_color);
     }
 }
 

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use shaders::catalogue;
 
 use super::names::{Quality, RateControl, Speed, TransitionAudio};
+use super::text_defaults::InheritedStyle;
 use super::{CustomAnimations, Dialect, Gradient, Group, RelativeEnd};
 use super::{Element, Elements, Z_INDEX};
 use crate::composition::Rgba;
@@ -84,6 +85,9 @@ object! {
         thumbnail_time: MediaTime, optional = Seconds::MOMENT;
         /// BCP 47 locale of `localized` counters, and of the formats in a template's expressions. Defaults to `en-US`.
         locale: String, optional = LOCALE;
+    } including {
+        /// What its texts inherit.
+        text_style: InheritedStyle;
     }
 
     /// Codec, quality and bitrate settings.

@@ -38,6 +38,8 @@ pub(super) const BOX: &Table = &Table {
         },
         // Its colour correction and effects.
         SceneElement::TABLE.groups[2],
+        // What its texts inherit.
+        SceneElement::TABLE.groups[3],
     ],
 };
 

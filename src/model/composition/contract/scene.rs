@@ -39,6 +39,8 @@ object! {
             Change::fixed("crop_left", "0"),
             Change::fixed("crop_right", "0"),
         ];
+        /// What its texts inherit.
+        text_style: super::text_defaults::InheritedStyle;
     }
 }
 

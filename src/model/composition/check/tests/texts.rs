@@ -73,3 +73,79 @@ fn presets_that_change_nothing_are_reported() {
     let ignored = warned(json!({"animation_preset": "fade", "word_animation": words}));
     assert_eq!(ignored.len(), 1, "{ignored:?}");
 }
+
+/// A text in a box in a scene, with the fields of the composition, the scene, the box and the text.
+fn nested(levels: &Value) -> Composition {
+    let [mut body, mut scene, mut flex, mut text] = [0, 1, 2, 3].map(|level| levels[level].clone());
+    text["type"] = json!("text");
+    text["position"] = json!("absolute");
+    text["transcript_source"] = json!("a");
+    flex["type"] = json!("box");
+    flex["elements"] = json!([text]);
+    scene["type"] = json!("scene");
+    scene["elements"] =
+        json!([{"type": "audio", "id": "a", "source_url": "https://a.example/a"}, flex]);
+    body["elements"] = json!([scene]);
+    check(&body).expect("no violations").0
+}
+
+#[test]
+fn inherited_fields_are_as_if_written_on_the_text() {
+    let all = json!({"font_family": "Lora", "font_size": "5vmin", "font_weight": 300, "text_color": "red"});
+    let defaults =
+        json!({"font_family": "Inter", "font_size": 16, "font_weight": 400, "text_color": "white"});
+    let family = json!({"font_family": "Lora"});
+    let url = json!({"font_url": "https://a.example/f"});
+    let mixed =
+        json!({"font_family": "Lora", "font_size": 9, "font_weight": 900, "text_color": "red"});
+    for (levels, written) in [
+        (json!([all, {}, {}, {}]), &all),
+        (json!([defaults, all, {}, {}]), &all),
+        (json!([{}, defaults, all, {"font_size": null}]), &all),
+        (json!([all, all, all, defaults]), &defaults),
+        (
+            json!([all, {"font_size": 9}, {"font_weight": 900}, {}]),
+            &mixed,
+        ),
+        (json!([url, family, {}, {}]), &family),
+        (json!([{}, {}, url, family]), &family),
+        (json!([family, url, {}, {}]), &url),
+        (json!([family, {}, {}, url]), &url),
+    ] {
+        let expected = nested(&json!([{}, {}, {}, written]));
+        assert_eq!(
+            nested(&levels).elements[3],
+            expected.elements[3],
+            "{levels}"
+        );
+    }
+}
+
+#[test]
+fn a_font_is_fetched_only_if_used_and_named_where_it_is_written() {
+    let url = json!({"font_url": "https://a.example/f"});
+    let other = json!({"font_url": "https://a.example/g"});
+    for (levels, expected) in [
+        (json!([url, {}, {}, {}]), vec!["font_url"]),
+        (json!([url, other, {}, {}]), vec!["elements[0].font_url"]),
+        (
+            json!([url, {}, {}, other]),
+            vec!["elements[0].elements[1].elements[0].font_url"],
+        ),
+        (json!([url, {}, {"font_family": "Lora"}, {}]), vec![]),
+    ] {
+        let sources = nested(&levels).source_urls();
+        let paths: Vec<_> = sources[1..].iter().map(|font| font.path.as_str()).collect();
+        assert_eq!(paths, expected, "{levels}");
+    }
+}
+
+#[test]
+fn an_inherited_colour_takes_no_keyframes() {
+    for kind in ["scene", "box"] {
+        let keyframes = json!({"text_color": [{"time": 0, "value": "red"}]});
+        let body = json!({"elements": [{"type": kind, "duration": 1, "keyframes": keyframes}]});
+        let path = "elements[0].keyframes.text_color".to_owned();
+        assert_eq!(wrong(&body), [(path, UnsupportedCombination)]);
+    }
+}
