@@ -244,6 +244,9 @@ pub(super) fn text_warnings(
     let mut warnings = Vec::new();
     let elements = timeline.composition.elements.iter();
     let texts = elements.filter_map(|element| match &element.kind {
+        ElementKind::Text(shown) if shown.style.has_spans => {
+            Some((element.index, &shown.style, "spans"))
+        }
         ElementKind::Text(shown) => Some((element.index, &shown.style, "text")),
         _ => None,
     });
@@ -307,8 +310,9 @@ pub(super) fn text_warnings(
             // What is wrong with all captions of a file is said once.
             if seen.insert((element, message.clone())) {
                 let element = &timeline.composition.elements[element];
+                let list = if style.has_spans { "spans" } else { "words" };
                 let path = match word {
-                    Some(word) => format!("{}.words[{word}].style.font_family", element.path()),
+                    Some(word) => format!("{}.{list}[{word}].style.font_family", element.path()),
                     None => timeline.composition.field_path(element, field),
                 };
                 // So is what is wrong with a font that many texts inherit.

@@ -8,6 +8,7 @@ mod blocks;
 mod chromium;
 mod overflow;
 mod shapes;
+mod spans;
 mod text;
 mod wrapping;
 

@@ -111,6 +111,17 @@ struct ListBody {
     has_more: bool,
 }
 
+/// The start of an element's text or spans.
+fn text_label(element: &Value) -> Option<String> {
+    let spans = element["spans"].as_array().into_iter().flatten();
+    let mut texts = spans
+        .chain([element])
+        .filter_map(|part| part["text"].as_str())
+        .peekable();
+    texts.peek()?;
+    Some(texts.flat_map(str::chars).take(80).collect())
+}
+
 fn describe(project: &Project, document: &Document, version: u32) -> ProjectBody {
     let (request, elements) = (&document.render_request, document.elements());
     let text = |value: &Value| value.as_str().map(str::to_owned);
@@ -119,8 +130,7 @@ fn describe(project: &Project, document: &Document, version: u32) -> ProjectBody
         r#type: text(&element["type"]),
         time: element["time"].as_f64(),
         duration: element["duration"].as_f64(),
-        label: text(&element["name"])
-            .or_else(|| Some(element["text"].as_str()?.chars().take(80).collect())),
+        label: text(&element["name"]).or_else(|| text_label(element)),
         source: text(&element["source_url"]),
     };
     let summary = SummaryBody {

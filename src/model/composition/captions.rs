@@ -37,7 +37,11 @@ impl TextStyle {
             return Vec::new();
         }
         let text = self.untransformed_caption().text;
-        let mut ranges = find_styled(&text, &self.words);
+        let mut ranges = if self.has_spans {
+            self.span_ranges(&text)
+        } else {
+            find_styled(&text, &self.words)
+        };
         self.text_transform.apply(&text, &mut ranges);
         ranges
     }

@@ -8,6 +8,7 @@ use std::path::Path;
 use serde_json::{Map, Value};
 use shaders::catalogue::{self, BLENDS, EFFECTS, Exit, MOTIONS, PRESETS, TRANSITIONS};
 
+use super::contract::spans::TextSpan;
 use super::contract::{
     ChromaSettings, Clip, Common, Composition, Effect, Elements, Encoding, Motion, PictureLook,
     S3Destination, Transition, Visual, Word, WordAnimation,
@@ -32,7 +33,7 @@ const COMMON: [(&Table, &str); 4] = [
 ];
 
 /// Every object except the elements, with a link to the section that documents it.
-const OBJECTS: [(&Table, &str); 31] = [
+const OBJECTS: [(&Table, &str); 32] = [
     (Utterance::TABLE, "audio.md#speech"),
     (FlexItem::TABLE, "box.md#children"),
     (SourceRange::TABLE, "video.md#cuts"),
@@ -45,6 +46,7 @@ const OBJECTS: [(&Table, &str); 31] = [
     (Counter::TABLE, "text.md#counters"),
     (StyledWord::TABLE, "text.md#word-styles"),
     (Emphasis::TABLE, "text.md#word-styles"),
+    (TextSpan::TABLE, "text.md#spans"),
     (KeyTime::TABLE, "animation.md#keyframes"),
     (Group::TABLE, "animation.md#groups"),
     (StackLayout::TABLE, "animation.md#stacks"),

@@ -28,11 +28,15 @@ pub fn json_schema() -> Value {
         json!({ "required": [name], "properties": value })
     };
     if let Some(text) = definitions.get_mut("text") {
-        // Exactly one of the two. Client generators would read `oneOf` as the element's type and
+        // Exactly one kind of content. Client generators would read `oneOf` as the element's type and
         // drop its other fields.
-        text["if"] = json!({ "anyOf": [given("captions_url"), given("transcript_source")] });
+        let spans =
+            json!({ "required": ["spans"], "properties": { "spans": { "type": "array" } } });
+        let counter =
+            json!({ "required": ["counter"], "properties": { "counter": { "type": "object" } } });
+        text["if"] = json!({ "anyOf": [given("captions_url"), given("transcript_source"), spans] });
         text["then"] = json!({ "not": given("text") });
-        text["else"] = given("text");
+        text["else"] = json!({ "anyOf": [given("text"), counter] });
     }
     let audio = &mut definitions["audio"];
     audio["if"] =

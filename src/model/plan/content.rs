@@ -280,6 +280,18 @@ mod tests {
     }
 
     #[test]
+    fn a_boundary_between_spans_changes_the_key() {
+        let [before, after] = [["a", "aa"], ["aa", "a"]].map(|[plain, bold]| {
+            let mut body = body("https://example.com/a", "cross_dissolve");
+            body["elements"][0]["text"] = Value::Null;
+            body["elements"][0]["spans"] =
+                json!([{"text": plain}, {"text": bold, "style": {"bold": true}}]);
+            body
+        });
+        assert_eq!(changed(&before, &after), [0]);
+    }
+
+    #[test]
     fn graphics_change_the_keys_of_their_frames() {
         let mut before = body("https://example.com/a", "cross_dissolve");
         let shape =

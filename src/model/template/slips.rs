@@ -55,7 +55,7 @@ pub(super) fn unindexed(path: &str) -> String {
     path.split(['[', ']']).step_by(2).collect()
 }
 
-/// Finds drawn text that looks like a placeholder but is none, in a composition or an element.
+/// Finds drawn text that looks like a placeholder but is none, in a composition, an element or a span.
 pub(super) fn literal_placeholders(
     container: &Value,
     path: &str,
@@ -94,18 +94,15 @@ pub(super) fn literal_placeholders(
             warnings.push(Warning::new(format!("{path}.{field}"), LITERAL, message));
         }
     }
-    for (index, element) in container["elements"]
-        .as_array()
-        .into_iter()
-        .flatten()
-        .enumerate()
-    {
-        literal_placeholders(
-            element,
-            &item(&member(path, "elements"), index),
-            variables,
-            warnings,
-        );
+    for list in ["elements", "spans"] {
+        for (index, child) in container[list].as_array().into_iter().flatten().enumerate() {
+            literal_placeholders(
+                child,
+                &item(&member(path, list), index),
+                variables,
+                warnings,
+            );
+        }
     }
 }
 

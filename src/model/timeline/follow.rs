@@ -183,18 +183,27 @@ impl Round<'_> {
             start: self.output(word.start),
             end: self.output(word.end),
         });
-        let styled = style
-            .words
-            .iter()
-            .zip(written.styled_ranges())
-            .filter(|(_, range)| !mask[range.clone()].contains(&false));
+        let ranges = written.styled_ranges();
+        let styled = if style.has_spans {
+            style.cut_spans(&ranges, |range| {
+                masked(&caption.text[range.clone()], &mask[range])
+            })
+        } else {
+            style
+                .words
+                .iter()
+                .zip(ranges)
+                .filter(|(_, range)| !mask[range.clone()].contains(&false))
+                .map(|(word, _)| word.clone())
+                .collect()
+        };
         TextStyle {
             text: Some(masked(&caption.text, &mask).trim().to_owned()),
             word_animation: Some(WordAnimation {
                 style: animation.style,
                 words: words.collect(),
             }),
-            words: styled.map(|(word, _)| word.clone()).collect(),
+            words: styled,
             ..style.without_origin()
         }
     }

@@ -55,6 +55,8 @@ pub mod subtitles;
 #[cfg(test)]
 pub(crate) mod testing;
 mod text_fit;
+#[cfg(test)]
+mod text_span_tests;
 mod thumbnail;
 #[cfg(test)]
 mod timing_tests;

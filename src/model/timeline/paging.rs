@@ -304,15 +304,23 @@ fn of_text(
         .into_iter()
         .filter(|page| !page.spans.is_empty())
         .map(|page| {
-            let [first, last] = [page.text.start, page.text.end]
-                .map(|at| styled.partition_point(|word| word.start < at));
+            let words = if style.has_spans {
+                let on_page = |offset: usize| offset.min(page.text.end).max(page.text.start);
+                style.cut_spans(&styled, |range| {
+                    caption.text[on_page(range.start)..on_page(range.end)].to_owned()
+                })
+            } else {
+                let [first, last] = [page.text.start, page.text.end]
+                    .map(|at| styled.partition_point(|word| word.start < at));
+                style.words[first..last].to_vec()
+            };
             let style = TextStyle {
                 text: Some(caption.text[page.text].trim().to_owned()),
                 word_animation: Some(WordAnimation {
                     style: animation.style,
                     words: animation.words[page.words].to_vec(),
                 }),
-                words: style.words[first..last].to_vec(),
+                words,
                 ..blank.clone()
             };
             (page.spans, style)

@@ -68,6 +68,7 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
             }
             ElementKind::Text(text) => {
                 let style = &mut text.style;
+                style.join_spans();
                 if style.transcript_source.is_some()
                     && (follows_voice || style.given_script().is_some())
                 {

@@ -171,13 +171,15 @@ fn text(text: &TextGiven, path: &str, report: &mut Report<'_>) {
             "text requires the field duration",
         );
     }
+    spans(text, path, report);
     match (&style.text, &style.captions_url) {
         // One that is given and cannot be is reported already.
         (None, None) if report.has_at(&member(path, "text")) => {}
         (None, None) if report.has_at(&member(path, "captions_url")) => {}
+        (None, None) if style.spans.is_some() || report.has_at(&member(path, "spans")) => {}
         (None, None) if style.counter.is_none() && !is_transcribed => {
             let message =
-                "a text element requires text, captions_url, transcript_source or counter";
+                "a text element requires text, spans, captions_url, transcript_source or counter";
             report.violation(&member(path, "text"), ViolationCode::Required, message);
         }
         (Some(_), Some(_)) => {
@@ -234,6 +236,37 @@ fn text(text: &TextGiven, path: &str, report: &mut Report<'_>) {
             "stroke and {other} cannot both be true; for an outline, set stroke_color and stroke_width"
         );
         report.violation(&member(path, field), ViolationCode::Conflict, message);
+    }
+}
+
+/// Spans are the whole content of a text, and share its limit.
+fn spans(text: &TextGiven, path: &str, report: &mut Report<'_>) {
+    let style = &text.style;
+    let Some(spans) = &style.spans else {
+        return;
+    };
+    let path = member(path, "spans");
+    for (other, is_set) in [
+        ("text", style.text.is_some()),
+        (
+            "words",
+            style.words.as_ref().is_some_and(|words| !words.is_empty()),
+        ),
+        ("captions_url", style.captions_url.is_some()),
+        ("transcript_source", style.transcript_source.is_some()),
+        ("counter", style.counter.is_some()),
+    ] {
+        if is_set {
+            let message = format!("spans cannot be combined with {other}; remove one");
+            report.violation(&path, ViolationCode::Conflict, message);
+        }
+    }
+    let texts = spans.iter().filter_map(|(_, span)| span.text.as_deref());
+    let count = texts.flat_map(str::chars).count();
+    let limit = report.limits.text_chars;
+    if count > limit {
+        let message = format!("spans have {count} characters in all; the limit is {limit}");
+        report.violation(&path, ViolationCode::LimitExceeded, message);
     }
 }
 

@@ -88,7 +88,12 @@ fn counter(text: &Text, path: &str, report: &mut Report<'_>) {
 
 fn words(text: &Text, path: &str, report: &mut Report<'_>) {
     let matched = text.style.styled_ranges().len();
-    let Some(missing) = text.style.words.get(matched) else {
+    let Some(missing) = text
+        .style
+        .words
+        .get(matched)
+        .filter(|_| !text.style.has_spans)
+    else {
         return;
     };
     if let Some(field) = text.style.cue_field() {

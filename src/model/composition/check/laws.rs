@@ -41,7 +41,7 @@ fn body_of(object: &Table, extra: &[(&str, Value)]) -> Value {
     for (name, value) in extra {
         fields[name] = value.clone();
         // One of both is shown.
-        if *name == "captions_url" && !value.is_null() {
+        if ["captions_url", "spans"].contains(name) && !value.is_null() {
             fields["text"] = Value::Null;
         }
         if *name == "speech" && !value.is_null() {

@@ -16,6 +16,7 @@ mod relative;
 mod requests;
 mod scene;
 mod shape;
+pub(crate) mod spans;
 pub(crate) mod text_defaults;
 mod text_options;
 mod typography;

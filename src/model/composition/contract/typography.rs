@@ -3,6 +3,7 @@
 use shaders::catalogue::Preset;
 
 use super::names::{FontStyle, TextAlign, TextDecoration, TextWrap, VerticalAlign, WordStyle};
+use super::spans::TextSpan;
 use super::{
     BackgroundStyle, Counter, OverflowWrap, PageBreaks, StyledWord, TextDirection, TextFit,
     TextTransform,
@@ -40,7 +41,7 @@ pub(super) const WORD_BOOST: Array<Spelled<String>> = Array {
 object! {
     /// Content and typography of a text element.
     TextStyle / TextStyleGiven = "style" {
-        /// Text to draw; `\n` starts a new line, and an empty text draws nothing. Required unless `captions_url`,
+        /// Text to draw; `\n` starts a new line, and an empty text draws nothing. Required unless `spans`, `captions_url`,
         /// `transcript_source` or `counter` is set.
         text: String, optional = Text;
         /// URL of an SRT, VTT or ASS subtitle file to burn in instead of `text`. Cue times are relative to the element's
@@ -145,6 +146,10 @@ object! {
         max_width: Length, optional = DISTANCE;
         /// `anywhere` breaks a word that is wider than the box, such as a URL, as in CSS. It does not apply to `nowrap`.
         overflow_wrap: OverflowWrap, or "\"normal\"" = Choice::<OverflowWrap>::NEW;
+        /// Up to 5,000 styled parts that are joined exactly, instead of `text` and `words`.
+        spans: Vec<TextSpan>, optional = Array { of: Nested::<TextSpan>::NEW, min: 0, max: 5000 };
+        /// Whether `words` holds the request's `spans`, which cover the whole text.
+        has_spans: bool, implied = Computed(Some(false));
     }
 
     /// Word-by-word (karaoke) caption animation.

@@ -56,6 +56,8 @@ pub(crate) const FIELDS: &[&str] = &[
     "let.a",
     "text_color",
     "words",
+    "spans",
+    "spans.0.text",
     "word_boost.0",
     "word_animation.words",
     "keyframes.x.0.value",

@@ -149,3 +149,39 @@ fn an_inherited_colour_takes_no_keyframes() {
         assert_eq!(wrong(&body), [(path, UnsupportedCombination)]);
     }
 }
+
+#[test]
+fn spans_are_the_only_content_and_have_limits() {
+    let spans = |count, text| json!(vec![json!({"text": text}); count]);
+    let body = with("text", &json!({"text": null, "spans": spans(5000, "éé")}));
+    assert_eq!(check(&body).expect("both limits").1, []);
+    for (field, value, path, code) in [
+        ("text", json!("x"), "spans", Conflict),
+        ("words", json!([{"word": "x"}]), "spans", Conflict),
+        (
+            "captions_url",
+            json!("https://a.example/a"),
+            "spans",
+            Conflict,
+        ),
+        ("transcript_source", json!("a"), "spans", Conflict),
+        ("counter", json!({"to_value": 1}), "spans", Conflict),
+        ("spans", json!("x"), "spans", Type),
+        (
+            "spans",
+            json!([{"text": "x"}, {}]),
+            "spans[1].text",
+            Required,
+        ),
+        ("spans", spans(5001, ""), "spans", LimitExceeded),
+        ("spans", spans(3334, "abc"), "spans", LimitExceeded),
+    ] {
+        let mut fields = json!({"text": null, "spans": spans(1, "x")});
+        fields[field] = value;
+        assert_eq!(
+            wrong(&with("text", &fields)),
+            [(format!("elements[0].{path}"), code)],
+            "{field}"
+        );
+    }
+}
