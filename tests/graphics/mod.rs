@@ -10,6 +10,7 @@ mod overflow;
 mod shapes;
 mod spans;
 mod text;
+mod ticker;
 mod wrapping;
 
 use serde_json::{Value, json};

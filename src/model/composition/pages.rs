@@ -9,6 +9,7 @@ use serde_json::{Map, Value};
 use shaders::catalogue::{self, BLENDS, EFFECTS, Exit, MOTIONS, PRESETS, TRANSITIONS};
 
 use super::contract::spans::TextSpan;
+use super::contract::text_marquee::Marquee;
 use super::contract::{
     ChromaSettings, Clip, Common, Composition, Effect, Elements, Encoding, Motion, PictureLook,
     S3Destination, Transition, Visual, Word, WordAnimation,
@@ -33,7 +34,7 @@ const COMMON: [(&Table, &str); 4] = [
 ];
 
 /// Every object except the elements, with a link to the section that documents it.
-const OBJECTS: [(&Table, &str); 32] = [
+const OBJECTS: [(&Table, &str); 33] = [
     (Utterance::TABLE, "audio.md#speech"),
     (FlexItem::TABLE, "box.md#children"),
     (SourceRange::TABLE, "video.md#cuts"),
@@ -47,6 +48,7 @@ const OBJECTS: [(&Table, &str); 32] = [
     (StyledWord::TABLE, "text.md#word-styles"),
     (Emphasis::TABLE, "text.md#word-styles"),
     (TextSpan::TABLE, "text.md#spans"),
+    (Marquee::TABLE, "text.md#marquee"),
     (KeyTime::TABLE, "animation.md#keyframes"),
     (Group::TABLE, "animation.md#groups"),
     (StackLayout::TABLE, "animation.md#stacks"),

@@ -269,6 +269,7 @@ mod tests {
         for (element, field, value, expected) in [
             (0, "text", json!("Other"), vec![0]),
             (0, "overflow_wrap", json!("anywhere"), vec![0]),
+            (0, "marquee", json!({"speed": 50}), vec![0]),
             (2, "contrast", json!(10), vec![1, 2]),
             (2, "volume", json!(50), vec![3]),
             (1, "name", json!("Intro"), vec![]),

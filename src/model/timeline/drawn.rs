@@ -39,6 +39,9 @@ pub(super) fn drawn(
 
 /// Letters with what lies round them.
 pub(super) fn written(style: &TextStyle, lines: &TextBlock, size: (f64, f64)) -> Edges {
+    if style.marquee.is_some() {
+        return [0.0, 0.0, size.0, size.1];
+    }
     let top = style.top(size.1, lines.height);
     let [left, above, right, below] = lines.ink;
     let letters = [left, top + above, right, top + below];

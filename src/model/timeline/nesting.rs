@@ -1,5 +1,7 @@
 //! Layers that are composited in isolation first, and the pixel grids that layouts are drawn on.
 
+mod marquee;
+
 use std::sync::Arc;
 
 use framelane_types::{Digest, FrameIndex};
@@ -7,6 +9,7 @@ use sha2::{Digest as _, Sha256};
 use shaders::catalogue::Blend;
 use shaders::raster::Pass;
 
+use self::marquee::{Scroll, Strip};
 use super::drawn::Edges;
 use super::stack::Placed;
 use super::{Timeline, layout};
@@ -230,7 +233,7 @@ impl Timeline {
         }
     }
 
-    /// Completes the layer of a scene or of a letterboxed element.
+    /// Completes the layer of a scene, a marquee or a letterboxed element.
     pub(super) fn nest(
         &self,
         element: &Element,
@@ -258,6 +261,8 @@ impl Timeline {
             }
         } else if element.letterbox() == Letterbox::Blur && leaves_bars(&layer) {
             self.letterboxed(element, &mut layer, at, view)?
+        } else if element.marquee().is_some() {
+            self.marquee(element, &mut layer, at, view)?
         } else {
             return Some(layer);
         };
@@ -271,6 +276,38 @@ impl Timeline {
             nested: Some(Arc::new(nested)),
             ..layer
         })
+    }
+
+    /// The copies of the text of `outer`, over its background.
+    fn marquee(
+        &self,
+        element: &Element,
+        outer: &mut Layer,
+        at: MediaTime,
+        view: View,
+    ) -> Option<Evaluated> {
+        let marquee = element.marquee()?;
+        let text = self.written(element, at)?;
+        // The final width: a gap that changed would move the copies.
+        let (width, _) = self.placement(element)?.size;
+        let scroll = Scroll {
+            distance: marquee.speed * (at - element.common().time).as_f64(),
+            gap: marquee
+                .gap
+                .map_or(text.style.font_size, |gap| gap.pixels(width)),
+        };
+        let strip = Strip::take(outer, text.style);
+        let view = self.view_inside(element, outer, view);
+        // Warnings need only the box.
+        let copies = if view.is_survey {
+            Vec::new()
+        } else {
+            strip.copies(text, scroll, view.uniform())
+        };
+        let stack = copies
+            .into_iter()
+            .map(|copy| Placed::of(copy, Some(element.index)));
+        Some(self.finish(stack.collect(), strip.background, view))
     }
 
     /// The content of `outer` over its blurred copy. `outer` keeps only its placement and decoration.

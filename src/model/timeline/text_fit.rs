@@ -17,6 +17,7 @@ const MIN_SCALE: f64 = 0.5;
 pub(super) fn is_fitted(text: &Text) -> bool {
     text.style.text_fit == TextFit::Shrink
         || text.style.counter.is_some()
+        || text.style.marquee.is_some()
         || text.visual.width == Size::Auto
         || text
             .common
@@ -67,6 +68,7 @@ impl Timeline {
             .map(|caption| &caption.lines);
         let widest = captions
             .chain(self.texts.get(element.index)?)
+            .filter(|_| text.style.marquee.is_none())
             .map(ink_width)
             .fold(0.0, f64::max);
         // A box as large as the canvas is that of a ticker, or has the warning `text_off_canvas`.
@@ -141,7 +143,7 @@ impl Timeline {
                     fits &= shrink(style, (width, height), measure);
                     let smallest = self.text_scales.entry(index).or_insert(1.0);
                     *smallest = smallest.min(style.font_size / full_size);
-                } else if visual.width == Size::Auto {
+                } else if visual.width == Size::Auto || style.marquee.is_some() {
                     reserve_margins(style, (width, height), measure);
                 }
                 widest = widest.max(outer_width(style, &measure.measure(style, width)));
@@ -239,7 +241,7 @@ pub(super) fn outer_width(style: &TextStyle, lines: &TextBlock) -> f64 {
 }
 
 pub(super) fn fits_width(style: &TextStyle, lines: &TextBlock, width: f64) -> bool {
-    ink_width(lines) + 2.0 * style.x_inset <= width + SLACK
+    style.marquee.is_some() || ink_width(lines) + 2.0 * style.x_inset <= width + SLACK
 }
 
 fn ink_width(lines: &TextBlock) -> f64 {

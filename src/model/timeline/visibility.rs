@@ -277,6 +277,11 @@ pub(super) fn text_edges(text: Written<'_>, size: (f64, f64)) -> Edges {
         [left, offset + top, right, offset + bottom],
         (-BEARINGS.0 * em, -BEARINGS.1 * em),
     );
+    if text.style.marquee.is_some() {
+        // Its ends are meant to be cut off, so only its middle counts.
+        let middle = size.0 / 2.0;
+        return [middle - 0.5, letters[1], middle + 0.5, letters[3]];
+    }
     both(
         letters,
         drawn::background(text.style, &text.lines, size).unwrap_or(letters),

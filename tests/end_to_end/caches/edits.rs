@@ -122,7 +122,7 @@ fn base(origin: &Origin) -> Value {
                 "motion": [{"type": "ken_burns_in"}]}]}),
         json!({"type": "box", "time": 1, "duration": 0.5, "z_index": 4, "reflow": 0.2, "background_color": "teal", "elements": [
             {"type": "media", "source_url": url("logo.png"), "width": 12},
-            {"type": "text", "spans": [{"text": "a"}, {"text": "b", "style": {"color": "red"}}], "width": 20},
+            {"type": "text", "spans": [{"text": "a"}, {"text": "b", "style": {"color": "red"}}], "width": 20, "marquee": {"speed": 30}},
             {"type": "text", "text": "A b", "time": 0.1, "font_size": 8}]}),
     ];
     json!({"width": 64, "height": 36, "frame_rate": 10, "duration": 3, "background_image_url": url("background.png"),

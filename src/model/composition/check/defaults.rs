@@ -79,6 +79,7 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                 }
                 of_text(text, fields, canvas);
                 inherit(text, fields, inherited);
+                text.apply_marquee();
             }
             ElementKind::Image(image) if image.look.follows_face && fields["fit"].is_null() => {
                 image.fit = Fit::Cover;

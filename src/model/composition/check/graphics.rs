@@ -3,7 +3,7 @@
 use kurbo::Shape as _;
 
 use crate::composition::fields::report::{Report, item, member};
-use crate::composition::{Composition, ElementKind, MotionScope, Shape, Text, ViolationCode};
+use crate::composition::{Composition, ElementKind, Shape, Text, ViolationCode};
 
 const MIN_VIEW_SIDE: f64 = 0.01;
 /// The distance of a path from its view box's origin, in view boxes.
@@ -20,7 +20,7 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
                 }
             }
             ElementKind::Text(text) => {
-                counter(text, path, report);
+                super::changing_text::check(text, path, report);
                 words(text, &member(path, "words"), report);
             }
             _ => {}
@@ -59,31 +59,6 @@ fn shape_violation(shape: &Shape) -> Option<(&'static str, ViolationCode, String
         );
         ("stroke_dash", ViolationCode::LimitExceeded, message)
     })
-}
-
-/// A counter's characters change, so nothing can refer to them.
-fn counter(text: &Text, path: &str, report: &mut Report<'_>) {
-    let (style, motions) = (&text.style, &text.visual.motion);
-    let by_character = motions
-        .iter()
-        .any(|motion| motion.scope == MotionScope::Character || motion.preset.is_some());
-    for (other, is_set) in [
-        ("captions_url", style.captions_url.is_some()),
-        ("transcript_source", style.transcript_source.is_some()),
-        ("word_animation", style.word_animation.is_some()),
-        ("words", !style.words.is_empty()),
-        ("animation_preset", style.animation_preset.is_some()),
-        ("a per-character motion", by_character),
-    ] {
-        if is_set && style.counter.is_some() {
-            let message = format!("counter cannot be combined with {other}; remove one");
-            report.violation(
-                &member(path, "counter"),
-                ViolationCode::UnsupportedCombination,
-                message,
-            );
-        }
-    }
 }
 
 fn words(text: &Text, path: &str, report: &mut Report<'_>) {

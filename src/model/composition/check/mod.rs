@@ -5,6 +5,7 @@
 
 mod animation;
 mod animation_slips;
+mod changing_text;
 mod defaults;
 mod element_rules;
 mod flex;

@@ -18,6 +18,7 @@ mod scene;
 mod shape;
 pub(crate) mod spans;
 pub(crate) mod text_defaults;
+pub(crate) mod text_marquee;
 mod text_options;
 mod typography;
 mod utterance;

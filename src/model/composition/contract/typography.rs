@@ -4,6 +4,7 @@ use shaders::catalogue::Preset;
 
 use super::names::{FontStyle, TextAlign, TextDecoration, TextWrap, VerticalAlign, WordStyle};
 use super::spans::TextSpan;
+use super::text_marquee::Marquee;
 use super::{
     BackgroundStyle, Counter, OverflowWrap, PageBreaks, StyledWord, TextDirection, TextFit,
     TextTransform,
@@ -150,6 +151,8 @@ object! {
         spans: Vec<TextSpan>, optional = Array { of: Nested::<TextSpan>::NEW, min: 0, max: 5000 };
         /// Whether `words` holds the request's `spans`, which cover the whole text.
         has_spans: bool, implied = Computed(Some(false));
+        /// Repeats the text in one line that scrolls through the element's box, as a ticker.
+        marquee: Marquee, optional = Nested::<Marquee>::NEW;
     }
 
     /// Word-by-word (karaoke) caption animation.

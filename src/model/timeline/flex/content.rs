@@ -39,7 +39,11 @@ impl TextContent {
         };
         let width = |lines: &TextBlock| narrow(outer_width(style, lines) + SLACK);
         let lines = measure.measure(&unwrapped, 0.0);
-        let max_width = width(&lines);
+        let max_width = if style.marquee.is_some() {
+            0.0
+        } else {
+            width(&lines)
+        };
         let horizontal = match style.text_align {
             TextAlign::Center => 0.5,
             TextAlign::Right => 1.0,
@@ -123,6 +127,10 @@ impl TextContent {
     pub(super) fn pin(&mut self, bounds: Bounds) -> Bounds {
         let [x, y, width, height] = bounds;
         let size = *self.pinned.get_or_insert(Size { width, height });
+        if self.style.marquee.is_some() {
+            // It has no line breaks to retain, and fills any box.
+            return bounds;
+        }
         self.max_width = self.max_width.min(size.width);
         self.min_width = self.max_width;
         let vertical = match self.style.vertical_align {

@@ -185,3 +185,21 @@ fn spans_are_the_only_content_and_have_limits() {
         );
     }
 }
+
+#[test]
+fn a_marquee_rejects_what_it_cannot_repeat() {
+    for mut fields in [
+        json!({"text": null, "captions_url": "https://a.example/a"}),
+        json!({"counter": {"to_value": 1}}),
+        json!({"word_animation": {"style": "box", "words": [{"text": "x", "start": 0, "end": 1}]}}),
+        json!({"animation_preset": "typewriter"}),
+        json!({"motion": [{"type": "fade", "scope": "character"}]}),
+        json!({"background": true, "background_style": "line_round"}),
+        json!({"width": "auto"}),
+        json!({"max_width": 100}),
+    ] {
+        fields["marquee"] = json!({"speed": 10});
+        let expected = ("elements[0].marquee".to_owned(), UnsupportedCombination);
+        assert_eq!(wrong(&with("text", &fields)), [expected], "{fields}");
+    }
+}
