@@ -9,6 +9,7 @@ use serde_json::{Map, Value};
 use shaders::catalogue::{self, BLENDS, EFFECTS, Exit, MOTIONS, PRESETS, TRANSITIONS};
 
 use super::contract::spans::TextSpan;
+use super::contract::text_defaults::InheritedStyle;
 use super::contract::text_marquee::Marquee;
 use super::contract::{
     ChromaSettings, Clip, Common, Composition, Effect, Elements, Encoding, Motion, PictureLook,
@@ -26,11 +27,12 @@ use super::{
 const MAX_LISTED: usize = 12;
 
 /// The field groups that several elements include, each with its heading in `common.md`.
-const COMMON: [(&Table, &str); 4] = [
+const COMMON: [(&Table, &str); 5] = [
     (Common::TABLE, "Identity and timing"),
     (Visual::TABLE, "Layout and compositing"),
     (PictureLook::TABLE, "Cropping and colour"),
     (Clip::TABLE, "Trimming and audio"),
+    (InheritedStyle::TABLE, "Inherited text style"),
 ];
 
 /// Every object except the elements, with a link to the section that documents it.
