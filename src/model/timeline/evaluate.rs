@@ -73,9 +73,10 @@ impl Timeline {
         let (mut pose, mut units) = (Pose::REST, Vec::new());
         let resting = placement.within(&group.rest);
         if !visual.motion.is_empty() {
-            let [_, top, _, bottom] = placement.bounds(canvas, [0.0, 0.0, size.0, size.1]);
+            let [left, top, right, bottom] = placement.bounds(canvas, [0.0, 0.0, size.0, size.1]);
             let moving = Moving {
                 identity: looks::identity(element),
+                width: right - left,
                 height: bottom - top,
                 motions: &visual.motion,
                 animations: &self.composition.custom_animations,

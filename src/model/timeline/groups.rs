@@ -107,6 +107,7 @@ impl Timeline {
                     centres_focus: false,
                     canvas,
                     bounds: drawn,
+                    width: boxes[2] - boxes[0],
                     height: boxes[3] - boxes[1],
                     identity: group.id.clone(),
                 };

@@ -44,6 +44,8 @@ mod seams;
 mod sequence;
 mod shots;
 mod shown;
+#[cfg(test)]
+mod slide_tests;
 mod slips;
 mod source;
 mod span;

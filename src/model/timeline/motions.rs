@@ -60,6 +60,8 @@ pub(super) struct Moving<'a> {
     pub(super) canvas: (f64, f64),
     /// Left, top, right and bottom of what is drawn at rest.
     pub(super) bounds: [f64; 4],
+    /// Width of its box on the canvas.
+    pub(super) width: f64,
     /// Height of its box on the canvas.
     pub(super) height: f64,
     /// What its seeds derive from.
@@ -124,20 +126,32 @@ impl Moving<'_> {
                 if is_at_rest(motion, &course) {
                     return Some(all);
                 }
-                Some(all.and(self.aimed(
-                    motion,
-                    pose(&Course {
-                        eased: course.eased,
-                        even: course.even,
-                        leaves: course.leaves,
-                        canvas: self.canvas,
-                        bounds: self.bounds,
-                        height: self.height,
-                        seconds: course.seconds,
-                        seed,
-                    }),
-                )))
+                let course = Course {
+                    eased: course.eased,
+                    even: course.even,
+                    leaves: course.leaves,
+                    canvas: self.canvas,
+                    bounds: self.bounds,
+                    height: self.height,
+                    seconds: course.seconds,
+                    seed,
+                };
+                Some(all.and(self.aimed(motion, pose(&self.with_distance(motion, course)))))
             })
+    }
+
+    /// Applies `distance`. A slide travels to the edge of the canvas, so it is given a point that far from each edge.
+    fn with_distance(&self, motion: &Motion, course: Course) -> Course {
+        let Some(distance) = motion.distance else {
+            return course;
+        };
+        let x = distance.pixels(self.width);
+        let y = distance.pixels(self.height);
+        Course {
+            canvas: (2.0 * x, 2.0 * y),
+            bounds: [x, y, x, y],
+            ..course
+        }
     }
 
     /// Applies `amount` and `focus` to the pose of a Ken Burns motion.

@@ -299,6 +299,13 @@ pub(super) fn motion_allows(
             "amount requires a Ken Burns motion",
         );
     }
+    if motion.distance.is_some() && (by_character || !kind.name.starts_with("slide_")) {
+        report.violation(
+            &member(path, "distance"),
+            ViolationCode::UnsupportedCombination,
+            "distance requires a slide_* type with scope \"element\"",
+        );
+    }
     if motion.spacing.is_some() && (!by_character || kind.loops) {
         report.violation(
             &member(path, "spacing"),

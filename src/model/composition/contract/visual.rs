@@ -121,6 +121,9 @@ object! {
         amount: f64, optional = Number { min: 0.0, max: 300.0, above: false };
         /// A `duration` in percent, as a fraction.
         fraction ["duration"]: f64, optional = Fraction;
+        /// How far a `slide_*` motion travels, in pixels or percent of the element's size in that direction. By default it
+        /// clears the canvas. Requires `scope: "element"`.
+        distance: Length, optional = DISTANCE;
     }
 }
 
