@@ -6,6 +6,7 @@
 
 mod blocks;
 mod chromium;
+mod frosted;
 mod overflow;
 mod shapes;
 mod spans;

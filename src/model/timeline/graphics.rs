@@ -155,12 +155,17 @@ impl Timeline {
     }
 }
 
-/// The layer that filters what is below the `layer` of a shape with a backdrop filter.
+/// The layer that filters what is below the `layer` of an element with a backdrop filter, if that layer is a graphic.
 pub(super) fn backdrop_mask(element: &Element, layer: &Layer) -> Option<Layer> {
-    let ElementKind::Shape(shape) = &element.kind else {
-        return None;
+    let (sigma, cell) = match &element.kind {
+        ElementKind::Shape(shape) => (shape.backdrop_blur, shape.backdrop_pixelate),
+        ElementKind::Scene(scene) => (scene.backdrop_blur, 0.0),
+        _ => return None,
     };
-    let graphic = layer.graphic.as_deref().filter(|_| shape.has_backdrop())?;
+    let graphic = layer
+        .graphic
+        .as_deref()
+        .filter(|_| element.has_backdrop())?;
     let scale = layer.transform.apply((1.0, 0.0));
     let (origin, below) = (
         layer.transform.apply((0.0, 0.0)),
@@ -188,8 +193,8 @@ pub(super) fn backdrop_mask(element: &Element, layer: &Layer) -> Option<Layer> {
             ..decoration
         }),
         backdrop: Some(Backdrop {
-            sigma: shape.backdrop_blur * scale,
-            cell: shape.backdrop_pixelate * scale,
+            sigma: sigma * scale,
+            cell: cell * scale,
         }),
         blend: Blend::NONE,
         ..layer.clone()

@@ -34,6 +34,7 @@ mod ramp;
 mod reframing;
 mod relative;
 mod resolve;
+mod scene_backdrop;
 #[cfg(test)]
 mod scene_tests;
 mod scenes;

@@ -15,6 +15,11 @@ pub(super) struct OpenEnd {
     max_gap: MediaTime,
 }
 
+/// Whether an element is of a kind that is used to hide a part of footage.
+pub(super) fn may_redact(element: &Element) -> bool {
+    matches!(element.kind, ElementKind::Shape(_) | ElementKind::Image(_)) || element.has_backdrop()
+}
+
 impl Timeline {
     /// The box of the element's scene, or the canvas. An animated box counts with its final size.
     pub(super) fn canvas_of(&self, element: &Element) -> (f64, f64) {
@@ -99,7 +104,7 @@ impl Timeline {
         }
     }
 
-    /// The elements that hold if `open` does, and until when. Shapes and images may mask its last frame, so they stay.
+    /// The elements that hold if `open` does, and until when. Those that may redact its last frame stay.
     fn held_with(&self, open: &OpenEnd) -> Option<(Vec<usize>, MediaTime)> {
         let clip = &self.composition.elements[open.element];
         let (_, end) = self.span(clip)?;
@@ -127,10 +132,7 @@ impl Timeline {
             if other.look().is_some() && gap.contains(&self.frame_from(other.common().time)) {
                 return None;
             }
-            if matches!(other.kind, ElementKind::Shape(_) | ElementKind::Image(_))
-                && ends_in_gap(other)
-                && !has_left(other)
-            {
+            if may_redact(other) && ends_in_gap(other) && !has_left(other) {
                 held.push(other);
             }
         }

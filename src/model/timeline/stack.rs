@@ -69,8 +69,7 @@ impl Timeline {
                 .get((*placed.elements.first()?)?)?
                 .scene()
                 .filter(|scene| scene.flex.is_none())?;
-            let is_background =
-                matches!(&placed.node, Node::Layer(layer) if layer.content == Content::Shape);
+            let is_background = matches!(&placed.node, Node::Layer(layer) if layer.content == Content::Shape && layer.backdrop.is_none());
             (is_background && scene.background_color.a == u8::MAX)
                 .then_some((position, scene.background_color))
         };
@@ -122,7 +121,9 @@ impl Timeline {
                     visual.z_index,
                     Reverse(self.composition.depth(element.index)),
                 );
-                let parts = self.parts(element, (frame, at), view).into_iter();
+                let parts = self.parts(element, (frame, at), view);
+                let backdrop = super::scene_backdrop::below(self, element, &parts, at, view);
+                let parts = backdrop.into_iter().chain(parts);
                 stack.extend(parts.map(|placed| Placed { order, ..placed }));
             }
         }

@@ -334,6 +334,7 @@ impl Timeline {
             .composition
             .children(list)
             .filter(|element| element.is_visible() && element.flex().is_none());
+        let seen = seen.filter(|element| !element.has_backdrop());
         let has_scenes = seen.filter_map(Element::scene).count() > 1;
         self.row_of(list, |element| {
             element.flex().is_none() && (!has_scenes || element.scene().is_some())

@@ -417,8 +417,10 @@ impl Survey<'_> {
                 if let Some(nested) = layer.nested.as_ref().filter(|_| element.scene().is_some()) {
                     fates.extend(self.fates_in(nested, at));
                 }
-                // This replaces the fate of a nested background.
-                fates.insert(element.index, fate);
+                // This replaces the fate of a nested background. An element may cover its own backdrop filter.
+                if layer.backdrop.is_none() || !fates.contains_key(&element.index) {
+                    fates.insert(element.index, fate);
+                }
             }
             let solids: Vec<_> = layers
                 .iter()

@@ -28,7 +28,7 @@ fn resolved(body: &Value) -> (Timeline, Vec<Warning>) {
 
 /// `expected` has each warning's code, path and frames, separated by commas.
 #[track_caller]
-fn check(body: &Value, expected: &str) {
+pub(super) fn check(body: &Value, expected: &str) {
     let describe = |warning: &Warning| {
         let frames = warning
             .from

@@ -24,7 +24,7 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
                     .find(id, &path)
                     .is_some_and(Element::has_backdrop)
                 {
-                    references.conflict(&path, "a shape with a backdrop filter cannot be in a transition; put it in a scene with what it covers");
+                    references.conflict(&path, "an element with a backdrop filter cannot be in a transition; put it in a scene with what it covers");
                 }
             }
         }

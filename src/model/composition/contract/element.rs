@@ -333,7 +333,11 @@ impl Element {
     }
 
     pub(crate) fn has_backdrop(&self) -> bool {
-        matches!(&self.kind, ElementKind::Shape(shape) if shape.has_backdrop())
+        match &self.kind {
+            ElementKind::Shape(shape) => shape.has_backdrop(),
+            ElementKind::Scene(scene) => scene.backdrop_blur > 0.0,
+            _ => false,
+        }
     }
 
     pub(crate) fn letterbox(&self) -> Letterbox {

@@ -3,6 +3,7 @@
 use super::composition::TRANSITIONS;
 use super::element_list::Children;
 use super::flex::{FlexContainer, FlexContainerGiven};
+use super::shape::BACKDROP;
 use super::{Common, Composition, Element, ElementKind, PictureLook, Transition, Visual};
 use crate::composition::Rgba;
 use crate::composition::fields::adapters::Computed;
@@ -27,6 +28,8 @@ object! {
         is_plain: bool, implied = Computed(Some(false));
         /// The layout of its elements, if it is a box.
         flex: FlexContainer, optional = Computed::<FlexContainerGiven>(None);
+        /// Blurs what is below its box: the Gaussian sigma in pixels, 0 to 500, or in viewport units.
+        backdrop_blur: f64, or "0" = BACKDROP;
     } including {
         /// Its timing.
         common: Common;

@@ -21,7 +21,7 @@ const COORDINATE: Number = Number {
     max: MAX_COORDINATE,
     above: false,
 };
-const BACKDROP: Viewport<Number> = Viewport(Number {
+pub(super) const BACKDROP: Viewport<Number> = Viewport(Number {
     min: 0.0,
     max: 500.0,
     above: false,

@@ -125,7 +125,11 @@ impl Survey<'_> {
         let visual = element.visual().filter(|_| !element.is_blank())?;
         let mut edges = match &element.kind {
             _ if visual.border_color.is_some() => [0.0, 0.0, size.0, size.1],
-            ElementKind::Scene(scene) if scene.background_color.a == 0 => return None,
+            ElementKind::Scene(scene)
+                if scene.background_color.a == 0 && !element.has_backdrop() =>
+            {
+                return None;
+            }
             ElementKind::Text(_) => text_edges(self.timeline.written(element, at)?, size),
             ElementKind::Shape(shape) if shape.primitive.is_none() => {
                 let [left, top, right, bottom] = shape.path.bounds;
