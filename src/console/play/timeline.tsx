@@ -17,7 +17,7 @@ function fieldsOf(element: Element, grip: Grip): string[] {
   const fields = {
     body: ["time"],
     start: ["time", "duration", ...(isClip ? ["in_point"] : [])],
-    end: ["duration", ...(isClip && element.out_point ? ["out_point"] : [])],
+    end: ["duration", ...(isClip && !element.hold && element.out_point ? ["out_point"] : [])],
   }[grip];
   return [...fields, ...(grip === "body" ? [] : ["speed"])].every((field) => isDraggable(element, field)) ? fields : [];
 }

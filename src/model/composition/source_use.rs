@@ -140,7 +140,7 @@ impl Composition {
                     .is_some_and(|clip| clip.remove_silence.is_some())
                 {
                     SourceNeed::Speech(element)
-                } else if element.has_speed_ramp() || element.has_cuts() {
+                } else if element.has_speed_ramp() || element.has_cuts() || element.has_hold() {
                     SourceNeed::Timing
                 } else {
                     SourceNeed::Content

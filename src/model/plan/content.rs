@@ -318,6 +318,24 @@ mod tests {
     }
 
     #[test]
+    fn a_hold_a_frosted_box_and_a_slide_change_the_keys_of_their_frames() {
+        let before = json!({"duration": 3, "elements": [
+            {"type": "video", "source_url": "https://example.com/a", "out_point": 2, "hold": false},
+            {"type": "box", "duration": 1.5, "width": 90, "height": 90, "backdrop_blur": 4,
+                "motion": [{"type": "slide_up", "distance": 9}]},
+        ]});
+        for (pointer, value, expected) in [
+            ("/elements/0/hold", json!(true), vec![2]),
+            ("/elements/1/backdrop_blur", json!(5), vec![0, 1]),
+            ("/elements/1/motion/0/distance", json!(10), vec![0]),
+        ] {
+            let mut after = before.clone();
+            *after.pointer_mut(pointer).unwrap() = value;
+            assert_eq!(changed(&before, &after), expected, "{pointer}");
+        }
+    }
+
+    #[test]
     fn the_locale_changes_only_the_keys_of_localized_counters() {
         for (localized, expected) in [(true, vec![0]), (false, vec![])] {
             let mut before = body("https://example.com/a", "cross_dissolve");

@@ -291,6 +291,7 @@ fn edit(name: &str, element: &mut Value, is_top_level: bool, op: &mut Fields<'_>
                 );
             } else if element["type"] != "media"
                 && element["loop"] != true
+                && element["hold"] != true
                 && element["freeze_at"].is_null()
             {
                 // It would override the trim. A `media` element requires it.

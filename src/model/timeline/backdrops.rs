@@ -274,7 +274,10 @@ impl Timeline {
             } else {
                 filter.own.0
             };
-            let end = if filter.own.1 >= lower.own.1 {
+            let covers_held_frame = super::hold::start(self, lower.element)
+                .is_some_and(|held| filter.own.0 < held && held <= filter.own.1)
+                && !filter.element.visual().is_some_and(motions::has_exit);
+            let end = if filter.own.1 >= lower.own.1 || covers_held_frame {
                 lower.drawn.1
             } else {
                 filter.own.1

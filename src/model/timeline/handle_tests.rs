@@ -16,7 +16,7 @@ fn ranges(list: &[(f64, f64)]) -> Value {
 }
 
 /// The source frames that an output frame shows.
-fn shown(timeline: &Timeline, frame: u64) -> Vec<u64> {
+pub(super) fn shown(timeline: &Timeline, frame: u64) -> Vec<u64> {
     let number = |content| match content {
         Content::Video { frame, .. } => Some(frame),
         _ => None,

@@ -263,10 +263,13 @@ impl Timeline {
                     (first.max(sample(from)), last.min(sample(to)))
                 })
         };
+        // A held frame is silent, so the audio before it has no handle.
+        let is_held = from.is_some_and(|index| super::hold::start(self, elements[index]).is_some());
+        let from = from.filter(|index| !is_held || clips[*index].end() > start);
         let latest = from.map_or(end, |index| {
             let clip = &clips[index];
             match clip.loop_length() {
-                _ if clip.fade_out > 0 || !has_handles => clip.end(),
+                _ if clip.fade_out > 0 || !has_handles || is_held => clip.end(),
                 Some(_) => end,
                 None => {
                     clip.start

@@ -217,12 +217,13 @@ pub(super) fn identity(element: &Element) -> String {
 
 /// Drops the members after those that seed noise, so that adding a field changes no existing render.
 fn keep_seeding_fields(value: &mut Value, name: &str) {
-    const LATER_FIELDS: [&str; 16] = [
+    const LATER_FIELDS: &[&str] = &[
         "speech",
         "script",
         "markup",
         "flex",
         "may_be_image",
+        "hold",
         "handles",
         "transcript_source",
         "language",

@@ -19,6 +19,7 @@ mod graphics;
 mod groups;
 #[cfg(test)]
 mod handle_tests;
+mod hold;
 mod joins;
 mod keyframes;
 mod language;

@@ -286,6 +286,14 @@ fn stagger(motion: &Motion) -> Ratio<i128> {
     )
 }
 
+/// Whether a motion takes the element out of view.
+pub(super) fn has_exit(visual: &Visual) -> bool {
+    visual
+        .motion
+        .iter()
+        .any(|motion| motion.kind.hides && leaves(motion))
+}
+
 fn leaves(motion: &Motion) -> bool {
     motion.reversed || motion.kind.exit == Exit::Always
 }

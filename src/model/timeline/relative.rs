@@ -26,7 +26,9 @@ impl Timeline {
             if element.has_relative_start() {
                 move_to(element, resolved.common().time);
             }
-            let is_open = element.captions_url().is_some() || element.scene().is_some();
+            let is_open = element.captions_url().is_some()
+                || element.scene().is_some()
+                || element.has_open_hold();
             let common = element.common_mut();
             common.identity = Some(identity);
             if common.relative_duration.take().is_some() || is_open && common.duration.is_none() {
@@ -150,8 +152,8 @@ impl Timeline {
         }
     }
 
-    /// Resolves the percentages and the speed ramp of an element whose duration is known.
-    fn resolve_keyframes(&mut self, index: usize) -> Option<Warning> {
+    /// Resolves the percentages and the speed ramp of an element whose duration is known. Of an open hold, only the ramp.
+    pub(super) fn resolve_keyframes(&mut self, index: usize) -> Option<Warning> {
         self.composition.elements[index]
             .common()
             .keyframes
@@ -166,6 +168,9 @@ impl Timeline {
             );
             self.ramps
                 .extend(Ramp::of(&timed).map(|ramp| (index, ramp)));
+        }
+        if self.composition.elements[index].has_open_hold() {
+            return None;
         }
         let (start, end) = self.span(&self.composition.elements[index])?;
         let element = &mut self.composition.elements[index];

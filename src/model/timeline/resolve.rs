@@ -11,7 +11,7 @@ use super::layout;
 use super::ramp::Ramp;
 use super::span;
 use super::{Caption, MediaInfo, Passage, Source};
-use super::{Groups, looks};
+use super::{Groups, hold, looks};
 use crate::composition::time::MediaTime;
 use crate::composition::{
     Composition, Element, ElementKind, Limits, SourceKind, SourceUse, TextStyle, TrackChoice,
@@ -57,7 +57,7 @@ pub struct Timeline {
     pub(super) ramps: BTreeMap<usize, Ramp>,
     /// The cuts, by element index.
     pub(super) cuts: BTreeMap<usize, Cuts>,
-    /// Until when elements hold their last frame to fill their scene or voice, by element index.
+    /// Until when elements hold their last frame to fill their scene or voice or to cover a held clip, by element index.
     pub(super) holds: BTreeMap<usize, MediaTime>,
     /// The layout of its boxes.
     pub(super) boxes: super::flex::Layouts,
@@ -195,6 +195,10 @@ impl Timeline {
         let mut clamped = timeline.resolve_relative_times()?;
         clamped.retain(|warning| !timeline.is_about_unspoken_captions(warning));
         let duration = timeline.resolve_duration(limits)?;
+        for (index, length) in hold::open_durations(&timeline, duration) {
+            timeline.composition.elements[index].common_mut().duration = Some(length);
+            clamped.extend(timeline.resolve_keyframes(index));
+        }
         timeline.lay_out_boxes(measure);
         timeline.texts = timeline
             .composition
@@ -225,6 +229,7 @@ impl Timeline {
             timeline.passages.extend(is_rendered.then_some(passage));
         }
         timeline.hold_to_ends(&open_ended);
+        timeline.holds.extend(hold::covers(&timeline));
         let mut warnings = timeline.warnings(duration);
         let cut_off = |index| timeline.cut_off(index, duration);
         warnings.extend(leading_audio.into_iter().filter_map(cut_off));

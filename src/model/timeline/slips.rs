@@ -118,8 +118,9 @@ impl Timeline {
             .cut_end(element)
             .map_or(start + duration, |output| output.min(start + duration));
         ((requested - end).as_f64() > DURATION_TOLERANCE).then(|| {
+            let or_hold = element.visual().map_or("", |_| " or hold to keep its last frame");
             let message = format!(
-                "duration is {duration}, but the clip ends after {}; shorten duration, or set loop to repeat the clip",
+                "duration is {duration}, but the clip ends after {}; shorten duration, or set loop to repeat the clip{or_hold}",
                 end - start
             );
             Warning::new(format!("{}.duration", element.path()), "duration_exceeds_source", message)

@@ -76,6 +76,7 @@ impl Timeline {
     pub fn span(&self, element: &Element) -> Option<(MediaTime, MediaTime)> {
         let common = element.common();
         let length = match element.clip() {
+            Some(_) if element.has_hold() && common.duration.is_some() => common.duration?,
             Some(clip) if !is_endless(element, clip) => {
                 Clip::length(self.trimmed_length(element, clip)?, common.duration)
             }
@@ -115,7 +116,7 @@ impl Timeline {
     }
 
     /// The frame of a video's source that is shown at `at`; `None` where the source has none near enough. Before and after
-    /// the element's span, it is the nearest frame that the source has and the cuts leave.
+    /// the element's span, it is the nearest frame that the source has and the cuts leave, but none after a held one.
     pub(super) fn source_frame(
         &self,
         element: &Element,
@@ -147,12 +148,13 @@ impl Timeline {
         };
         let moment = self.uncut(element, in_point + self.position(element, clip, elapsed)?);
         let moment = self.outside_cuts(element, frames, moment);
-        if !(first..end.max(start + MediaTime::from_nanos(1))).contains(&at) {
+        let is_handle = !(first..end.max(start + MediaTime::from_nanos(1))).contains(&at);
+        if is_handle && super::hold::start(self, element).is_none() {
             return frames.nearest(moment);
         }
         let moment = moment.min(frames.before(out_point).max(in_point));
         let moment = self.outside_cuts(element, frames, moment);
-        if (video_end..video_end + tail).contains(&moment) {
+        if is_handle || moment >= video_end && (video.hold || moment < video_end + tail) {
             return frames.nearest(moment);
         }
         frames.at(moment, (in_point, held(out_point)))

@@ -299,6 +299,14 @@ impl Timeline {
         shots.next().is_some_and(|shot| shot.scene().is_some()) && shots.next().is_none()
     }
 
+    /// The index of each element that a transition leaves, with the start of the element that it leads to.
+    pub(super) fn successors(&self) -> Vec<(usize, MediaTime)> {
+        let pairs = self.composition.lists().flat_map(|list| self.pairs(list));
+        pairs
+            .map(|pair| (pair.from.index, pair.to.common().time))
+            .collect()
+    }
+
     /// Those that are named come first: they hold against a change that is asked for between all.
     fn pairs(&self, list: Option<usize>) -> Vec<Pair<'_>> {
         let elements = &self.composition.elements;

@@ -38,7 +38,8 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
     let is_timed = visible().all(has_length);
     let mut known = Vec::new();
     for element in &mut assumed.elements {
-        let time = is_timed || has_length(element) && !element.is_relative();
+        let time =
+            is_timed || has_length(element) && !element.is_relative() && !element.has_open_hold();
         let (bounds, opaque) = match &mut element.kind {
             ElementKind::Text(text) => (keeps_text(text, &mut budget), false),
             ElementKind::Video(video) => assume_full_box(

@@ -198,7 +198,8 @@ impl<'a> Used<'a> {
         };
         let wanted = frozen.or(self.clip.out_point).unwrap_or(source_end);
         let loops_earlier = self.clip.repeats && table.is_some() && self.from < end;
-        if nanos(wanted).saturating_sub(end) > hold && !loops_earlier {
+        let is_held = self.element.has_hold() && frozen.is_none();
+        if nanos(wanted).saturating_sub(end) > hold && !loops_earlier && !is_held {
             let gap = if table.is_some() {
                 "transparent"
             } else {

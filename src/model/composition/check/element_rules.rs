@@ -118,6 +118,10 @@ fn play(element: &ElementGiven, path: &str, report: &mut Report<'_>) {
             report.violation(&member(path, "duration"), ViolationCode::Required, message);
         }
     }
+    if repeats && matches!(element, ElementGiven::Video(video) if video.hold == Some(true)) {
+        let message = "hold cannot be combined with loop; remove one";
+        report.violation(&member(path, "hold"), ViolationCode::Conflict, message);
+    }
     if repeats && is_frozen {
         let message = "loop cannot be combined with freeze_at";
         report.violation(&member(path, "loop"), ViolationCode::Conflict, message);

@@ -37,6 +37,9 @@ object! {
         letterbox: Letterbox, or "\"none\"" = Choice::<Letterbox>::NEW;
         /// Whether its type is `media`.
         may_be_image: bool, implied = Computed(Some(false));
+        /// Holds the last frame, silently, until `duration`, or without one until the scene or output ends. Not allowed
+        /// with `loop`.
+        hold: bool, or "false" = Bool;
     } including {
         /// When it is there.
         common: Common;
@@ -109,7 +112,7 @@ object! {
         /// previous one.
         time: MediaTime, or "0" = SecondsOr(Seconds::MOMENT, Nested::<RelativeTime>::NEW);
         /// Duration in seconds. For video and audio it defaults to the length of the trimmed source. A clip up to 0.25 s
-        /// shorter holds its last frame; a longer `duration` needs `loop` or `freeze_at`. Text requires it, except that
+        /// shorter holds its last frame; a longer `duration` needs `loop`, `hold` or `freeze_at`. Text requires it, except that
         /// captions default to the end of the last cue, or of the clip that they follow. A scene defaults to the end of its last element.
         duration: MediaTime, optional = SecondsOr(Seconds::LENGTH, EndOrShare);
         /// `false` disables the element: it is not drawn or mixed, and its media is not fetched.
@@ -298,6 +301,19 @@ impl Element {
             .keyframes
             .as_ref()
             .is_some_and(|keys| keys.speed.is_some())
+    }
+
+    pub(crate) fn has_hold(&self) -> bool {
+        matches!(&self.kind, ElementKind::Video(video) if video.hold)
+    }
+
+    /// Whether it holds its last frame until its scene or the output ends, and that is not resolved yet.
+    pub(crate) fn has_open_hold(&self) -> bool {
+        let common = self.common();
+        self.has_hold()
+            && common.visible
+            && common.duration.is_none()
+            && common.relative_duration.is_none()
     }
 
     pub(crate) fn has_cuts(&self) -> bool {
@@ -545,7 +561,11 @@ impl ElementGiven {
             | Self::Shape(_)
             | Self::Waveform(_)
             | Self::Scene(_) => true,
-            Self::Video(video) => video.freeze_at.is_some() || video.clip.repeats == Some(true),
+            Self::Video(video) => {
+                video.freeze_at.is_some()
+                    || video.clip.repeats == Some(true)
+                    || video.hold == Some(true)
+            }
             Self::Audio(audio) => audio.clip.repeats == Some(true),
         }
     }

@@ -194,7 +194,9 @@ fn element(
         Vec::new()
     };
     if kind == ElementType::Media
-        && !(value["freeze_at"].is_null() && value["keyframes"]["speed"].is_null())
+        && (value["hold"] == true
+            || !value["freeze_at"].is_null()
+            || !value["keyframes"]["speed"].is_null())
     {
         overrides.push(Change::default("loop", "false"));
     }
