@@ -88,6 +88,37 @@ async fn scenes_and_letterboxes_are_drawn_as_one_layer_on_both_backends() -> Res
 }
 
 #[tokio::test]
+async fn a_frosted_box_fades_in_over_a_held_frame_on_both_backends() -> Result<()> {
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    // Only the last frame has a white half.
+    let source = "color=black:s=160x90:r=10:d=0.5,drawbox=w=80:c=white:t=fill:enable='eq(n,4)'";
+    ffmpeg(&["-f", "lavfi", "-i", source], &[], &bench.file("edge.mp4"));
+    let origin = bench.origin().await?;
+    let body = canvas(&json!([
+        {"type": "video", "source_url": origin.url("edge.mp4"), "hold": true},
+        {"type": "box", "time": 1, "duration": 2, "width": 80, "height": 40, "backdrop_blur": 8, "motion": [{"type": "fade"}]},
+    ]));
+    for backend in ["cpu", "gpu"] {
+        let node = node()
+            .slots(1)
+            .with("RENDER__BACKEND", &backend)
+            .start()
+            .await?;
+        let rendered = bench.rendered(&node.api()?, &body).await?;
+        assert_eq!(rendered.render["warnings"], json!([]));
+        let frames = frames(&rendered.file);
+        assert_eq!(frames.len(), 30);
+        // One sigma from an edge, a Gaussian leaves 85%.
+        for (frame, level) in [(3, 0), (9, 255), (15, 236), (29, 218)] {
+            assert_color(&frames[frame], (71, 45), [level; 3]);
+        }
+        assert_color(&frames[29], (71, 10), [255; 3]);
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_box_reflows_a_photo_and_a_looping_clip_on_both_backends() -> Result<()> {
     let turn = shared_turn().await?;
     let bench = &turn.bench;

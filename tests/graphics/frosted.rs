@@ -4,11 +4,11 @@ use serde_json::{Value, json};
 
 use super::{canvas, frame, on_all_backends, shape, with};
 
-/// An element of 120 × 60 over white and black stripes.
+/// An element of 120 × 60 over white and black stripes. Equal widths would blur to a rounding tie.
 fn over_stripes(kind: &Value, fields: &Value) -> Value {
     let glass = json!({"duration": 2, "width": 120, "height": 60, "backdrop_blur": 6});
     let stripes = json!({"type": "shape", "shape": "line", "duration": 2, "stroke": "white", "stroke_width": 100,
-        "stroke_dash": [4, 4], "stroke_linecap": "butt"});
+        "stroke_dash": [3, 4], "stroke_linecap": "butt"});
     canvas(&[with(with(glass, kind), fields), stripes])
 }
 

@@ -395,6 +395,18 @@ fn a_manifest_escapes_formulas() {
 }
 
 #[test]
+fn trimming_a_clip_with_hold_keeps_its_duration() {
+    let document = Document {
+        render_request: json!({"elements": [{"id": "clip", "type": "video", "duration": 9, "hold": true}]}),
+        is_hosted: false,
+        direction: None,
+    };
+    let trim = json!({"op": "trim_element", "id": "clip", "out_point": 3});
+    let (edited, _) = document.edited(&[trim]).unwrap();
+    assert_eq!(edited.render_request["elements"][0]["duration"], 9);
+}
+
+#[test]
 fn ops_edit_elements_at_any_depth() {
     let document = Document {
         render_request: json!({
