@@ -12,6 +12,7 @@ mod presets;
 mod transitions;
 
 pub use crate::filters::backdrop::Backdrop;
+pub use crate::filters::matte::MaskMode;
 pub use crate::filters::shift::Shift;
 pub use blends::{BLENDS, Blend};
 pub use effects::{EFFECTS, Echo, Effect, Look, Program};
@@ -21,7 +22,7 @@ pub use transitions::{Face, Mixing, Moment, TRANSITIONS, Transition};
 
 /// A row of one of the lists. It is compared by its name, and written as that.
 macro_rules! row {
-    ($row:ident in $rows:ident) => {
+    ($row:ident in $rows:ident $(or $unlisted:ident)?) => {
         impl PartialEq for $row {
             fn eq(&self, other: &Self) -> bool {
                 self.name == other.name
@@ -45,7 +46,7 @@ macro_rules! row {
         impl<'de> serde::Deserialize<'de> for &'static $row {
             fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
                 let name = <String as serde::Deserialize>::deserialize(deserializer)?;
-                let row = $rows.iter().find(|row| row.name == name);
+                let row = $rows.iter()$(.chain(&$unlisted))?.find(|row| row.name == name);
                 row.ok_or_else(|| serde::de::Error::custom(format!("no row is called `{name}`")))
             }
         }

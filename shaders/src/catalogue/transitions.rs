@@ -4,6 +4,7 @@ use super::{mixings, row};
 use crate::clock::Clock;
 use crate::curves::bezier;
 use crate::filter::Filter;
+use crate::filters::matte::MATTES;
 use crate::filters::shift::{Shift, push, slide, whip};
 use crate::filters::{bend, digital, space, wipe};
 use crate::homography::Homography;
@@ -74,7 +75,7 @@ pub struct Face {
     pub light: f64,
 }
 
-row!(Transition in TRANSITIONS);
+row!(Transition in TRANSITIONS or MATTES);
 
 impl Transition {
     /// Whether it has a visual effect.

@@ -9,6 +9,7 @@ pub(crate) mod film;
 pub(crate) mod halftone;
 pub(crate) mod hud;
 pub(crate) mod light;
+pub(crate) mod matte;
 pub(crate) mod motion;
 pub(crate) mod shift;
 pub(crate) mod space;

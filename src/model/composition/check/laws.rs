@@ -155,6 +155,8 @@ fn a_value_that_renders_changes_the_composition() {
             }
             let value = match field.name {
                 "visible" => json!(false),
+                // It needs a second element.
+                "mask" => continue,
                 "motion" => json!([{"type": "fade"}]),
                 // They go with some formats, words or references: the check's own tests have the rules.
                 "alpha" | "at" | "video_codec" | "word_animation" | "spacing" | "groups"

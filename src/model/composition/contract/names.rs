@@ -1,6 +1,6 @@
 //! The closed lists of names in the contract, and the catalogue's as fields take them.
 
-use shaders::catalogue::{self, Blend, Effect, Motion, Transition};
+use shaders::catalogue::{self, Blend, Effect, MaskMode, Motion, Transition};
 use shaders::programs::frame::MaskShape;
 
 use crate::composition::fields::names::{Named, names};
@@ -240,6 +240,16 @@ impl Named for MaskShape {
     }
 }
 
+impl Named for MaskMode {
+    fn all() -> impl Iterator<Item = Self> + Clone {
+        Self::ALL.into_iter()
+    }
+
+    fn name(self) -> &'static str {
+        self.transition().name
+    }
+}
+
 impl Named for VideoCodec {
     fn all() -> impl Iterator<Item = Self> + Clone {
         Self::ALL.into_iter()
@@ -290,6 +300,7 @@ macro_rules! whole {
 }
 
 whole![
+    MaskMode,
     MaskShape,
     Container,
     VideoCodec,

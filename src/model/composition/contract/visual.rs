@@ -12,6 +12,7 @@ use crate::composition::fields::nested::{Limited, List};
 use crate::composition::fields::numbers::{Bool, Number, Percent, Seconds};
 use crate::composition::fields::object::object;
 use crate::composition::fields::percentages::{Fraction, SecondsOrPercent};
+use crate::composition::fields::references::SIBLING_ID;
 use crate::composition::fields::spelled::{ANGLE, COLOR, DISTANCE, EXTENT, FACTOR, NAME, POSITION};
 use crate::composition::time::MediaTime;
 use crate::composition::{Length, Rgba, Size};
@@ -82,6 +83,12 @@ object! {
         is_centered: bool, implied = Computed(Some(false));
         /// Masks the element to a shape in the largest centred square of its box. Border and shadow follow the mask.
         mask_shape: MaskShape, optional = Choice::<MaskShape>::NEW;
+        /// `id` of a visual element in the same list that masks this one, and is not drawn itself.
+        mask: String, optional = SIBLING_ID;
+        /// Where the element shows: where its `mask` is opaque (`alpha`) or bright (`luminance`), or the opposite.
+        mask_mode: catalogue::MaskMode, or "\"alpha\"" = Choice::<catalogue::MaskMode>::NEW;
+        /// Whether it is the `mask` of another element.
+        is_mask: bool, implied = Computed(Some(false));
         /// Scale around the anchor, in percent. It multiplies `x_scale` and `y_scale`.
         scale: f64, or "\"100%\"" = FACTOR;
     } including {

@@ -25,6 +25,8 @@ pub(crate) struct Reference(Spelled<String>, Referent);
 pub(crate) const MEDIA_URL: Reference = Reference(HTTP_URL, Referent::File);
 /// The ID of the video or audio element that an element takes its content and timing from.
 pub(crate) const CLIP_ID: Reference = Reference(NAME, Referent::Clip);
+/// The ID of an element in the same list. Templates relink it like a [`CLIP_ID`].
+pub(crate) const SIBLING_ID: Reference = CLIP_ID;
 
 impl Described for Reference {
     fn referent(&self) -> Option<Referent> {
@@ -65,7 +67,7 @@ pub fn is_media_field(name: &str) -> bool {
     FIELDS.get(name) == Some(&Referent::File)
 }
 
-/// The element fields that hold a [`CLIP_ID`].
+/// The element fields that hold a [`CLIP_ID`] or a [`SIBLING_ID`].
 pub(crate) fn clip_id_fields() -> impl Iterator<Item = &'static str> {
     FIELDS
         .iter()
