@@ -186,6 +186,9 @@ cases! {
         "width": 300, "height": 170, "z_index": 1, "z_rotation": 5, "border_radius": 20,
         "shadow_color": "#000000", "shadow_blur": 24
     }];
+    luma_matte: Planes, [{"mask": "m", "mask_mode": "luminance"}, {"id": "m", "flip_horizontal": true}];
+    masked_between_pixels: Planes, [{"mask": "m", "opacity": 80}, {"id": "m", "width": 301.4, "height": 171, "z_rotation": 5}];
+    inset_with_a_hole: Planes, [{"mask": "m", "mask_mode": "alpha_inverted", "width": 401.3}, {"id": "m", "height": 99}];
     blend_mode_in_its_rectangle: Planes, [{}, {"width": 301, "height": 171, "z_index": 1, "blend_mode": "overlay"}];
 }
 

@@ -1,6 +1,6 @@
 //! Two pictures on their way from one to the other, as draws. Pure.
 
-use shaders::catalogue::{Mixing, Moment, Shift};
+use shaders::catalogue::{MaskMode, Mixing, Moment, Shift};
 use shaders::filter::Filter;
 use shaders::programs::ramp::Mixture;
 
@@ -22,6 +22,8 @@ pub struct Changing {
     pub mixed: Mixed,
     /// What the filter does, if it only moves the sides.
     pub(crate) shift: Option<Shift>,
+    /// What the filter does, if `to` is the mask of `from`.
+    pub(crate) mask_mode: Option<MaskMode>,
 }
 
 /// How two pictures are mixed.
@@ -56,7 +58,7 @@ pub(super) fn compile(
 ) -> Option<Draw> {
     let whole = canvas(scene);
     let part = covering(&change.part, whole)?;
-    let part = input_area(scene, change, pictures.get(first..)?, part);
+    let part = input_area(scene, change, pictures.get(first..)?, part)?;
     let mixed = mixed(change, part)?;
     let area = match &mixed {
         Mixed::Pixels(_) => region,
@@ -67,7 +69,14 @@ pub(super) fn compile(
         let layer: &Box<_> = layer.as_ref()?;
         draw(scene, layer, index, pictures.get(index)?, area)
     };
-    let (from, to) = (side(&change.from, first), side(&change.to, second));
+    let mut from = side(&change.from, first);
+    let to = side(&change.to, second);
+    let mask_mode = change.mask_mode();
+    // A masked element fades as a whole, so that it stays cached.
+    let opacity = match &mut from {
+        Some(element) if mask_mode.is_some() => std::mem::replace(&mut element.opacity, 1.0),
+        _ => 1.0,
+    };
     let touched = [&from, &to].into_iter().flatten();
     let touched = touched.filter_map(|draw| draw.bounds.cut(area));
     let touched = touched.reduce(PixelRect::union)?;
@@ -86,34 +95,41 @@ pub(super) fn compile(
         to,
         mixed,
         shift: shift(change, part).filter(|shift| shift.blur == [0.0; 2]),
+        mask_mode,
     };
     Some(Draw {
         source: Source::Change(Box::new(changing)),
         stages: Vec::new(),
         placement: at(bounds)?,
         bounds,
-        opacity: 1.0,
+        opacity,
         blend: change.blend.mode,
         backdrop: None,
     })
 }
 
-/// `part`, and for a filter also what motions have moved out of it. `pictures` start with those of `change`.
+/// `part`, and for a filter also what motions have moved out of it. For a mask, where the element can show, if anywhere.
+/// `pictures` start with those of `change`.
 pub(super) fn input_area(
     scene: &Scene,
     change: &Change,
     pictures: &[Picture],
     part: PixelRect,
-) -> PixelRect {
+) -> Option<PixelRect> {
     if !matches!(
         change.transition.mixing,
         Some(Mixing::Filter(_) | Mixing::Shift(..))
     ) {
-        return part;
+        return Some(part);
     }
     let sides = change.from.iter().chain(&change.to).zip(pictures);
-    let draws = sides.filter_map(|(layer, picture)| draw(scene, layer, 0, picture, canvas(scene)));
-    draws.fold(part, |area, draw| area.union(draw.bounds))
+    let mut bounds =
+        sides.map(|(layer, picture)| Some(draw(scene, layer, 0, picture, canvas(scene))?.bounds));
+    match change.mask_mode() {
+        Some(mode) if mode.is_inverted() => bounds.next()?,
+        Some(_) => bounds.try_fold(part, |area, side| area.cut(side?)),
+        None => Some(bounds.flatten().fold(part, PixelRect::union)),
+    }
 }
 
 fn shift(change: &Change, area: PixelRect) -> Option<Shift> {

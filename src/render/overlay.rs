@@ -7,7 +7,9 @@ use framelane_media::{Frame, PixelFormat, Plane, PlaneBuffer};
 use framelane_model::timeline::YuvColor;
 use shaders::cpu::simd::to_code;
 use shaders::cpu::{Channel, Rows};
-use shaders::programs::planes::cpu::{RGB_TO_BT709, blend, store, store_component, subsample};
+use shaders::programs::planes::cpu::{
+    RGB_TO_BT709, blend, multiply, store, store_component, subsample,
+};
 
 use self::seams::Seams;
 use super::pixels::{index, row};
@@ -140,6 +142,28 @@ impl PreparedOverlay {
             },
             alpha: self.alpha.iter().enumerate().map(crop).collect(),
         })
+    }
+
+    /// An I420 overlay times the samples of `matte`, which are factors on the scale 0–255. `None`: they do not overlap.
+    pub(crate) fn multiplied(&self, matte: &Self) -> Option<Self> {
+        let own = self.moved([0, 0], matte.at)?;
+        let factors = matte.moved([0, 0], own.at)?.color.planes;
+        let product = |plane: &Plane, n: usize| {
+            let rect = in_plane(own.at, own.color.format, n);
+            let (width, height) = rect.size();
+            let mut product = PlaneBuffer::new(width, height);
+            for y in 0..rect.height {
+                let out = product.row(index(y));
+                multiply(row(plane, y, width), row(&factors[n], y, width), out);
+            }
+            product.freeze()
+        };
+        let color = [0, 1, 2].map(|n| product(&own.color.planes[n], n));
+        let alpha = [0, 1].map(|n| match own.alpha.get(n) {
+            Some(alpha) => product(alpha, n),
+            None => factors[n].clone(),
+        });
+        Some(Self::from_planes(own.at, color, Some(alpha)))
     }
 
     pub(crate) fn bytes(&self) -> usize {

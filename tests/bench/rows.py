@@ -245,6 +245,15 @@ def xfade(ours: str, theirs: str) -> Row:
 
 
 # Not in the table; run by name.
+MASKED: Json = {"mask": "m", "volume": 0}
+ELLIPSE: Json = {
+    "type": "shape",
+    "id": "m",
+    "shape": "ellipse",
+    "duration": 5,
+    "keyframes": {"x": [{"time": time, "value": x, "easing": "linear"} for time, x in [(0, 760), (5, 1160)]]},
+}
+
 EXTRA_ROWS = [
     *(xfade(ours, theirs) for ours, theirs in XFADE.items()),
     Row(
@@ -260,6 +269,22 @@ EXTRA_ROWS = [
         "[0:a]aformat=cl=mono,showfreqs=s=1536x270:r=30:fscale=log:colors=white[bars];[still][bars]overlay=192:404",
         has_video=False,
         is_same=False,
+    ),
+    Row(
+        "mask",
+        "Video through a luma matte over a video",
+        canvas(video("1080b.mp4", **MASKED, mask_mode="luminance"), video("matte.mp4", id="m", volume=0), video()),
+        "-i 1080.mp4 -i 1080b.mp4 -i matte.mp4",
+        "[1:v][2:v]alphamerge[masked];[0:v][masked]overlay",
+    ),
+    Row(
+        "mask_moving",
+        "Video through a moving ellipse over a video",
+        canvas(video("1080b.mp4", **MASKED), ELLIPSE, video()),
+        "-i 1080.mp4 -i 1080b.mp4",
+        "color=s=2320x1080:r=30,trim=end_frame=1,format=gray,"
+        "geq='255*lte(hypot((X-1160)/960,(Y-540)/540),1)',loop=149:1,setpts=N/30/TB,crop=1920:1080:400-80*t:0[m];"
+        "[1:v][m]alphamerge[masked];[0:v][masked]overlay",
     ),
     Row(
         "rotated4k",

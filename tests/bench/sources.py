@@ -22,6 +22,10 @@ CLIPS = {
     "2160.mp4": (f"scale=3840:2160,{GRAIN}", f"{H264} {BT709}"),
     "601.mp4": (f"colormatrix=bt709:bt601,scale=1920:1080,{GRAIN}", f"{H264} {BT601}"),
     "green.mp4": (f"crop=640:720,hue=h=-80,pad=1920:1080:640:360:0x00d020,{GRAIN}", f"{H264} {BT709}"),
+    "matte.mp4": (
+        "scale=240:135,geq='clip(125+8*(25+20*T-hypot(X-80-16*T,Y-67)),16,235)':128:128,scale=1920:1080,setsar=1",
+        f"{H264} {BT709}",
+    ),
     "phone.mp4": (
         f"crop=404:720,transpose=1,scale=1920:1080,setsar=1,{GRAIN},"
         "zscale=min=709:tin=709:pin=709:m=2020_ncl:t=arib-std-b67:p=2020:npl=203,format=yuv420p10le",

@@ -37,6 +37,7 @@ mod idempotency;
 mod imports;
 mod keys;
 mod limits;
+mod masks;
 mod mcp_clients;
 mod minimal;
 mod monitoring;

@@ -7,6 +7,7 @@
 mod blocks;
 mod chromium;
 mod frosted;
+mod masks;
 mod overflow;
 mod shapes;
 mod spans;

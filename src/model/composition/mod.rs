@@ -11,6 +11,7 @@ mod json;
 mod keyframes;
 mod limits;
 pub(crate) mod locale;
+mod masks;
 mod outline;
 #[cfg(test)]
 mod pages;

@@ -90,7 +90,7 @@ fn latest_end(composition: &CompositionGiven, request: &Value, parent: Option<us
             continue;
         }
         let has_children = matches!(element, ElementGiven::Scene(_));
-        let is_scene = has_children && !element.is_box();
+        let is_scene = has_children && !element.is_box() && !is_mask(composition, element);
         let length = common.duration.map(MediaTime::as_f64).or_else(|| {
             if has_children {
                 return Some(latest_end(composition, request, Some(*index)));
@@ -110,6 +110,13 @@ fn latest_end(composition: &CompositionGiven, request: &Value, parent: Option<us
         latest = latest.max(end);
     }
     latest
+}
+
+fn is_mask(composition: &CompositionGiven, element: &ElementGiven) -> bool {
+    let id = &element.common().id;
+    let elements = composition.elements.iter().flatten();
+    let mut visuals = elements.filter_map(|(_, other)| other.visual());
+    id.is_some() && visuals.any(|visual| visual.mask == *id)
 }
 
 #[cfg(test)]

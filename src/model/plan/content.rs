@@ -387,6 +387,25 @@ mod tests {
     }
 
     #[test]
+    fn a_mask_changes_the_keys_of_its_elements_frames() {
+        let before = json!({"elements": [
+            {"type": "video", "source_url": "https://example.com/a", "duration": 2, "mask": "m"},
+            {"type": "text", "id": "m", "text": "Mask", "time": 1, "duration": 2},
+        ]});
+        for (element, field, value, expected) in [
+            (0, "mask", Value::Null, vec![0, 1, 2]),
+            (0, "mask_mode", json!("luminance"), vec![1]),
+            (0, "mask_mode", json!("alpha_inverted"), vec![0, 1]),
+            (1, "text", json!("Other"), vec![1]),
+            (1, "z_index", json!(-5), vec![]),
+        ] {
+            let mut after = before.clone();
+            after["elements"][element][field] = value;
+            assert_eq!(changed(&before, &after), expected, "{field}");
+        }
+    }
+
+    #[test]
     fn hashing_is_bounded_and_stops_on_request() {
         let mut body = body("https://example.com/a", "cross_dissolve");
         body["elements"][0]["motion"] =

@@ -23,6 +23,8 @@ const PASS_COST: f64 = 0.5;
 /// Rasterising and blending a gradient, and any other shape or a text.
 const GRADIENT_COST: f64 = 0.3;
 const RASTER_COST: f64 = 0.1;
+/// Masking an element.
+const MASK_COST: f64 = 0.2;
 /// Stroking one dash, and drawing one moving character, in pixels.
 const DASH_PIXELS: f64 = 3000.0;
 const CHARACTER_PIXELS: f64 = 500.0;
@@ -80,8 +82,9 @@ fn pass_pixels(
     earlier: &Scene,
 ) -> f64 {
     let canvas = f64::from(scene.width) * f64::from(scene.height);
-    let earlier = earlier.layers().map(Some).chain(std::iter::repeat(None));
-    let layers = scene.layers().zip(elements).zip(earlier);
+    let area = |layer: &Layer| (layer.size.0 * layer.size.1 * layer.detail.powi(2)).min(canvas);
+    let earlier_layers = earlier.layers().map(Some).chain(std::iter::repeat(None));
+    let layers = scene.layers().zip(elements).zip(earlier_layers);
     let layers = layers.filter(|((layer, _), earlier)| *earlier != Some(layer));
     let layers = layers.map(|((layer, element), earlier)| {
         let nested = layer.nested.as_ref().map_or(0.0, |nested| {
@@ -107,13 +110,19 @@ fn pass_pixels(
             .iter()
             .map(|effect| measured("effect", effect.kind.name))
             .sum();
-        let area = layer.size.0 * layer.size.1 * layer.detail.powi(2);
         nested
-            + area.min(canvas) * (effects + others as f64 * PASS_COST + raster)
+            + area(layer) * (effects + others as f64 * PASS_COST + raster)
             + layer.graphic.as_deref().and_then(dashes).unwrap_or(0.0) * DASH_PIXELS
             + layer.units.len() as f64 * CHARACTER_PIXELS
     });
     let transitions = scene.nodes.iter().filter_map(|node| match node {
+        Node::Change(change) if change.mask_mode().is_some() => {
+            let layer = change
+                .from
+                .as_ref()
+                .filter(|_| !earlier.nodes.contains(node))?;
+            Some(area(layer) * MASK_COST)
+        }
         Node::Change(change) => Some(
             change.part.width * change.part.height * measured("transition", change.transition.name),
         ),

@@ -49,6 +49,10 @@ pub fn placeholders(
         + MediaTime::of_frame(FrameIndex(2), composition.frame_rate).as_f64();
     // A time past the end shows the last frame.
     let may_be_shown = |element: &Element| {
+        // A mask shows only with its element, and may hold with that.
+        let element = element
+            .masked_element()
+            .map_or(element, |masked| &composition.elements[masked]);
         let (start, end) = (
             element.common().time.as_f64() - margin,
             ends(element).1 + margin,

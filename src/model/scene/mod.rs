@@ -11,7 +11,7 @@ use std::sync::Arc;
 use framelane_types::Digest;
 pub use graphics::{Graphic, Stroke, TextOverrides, Wave};
 use serde::{Deserialize, Serialize};
-use shaders::catalogue::{Backdrop, Blend, Transition};
+use shaders::catalogue::{Backdrop, Blend, MaskMode, Transition};
 use shaders::clock::Clock;
 pub use shaders::homography::Homography;
 use shaders::pose::{Distortion, UnitPose};
@@ -67,7 +67,7 @@ impl Evaluated {
 pub enum Node {
     /// One picture.
     Layer(Layer),
-    /// Two pictures of which one follows the other.
+    /// Two pictures of which one follows or masks the other.
     Change(Change),
 }
 
@@ -105,6 +105,12 @@ impl Node {
 }
 
 impl Change {
+    /// The mode, if it is no transition but an element, `from`, with its mask, `to`.
+    #[doc(hidden)]
+    pub fn mask_mode(&self) -> Option<MaskMode> {
+        MaskMode::of(self.transition)
+    }
+
     fn layers(&self) -> impl Iterator<Item = &Layer> {
         self.from.iter().chain(&self.to).map(AsRef::as_ref)
     }

@@ -14,6 +14,7 @@ mod file_names;
 mod format;
 mod json_rows;
 mod links;
+mod masks;
 mod notation;
 mod number_uses;
 mod numbers;

@@ -98,6 +98,7 @@ impl Timeline {
                 .elements
                 .iter()
                 .filter(|element| element.is_visible())
+                .filter(|element| !self.composition.is_part_of_mask(element))
         };
         if !visible().any(reads_canvas) {
             return Vec::new();

@@ -21,7 +21,7 @@ enum Role {
     Overlay,
     /// It fills the frame.
     Shot,
-    /// The same, but it may be mostly transparent: an image with alpha, or a scene without a background or shots.
+    /// The same, but it may be mostly transparent: an image with alpha, a masked shot, or a scene without a background or shots.
     Card,
     /// A scene that fills the frame when its elements do.
     Container,
@@ -63,7 +63,8 @@ impl<'a> Coverage<'a> {
         let frames = elements.iter().map(|element| {
             let frames = timeline
                 .frames_of_element(element)
-                .filter(|_| element.is_visible() && element.visual().is_some());
+                .filter(|_| element.is_visible() && element.visual().is_some())
+                .filter(|_| !timeline.composition.is_part_of_mask(element));
             frames.map_or(0..0, |(first, last)| first..last + 1)
         });
         let mut coverage = Self {
@@ -73,7 +74,10 @@ impl<'a> Coverage<'a> {
         };
         // A scene precedes its elements.
         for element in elements.iter().rev() {
-            coverage.roles[element.index] = coverage.role(element, known[element.index]);
+            coverage.roles[element.index] = match coverage.role(element, known[element.index]) {
+                Role::Shot if element.mask_id().is_some() => Role::Card,
+                role => role,
+            };
         }
         for element in elements {
             if coverage.roles[element.index] == Role::Card && coverage.spans_a_shot(element) {

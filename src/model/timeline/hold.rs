@@ -90,6 +90,7 @@ fn covers_of<'a>(timeline: &'a Timeline, clip: &Element, at: MediaTime) -> Vec<&
     let overlaps = |edges| footage.is_none_or(|footage| intersection(footage, edges).is_some());
     let siblings = timeline.composition.children(clip.common().parent);
     siblings
+        .filter(|other| !clip.is_mask() && !other.is_mask())
         .filter(|other| may_redact(other) && timeline.order(other) > timeline.order(clip))
         .filter(|other| stays(timeline, other, at))
         .filter(|other| bounds(timeline, other, at).is_some_and(overlaps))
@@ -97,7 +98,7 @@ fn covers_of<'a>(timeline: &'a Timeline, clip: &Element, at: MediaTime) -> Vec<&
 }
 
 /// Whether the frame at `at` has an element, and neither a motion nor a transition removes that later.
-fn stays(timeline: &Timeline, element: &Element, at: MediaTime) -> bool {
+pub(super) fn stays(timeline: &Timeline, element: &Element, at: MediaTime) -> bool {
     let mut passages = timeline.passages.iter();
     timeline.drawn_at(element, at).is_some()
         && element

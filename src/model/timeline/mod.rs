@@ -25,6 +25,7 @@ mod keyframes;
 mod language;
 mod layout;
 mod looks;
+mod masks;
 mod mix;
 mod motions;
 mod nesting;

@@ -230,6 +230,7 @@ impl Timeline {
         }
         timeline.hold_to_ends(&open_ended);
         timeline.holds.extend(hold::covers(&timeline));
+        timeline.holds = super::masks::holds(&timeline);
         let mut warnings = timeline.warnings(duration);
         let cut_off = |index| timeline.cut_off(index, duration);
         warnings.extend(leading_audio.into_iter().filter_map(cut_off));

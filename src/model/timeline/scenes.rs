@@ -126,7 +126,7 @@ impl Timeline {
         for other in self
             .composition
             .children(clip.common().parent)
-            .filter(|other| other.is_visible())
+            .filter(|other| other.is_visible() && !clip.is_mask() && !other.is_mask())
         {
             // The clip would hide its successor.
             if other.look().is_some() && gap.contains(&self.frame_from(other.common().time)) {

@@ -27,7 +27,7 @@ impl Timeline {
         };
         let elements = self.composition.elements.iter();
         elements
-            .filter(|element| self.is_shot(element))
+            .filter(|element| self.is_shot(element) && !self.composition.is_part_of_mask(element))
             .filter_map(shot)
             .collect()
     }

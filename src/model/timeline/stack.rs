@@ -108,7 +108,7 @@ impl Timeline {
         for element in self.composition.children(parent) {
             let Some((visual, at)) = element
                 .visual()
-                .filter(|_| !self.is_scrolled_out(element, at, view))
+                .filter(|_| !element.is_mask() && !self.is_scrolled_out(element, at, view))
                 .and_then(|visual| Some((visual, self.drawn_at(element, at)?)))
             else {
                 continue;
@@ -121,6 +121,10 @@ impl Timeline {
                     visual.z_index,
                     Reverse(self.composition.depth(element.index)),
                 );
+                if visual.mask.is_some() {
+                    stack.extend(super::masks::placed(self, element, frame, at, view));
+                    continue;
+                }
                 let parts = self.parts(element, (frame, at), view);
                 let backdrop = super::scene_backdrop::below(self, element, &parts, at, view);
                 let parts = backdrop.into_iter().chain(parts);
@@ -135,7 +139,7 @@ impl Timeline {
         stack
     }
 
-    /// The nodes of an element that is in no transition.
+    /// The nodes of an element that has no mask and is in no transition.
     fn parts(
         &self,
         element: &Element,

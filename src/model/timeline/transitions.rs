@@ -294,7 +294,10 @@ impl Timeline {
     /// A scene that repeats over a list of one item leaves no cut to join, which is no mistake.
     fn has_one_scene_only(&self, list: Option<usize>) -> bool {
         let mut shots = self.composition.children(list).filter(|element| {
-            element.is_visible() && element.visual().is_some() && element.flex().is_none()
+            element.is_visible()
+                && element.visual().is_some()
+                && element.flex().is_none()
+                && !element.is_mask()
         });
         shots.next().is_some_and(|shot| shot.scene().is_some()) && shots.next().is_none()
     }
@@ -342,7 +345,7 @@ impl Timeline {
             .composition
             .children(list)
             .filter(|element| element.is_visible() && element.flex().is_none());
-        let seen = seen.filter(|element| !element.has_backdrop());
+        let seen = seen.filter(|element| !element.has_backdrop() && !element.is_mask());
         let has_scenes = seen.filter_map(Element::scene).count() > 1;
         self.row_of(list, |element| {
             element.flex().is_none() && (!has_scenes || element.scene().is_some())
@@ -392,6 +395,7 @@ impl Timeline {
         let seen = self.composition.children(list).filter(|element| {
             element.is_visible() && !element.has_backdrop() && is_candidate(element)
         });
+        let seen = seen.filter(|element| !element.is_mask_or_masked());
         let seen = seen.filter_map(|element| Some((element.visual()?.z_index, element)));
         let lowest = seen.clone().map(|(z_index, _)| z_index).min();
         let lowest = seen.filter(|(z_index, _)| Some(*z_index) == lowest);

@@ -9,7 +9,9 @@ use shaders::catalogue::Blend;
 use shaders::raster::Pass;
 
 use super::cues::Written;
-use super::drawn::{self, Edges, both, clipped, content_edges, grown, upright_bounds};
+use super::drawn::{
+    self, Edges, both, clipped, content_edges, grown, intersection, upright_bounds,
+};
 use super::slips::Known;
 use super::{Timeline, layout};
 use crate::composition::time::MediaTime;
@@ -25,6 +27,8 @@ const TEXT_SAMPLES: u64 = 9;
 const BEARINGS: (f64, f64) = (0.05, 0.3);
 /// Transitions that leave gaps between two opaque elements.
 const WITH_GAPS: [&str; 2] = ["cube", "doorway"];
+const OUTSIDE_MASK: &str = "element never overlaps its mask, and is never visible; check the mask's time and position (in a \
+                            box, it needs \"position\": \"absolute\")";
 
 /// What becomes of an element that a frame draws.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -33,6 +37,8 @@ enum Fate {
     OffCanvas,
     /// Behind the element with this index.
     Hidden(usize),
+    /// Outside the bounds or the time of its mask.
+    Masked,
 }
 
 /// The frames that were evaluated.
@@ -85,6 +91,7 @@ impl Timeline {
                     Some(Fate::Hidden(cover)) if known.time => {
                         ("element_hidden", self.hidden_behind(element, cover)?)
                     }
+                    Some(Fate::Masked) if known.time => ("element_hidden", OUTSIDE_MASK.to_owned()),
                     _ if known.bounds => match self.text_overflow(element) {
                         Some(message) => ("text_off_canvas", message),
                         None => ("text_overflow", self.box_overflow(element)?),
@@ -224,6 +231,9 @@ impl Timeline {
         let ElementKind::Text(text) = &element.kind else {
             return None;
         };
+        if element.is_confined_to_mask() {
+            return None;
+        }
         let captions = self.captions_of(element.index);
         let (pixels, edge) = if captions.is_empty() {
             let frames = evenly(self.frames_of_element(element)?, TEXT_SAMPLES);
@@ -352,6 +362,8 @@ impl Survey<'_> {
                 );
             Some(if is_off {
                 Fate::OffCanvas
+            } else if self.lacks_mask(element, at) {
+                Fate::Masked
             } else {
                 Fate::Visible
             })
@@ -362,6 +374,32 @@ impl Survey<'_> {
                 .copied()
                 .or_else(left_out),
         )
+    }
+
+    /// The mask outside which an element does not show, if its time and bounds are known.
+    fn confining_mask(&self, element: &Element) -> Option<&Element> {
+        let mask = self.timeline.composition.mask_of(element)?;
+        let known = self.known[mask.index];
+        // An empty text is blank on purpose.
+        (element.is_confined_to_mask() && known.time && known.bounds && !mask.is_blank())
+            .then_some(mask)
+    }
+
+    /// Whether that mask is absent at a time.
+    fn lacks_mask(&self, element: &Element, at: MediaTime) -> bool {
+        self.confining_mask(element).is_some_and(|mask| {
+            let at = self.timeline.drawn_at(mask, at);
+            at.and_then(|at| self.timeline.unclipped_layer(mask, at))
+                .is_none()
+        })
+    }
+
+    /// The bounds of that mask in the element's `node`.
+    fn mask_bounds(&self, element: &Element, node: &Node, at: MediaTime) -> Option<Edges> {
+        let mask = self.confining_mask(element)?;
+        let layer = node.layers().nth(1)?;
+        layout::finite_bounds(&layer.transform, self.timeline.ink(mask, layer, at)?)
+            .filter(|_| layer.distortion.is_none() && layer.units.is_empty())
     }
 
     /// The fate of each element that has ink in a frame.
@@ -394,14 +432,14 @@ impl Survey<'_> {
                     && layer.distortion.is_none()
                     && layer.units.is_empty();
                 let bounds = match node {
-                    Node::Change(change) => [
+                    Node::Change(change) if change.mask_mode().is_none() => [
                         change.part.x,
                         change.part.y,
                         change.part.x + change.part.width,
                         change.part.y + change.part.height,
                     ],
-                    Node::Layer(_) if is_placed => layout::bounds(&layer.transform, canvas, ink),
-                    Node::Layer(_) => [0.0, 0.0, canvas.0, canvas.1],
+                    _ if is_placed => layout::bounds(&layer.transform, canvas, ink),
+                    _ => [0.0, 0.0, canvas.0, canvas.1],
                 };
                 let [left, top, right, bottom] = clipped(bounds, canvas);
                 let hides = |(_, [l, t, r, b]): &&(usize, Edges)| {
@@ -411,6 +449,13 @@ impl Survey<'_> {
                 };
                 let fate = match covers.iter().find(hides) {
                     _ if left >= right || top >= bottom => Fate::OffCanvas,
+                    _ if element.is_mask() => Fate::Visible,
+                    _ if self
+                        .mask_bounds(element, node, at)
+                        .is_some_and(|mask| intersection(bounds, mask).is_none()) =>
+                    {
+                        Fate::Masked
+                    }
                     Some((cover, _)) => Fate::Hidden(*cover),
                     None => Fate::Visible,
                 };
@@ -432,6 +477,7 @@ impl Survey<'_> {
                 (Node::Layer(_), &[only]) => Some(only),
                 (Node::Change(change), &[(index, a), (_, b)])
                     if change.blend == Blend::NONE
+                        && change.mask_mode().is_none()
                         && !WITH_GAPS.contains(&change.transition.name) =>
                 {
                     Some((

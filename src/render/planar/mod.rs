@@ -6,6 +6,7 @@
 
 mod base;
 mod flatten;
+mod masked;
 mod photo;
 mod routing;
 #[cfg(test)]
@@ -16,6 +17,7 @@ use std::collections::BTreeMap;
 
 use framelane_media::{Frame, Plane};
 use framelane_model::timeline::YuvColor;
+use shaders::catalogue::MaskMode;
 use shaders::cpu::simd::single;
 use shaders::programs::ramp::Shape;
 
@@ -27,6 +29,7 @@ use crate::graph::{Draw, Source};
 use crate::overlay::{Canvas, PreparedOverlay};
 use crate::path::Path;
 use crate::{Graph, Picture, PixelRect, RenderError, damage};
+use masked::Masked;
 #[doc(hidden)]
 pub use routing::is_faster_on_cpu;
 
@@ -188,6 +191,8 @@ impl PlanarCompositor {
             let draw = &key.graph.draws[0];
             let overlay = if let Some((frame, color)) = video::source(draw, pictures) {
                 video::overlay(draw, frame, color)
+            } else if let Some(masked) = self.masked_overlay(draw, pictures, canvas) {
+                masked
             } else if let Some(frame) = self.reduced_photo(draw, pictures) {
                 video::overlay(draw, &frame, YuvColor::OUTPUT)
             } else {
@@ -258,6 +263,8 @@ enum Kind {
     Overlay,
     /// A canvas into which the overlays of the draws are blended.
     Base,
+    /// The opacities that the draw leaves as a mask.
+    Matte(MaskMode),
 }
 
 impl Key {
@@ -347,6 +354,9 @@ fn shifted(draw: &Draw) -> Option<Vec<(&Draw, [i32; 2], PixelRect)>> {
 fn stays_in_yuv(draw: &Draw, pictures: &[Picture]) -> bool {
     if let Some(sides) = shifted(draw) {
         return sides.iter().all(|(side, ..)| stays_in_yuv(side, pictures));
+    }
+    if let Some(masked) = Masked::of(draw) {
+        return stays_in_yuv(masked.element, pictures);
     }
     match dissolve(draw) {
         Some((sides, _)) => sides

@@ -2,7 +2,7 @@
 
 use shaders::raster::Pass;
 
-use super::stays_in_yuv;
+use super::{Masked, stays_in_yuv};
 use crate::graph::{Draw, Source};
 use crate::occlusion::is_opaque;
 use crate::{Graph, Picture};
@@ -33,9 +33,21 @@ fn is_cheap(graph: &Graph, pictures: &[Picture]) -> bool {
             .pictures(pictures)
             .filter_map(|picture| picture.nested.as_ref());
         !draw.reads_canvas()
-            && (stays_in_yuv(draw, pictures) || is_plain_graphic(draw, pictures))
+            && is_cheap_layer(draw, pictures)
             && scenes.all(|scene| is_cheap(&scene.graph, &scene.pictures))
     })
+}
+
+fn is_cheap_layer(draw: &Draw, pictures: &[Picture]) -> bool {
+    match Masked::of(draw) {
+        Some(masked) => {
+            is_cheap_layer(masked.element, pictures)
+                && masked
+                    .mask
+                    .is_none_or(|mask| is_cheap_layer(mask, pictures))
+        }
+        None => stays_in_yuv(draw, pictures) || is_plain_graphic(draw, pictures),
+    }
 }
 
 /// Whether it is text, a shape, an image or a scene of those, with at most a border, a shadow and a wipe. The CPU caches

@@ -144,10 +144,15 @@ impl Canvas {
         change: &Change,
         pictures: &mut std::slice::Iter<'_, Picture>,
     ) {
-        let Some(area) = covering(&change.part, canvas(scene)) else {
+        let part = covering(&change.part, canvas(scene));
+        let Some(area) = part.and_then(|part| input_area(scene, change, pictures.as_slice(), part))
+        else {
+            // The next node's pictures follow those of both sides.
+            for _ in change.from.iter().chain(&change.to) {
+                pictures.next();
+            }
             return;
         };
-        let area = input_area(scene, change, pictures.as_slice(), area);
         let mixed = mixed(change, area);
         let of_all = matches!(mixed, Some(Mixed::Pixels(_)));
         let area = if of_all { canvas(scene) } else { area };

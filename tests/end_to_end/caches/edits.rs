@@ -117,6 +117,8 @@ fn base(origin: &Origin) -> Value {
             "keyframes": {"x": [{"time": 0, "value": 9}, {"time": 1, "value": 50}]}}),
         json!({"type": "scene", "time": 2, "duration": 1, "z_index": 1, "width": 40, "height": 24, "elements": [
             {"type": "waveform", "audio_source": "b", "bars": 4, "height": 20},
+            {"type": "shape", "shape": "rectangle", "duration": "end", "height": 8, "mask": "window"},
+            {"type": "text", "id": "window", "text": "M", "text_color": "red", "duration": "end", "font_size": 16},
             {"type": "shape", "shape": "ellipse", "duration": "end", "width": 20, "backdrop_blur": 2},
             {"type": "image", "source_url": url("logo.png"), "duration": "end", "letterbox": "blur",
                 "motion": [{"type": "ken_burns_in"}]}]}),

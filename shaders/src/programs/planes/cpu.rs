@@ -161,6 +161,26 @@ fn convert_chroma_row([u, v]: [&[u8]; 2], w: [f32; 4], out: &mut [u8]) {
     }
 }
 
+/// Multiplies samples by factors on the scale 0–255.
+#[doc(hidden)]
+pub fn multiply(samples: &[u8], factors: &[u8], out: &mut [u8]) {
+    simd!(multiply_row(samples, factors, out));
+}
+
+#[inline(always)]
+fn multiply_row(samples: &[u8], factors: &[u8], out: &mut [u8]) {
+    for ((out, sample), factor) in out.iter_mut().zip(samples).zip(factors) {
+        *out = scaled(*sample, *factor);
+    }
+}
+
+/// `sample` × `factor` / 255, rounded.
+#[inline(always)]
+fn scaled(sample: u8, factor: u8) -> u8 {
+    let product = u16::from(sample) * u16::from(factor) + 128;
+    ((product + (product >> 8)) >> 8) as u8
+}
+
 /// Blends premultiplied samples over `base`. Without `alpha` they are opaque. Samples under alpha 0 do not change.
 pub fn blend(base: &mut [u8], layer: &[u8], alpha: Option<&[u8]>, opacity: f32) {
     simd!(blend_row(base, layer, alpha, opacity));
@@ -177,8 +197,7 @@ fn blend_row(base: &mut [u8], layer: &[u8], alpha: Option<&[u8]>, opacity: f32) 
         }
         Some(alpha) if opacity >= 1.0 => {
             for ((base, layer), alpha) in base.iter_mut().zip(layer).zip(alpha) {
-                let product = u16::from(*base) * u16::from(255 - alpha) + 128;
-                *base = (((product + (product >> 8)) >> 8) as u8).saturating_add(*layer);
+                *base = scaled(*base, 255 - alpha).saturating_add(*layer);
             }
         }
         Some(alpha) => {

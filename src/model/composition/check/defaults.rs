@@ -52,7 +52,7 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
         }
         match &mut element.kind {
             ElementKind::Scene(scene) => {
-                if scene.flex.is_none() {
+                if scene.flex.is_none() && scene.visual.masked_element.is_none() {
                     scene.follows = previous
                         .get(&scene.common.parent)
                         .copied()

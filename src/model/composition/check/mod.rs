@@ -17,6 +17,7 @@ mod rules;
 mod scenes;
 mod slips;
 mod speech;
+mod track_mattes;
 mod warnings;
 
 use serde_json::{Value, json};
@@ -52,6 +53,7 @@ pub fn validate(
         return Err(report.violations);
     }
     let mut composition = whole(given);
+    track_mattes::link(&mut composition);
     defaults::apply(&mut composition, json.value());
     scenes::check(&composition, &mut report);
     flex::check(&composition, json.value(), &mut report);

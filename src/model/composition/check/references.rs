@@ -35,6 +35,7 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
         references.followed(element, &path);
         references.leader(element, &path);
         references.timing(element, &path);
+        references.mask(element, &path);
         super::speech::check(element, references.report);
         references.duck(element, &path);
         references.motions(
@@ -155,6 +156,14 @@ impl<'a> References<'a, '_> {
                 self.find_timed(&end.until, &format!("{path}.duration.until"));
             }
             Some(RelativeDuration::End) | None => {}
+        }
+    }
+
+    fn mask(&mut self, element: &Element, path: &str) {
+        if let Some(id) = element.mask_id()
+            && let Some(mask) = self.find(id, &format!("{path}.mask"))
+        {
+            super::track_mattes::check(self.composition, element, mask, self.report);
         }
     }
 

@@ -26,6 +26,7 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
         }
         words(element, path, report);
         preset(element, path, report);
+        super::track_mattes::warn(element, report);
         uncut_captions(composition, element, report);
     }
 }

@@ -87,8 +87,8 @@ object! {
         mask: String, optional = SIBLING_ID;
         /// Where the element shows: where its `mask` is opaque (`alpha`) or bright (`luminance`), or the opposite.
         mask_mode: catalogue::MaskMode, or "\"alpha\"" = Choice::<catalogue::MaskMode>::NEW;
-        /// Whether it is the `mask` of another element.
-        is_mask: bool, implied = Computed(Some(false));
+        /// The index of the element whose `mask` it is.
+        masked_element: usize, optional = Computed::<usize>(None);
         /// Scale around the anchor, in percent. It multiplies `x_scale` and `y_scale`.
         scale: f64, or "\"100%\"" = FACTOR;
     } including {

@@ -146,7 +146,20 @@ impl Classifier {
     fn visit(&mut self, scene: &Scene, parent: &Placement, textures: &mut Vec<Texture>) {
         for node in &scene.nodes {
             let mut progress = None;
-            if let Node::Change(change) = node {
+            if let Node::Change(change) = node
+                && let Some(mask) = &change.to
+                && change.mask_mode().is_some()
+            {
+                // Any change in a mask uncovers or fades detail, as that of a gradient does.
+                let mut placement = parent.place(mask, scene, None);
+                placement
+                    .state
+                    .extend(encoded(&mask.content).unwrap_or_default());
+                textures.push(Texture {
+                    kind: Kind::Gradient,
+                    placement,
+                });
+            } else if let Node::Change(change) = node {
                 progress = Some(change.progress);
                 self.has_video_or_noise |=
                     matches!(change.transition.mixing, Some(Mixing::Filter(_)));

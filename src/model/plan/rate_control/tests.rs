@@ -83,6 +83,17 @@ fn the_layers_decide_the_class() {
             Some(Graphics),
         ),
         (json!([zooming("60%")]), Some(Photos)),
+        (
+            json!([with(zooming("100%"), &json!({"mask": "m"})), {"type": "text", "id": "m", "text": "a", "duration": 1}]),
+            Some(Photos),
+        ),
+        (
+            json!([
+                image(json!({"mask": "m"})),
+                with(shape.clone(), &json!({"id": "m"}))
+            ]),
+            None,
+        ),
         (json!([gradient, zooming("100%")]), Some(Photos)),
         (json!([scene(json!([still]), fade(1.0))]), Some(Photos)),
         (json!([zooming("60%"), gradient]), None),

@@ -257,6 +257,7 @@ impl<'a> Expansion<'a> {
         let mut list = Vec::new();
         let mut last_kept: Option<&Value> = None;
         let mut vacant = None;
+        let masks = super::masks::MaskIds::of(templates);
         for (index, template) in templates.iter().enumerate() {
             if self.must_stop() {
                 break;
@@ -271,7 +272,7 @@ impl<'a> Expansion<'a> {
                 }
             }
             let dropped_time = self.dropped_time.take();
-            if template["type"] != "scene" {
+            if template["type"] != "scene" || masks.contains(template) {
                 continue;
             }
             for scene in &mut list[start..] {
@@ -289,6 +290,7 @@ impl<'a> Expansion<'a> {
                 vacant = dropped_time.or(vacant);
             }
         }
+        masks.disable_unused(&mut list, &mut self.budget);
         list
     }
 

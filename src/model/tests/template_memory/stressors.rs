@@ -65,6 +65,7 @@ pub(crate) const FIELDS: &[&str] = &[
     "captions_url",
     "speech.pronunciations.a",
     "duck.under",
+    "mask",
     "elements",
     "transitions",
     "unknown",

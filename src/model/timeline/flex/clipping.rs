@@ -71,7 +71,7 @@ impl Survey<'_> {
             .max_by(|a, b| a.1.total_cmp(&b.1))?;
         (pixels > TOLERANCE).then(|| {
             let message = format!(
-                "the box cuts {pixels:.0} px off {}, because a motion, opacity, transform, effect or transition isolates \
+                "the box cuts {pixels:.0} px off {}, because a motion, opacity, transform, effect, mask or transition isolates \
                  it; set \"overflow\": \"visible\", or \"clip\": true if that is intended",
                 timeline.composition.path_of(child)
             );
@@ -87,6 +87,7 @@ impl Survey<'_> {
             .filter(|child| child.is_visible() && self.known[child.index].bounds && !travels(child))
             // These have the warning `box_overflow`.
             .filter(|child| !timeline.boxes.overflows.contains_key(&child.index))
+            .filter(|child| !child.is_mask_or_masked())
             .filter_map(|child| self.in_parent(child, at))
             .flatten()
             .collect()

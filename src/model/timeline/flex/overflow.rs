@@ -52,7 +52,7 @@ impl Timeline {
     fn child_bounds(&self, parent: &Element, at: MediaTime, extent: Extent) -> Vec<Edges> {
         self.composition
             .children(Some(parent.index))
-            .filter(|child| child.is_visible())
+            .filter(|child| child.is_visible() && !child.is_mask())
             .filter_map(|child| self.bounds_in_parent(child, at, extent))
             .flatten()
             .collect()

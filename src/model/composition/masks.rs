@@ -1,0 +1,42 @@
+//! The relation between a masked element and its mask.
+
+use super::{Composition, Element};
+
+impl Element {
+    pub(crate) fn mask_id(&self) -> Option<&str> {
+        self.visual()?.mask.as_deref()
+    }
+
+    /// The index of the element whose mask it is.
+    pub(crate) fn masked_element(&self) -> Option<usize> {
+        self.visual()?.masked_element
+    }
+
+    pub(crate) fn is_mask(&self) -> bool {
+        self.masked_element().is_some()
+    }
+
+    pub(crate) fn is_mask_or_masked(&self) -> bool {
+        self.is_mask() || self.mask_id().is_some()
+    }
+
+    /// Whether it shows only within the bounds and time of a mask.
+    pub(crate) fn is_confined_to_mask(&self) -> bool {
+        self.visual()
+            .is_some_and(|visual| visual.mask.is_some() && !visual.mask_mode.is_inverted())
+    }
+}
+
+impl Composition {
+    pub(crate) fn mask_of(&self, element: &Element) -> Option<&Element> {
+        element.mask_id()?;
+        // A worker writes plans, so the ID could name an ancestor or a shared mask.
+        self.children(element.common().parent)
+            .find(|sibling| sibling.masked_element() == Some(element.index))
+    }
+
+    /// Whether an element is a mask or inside one, and so never on the canvas.
+    pub(crate) fn is_part_of_mask(&self, element: &Element) -> bool {
+        element.is_mask() || self.ancestors(element).any(Element::is_mask)
+    }
+}

@@ -1,0 +1,103 @@
+//! Masks in a list whose elements may be dropped.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::budget::{Budget, object_bytes};
+
+/// The IDs that the elements of one list name as their masks.
+pub(super) struct MaskIds<'a>(BTreeSet<&'a str>);
+
+impl<'a> MaskIds<'a> {
+    pub(super) fn of(list: &'a [Value]) -> Self {
+        Self(
+            list.iter()
+                .filter_map(|element| element["mask"].as_str())
+                .collect(),
+        )
+    }
+
+    pub(super) fn contains(&self, element: &Value) -> bool {
+        element["id"].as_str().is_some_and(|id| self.0.contains(id))
+    }
+
+    /// Disables those that nothing in the `expanded` list names. They would be drawn as ordinary elements.
+    pub(super) fn disable_unused(mut self, expanded: &mut [Value], budget: &mut Budget) {
+        for id in MaskIds::of(expanded).0 {
+            self.0.remove(id);
+        }
+        let unused = expanded.iter_mut().filter(|element| self.contains(element));
+        for mask in unused.filter_map(Value::as_object_mut) {
+            // A new field can double the object's capacity.
+            if budget.spend(object_bytes(2 * mask.len())) {
+                mask.insert("visible".to_owned(), Value::Bool(false));
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use crate::template::tests::{assert_violation, block, expand};
+
+    fn template(elements: &Value) -> Value {
+        json!({"elements": elements, "variables": {
+            "show": {"type": "boolean", "default": false},
+            "rows": {"type": "list", "fields": {"n": {"type": "number"}}, "default": [{"n": 1}, {"n": 2}]},
+        }})
+    }
+
+    #[test]
+    fn each_copy_has_its_own_mask_which_is_disabled_without_its_element() {
+        let pair = [
+            block(&json!({"mask": "m", "if": "row.n > 1"})),
+            block(&json!({"id": "m"})),
+        ];
+        let scene = json!({"type": "scene", "duration": 1, "repeat": {"over": "rows", "as": "row"}, "elements": pair});
+        let expanded = expand(&template(&json!([scene])), &json!({})).unwrap();
+        let [first, second] = [0, 1].map(|copy| &expanded["elements"][copy]["elements"]);
+        assert_eq!(
+            *first,
+            json!([block(&json!({"id": "m.1", "visible": false}))])
+        );
+        assert_eq!(
+            *second,
+            json!([block(&json!({"mask": "m.2"})), block(&json!({"id": "m.2"}))])
+        );
+    }
+
+    #[test]
+    fn a_dropped_or_shared_mask_is_reported_in_the_template() {
+        let dropped = json!([
+            block(&json!({"id": "m", "if": "show"})),
+            block(&json!({"mask": "m"}))
+        ]);
+        assert_violation(
+            expand(&template(&dropped), &json!({})),
+            "elements[1].mask",
+            "is dropped",
+        );
+        let repeated = block(&json!({"mask": "m", "repeat": {"over": "rows", "as": "row"}}));
+        let shared = json!([repeated, block(&json!({"id": "m"}))]);
+        assert_violation(
+            expand(&template(&shared), &json!({})),
+            "elements[0].mask",
+            "already masks",
+        );
+    }
+
+    #[test]
+    fn a_mask_does_not_take_the_start_of_a_dropped_scene() {
+        let scenes = json!([
+            {"type": "scene", "duration": 1, "time": 2, "if": "show"},
+            {"type": "scene", "duration": 3, "id": "m"},
+            {"type": "scene", "duration": 1, "mask": "m"},
+        ]);
+        let expanded = expand(&template(&scenes), &json!({})).unwrap();
+        let times = [0, 1].map(|index| expanded["elements"][index]["time"].as_f64());
+        assert_eq!(times, [None, Some(2.0)]);
+    }
+}
