@@ -15,6 +15,8 @@ use crate::{Graph, Picture, PixelRect, damage};
 /// Weights from premultiplied RGBA in 0–1 to a matte's samples.
 const ALPHA: [f32; 4] = [0.0, 0.0, 0.0, 255.0];
 const LUMINANCE: [f32; 4] = [0.2126 * 255.0, 0.7152 * 255.0, 0.0722 * 255.0, 0.0];
+/// Pixels of a graphic per pixel that can show. All of it is converted and cached.
+const MAX_ELEMENT_RATIO: u64 = 4;
 
 /// The parts of a masked draw.
 pub(super) struct Masked<'a> {
@@ -49,11 +51,13 @@ impl PlanarCompositor {
         let masked = Masked::of(draw)?;
         let element = masked.element;
         let rect = damage::grown(draw.bounds, canvas.width, canvas.height);
+        let pixels = |rect: PixelRect| u64::from(rect.width) * u64::from(rect.height);
         // Graphics with edges are masked in RGB: subsampled first, a hidden edge would leave a trace.
         let qualifies = element
             .pictures(pictures)
             .all(|picture| is_opaque(&picture.frame))
-            || element.placement.covers(rect)
+            || pixels(element.bounds) <= MAX_ELEMENT_RATIO * pixels(rect)
+                && element.placement.covers(rect)
                 && !self.cpu.layer(element, pictures, rect).has_alpha();
         if !qualifies {
             return None;
