@@ -7,6 +7,7 @@ mod check;
 mod contract;
 mod counter;
 mod fields;
+mod generated_path;
 mod json;
 mod keyframes;
 mod limits;
@@ -34,6 +35,8 @@ pub use check::{
 };
 #[doc(hidden)]
 pub use contract::SpeakRequest;
+#[doc(hidden)]
+pub use contract::Vertex;
 pub(crate) use contract::flex;
 pub use contract::{
     Audio, BackgroundStyle, ChromaSettings, Clip, Common, Composition, ContentType, Counter,
@@ -59,6 +62,8 @@ pub(crate) use fields::report::{item, member};
 pub(crate) use fields::suggest::nearest;
 pub(crate) use fields::type_name;
 pub(crate) use fields::typed::Typed;
+#[doc(hidden)]
+pub use generated_path::PathFit;
 pub use json::{Json, MAX_DEPTH, ParseError};
 pub use keyframes::{Curve, Keyframe};
 pub use limits::Limits;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use kurbo::{BezPath, PathEl, Point, Shape as _, SvgArc, Vec2};
+use kurbo::{Affine, BezPath, PathEl, Point, Rect, Shape as _, SvgArc, Vec2};
 use serde::{Deserialize, Serialize};
 use svgtypes::{PathParser, PathSegment};
 
@@ -17,6 +17,8 @@ pub struct PathData {
     text: Arc<str>,
     /// Left, top, right and bottom in view box units.
     pub(crate) bounds: [f64; 4],
+    /// The affine transform of `text`, so that a long path is resized without printing it again.
+    transform: Option<[f64; 6]>,
 }
 
 impl PathData {
@@ -33,7 +35,30 @@ impl PathData {
         Ok(Self {
             text: text.into(),
             bounds: [bounds.x0, bounds.y0, bounds.x1, bounds.y1],
+            transform: None,
         })
+    }
+
+    /// Generated `text`, which may be empty, scaled by `scale`. `bounds` are those of the result.
+    pub(super) fn generated(text: &str, scale: f64, bounds: Rect) -> Self {
+        Self {
+            text: text.into(),
+            bounds: [bounds.x0, bounds.y0, bounds.x1, bounds.y1],
+            transform: Some(Affine::scale(scale).as_coeffs()),
+        }
+    }
+
+    /// The same path with the unit square mapped onto `area`.
+    pub(super) fn placed(&self, area: Rect) -> Self {
+        let [left, top, right, bottom] = self.bounds;
+        let outer = Affine::map_unit_square(area);
+        let inner = self.transform.map_or(Affine::IDENTITY, Affine::new);
+        let bounds = outer.transform_rect_bbox(Rect::new(left, top, right, bottom));
+        Self {
+            text: Arc::clone(&self.text),
+            bounds: [bounds.x0, bounds.y0, bounds.x1, bounds.y1],
+            transform: Some((outer * inner).as_coeffs()),
+        }
     }
 
     /// The data of `curves`. `None`: they are empty or out of range.
@@ -44,7 +69,11 @@ impl PathData {
 
     /// Its geometry. Every subpath starts with a move.
     pub fn curves(&self) -> BezPath {
-        parse(&self.text).unwrap_or_default()
+        let mut curves = parse(&self.text).unwrap_or_default();
+        if let Some(transform) = self.transform {
+            curves.apply_affine(Affine::new(transform));
+        }
+        curves
     }
 }
 

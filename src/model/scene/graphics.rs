@@ -26,6 +26,8 @@ pub struct Graphic {
     pub fill_rule: FillRule,
     /// The audio from which the renderer computes `path`.
     pub wave: Option<Wave>,
+    /// Left, top, right and bottom of a QR code's white background, in path coordinates.
+    pub white_area: Option<[f64; 4]>,
 }
 
 impl Graphic {
@@ -38,6 +40,7 @@ impl Graphic {
             stroke: None,
             fill_rule: FillRule::NonZero,
             wave: None,
+            white_area: None,
         }
     }
 }

@@ -21,8 +21,14 @@ pub(super) fn drawn(
         (Some(Written { style, lines, .. }), _) if !visual.clip => {
             both(box_edges, written(style, &lines, size))
         }
-        (_, ElementKind::Shape(shape)) if !visual.clip && shape.primitive.is_some() => {
-            grown(box_edges, (shape.half_stroke(), shape.half_stroke()))
+        (_, ElementKind::Shape(shape)) if !visual.clip && shape.is_in_pixels() => {
+            let outline = shape
+                .fitted_path(size)
+                .map_or(box_edges, |path| path.bounds);
+            both(
+                box_edges,
+                grown(outline, (shape.half_stroke(), shape.half_stroke())),
+            )
         }
         (_, ElementKind::Shape(shape)) if !visual.clip => {
             let [left, top, right, bottom] = shape.extent();

@@ -14,7 +14,7 @@ use crate::composition::{
 };
 use crate::scene::{Decoration, Graphic, Layer, Stroke, TextOverrides, Wave};
 
-/// Dashes of a primitive, whose length is unknown to validation. More are lengthened.
+/// Dashes of a primitive or polyline, whose length is unknown to validation. More are lengthened.
 const MAX_DASHES: f64 = 10_000.0;
 
 impl Timeline {
@@ -229,11 +229,11 @@ fn of_shape(shape: &Shape, at: MediaTime, (width, height): (f64, f64)) -> Graphi
             }
         };
         (path, view_box) = (PathData::of(&curves), [0.0, 0.0, width, height]);
-        let period: f64 = dashes.iter().sum();
-        let excess = (width + height) * dashes.len() as f64 / period / MAX_DASHES;
-        if period > 0.0 && excess > 1.0 {
-            dashes.iter_mut().for_each(|dash| *dash *= excess);
-        }
+        limit_dashes(&mut dashes, 2.0 * (width + height));
+    } else if let Some(fit) = shape.path_fit {
+        path = shape.fitted_path((width, height));
+        view_box = [0.0, 0.0, width, height];
+        limit_dashes(&mut dashes, fit.max_length((width, height)));
     }
     let start = trim_at(shape, at, |key| key.start).unwrap_or(shape.trim.start);
     let end = trim_at(shape, at, |key| key.end).unwrap_or(shape.trim.end);
@@ -241,6 +241,7 @@ fn of_shape(shape: &Shape, at: MediaTime, (width, height): (f64, f64)) -> Graphi
         .stroke
         .filter(|_| shape.stroke_width > 0.0 && start < end);
     Graphic {
+        white_area: shape.qr.as_ref().and(path.as_ref()).map(|path| path.bounds),
         path,
         view_box,
         wave: None,
@@ -255,6 +256,15 @@ fn of_shape(shape: &Shape, at: MediaTime, (width, height): (f64, f64)) -> Graphi
             dashes,
             trim: (start, end),
         }),
+    }
+}
+
+/// Lengthens `dashes` if a stroke of `length` would have too many.
+fn limit_dashes(dashes: &mut [f64], length: f64) {
+    let period: f64 = dashes.iter().sum();
+    let excess = length / 2.0 * dashes.len() as f64 / period / MAX_DASHES;
+    if period > 0.0 && excess > 1.0 {
+        dashes.iter_mut().for_each(|dash| *dash *= excess);
     }
 }
 

@@ -29,6 +29,8 @@ mod masks;
 mod mix;
 mod motions;
 mod nesting;
+#[cfg(test)]
+mod outline_tests;
 mod paging;
 pub(crate) mod placeholder;
 mod presets;

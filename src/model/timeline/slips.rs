@@ -214,7 +214,7 @@ impl Timeline {
             })?;
         let width = layer
             .graphic
-            .filter(|_| shape.primitive.is_none())?
+            .filter(|_| !shape.is_in_pixels())?
             .stroke?
             .width;
         let [_, _, view_width, view_height] = shape.view();

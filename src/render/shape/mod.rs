@@ -7,7 +7,7 @@ use framelane_media::Frame;
 use framelane_model::composition::{self, Fill, PathData, Rgba};
 use framelane_model::scene::{Graphic, Rect};
 use kurbo::{Affine, Shape as _};
-use resvg::tiny_skia::{Color, FillRule, Paint, Path, Pixmap, Shader, Transform};
+use resvg::tiny_skia::{BlendMode, Color, FillRule, Paint, Path, Pixmap, Shader, Transform};
 
 use crate::pixels::rgba_frame;
 
@@ -16,6 +16,12 @@ const MAX_SIDE: f64 = 16_000.0;
 const MAX_PIXELS: f64 = 8192.0 * 4352.0;
 /// Pixels by which an edge may miss the grid in single precision.
 const SNAP: f64 = 0.01;
+const WHITE: Rgba = Rgba {
+    r: u8::MAX,
+    g: u8::MAX,
+    b: u8::MAX,
+    a: u8::MAX,
+};
 
 /// The pixel grid that a shape is rasterised on.
 #[derive(Debug, Clone, Copy, serde::Serialize)]
@@ -30,11 +36,19 @@ pub(crate) struct Target {
     pub(crate) window: Option<[(f64, f64); 2]>,
 }
 
+/// An outline with its paint.
+struct Painted {
+    path: Path,
+    fill: Fill,
+    rule: FillRule,
+    blend_mode: BlendMode,
+}
+
 /// Premultiplied RGBA and its area in box coordinates. `None`: nothing is visible.
 pub(crate) fn draw(graphic: &Graphic, target: &Target) -> Option<(Frame, Rect)> {
     let layers = layers(graphic, target);
-    let bounds = layers.iter().map(|(path, ..)| {
-        let bounds = path.bounds();
+    let bounds = layers.iter().map(|layer| {
+        let bounds = layer.path.bounds();
         let [left, top, right, bottom] =
             [bounds.left(), bounds.top(), bounds.right(), bounds.bottom()].map(f64::from);
         kurbo::Rect::new(left, top, right, bottom)
@@ -55,7 +69,13 @@ pub(crate) fn draw(graphic: &Graphic, target: &Target) -> Option<(Frame, Rect)> 
     let mut pixmap = Pixmap::new(width, height)?;
     let to_pixels = Transform::from_scale(narrow(detail), narrow(detail))
         .post_translate(narrow(-left), narrow(-top));
-    for (path, fill, rule) in layers {
+    for Painted {
+        path,
+        fill,
+        rule,
+        blend_mode,
+    } in layers
+    {
         let solid = match &fill {
             Fill::Solid(solid) => color(*solid),
             // The fill is drawn first, so the pixmap holds its coverage alone.
@@ -63,6 +83,7 @@ pub(crate) fn draw(graphic: &Graphic, target: &Target) -> Option<(Frame, Rect)> 
         };
         let paint = Paint {
             shader: Shader::SolidColor(solid),
+            blend_mode,
             ..Paint::default()
         };
         pixmap.fill_path(&path, &paint, rule, to_pixels, None);
@@ -91,8 +112,8 @@ fn pixel_span(from: f64, to: f64, fraction: f64) -> (f64, u32) {
     (start, (to - start - SNAP).ceil() as u32)
 }
 
-/// The outlines of the fill and the stroke in box coordinates, with their paints.
-fn layers(graphic: &Graphic, target: &Target) -> Vec<(Path, Fill, FillRule)> {
+/// The outlines of the fill, the stroke and the background in box coordinates, with their paints.
+fn layers(graphic: &Graphic, target: &Target) -> Vec<Painted> {
     let ([x, y, width, height], size) = (graphic.view_box, target.size);
     let whole = || kurbo::Rect::new(x, y, x + width, y + height).to_path(1.0);
     let mut path =
@@ -113,20 +134,40 @@ fn layers(graphic: &Graphic, target: &Target) -> Vec<(Path, Fill, FillRule)> {
     };
     let fill = outline::to_skia(path.elements())
         .filter(|_| !matches!(graphic.fill, Fill::Solid(Rgba { a: 0, .. })))
-        .map(|outline| (outline, graphic.fill.clone(), rule));
+        .map(|path| Painted {
+            path,
+            fill: graphic.fill.clone(),
+            rule,
+            blend_mode: BlendMode::SourceOver,
+        });
     let stroke = graphic.stroke.as_ref().and_then(|stroke| {
         // Curves are subdivided by this scale, so it is bounded too.
         let scale = (scale.0.max(scale.1) * target.detail).min(MAX_SIDE / width.max(height));
-        Some((
-            outline::stroked(&path, stroke, scale)?,
-            Fill::Solid(stroke.color),
-            FillRule::Winding,
-        ))
+        Some(Painted {
+            path: outline::stroked(&path, stroke, scale)?,
+            fill: Fill::Solid(stroke.color),
+            rule: FillRule::Winding,
+            blend_mode: BlendMode::SourceOver,
+        })
+    });
+    let background = graphic.white_area.and_then(|[left, top, right, bottom]| {
+        let area = kurbo::Rect::new(left - x, top - y, right - x, bottom - y);
+        Some(Painted {
+            path: outline::to_skia(area.to_path(1.0).elements())?,
+            fill: Fill::Solid(WHITE),
+            rule: FillRule::Winding,
+            blend_mode: BlendMode::DestinationOver,
+        })
     });
     let to_box = Transform::from_scale(narrow(scale.0), narrow(scale.1));
-    let both = fill.into_iter().chain(stroke);
-    both.filter_map(|(path, fill, rule)| Some((path.transform(to_box)?, fill, rule)))
-        .collect()
+    let all = fill.into_iter().chain(stroke).chain(background);
+    all.filter_map(|layer| {
+        Some(Painted {
+            path: layer.path.transform(to_box)?,
+            ..layer
+        })
+    })
+    .collect()
 }
 
 fn color(Rgba { r, g, b, a }: Rgba) -> Color {

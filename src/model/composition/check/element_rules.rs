@@ -10,7 +10,7 @@ use crate::composition::fields::report::{Report, item, member};
 pub(super) fn check(element: &ElementGiven, fields: &Value, report: &mut Report<'_>) {
     let path = element.path();
     if matches!(element, ElementGiven::Shape(_)) {
-        outline(fields, path, report);
+        super::outlines::check(fields, path, report);
         stroke_units(fields, path, report);
     }
     if matches!(element, ElementGiven::Audio(_)) {
@@ -39,7 +39,7 @@ fn stroke_units(fields: &Value, path: &str, report: &mut Report<'_>) {
     }
     let mut reject = |path: String| {
         if !report.has_at(&path) {
-            let message = "must be a number of view box units with path; viewport units require the field shape";
+            let message = "must be a number of view box units with path; viewport units require the field shape or points";
             report.violation(&path, ViolationCode::Type, message);
         }
     };
@@ -49,23 +49,6 @@ fn stroke_units(fields: &Value, path: &str, report: &mut Report<'_>) {
     let mut dashes = fields["stroke_dash"].as_array().into_iter().flatten();
     if let Some(index) = dashes.position(Value::is_string) {
         reject(item(&member(path, "stroke_dash"), index));
-    }
-}
-
-/// A shape has either a path or a primitive.
-fn outline(fields: &Value, path: &str, report: &mut Report<'_>) {
-    if fields["shape"].is_null() && fields["path"].is_null() {
-        let message = "shape requires the field path, or shape: rectangle, ellipse or line";
-        report.violation(&member(path, "path"), ViolationCode::Required, message);
-    }
-    for field in ["path", "view_box"] {
-        if !fields["shape"].is_null() && !fields[field].is_null() {
-            report.violation(
-                &member(path, field),
-                ViolationCode::Conflict,
-                format!("{field} cannot be combined with shape; remove one"),
-            );
-        }
     }
 }
 

@@ -34,7 +34,7 @@ fn shape_violation(shape: &Shape) -> Option<(&'static str, ViolationCode, String
         let message = format!("width and height must be at least {MIN_VIEW_SIDE}");
         return Some(("view_box", ViolationCode::Range, message));
     }
-    if !shape.extent().iter().all(|edge| edge.abs() <= MAX_EXTENT) {
+    if !shape.is_in_pixels() && !shape.extent().iter().all(|edge| edge.abs() <= MAX_EXTENT) {
         let message = format!(
             "the path or its stroke exceeds the limit of {MAX_EXTENT} times the view box; enlarge view_box"
         );
@@ -51,7 +51,7 @@ fn shape_violation(shape: &Shape) -> Option<(&'static str, ViolationCode, String
     }
     // As in SVG, a pattern without length is a solid stroke.
     let period: f64 = shape.stroke_dash.iter().sum();
-    let length = (period > 0.0 && shape.primitive.is_none())
+    let length = (period > 0.0 && !shape.is_in_pixels())
         .then(|| shape.path.curves().perimeter(width.max(height) / 1000.0))?;
     (length / period * shape.stroke_dash.len() as f64 / 2.0 > MAX_DASHES).then(|| {
         let message = format!(

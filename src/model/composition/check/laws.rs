@@ -47,7 +47,7 @@ fn body_of(object: &Table, extra: &[(&str, Value)]) -> Value {
         if *name == "speech" && !value.is_null() {
             fields["source_url"] = Value::Null;
         }
-        if *name == "shape" && !value.is_null() {
+        if ["shape", "points", "qr"].contains(name) && !value.is_null() {
             fields["path"] = Value::Null;
         }
         // What has no end of its own needs one.

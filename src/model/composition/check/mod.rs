@@ -12,6 +12,7 @@ mod flex;
 mod graphics;
 mod hosted;
 mod markup;
+mod outlines;
 mod references;
 mod rules;
 mod scenes;
@@ -55,6 +56,7 @@ pub fn validate(
     let mut composition = whole(given);
     track_mattes::link(&mut composition);
     defaults::apply(&mut composition, json.value());
+    outlines::generate(&mut composition, json.value(), &mut report);
     scenes::check(&composition, &mut report);
     flex::check(&composition, json.value(), &mut report);
     graphics::check(&composition, &mut report);

@@ -218,6 +218,9 @@ fn of_keyframes(element: &Element) -> Option<[Dependency; 3]> {
 fn outside_view_box(shape: &Shape, path: &str, report: &mut Report<'_>) {
     /// The fraction of the view box by which a path may bleed.
     const BLEED: f64 = 0.1;
+    if shape.path_fit.is_some() {
+        return super::outlines::stray_points(shape, BLEED, path, report);
+    }
     let [x, y, width, height] = shape.view();
     let [left, top, right, bottom] = shape.path.bounds;
     let excess = [

@@ -332,7 +332,7 @@ impl Element {
         }
     }
 
-    /// Whether it never draws anything: it is an empty text, or a side of its box is 0.
+    /// Whether it never draws anything: it is an empty text, polyline or QR code, or a side of its box is 0.
     pub(crate) fn is_blank(&self) -> bool {
         let keys = self.common().keyframes.as_ref();
         let is_zero =
@@ -341,7 +341,8 @@ impl Element {
             .visual()
             .is_some_and(|visual| is_zero(visual.width) || is_zero(visual.height))
             && keys.is_none_or(|keys| keys.width.is_none() && keys.height.is_none());
-        is_flat || self.is_empty_text()
+        let is_empty_path = matches!(&self.kind, ElementKind::Shape(shape) if shape.path_fit.is_some_and(|fit| fit.is_blank));
+        is_flat || is_empty_path || self.is_empty_text()
     }
 
     pub(crate) fn is_empty_text(&self) -> bool {

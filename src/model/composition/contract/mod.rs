@@ -47,7 +47,7 @@ pub(super) use requests::{TranscribeGiven, UploadGiven};
 pub use scene::SceneElement;
 pub use shape::{
     Fill, FillRule, Gradient, GradientKind, GradientStop, LineCap, LineJoin, Primitive,
-    RadialGeometry, RadialSize, Shape, Trim, TrimKeyframe,
+    RadialGeometry, RadialSize, Shape, Trim, TrimKeyframe, Vertex,
 };
 pub use text_options::{
     BackgroundStyle, Counter, CounterFormat, Emphasis, OverflowWrap, PageBreaks, StyledWord,

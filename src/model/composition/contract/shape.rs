@@ -6,21 +6,17 @@ use super::{Common, Point, Visual};
 use crate::composition::fields::adapters::{Anything, Array, Computed, Replaceable, Synonym};
 use crate::composition::fields::animated::{Curves, ascending};
 use crate::composition::fields::css::Viewport;
-use crate::composition::fields::graphics::{Fills, Paths};
+use crate::composition::fields::graphics::{Coordinate, Fills, Paths, QrText};
 use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::nested::Nested;
 use crate::composition::fields::numbers::{Number, Seconds};
 use crate::composition::fields::object::{Change, object};
 use crate::composition::fields::spelled::{ANGLE, COLOR};
+use crate::composition::generated_path::{MAX_POINTS, PathFit};
 use crate::composition::path_data::MAX_COORDINATE;
 use crate::composition::time::MediaTime;
 use crate::composition::{Curve, Length, PathData, Rgba};
 
-const COORDINATE: Number = Number {
-    min: -MAX_COORDINATE,
-    max: MAX_COORDINATE,
-    above: false,
-};
 pub(super) const BACKDROP: Viewport<Number> = Viewport(Number {
     min: 0.0,
     max: 500.0,
@@ -112,15 +108,16 @@ pub enum Fill {
 object! {
     /// A filled or stroked vector path.
     Shape / ShapeGiven = "shape", tagged {
-        /// SVG path data of up to 65,536 bytes, in view box units. A shape has either `path` or `shape`.
+        /// SVG path data of up to 65,536 bytes, in view box units. A shape has one of `path`, `shape`, `points` and `qr`.
         path: PathData, implied = Replaceable(Paths, || PathData::new("M0 0H100V100H0Z").ok());
-        /// `[x, y, width, height]`: the region of the path's coordinates that is stretched onto the box.
-        view_box: Vec<f64>, or "[0, 0, 100, 100]" = Array { of: COORDINATE, min: 4, max: 4 };
+        /// `[x, y, width, height]`: the region of the path's coordinates that is stretched onto the box. With `points` it
+        /// has no default.
+        view_box: Vec<f64>, or "[0, 0, 100, 100]" = Array { of: Coordinate, min: 4, max: 4 };
         /// Fill: a CSS colour, `"none"`, a gradient object or a CSS gradient. With a backdrop filter it defaults to none.
         fill: Fill, or "\"#ffffff\"" = Fills;
         /// Stroke colour in CSS notation, or `"none"`.
         stroke: Rgba, optional = Synonym { kind: COLOR, spelling: "none", meaning: None };
-        /// Stroke width in view box units, or in pixels with `shape`; 0 to 10,000. With `shape` it also takes viewport
+        /// Stroke width, 0 to 10,000: in view box units with `path`, otherwise in pixels or viewport
         /// units, such as `"0.5vmin"`.
         stroke_width: f64, or "1" = Viewport(Number { min: 0.0, max: 10_000.0, above: false });
         /// Shape of the ends of strokes and dashes.
@@ -142,6 +139,12 @@ object! {
         fill_rule: FillRule, or "\"nonzero\"" = Choice::<FillRule>::NEW;
         /// A figure that fills the box, instead of `path`. A `line` runs from left to right through its middle.
         primitive ["shape"]: Primitive, optional = Choice::<Primitive>::NEW;
+        /// Up to 5,000 points that are joined by straight lines, instead of `path`. Fewer than two draw nothing.
+        points: Vec<Vertex>, optional = Array { of: Nested::<Vertex>::NEW, min: 0, max: MAX_POINTS };
+        /// Text of up to 500 bytes that is drawn as a QR code, instead of `path`. `fill` then defaults to black.
+        qr: String, optional = QrText;
+        /// Set once validation has converted `points` or `qr` to `path`, which empties `points`.
+        path_fit: PathFit, optional = Computed::<PathFit>(None);
         /// Blurs what is below the shape: the Gaussian sigma in pixels, 0 to 500, or in viewport units.
         backdrop_blur: f64, or "0" = BACKDROP;
         /// Pixelates what is below the shape: the cell size in pixels, 0 to 500, or in viewport units.
@@ -151,6 +154,14 @@ object! {
         common: Common [Change::required("duration")];
         /// Its position.
         visual: Visual;
+    }
+
+    /// A point of a polyline.
+    Vertex / VertexGiven = "vertex" {
+        /// Horizontal coordinate: any number, growing to the right.
+        x: f64, required = Coordinate;
+        /// Vertical coordinate: any number, growing downwards.
+        y: f64, required = Coordinate;
     }
 
     /// The stroked part of a path.
@@ -204,6 +215,16 @@ impl Shape {
         self.backdrop_blur > 0.0 || self.backdrop_pixelate > 0.0
     }
 
+    /// Whether its outline is computed for the size of its box, so that strokes are in pixels.
+    pub(crate) fn is_in_pixels(&self) -> bool {
+        self.primitive.is_some() || self.path_fit.is_some()
+    }
+
+    /// The outline of `points` or `qr` in a box of `size`.
+    pub(crate) fn fitted_path(&self, size: (f64, f64)) -> Option<PathData> {
+        Some(self.path.placed(self.path_fit?.area(size)))
+    }
+
     /// How far a stroke reaches beyond the path.
     pub(crate) fn half_stroke(&self) -> f64 {
         let is_keyframed = self
@@ -226,11 +247,11 @@ impl Shape {
             .unwrap_or([0.0, 0.0, 1.0, 1.0])
     }
 
-    /// Left, top, right and bottom of the path with half its stroke, as fractions of the view box. The stroke of a
-    /// primitive, which is in pixels, is left out.
+    /// Left, top, right and bottom of the path with half its stroke, as fractions of the view box. A stroke in
+    /// pixels is left out.
     pub(crate) fn extent(&self) -> [f64; 4] {
         let ([x, y, width, height], [left, top, right, bottom]) = (self.view(), self.path.bounds);
-        let half = if self.primitive.is_some() {
+        let half = if self.is_in_pixels() {
             0.0
         } else {
             self.half_stroke()

@@ -1,10 +1,11 @@
-//! Fields that take path data, fills and gradients.
+//! Fields that take path data, coordinates, QR text, fills and gradients.
 
 use serde_json::{Map, Value, json};
 
 use super::css_gradient;
 use super::misfit::{Misfit, keep};
 use super::nested::Nested;
+use super::numbers::Number;
 use super::object::{Described, Kind, Part, read};
 use super::report::Report;
 use super::spelled::COLOR;
@@ -12,6 +13,7 @@ use crate::composition::path_data::MAX_PATH_BYTES;
 use crate::composition::{Fill, Gradient, PathData, Rgba, ViolationCode};
 
 const MAX_CSS_BYTES: usize = 4096;
+const MAX_QR_BYTES: usize = 500;
 
 /// SVG path data.
 pub(crate) struct Paths;
@@ -48,6 +50,67 @@ impl Kind for Paths {
             }),
         };
         keep(data, path, report)
+    }
+}
+
+/// Any number.
+pub(crate) struct Coordinate;
+
+impl Described for Coordinate {
+    fn schema(&self, _: &mut Map<String, Value>) -> Value {
+        json!({"type": "number"})
+    }
+
+    #[cfg(test)]
+    fn another(&self) -> Value {
+        json!(0.25)
+    }
+}
+
+impl Kind for Coordinate {
+    type Given = f64;
+
+    fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<f64> {
+        let finite = Number {
+            min: f64::MIN,
+            max: f64::MAX,
+            above: false,
+        };
+        finite.read(value, path, report)
+    }
+}
+
+/// The content of a QR code.
+pub(crate) struct QrText;
+
+impl Described for QrText {
+    fn schema(&self, _: &mut Map<String, Value>) -> Value {
+        json!({"type": "string", "maxLength": MAX_QR_BYTES})
+    }
+
+    #[cfg(test)]
+    fn another(&self) -> Value {
+        json!("other")
+    }
+}
+
+impl Kind for QrText {
+    type Given = String;
+
+    fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<String> {
+        let text = match value.as_str() {
+            None => Err(Misfit::of_type("a string", value)),
+            Some(text) if text.len() > MAX_QR_BYTES => Err(Misfit {
+                code: ViolationCode::LimitExceeded,
+                message: format!(
+                    "has {} bytes; the limit of a QR code is {MAX_QR_BYTES}: use a shorter link",
+                    text.len()
+                ),
+                suggestion: None,
+            }),
+            Some(text) => Ok(text.to_owned()),
+        };
+        keep(text, path, report)
     }
 }
 

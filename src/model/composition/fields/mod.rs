@@ -45,6 +45,7 @@ whole![
     super::Curve,
     super::Fill,
     super::PathData,
+    super::PathFit,
     super::RadialGeometry,
     super::RelativeDuration,
     bool,

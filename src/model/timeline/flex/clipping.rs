@@ -132,6 +132,9 @@ impl Survey<'_> {
                 return None;
             }
             ElementKind::Text(_) => text_edges(self.timeline.written(element, at)?, size),
+            ElementKind::Shape(shape) if shape.path_fit.is_some() => {
+                shape.fitted_path(size)?.bounds
+            }
             ElementKind::Shape(shape) if shape.primitive.is_none() => {
                 let [left, top, right, bottom] = shape.path.bounds;
                 let [x, y, width, height] = shape.view();
