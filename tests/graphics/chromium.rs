@@ -131,7 +131,7 @@ fn cases() -> Vec<(Value, String)> {
     ]
 }
 
-fn screenshot(directory: &Path, body: &str) -> image::RgbImage {
+pub(super) fn screenshot(directory: &Path, body: &str) -> image::RgbImage {
     let page = format!(
         "<!doctype html><style>*{{margin:0;background:black}}svg{{display:block}}</style>{body}"
     );

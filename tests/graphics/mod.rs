@@ -9,6 +9,7 @@ mod chromium;
 mod frosted;
 mod masks;
 mod overflow;
+mod path_following;
 mod polylines;
 mod shapes;
 mod spans;

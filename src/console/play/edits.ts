@@ -89,10 +89,11 @@ export function target(view: EditorView, types: string[]): string | undefined {
   return (suitable.find(([path]) => path === selected) ?? suitable[0])?.[0];
 }
 
-/** Whether a field is absent or a plain quantity: not relative, keyframed or a placeholder. */
+/** Whether a field is absent or a plain quantity: not relative, keyframed, set by a path or a placeholder. */
 export function isDraggable(element: Element | undefined, field: string): boolean {
   const value = element?.[field];
   if (!element || element.keyframes?.[field]) return false;
+  if (element.offset_path && (field === "x" || field === "y")) return false;
   // A scene without a time follows the previous one.
   if (value === undefined || value === null) return field !== "time" || element.type !== "scene";
   return quantity(value) !== undefined;

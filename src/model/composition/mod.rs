@@ -35,8 +35,6 @@ pub use check::{
 };
 #[doc(hidden)]
 pub use contract::SpeakRequest;
-#[doc(hidden)]
-pub use contract::Vertex;
 pub(crate) use contract::flex;
 pub use contract::{
     Audio, BackgroundStyle, ChromaSettings, Clip, Common, Composition, ContentType, Counter,
@@ -52,6 +50,8 @@ pub use contract::{
     Trim, TrimKeyframe, UploadRequest, Utterance, VerticalAlign, Video, Visual, Waveform,
     WaveformStyle, WebhookRequest, Word, WordAnimation, WordStyle,
 };
+#[doc(hidden)]
+pub use contract::{OffsetRotate, Vertex};
 pub use fields::names::{Chosen, Named};
 #[cfg(test)]
 pub(crate) use fields::object::example;

@@ -336,6 +336,28 @@ mod tests {
     }
 
     #[test]
+    fn a_path_changes_the_keys_of_its_followers() {
+        let mut before = body("https://example.com/a", "cross_dissolve");
+        let line = |y| json!([{"x": 0, "y": 0}, {"x": 9, "y": y}]);
+        before["transitions"] = json!([]);
+        before["elements"][0]["offset_path"] = json!("line");
+        before["elements"].as_array_mut().unwrap().extend([
+            json!({"type": "shape", "id": "line", "points": line(1), "time": 2, "duration": 1}),
+            json!({"type": "shape", "qr": "a", "time": 1, "duration": 1}),
+        ]);
+        for (element, field, value, expected) in [
+            (0, "offset_distance", json!(50), vec![0]),
+            (0, "offset_rotate", json!("auto"), vec![0]),
+            (3, "points", line(2), vec![0, 2]),
+            (4, "qr", json!("b"), vec![1]),
+        ] {
+            let mut after = before.clone();
+            after["elements"][element][field] = value;
+            assert_eq!(changed(&before, &after), expected, "{field}");
+        }
+    }
+
+    #[test]
     fn the_locale_changes_only_the_keys_of_localized_counters() {
         for (localized, expected) in [(true, vec![0]), (false, vec![])] {
             let mut before = body("https://example.com/a", "cross_dissolve");

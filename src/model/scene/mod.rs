@@ -5,11 +5,14 @@
 //! visible in a frame has no part in its scene.
 
 mod graphics;
+mod outline;
 
 use std::sync::Arc;
 
 use framelane_types::Digest;
 pub use graphics::{Graphic, Stroke, TextOverrides, Wave};
+#[doc(hidden)]
+pub use outline::subpaths;
 use serde::{Deserialize, Serialize};
 use shaders::catalogue::{Backdrop, Blend, MaskMode, Transition};
 use shaders::clock::Clock;

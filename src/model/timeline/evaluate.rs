@@ -12,6 +12,7 @@ use super::layout::{self, Natural};
 use super::looks;
 use super::motions::{self, Moving};
 use super::nesting::View;
+use super::offset_path;
 use super::presets;
 use super::{Source, Timeline};
 use crate::composition::time::MediaTime;
@@ -130,6 +131,8 @@ impl Timeline {
         let is_at_rest = is_at_rest && group.transform == group.rest;
         let shown = (area.width.min(size.0), area.height.min(size.1));
         let settled = keyframes::settled(element, at);
+        let settled =
+            offset_path::settled(self, element, settled.as_ref().unwrap_or(visual)).or(settled);
         let rest = match &settled {
             Some(settled) => Some(
                 layout::place_in(settled, container, canvas, natural)

@@ -201,7 +201,7 @@ pub(super) fn backdrop_mask(element: &Element, layer: &Layer) -> Option<Layer> {
     })
 }
 
-fn of_shape(shape: &Shape, at: MediaTime, (width, height): (f64, f64)) -> Graphic {
+pub(super) fn of_shape(shape: &Shape, at: MediaTime, (width, height): (f64, f64)) -> Graphic {
     let (mut path, mut view_box, mut dashes) = (
         Some(shape.path.clone()),
         shape.view(),
@@ -236,7 +236,7 @@ fn of_shape(shape: &Shape, at: MediaTime, (width, height): (f64, f64)) -> Graphi
         limit_dashes(&mut dashes, fit.max_length((width, height)));
     }
     let start = trim_at(shape, at, |key| key.start).unwrap_or(shape.trim.start);
-    let end = trim_at(shape, at, |key| key.end).unwrap_or(shape.trim.end);
+    let end = trim_end(shape, at);
     let color = shape
         .stroke
         .filter(|_| shape.stroke_width > 0.0 && start < end);
@@ -266,6 +266,10 @@ fn limit_dashes(dashes: &mut [f64], length: f64) {
     if period > 0.0 && excess > 1.0 {
         dashes.iter_mut().for_each(|dash| *dash *= excess);
     }
+}
+
+pub(super) fn trim_end(shape: &Shape, at: MediaTime) -> f64 {
+    trim_at(shape, at, |key| key.end).unwrap_or(shape.trim.end)
 }
 
 /// Interpolates between the keyframes that set `field`.

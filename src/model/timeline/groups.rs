@@ -8,7 +8,7 @@ use shaders::pose::{Distortion, Pose};
 use super::drawn::{Edges, background, both, drawn};
 use super::layout::{self, Placement};
 use super::motions::{Moving, peak_scale};
-use super::{Timeline, looks};
+use super::{Timeline, looks, offset_path};
 use crate::composition::time::MediaTime;
 use crate::composition::{Element, Group, Point, StackAlign, StackDirection, StackLayout};
 use crate::scene::Homography;
@@ -221,10 +221,15 @@ impl Timeline {
         }
     }
 
-    /// A keyframed element counts as it is at its end.
+    /// An element with keyframes or an `offset_path` counts as it is at its end.
     fn extent(&self, element: &Element) -> Option<Extent> {
         let (span, canvas) = (self.span(element)?, self.canvas_of(element));
-        let last = self.animated(element, span.1);
+        let mut last = self.keyframed(element, span.1);
+        if let Some(last) = &mut last
+            && let Some(settled) = offset_path::settled(self, element, last.visual()?)
+        {
+            *last.to_mut().visual_mut()? = settled;
+        }
         let element = last.as_deref().unwrap_or(element);
         let (visual, placement) = (element.visual()?, self.placement(element)?);
         let (size, text) = (placement.size, self.written(element, span.0));

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use super::{Timeline, flex};
+use super::{Timeline, flex, offset_path};
 use crate::composition::time::MediaTime;
 use crate::composition::{
     Element, ElementKind, Fill, Keyframe, Keyframes, Length, PictureLook, Rgba, Size, Visual,
@@ -11,8 +11,18 @@ use crate::composition::{
 type Track<T> = Option<Vec<Keyframe<T>>>;
 
 impl Timeline {
-    /// `None`: its crops leave nothing of it.
+    /// `None`: its crops leave nothing of it, or its `offset_path` has no point.
     pub(super) fn animated<'a>(
+        &self,
+        element: &'a Element,
+        at: MediaTime,
+    ) -> Option<Cow<'a, Element>> {
+        let viewport = || self.viewport(element, at);
+        offset_path::follow(self, self.keyframed(element, at)?, at, viewport)
+    }
+
+    /// The same before its `offset_path` applies.
+    pub(super) fn keyframed<'a>(
         &self,
         element: &'a Element,
         at: MediaTime,
@@ -195,6 +205,10 @@ impl Sample<'_> {
         visual.border_color = self.color(&keys.border_color).or(visual.border_color);
         visual.shadow_color = self.color(&keys.shadow_color).or(visual.shadow_color);
         self.set(0.0, 1.0, [(&mut visual.opacity, &keys.opacity)]);
+        if keys.offset_distance.is_some() {
+            let distance = visual.offset_distance.insert(0.0);
+            self.set(0.0, 1.0, [(distance, &keys.offset_distance)]);
+        }
         self.set(
             f64::MIN,
             f64::MAX,

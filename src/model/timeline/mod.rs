@@ -29,6 +29,7 @@ mod masks;
 mod mix;
 mod motions;
 mod nesting;
+mod offset_path;
 #[cfg(test)]
 mod outline_tests;
 mod paging;

@@ -53,6 +53,9 @@ pub struct Timeline {
     pub crossfades: Vec<Passage>,
     /// The layout of its groups.
     pub groups: Groups,
+    /// The measured outlines of the shapes that elements follow.
+    #[serde(skip)]
+    pub(super) outlines: super::offset_path::OutlineCache,
     /// The speed ramps, by element index.
     pub(super) ramps: BTreeMap<usize, Ramp>,
     /// The cuts, by element index.
@@ -161,6 +164,7 @@ impl Timeline {
             passages: Vec::new(),
             crossfades: Vec::new(),
             groups: Groups::default(),
+            outlines: Default::default(),
             ramps: BTreeMap::new(),
             cuts: BTreeMap::new(),
             holds: BTreeMap::new(),

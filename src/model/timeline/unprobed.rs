@@ -73,6 +73,12 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
     for tree in composition.flex_trees() {
         known[tree[0]].bounds = tree.iter().all(|index| known[*index].bounds);
     }
+    // A follower's position depends on the timing of its shape.
+    for element in visible() {
+        if let Some(shape) = element.offset_path().and_then(|id| composition.element(id)) {
+            known[element.index].bounds &= known[shape.index].time;
+        }
+    }
     for element in visible() {
         if let Some(parent) = composition.parent(element) {
             known[element.index].bounds &= known[parent.index].bounds;

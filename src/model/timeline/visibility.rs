@@ -78,6 +78,7 @@ impl Timeline {
                 }
                 let (code, message) = match survey.fate(element) {
                     _ if moves && !known.time => return None,
+                    Some(Fate::Hidden(_)) if self.is_only_followed(element) => return None,
                     Some(Fate::OffCanvas) => {
                         let remedy = self.stack_remedy(element).unwrap_or("check x and y");
                         (
@@ -103,6 +104,13 @@ impl Timeline {
         warnings.collect()
     }
 
+    /// Whether it is an unpainted shape that serves as an `offset_path`.
+    fn is_only_followed(&self, element: &Element) -> bool {
+        matches!(&element.kind, ElementKind::Shape(shape)
+            if shape.half_stroke() == 0.0 && matches!(shape.fill, Fill::Solid(color) if color.a == 0))
+            && self.composition.is_offset_path(element)
+    }
+
     fn hidden_behind(&self, element: &Element, cover: usize) -> Option<String> {
         let [own, cover] = self.stacked(element, self.composition.elements.get(cover)?)?;
         let (z_index, subject) = (
@@ -125,10 +133,13 @@ impl Timeline {
         ))
     }
 
-    /// What moves a member of a stack or box off the canvas.
+    /// What moves a member of a stack or box, or the follower of a path, off the canvas.
     fn stack_remedy(&self, element: &Element) -> Option<&'static str> {
         if element.is_in_flow() {
             return Some("check the position, anchors and size of its outermost box");
+        }
+        if element.offset_path().is_some() {
+            return Some("check its anchors, and the position of its offset_path");
         }
         let stack = self.composition.group_of(element)?.layout.as_ref()?;
         let is_wide = element.visual()?.width == Size::Length(Length::Percent(100.0));
@@ -152,7 +163,8 @@ impl Timeline {
                     .flatten()
                     .flatten()
                     .map(|key| key.at.time);
-                lengths.chain(keys.opacity.iter().flatten().map(|key| key.at.time))
+                let numbers = [&keys.opacity, &keys.offset_distance].into_iter().flatten();
+                lengths.chain(numbers.flatten().map(|key| key.at.time))
             });
             let edges = self
                 .span(other)

@@ -4,9 +4,9 @@ mod gradient;
 mod outline;
 
 use framelane_media::Frame;
-use framelane_model::composition::{self, Fill, PathData, Rgba};
+use framelane_model::composition::{self, Fill, Rgba};
 use framelane_model::scene::{Graphic, Rect};
-use kurbo::{Affine, Shape as _};
+use kurbo::Shape as _;
 use resvg::tiny_skia::{BlendMode, Color, FillRule, Paint, Path, Pixmap, Shader, Transform};
 
 use crate::pixels::rgba_frame;
@@ -115,19 +115,11 @@ fn pixel_span(from: f64, to: f64, fraction: f64) -> (f64, u32) {
 /// The outlines of the fill, the stroke and the background in box coordinates, with their paints.
 fn layers(graphic: &Graphic, target: &Target) -> Vec<Painted> {
     let ([x, y, width, height], size) = (graphic.view_box, target.size);
-    let whole = || kurbo::Rect::new(x, y, x + width, y + height).to_path(1.0);
-    let mut path =
-        Affine::translate((-x, -y)) * graphic.path.as_ref().map_or_else(whole, PathData::curves);
     let scale = (size.0 / width, size.1 / height);
     if size.0.min(size.1) * target.detail < SNAP {
         return Vec::new();
     }
-    if graphic.corner_radius > 0.0 {
-        // Corners are circular in the box, whatever the view box's aspect ratio.
-        let to_box = Affine::scale_non_uniform(scale.0, scale.1);
-        let radius = graphic.corner_radius * size.0.min(size.1) / 2.0;
-        path = to_box.inverse() * outline::rounded(&(to_box * path), radius);
-    }
+    let path = graphic.outline(size);
     let rule = match graphic.fill_rule {
         composition::FillRule::NonZero => FillRule::Winding,
         composition::FillRule::EvenOdd => FillRule::EvenOdd,

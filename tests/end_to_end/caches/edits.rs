@@ -112,6 +112,8 @@ fn base(origin: &Origin) -> Value {
         json!({"type": "text", "text": "Up", "time": 2, "duration": 0.5, "z_index": 3, "motion": [{"preset": "fade"}]}),
         json!({"type": "audio", "source_url": url("music.mp4"), "duration": 2, "duck": {"under": ["a"]}, "keyframes": {}}),
         json!({"type": "shape", "qr": "a", "time": 0.5, "duration": 0.5, "z_index": 2, "x": 15, "width": 29}),
+        json!({"type": "shape", "shape": "rectangle", "offset_path": "line", "offset_distance": 40, "keyframes": {},
+            "time": 1.5, "duration": 0.5, "z_index": 2, "width": 9, "height": 4}),
         json!({"type": "shape", "id": "line", "points": [{"x": 0, "y": 0}, {"x": 2, "y": 1}, {"x": 3, "y": 0}], "fill": "none",
             "stroke": "red", "time": 1.5, "duration": 0.5, "z_index": 2, "width": 40}),
         json!({"type": "shape", "id": "bar", "path": "M0 0H90V90Z", "stroke": "red", "stroke_width": 9, "trim": {},

@@ -69,7 +69,7 @@ pub(super) fn check(composition: &Composition, request: &Value, report: &mut Rep
     {
         let path = element.path();
         let fields = element_at(request, path);
-        for name in ["x", "y", "keyframes.x", "keyframes.y"] {
+        for name in ["x", "y", "keyframes.x", "keyframes.y", "offset_path"] {
             if !element_at(fields, name).is_null() {
                 let message = format!(
                     "the box positions this element; remove {name}, use margin or a motion, or {REMEDY}"

@@ -20,7 +20,7 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
             image.fit = Fit::Cover;
         }
         if let Some(visual) = element.visual_mut() {
-            visual.is_centered = !visual.is_in_flow();
+            visual.is_centered = !visual.is_in_flow() && visual.offset_path.is_none();
         }
         if let Some(look) = element.look_mut() {
             look.adjusts_last = true;

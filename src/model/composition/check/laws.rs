@@ -155,13 +155,12 @@ fn a_value_that_renders_changes_the_composition() {
             }
             let value = match field.name {
                 "visible" => json!(false),
-                // It needs a second element.
-                "mask" => continue,
                 "motion" => json!([{"type": "fade"}]),
                 // They go with some formats, words or references: the check's own tests have the rules.
                 "alpha" | "at" | "video_codec" | "word_animation" | "spacing" | "groups"
                 | "duck" | "audio_source" | "preset" | "custom" | "keep" | "remove"
-                | "transcript_source" | "language" | "word_boost" | "script" | "follow" => continue,
+                | "transcript_source" | "language" | "word_boost" | "script" | "follow"
+                | "mask" | "offset_path" => continue,
                 _ => field.kind.another(),
             };
             let default = match field.presence {

@@ -12,6 +12,7 @@ mod flex;
 mod graphics;
 mod hosted;
 mod markup;
+mod offset_path;
 mod outlines;
 mod references;
 mod rules;

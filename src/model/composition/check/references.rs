@@ -38,6 +38,7 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
         references.mask(element, &path);
         super::speech::check(element, references.report);
         references.duck(element, &path);
+        references.offset_path(element, &path);
         references.motions(
             element.visual().map_or(&[], |visual| &visual.motion),
             &format!("{path}.motion"),
@@ -241,6 +242,18 @@ impl<'a> References<'a, '_> {
             {
                 self.conflict(&path, "must be the id of another video or audio element");
             }
+        }
+    }
+
+    fn offset_path(&mut self, element: &Element, path: &str) {
+        let Some(id) = element.offset_path() else {
+            return;
+        };
+        let path = format!("{path}.offset_path");
+        if let Some(target) = self.find(id, &path)
+            && let Some(reason) = super::offset_path::unsuitable(element, target)
+        {
+            self.conflict(&path, format!("cannot follow {id:?}: {reason}"));
         }
     }
 

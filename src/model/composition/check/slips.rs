@@ -11,9 +11,10 @@ use crate::composition::{
 use crate::output::{Container, Holds};
 
 /// Percent fields, with the largest bare number that is more likely a factor.
-const PERCENTAGES: [(&str, f64); 9] = [
+const PERCENTAGES: [(&str, f64); 10] = [
     ("amount", 0.99),
     ("opacity", 1.0),
+    ("offset_distance", 1.0),
     ("background_opacity", 1.0),
     ("volume", 1.0),
     ("lut_intensity", 1.0),
@@ -54,6 +55,7 @@ pub(super) fn check(composition: &Composition, json: &Value, report: &mut Report
                 fractions(entry, &item(&member(&path, list), index), report);
             }
         }
+        super::offset_path::warn(element, fields, report);
         super::animation_slips::check(element, fields, &path, report);
         super::markup::warn(element, fields, report);
         match &element.kind {
@@ -64,6 +66,10 @@ pub(super) fn check(composition: &Composition, json: &Value, report: &mut Report
         for (field, companion) in
             lacking_companions(&super::animation_slips::with_keyframed_colors(element))
         {
+            // A trim also moves the elements that follow the shape.
+            if field.starts_with("trim") && composition.is_offset_path(element) {
+                continue;
+            }
             let message = format!("{field} has no effect without {companion}");
             report.warning(&format!("{path}.{field}"), "field_without_effect", message);
         }

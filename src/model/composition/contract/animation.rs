@@ -163,6 +163,8 @@ object! {
         focus: Vec<Keyframe<(f64, f64)>>, optional = track("focus_keyframe", FocusPoint);
         /// Keyframes of `zoom`.
         zoom: Vec<Keyframe<f64>>, optional = track("zoom_keyframe", ZOOM);
+        /// Keyframes of `offset_distance`.
+        offset_distance: Vec<Keyframe<f64>>, optional = track("percent_keyframe", Percent::FROM_ZERO);
     }
 
     /// Reusable animations, which a motion names in `custom`.
@@ -274,7 +276,7 @@ impl Keyframes {
             x y width height border_radius x_scale y_scale x_rotation y_rotation z_rotation hue_rotate opacity volume
             lut_intensity crop_top crop_bottom crop_left crop_right exposure brightness contrast saturation temperature tint
             sharpness blur noise vignette color_overlay border_color shadow_color text_color stroke_color background_color
-            fill stroke scale speed focus zoom
+            fill stroke scale speed focus zoom offset_distance
         )
     }
 }

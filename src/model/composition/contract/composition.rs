@@ -208,15 +208,22 @@ impl Composition {
         }
     }
 
-    /// Whether keyframes, a group or a reflow may override the element's own position and look.
+    /// Whether keyframes, a path, a group or a reflow may override the element's own position and look.
     pub(crate) fn overrides(&self, element: &Element) -> bool {
         element.common().keyframes.is_some()
+            || element.offset_path().is_some()
             || self.is_grouped(element)
             || element.flex_item().is_some_and(|item| item.is_reflowed)
     }
 
     pub(crate) fn is_grouped(&self, element: &Element) -> bool {
         self.group_of(element).is_some()
+    }
+
+    /// Whether it is the `offset_path` of another element.
+    pub(crate) fn is_offset_path(&self, element: &Element) -> bool {
+        let id = element.common().id.as_deref();
+        id.is_some() && self.elements.iter().any(|other| other.offset_path() == id)
     }
 
     pub(crate) fn group_of(&self, element: &Element) -> Option<&Group> {

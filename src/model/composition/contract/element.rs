@@ -296,6 +296,11 @@ impl Element {
         follows || self.common().relative_time.is_some() || self.common().parent.is_some()
     }
 
+    /// The ID of the shape whose outline it follows.
+    pub(crate) fn offset_path(&self) -> Option<&str> {
+        self.visual()?.offset_path.as_deref()
+    }
+
     pub(crate) fn has_speed_ramp(&self) -> bool {
         self.common()
             .keyframes

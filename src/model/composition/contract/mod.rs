@@ -46,8 +46,8 @@ pub use requests::{ImportRequest, ProbeRequest, TranscribeRequest, UploadRequest
 pub(super) use requests::{TranscribeGiven, UploadGiven};
 pub use scene::SceneElement;
 pub use shape::{
-    Fill, FillRule, Gradient, GradientKind, GradientStop, LineCap, LineJoin, Primitive,
-    RadialGeometry, RadialSize, Shape, Trim, TrimKeyframe, Vertex,
+    Fill, FillRule, Gradient, GradientKind, GradientStop, LineCap, LineJoin, OffsetRotate,
+    Primitive, RadialGeometry, RadialSize, Shape, Trim, TrimKeyframe, Vertex,
 };
 pub use text_options::{
     BackgroundStyle, Counter, CounterFormat, Emphasis, OverflowWrap, PageBreaks, StyledWord,

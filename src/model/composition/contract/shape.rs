@@ -62,6 +62,14 @@ names! {
         EvenOdd = "evenodd";
     }
 
+    /// The rotation of an element that follows a shape's outline.
+    OffsetRotate {
+        /// Its own.
+        None = "none";
+        /// Its own, plus the angle of the tangent.
+        Auto = "auto";
+    }
+
     /// The geometry of a gradient.
     GradientKind {
         /// Along a line.

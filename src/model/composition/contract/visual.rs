@@ -6,6 +6,7 @@ use shaders::programs::frame::MaskShape;
 use super::Z_INDEX;
 use super::flex::FlexItem;
 use super::names::{Easing, MotionScope};
+use super::shape::OffsetRotate;
 use crate::composition::fields::adapters::{Anything, Computed, Replaceable};
 use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{Limited, List};
@@ -77,6 +78,12 @@ object! {
         shadow_y: Length, or "0" = POSITION;
         /// Entrance, exit, loop and Ken Burns animations. Multiple motions are combined.
         motion: Vec<Motion>, or "[]" = Limited(List::<Motion>::NEW, |limits| limits.stacked);
+        /// `id` of a shape in the same list. The anchor point follows its outline, instead of `x` and `y`.
+        offset_path: String, optional = SIBLING_ID;
+        /// Position along `offset_path` in percent of its length, 0 to 100. Defaults to the shape's current trim end.
+        offset_distance: f64, optional = Percent::FROM_ZERO;
+        /// `auto` adds the direction of `offset_path` to `z_rotation`.
+        offset_rotate: OffsetRotate, or "\"none\"" = Choice::<OffsetRotate>::NEW;
         /// Not supported.
         motion_blur: bool, optional = Anything, unsupported;
         /// Hosted dialect: `x` and `y` place the box's centre, and the anchor is only the pivot.

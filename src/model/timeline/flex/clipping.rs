@@ -170,6 +170,7 @@ fn travels(element: &Element) -> bool {
     let keys = element.common().keyframes.as_ref();
     let moves = |motion: &Motion| motion.custom.is_some();
     keys.is_some_and(|keys| keys.x.is_some() || keys.y.is_some())
+        || element.offset_path().is_some()
         || element
             .visual()
             .is_some_and(|visual| visual.motion.iter().any(moves))

@@ -9,6 +9,7 @@ use crate::timeline::Timeline;
 use crate::timeline::drawn::{Edges, grown};
 use crate::timeline::layout::{self, Natural, Placement};
 use crate::timeline::nesting::View;
+use crate::timeline::offset_path;
 use crate::timeline::stack::Placed;
 
 /// The canvas that clips an element: that of its nearest ancestor that is no plain box and shows no overflow.
@@ -51,7 +52,8 @@ impl Timeline {
     /// The bounds of the viewport of a resting box, in that box.
     pub(super) fn viewport_in_box(&self, element: &Element, at: MediaTime) -> Option<Edges> {
         let viewport = self.viewport(element, at);
-        let animated = self.animated(element, at)?;
+        // `animated` would compute the viewport again, which doubles the work at each level of nesting.
+        let animated = offset_path::follow(self, self.keyframed(element, at)?, at, || viewport)?;
         let placement = self.placement_in(&animated, at, viewport)?;
         let to_box = placement.transform.then(&viewport.offset).inverse();
         let edges = [0.0, 0.0, viewport.size.0, viewport.size.1];

@@ -3,7 +3,7 @@
 
 pub(super) mod clipping;
 mod content;
-mod drawing;
+pub(super) mod drawing;
 mod overflow;
 mod ratio;
 mod reflow;
@@ -98,7 +98,9 @@ impl Timeline {
             .is_some_and(|visual| visual.width != Size::Auto && visual.height != Size::Auto);
         let keys = element.common().keyframes.as_ref();
         !element.is_in_flow()
-            && (is_sized || keys.is_some_and(|keys| keys.x.is_some() || keys.y.is_some()))
+            && (is_sized
+                || element.offset_path().is_some()
+                || keys.is_some_and(|keys| keys.x.is_some() || keys.y.is_some()))
     }
 
     /// One warning for each box that its content exceeds, and for each child without space. `known` is by element index.
