@@ -52,3 +52,14 @@ fn a_qr_code_is_a_centred_white_square_with_a_margin_of_four_modules() {
     let styled = json!({"fill": "linear-gradient(navy, purple)", "width": 87, "border_radius": 9, "z_rotation": 8});
     on_all_backends("graphics_qr", &[plain, generated(&with(code, &styled))]);
 }
+
+#[test]
+fn a_moving_polyline_with_an_outlier_stays_sharp() {
+    let line = generated(
+        &json!({"view_box": [0, 0, 1, 1], "points": [{"x": 0, "y": 0.5}, {"x": 1e9, "y": 0.5}],
+        "stroke": "white", "stroke_width": 4, "keyframes": {"x": [{"time": 0, "value": 90}, {"time": 1, "value": 100}]}}),
+    );
+    let pixels = frame(&line, 5);
+    pixels.is(100, 51, [255; 3]);
+    pixels.is(100, 52, [0, 128, 128]);
+}

@@ -67,6 +67,13 @@ impl PathData {
         Self::new(&curves.to_svg()).ok()
     }
 
+    /// Its width and height in box pixels, if it comes from `points` or `qr`.
+    #[doc(hidden)]
+    pub fn generated_size(&self) -> Option<(f64, f64)> {
+        let [left, top, right, bottom] = self.bounds;
+        self.transform.map(|_| (right - left, bottom - top))
+    }
+
     /// Its geometry. Every subpath starts with a move.
     pub fn curves(&self) -> BezPath {
         let mut curves = parse(&self.text).unwrap_or_default();

@@ -101,6 +101,17 @@ pub(crate) fn draw(graphic: &Graphic, target: &Target) -> Option<(Frame, Rect)> 
     Some((rgba_frame(width, height, pixmap.take()), area))
 }
 
+/// Whether a polyline would lose resolution if it were drawn whole.
+pub(crate) fn has_distant_points(graphic: &Graphic, detail: f64) -> bool {
+    let size = graphic
+        .path
+        .as_ref()
+        .and_then(composition::PathData::generated_size);
+    size.is_some_and(|(width, height)| {
+        width.max(height) * detail > MAX_SIDE || width * height * detail * detail > MAX_PIXELS
+    })
+}
+
 /// The start and the number of the pixels that cover a range.
 #[expect(
     clippy::cast_possible_truncation,

@@ -22,13 +22,17 @@ impl Shapes {
     }
 
     pub(super) fn picture(&mut self, scene: &Scene, layer: &Layer) -> Result<Picture, RenderError> {
-        // A moving shape is drawn whole, once.
-        let is_still = layer.rest.is_none() && layer.distortion.is_none();
+        // A moving shape is drawn whole, once, unless its points are too far apart for that.
+        let is_too_large = layer
+            .graphic
+            .as_deref()
+            .is_some_and(|graphic| shape::has_distant_points(graphic, layer.detail));
+        let has_window = (layer.rest.is_none() || is_too_large) && layer.distortion.is_none();
         let target = Target {
             size: layer.size,
             detail: layer.detail,
             fraction: fraction(layer.rest.unwrap_or(layer.transform), layer.detail),
-            window: window::visible(scene, layer).filter(|_| is_still),
+            window: window::visible(scene, layer).filter(|_| has_window),
         };
         let key = id(&serde_json::to_vec(&(&layer.graphic, target))
             .expect("strings and numbers always serialise"));

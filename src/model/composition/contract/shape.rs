@@ -147,7 +147,7 @@ object! {
         fill_rule: FillRule, or "\"nonzero\"" = Choice::<FillRule>::NEW;
         /// A figure that fills the box, instead of `path`. A `line` runs from left to right through its middle.
         primitive ["shape"]: Primitive, optional = Choice::<Primitive>::NEW;
-        /// Up to 5,000 points that are joined by straight lines, instead of `path`. Fewer than two draw nothing.
+        /// Up to 5,000 points, each with an `x` and a `y`, that are joined by straight lines, instead of `path`. Fewer than two draw nothing.
         points: Vec<Vertex>, optional = Array { of: Nested::<Vertex>::NEW, min: 0, max: MAX_POINTS };
         /// Text of up to 500 bytes that is drawn as a QR code, instead of `path`. `fill` then defaults to black.
         qr: String, optional = QrText;
