@@ -28,7 +28,7 @@ PARTS = {
     "hyperframes": [f"{name}.html" for name in hyperframes.DESIGNS],
 }
 # Moving photos or footage, which need a lower constant QP than graphics.
-PHOTOS = {"product-ad", "property-listing", "year-in-review", "narrated-short", "podcast-clip", "grainy-photo"}
+PHOTOS = {"product-ad", "property-listing", "year-in-review", "narrated-short", "podcast-clip", "news", "grainy-photo"}
 MODELS = {"narrated-short": ["en_US-ljspeech-medium"], "podcast-clip": ["base", "faces"]}
 CPU_TARGETS = {"chat-story": 0.65, "quiz": 0.85, "product-ad": 1.0, "property-listing": 0.8}
 MAX_SIZE = 1.2

@@ -11,7 +11,7 @@ use crate::support::server::{cli, node, shared_turn};
 
 const RATIOS: [&str; 3] = ["9:16", "1:1", "16:9"];
 /// Each template, and the models that it needs.
-const TEMPLATES: [(&str, &[&str]); 10] = [
+const TEMPLATES: [(&str, &[&str]); 13] = [
     ("narrated-short", &["af_heart"]),
     ("product-ad", &[]),
     ("chat-story", &[]),
@@ -22,6 +22,9 @@ const TEMPLATES: [(&str, &[&str]); 10] = [
     ("podcast-clip", &["base", "faces"]),
     ("audiogram", &[]),
     ("year-in-review", &[]),
+    ("market-update", &[]),
+    ("run", &[]),
+    ("news", &[]),
 ];
 
 async fn run(directory: &Path, line: &str) -> Result<Output> {

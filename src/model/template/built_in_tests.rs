@@ -8,13 +8,13 @@ use super::{Missing, Table, Template};
 use crate::composition::{Dialect, ElementKind, Json, Limits, validate};
 
 /// With URLs for its media.
-fn template(name: &str) -> Value {
+pub(super) fn template(name: &str) -> Value {
     let text = example(name).to_string();
     serde_json::from_str(&text.replace("media/", "https://a.example/")).unwrap()
 }
 
 /// Its texts between bars, and its counters at their end.
-fn shown(name: &str, values: &Value) -> String {
+pub(super) fn shown(name: &str, values: &Value) -> String {
     let json = Json::new(expand(&template(name), values).unwrap());
     let (composition, warnings) = validate(&json, &Limits::default()).unwrap();
     assert_eq!(warnings, []);

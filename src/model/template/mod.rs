@@ -12,6 +12,8 @@ mod expression;
 mod fields;
 mod file_names;
 mod format;
+#[cfg(test)]
+mod graphics_tests;
 mod json_rows;
 mod links;
 mod masks;
