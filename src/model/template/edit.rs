@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::fields::{Fields, unknown};
 use super::links::{self, Links};
+use super::masks::{self, MaskIds};
 use super::{Template, Values};
 use crate::composition::{Dialect, MAX_DEPTH, Violation, ViolationCode, item, member};
 
@@ -189,6 +190,10 @@ impl Document {
                     .extend(links::ids(&element).into_iter().map(str::to_owned));
                 links::walk_mut(request, &mut |object| {
                     if let Some(Value::Array(elements)) = object.get_mut("elements") {
+                        if elements.contains(&Value::Null) {
+                            let masks = MaskIds::of(std::slice::from_ref(&element));
+                            masks.unused(elements).for_each(masks::disable);
+                        }
                         elements.retain(|element| !element.is_null());
                     }
                     removed.relink_lists(object);

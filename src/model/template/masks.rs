@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::budget::{Budget, object_bytes};
 
@@ -22,19 +22,31 @@ impl<'a> MaskIds<'a> {
         element["id"].as_str().is_some_and(|id| self.0.contains(id))
     }
 
-    /// Disables those that nothing in the `expanded` list names. They would be drawn as ordinary elements.
-    pub(super) fn disable_unused(mut self, expanded: &mut [Value], budget: &mut Budget) {
-        for id in MaskIds::of(expanded).0 {
+    /// Those that nothing in `list` names any more. They would be drawn as ordinary elements.
+    pub(super) fn unused(
+        mut self,
+        list: &mut [Value],
+    ) -> impl Iterator<Item = &mut Map<String, Value>> {
+        for id in MaskIds::of(list).0 {
             self.0.remove(id);
         }
-        let unused = expanded.iter_mut().filter(|element| self.contains(element));
-        for mask in unused.filter_map(Value::as_object_mut) {
+        list.iter_mut()
+            .filter(move |element| self.contains(element))
+            .filter_map(Value::as_object_mut)
+    }
+
+    pub(super) fn disable_unused(self, expanded: &mut [Value], budget: &mut Budget) {
+        for mask in self.unused(expanded) {
             // A new field can double the object's capacity.
             if budget.spend(object_bytes(2 * mask.len())) {
-                mask.insert("visible".to_owned(), Value::Bool(false));
+                disable(mask);
             }
         }
     }
+}
+
+pub(super) fn disable(mask: &mut Map<String, Value>) {
+    mask.insert("visible".to_owned(), Value::Bool(false));
 }
 
 #[cfg(test)]
@@ -66,6 +78,21 @@ mod tests {
         assert_eq!(
             *second,
             json!([block(&json!({"mask": "m.2"})), block(&json!({"id": "m.2"}))])
+        );
+    }
+
+    #[test]
+    fn removing_a_masked_element_from_a_project_disables_its_mask() {
+        let document = crate::template::edit::Document {
+            render_request: json!({"elements": [{"id": "photo", "mask": "m"}, {"id": "m"}, {"id": "title"}]}),
+            is_hosted: false,
+            direction: None,
+        };
+        let remove = json!({"op": "remove_element", "id": "photo"});
+        let (edited, _) = document.edited(&[remove]).unwrap();
+        assert_eq!(
+            edited.render_request["elements"],
+            json!([{"id": "m", "visible": false}, {"id": "title"}])
         );
     }
 
