@@ -99,7 +99,7 @@ impl Place {
             "pronunciations" => Self::Pronunciations,
             "metadata" => Self::Metadata,
             "text" | "script" | "prefix" | "suffix" | "font_family" | "word" | "word_boost"
-            | "name" | "qr" => Self::Text,
+            | "name" | "qr" | "voice" => Self::Text,
             "output_filename" | "key" => Self::Name,
             "webhook_url" => Self::Webhook,
             "type" | "id" => Self::Fixed,
@@ -139,7 +139,7 @@ impl Place {
             ),
             Kind::Text { .. } if self == Self::Other => Some(
                 "a text variable may only be in text, script, pronunciations, prefix, suffix, font_family, word, word_boost, name, \
-                 qr, locale, metadata, file names and URLs: use a number, color or enum variable",
+                 qr, voice, locale, metadata, file names and URLs: use a number, color or enum variable",
             ),
             _ => None,
         }

@@ -28,6 +28,18 @@ fn a_ratio_that_became_a_time_matches_its_option() {
 }
 
 #[test]
+fn a_voice_takes_a_text_variable() {
+    let request = json!({"variables": {"voice": {"type": "text", "default": null}},
+        "elements": [{"type": "audio", "speech": {"text": "Hi", "voice": "{{voice}}"}}]});
+    for values in [json!({"voice": "af_heart"}), json!({})] {
+        let expanded = expand(&request, &values).unwrap();
+        assert_eq!(expanded["elements"][0]["speech"]["voice"], values["voice"]);
+    }
+    let invalid = expand(&request, &json!({"voice": ".."}));
+    assert_violation(invalid, "values.voice", "not the name or ID of a voice");
+}
+
+#[test]
 fn cells_are_read_by_their_whole_column() {
     for (text, name, expected) in [
         (
