@@ -12,6 +12,7 @@ mod json;
 mod keyframes;
 mod limits;
 pub(crate) mod locale;
+pub(crate) mod luminance;
 mod masks;
 mod outline;
 #[cfg(test)]

@@ -5,6 +5,7 @@ mod animation_tests;
 mod backdrops;
 mod boxes;
 mod captions;
+mod contrast;
 mod cues;
 #[cfg(test)]
 mod cut_tests;

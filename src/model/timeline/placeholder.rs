@@ -7,6 +7,9 @@ use super::{AudioInfo, FrameTable, MediaInfo, Source, VideoInfo, YuvColor};
 use crate::composition::time::MediaTime;
 use crate::composition::{Audio, Composition, Element, ElementKind, SourceKind, SourceUse, Video};
 
+/// The digest of every stand-in.
+pub(super) const STAND_IN_DIGEST: Digest = Digest([0; 32]);
+
 /// Stands in for a source that none of a preview's frames shows.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Placeholder {
@@ -111,7 +114,7 @@ impl Placeholder {
             SourceKind::Video | SourceKind::Audio => self.media("mp4"),
         };
         Some(Source {
-            digest: Digest([0; 32]),
+            digest: STAND_IN_DIGEST,
             info,
         })
     }

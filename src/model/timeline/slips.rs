@@ -28,8 +28,8 @@ pub(super) struct Known {
 }
 
 impl Timeline {
-    /// Warnings about gaps, hidden elements, text that runs off the canvas, uneven strokes, and motions, keyframes or durations beyond
-    /// an element. `is_opaque` tells whether an element's source is known to have no alpha.
+    /// Warnings about gaps, hidden elements, text that runs off the canvas or lacks contrast, uneven strokes, and motions,
+    /// keyframes or durations beyond an element. `is_opaque` tells whether an element's source is known to have no alpha.
     pub fn layout_warnings(&self, is_opaque: impl Fn(&Element) -> bool) -> Vec<Warning> {
         let known = |element| Known {
             time: true,
@@ -47,7 +47,7 @@ impl Timeline {
         )
     }
 
-    /// `known` is by element index. `budget` limits the elements times frames that are evaluated.
+    /// `known` is by element index. `budget` limits the elements times frames that each check evaluates.
     pub(super) fn slips(&self, known: &[Known], budget: usize) -> Vec<Warning> {
         let visible = || {
             self.composition
@@ -89,7 +89,9 @@ impl Timeline {
         warnings.extend(visible().filter_map(|element| self.uneven_stroke(element)));
         warnings.extend(super::flex::clipping::warnings(self, known));
         warnings.extend(self.overflow_warnings(known));
-        warnings.extend(self.visibility_warnings(known, budget));
+        let mut contrast = super::contrast::Survey::new(self, known);
+        warnings.extend(self.visibility_warnings(known, budget, &mut contrast));
+        warnings.extend(contrast.warnings(budget));
         warnings
     }
 

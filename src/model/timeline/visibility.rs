@@ -13,7 +13,7 @@ use super::drawn::{
     self, Edges, both, clipped, content_edges, grown, intersection, upright_bounds,
 };
 use super::slips::Known;
-use super::{Timeline, layout};
+use super::{Timeline, contrast, layout};
 use crate::composition::time::MediaTime;
 use crate::composition::{Element, ElementKind, Fill, Length, Size, StackDirection, Warning};
 use crate::scene::{Content, Decoration, Evaluated, Layer, Node};
@@ -42,8 +42,9 @@ enum Fate {
 }
 
 /// The frames that were evaluated.
-struct Survey<'a> {
+struct Survey<'a, 't> {
     timeline: &'a Timeline,
+    contrast: &'a mut contrast::Survey<'t>,
     known: &'a [Known],
     /// Elements times frames that may still be evaluated.
     budget: usize,
@@ -54,10 +55,16 @@ struct Survey<'a> {
 }
 
 impl Timeline {
-    /// `known` is by element index. Elements beyond `budget` are not checked.
-    pub(super) fn visibility_warnings(&self, known: &[Known], budget: usize) -> Vec<Warning> {
+    /// `known` is by element index. Elements beyond `budget` are not checked. `contrast` observes each evaluated frame.
+    pub(super) fn visibility_warnings(
+        &self,
+        known: &[Known],
+        budget: usize,
+        contrast: &mut contrast::Survey<'_>,
+    ) -> Vec<Warning> {
         let mut survey = Survey {
             timeline: self,
+            contrast,
             known,
             budget,
             changes: &OnceCell::new(),
@@ -76,7 +83,11 @@ impl Timeline {
                     let message = self.box_overflow(element).filter(|_| known.bounds)?;
                     return Some(Warning::new(element.path(), "text_overflow", message));
                 }
-                let (code, message) = match survey.fate(element) {
+                let fate = survey.fate(element);
+                if fate.is_some_and(|fate| fate != Fate::Visible) {
+                    survey.contrast.skip(element);
+                }
+                let (code, message) = match fate {
                     _ if moves && !known.time => return None,
                     Some(Fate::Hidden(_)) if self.is_only_followed(element) => return None,
                     Some(Fate::OffCanvas) => {
@@ -315,7 +326,7 @@ fn evenly((first, last): (u64, u64), count: u64) -> impl Iterator<Item = u64> {
     (0..count).map(move |part| first + (last - first + 1) * (2 * part + 1) / (2 * count))
 }
 
-impl Survey<'_> {
+impl Survey<'_, '_> {
     /// `None`: it draws nothing, or the budget is spent.
     fn fate(&mut self, element: &Element) -> Option<Fate> {
         let timeline = self.timeline;
@@ -351,6 +362,7 @@ impl Survey<'_> {
             let evaluated = self
                 .timeline
                 .evaluate_frame(FrameIndex(frame), self.timeline.layout_view());
+            self.contrast.observe(frame, &evaluated);
             let fates = self.fates_in(&evaluated, self.timeline.time_of(frame));
             self.seen.extend(
                 fates
