@@ -138,3 +138,84 @@ fn the_author_of_a_short_quote_is_shown_for_three_seconds() {
     .map(|seconds| seconds.as_f64().unwrap());
     assert!(end - start - fade >= 3.0);
 }
+
+/// The expansion, with examples for the required values that are missing.
+fn with_examples(name: &str, mut values: Value) -> Value {
+    let template = template(name);
+    for (name, variable) in template["variables"].as_object().unwrap() {
+        if variable.get("default").is_none() && values[name].is_null() {
+            values[name] = variable["example"].clone();
+        }
+    }
+    expand(&template, &values).unwrap()
+}
+
+#[test]
+fn a_message_stays_as_long_as_it_takes_to_read_unless_a_pace_is_given() {
+    let messages = [8, 160, 24].map(|length| json!({"text": "a".repeat(length)}));
+    for (pace, starts, duration) in [
+        (None, [0.0, 1.0, 11.5], 14.5),
+        (Some(1.2), [0.0, 1.2, 2.4], 4.6),
+    ] {
+        let chat = with_examples("chat-story", json!({"messages": messages, "pace": pace}));
+        let bubbles = &chat["elements"][0]["elements"][0]["elements"][2]["elements"];
+        for (index, start) in starts.into_iter().enumerate() {
+            assert_eq!(bubbles[index]["time"], start);
+        }
+        assert_eq!(chat["duration"], duration);
+    }
+}
+
+/// Each template, and the variable that is its title.
+const TITLES: [(&str, &str); 13] = [
+    ("narrated-short", "title"),
+    ("product-ad", "product"),
+    ("chat-story", "contact"),
+    ("testimonial", "quote"),
+    ("chart", "title"),
+    ("quiz", "title"),
+    ("property-listing", "address"),
+    ("podcast-clip", "headline"),
+    ("audiogram", "title"),
+    ("year-in-review", "name"),
+    ("market-update", "title"),
+    ("run", "title"),
+    ("news", "title"),
+];
+
+#[test]
+fn no_title_has_a_delay_or_an_entrance() {
+    fn starts_with_title(element: &Value) -> bool {
+        let items = |field: &str| element[field].as_array().into_iter().flatten();
+        let is_title = element["text"].to_string().contains("TITLE");
+        element["time"].is_null()
+            && items("motion").all(|motion| motion["reversed"] == true)
+            && (is_title || items("elements").any(starts_with_title))
+    }
+    for (name, title) in TITLES {
+        let composition = with_examples(name, json!({title: "TITLE"}));
+        assert!(starts_with_title(&composition), "{name}");
+    }
+}
+
+#[test]
+fn the_music_can_be_replaced() {
+    for (name, _) in TITLES {
+        if matches!(name, "podcast-clip" | "audiogram") {
+            continue;
+        }
+        let default = with_examples(name, json!({})).to_string();
+        let own = with_examples(name, json!({"music": "https://a.example/own.mp3"}));
+        assert!(default.contains("/music.mp3"), "{name}");
+        assert_eq!(own.to_string(), default.replace("/music.mp3", "/own.mp3"));
+    }
+}
+
+#[test]
+fn the_short_names_a_voice_only_if_one_is_given() {
+    for voice in [Value::Null, json!("am_michael")] {
+        let short = with_examples("narrated-short", json!({"voice": voice}));
+        let speech = &short["elements"][1]["elements"][0]["speech"];
+        assert_eq!(speech["voice"], voice);
+    }
+}
