@@ -136,10 +136,8 @@ impl Previews {
                     voices::source::of_preview(cache, (used, utterance), files.next_path());
                 source.await.map_err(|error| failure::of_io(&error))?
             } else {
-                let fetched = self.object(&request, &used, &dirs.own, &progress);
-                let fetched = excerpts::for_preview(fetched).await?;
-                let file = excerpts::for_preview(files.one(fetched.object())).await?;
-                FetchedSource::new(used, fetched.into_parts(), file)
+                let source = self.source(&request, used, &files, &dirs.own, &progress);
+                excerpts::for_preview(source).await?
             };
             faces::give_cached(cache, &request.composition, &source).await?;
             source.file = dirs.input.join(source.file.file_name().unwrap_or_default());
@@ -246,31 +244,38 @@ impl Previews {
         outputs
     }
 
-    /// The bytes that a source's URL stands for.
-    async fn object(
+    /// Adds the bytes that a source's URL stands for to `files`.
+    async fn source(
         &self,
         request: &PreviewRequest,
-        used: &SourceUse,
+        used: SourceUse,
+        files: &Files<'_>,
         own: &Path,
         progress: &Arc<AtomicU64>,
-    ) -> Result<Fetched, Failure> {
+    ) -> Result<FetchedSource, Failure> {
         if let Some(asset) = asset_of(&used.url) {
-            return asset_object(asset, &request.assets, used).map(Fetched::Whole);
+            let object = Fetched::Whole(asset_object(asset, &request.assets, &used)?);
+            let file = files.one(object.object()).await?;
+            return Ok(FetchedSource::new(used, object.into_parts(), file));
         }
         let spans = plan::excerpt(&request.composition, |url| url == used.url);
         let key = (request.workspace.clone(), used.url.clone(), spans);
         let known = self.known().get(&key).cloned();
-        if let Some((object, _)) = known.filter(|(_, since)| since.elapsed() < FRESH) {
-            return Ok(object);
+        // The store may have evicted or purged a recent object, which is then fetched again.
+        if let Some((object, _)) = known.filter(|(_, since)| since.elapsed() < FRESH)
+            && let Ok(file) = files.local(object.object()).await
+        {
+            return Ok(FetchedSource::new(used, object.into_parts(), file));
         }
         let object = transfer::fetch_one(
             &self.shared,
             &request.workspace,
-            (used, key.2.as_ref()),
+            (&used, key.2.as_ref()),
             own,
             progress,
         )
         .await?;
+        let file = files.one(object.object()).await?;
         let mut known = self.known();
         if known.len() >= REMEMBERED {
             known.retain(|_, (_, since)| since.elapsed() < FRESH);
@@ -278,7 +283,7 @@ impl Previews {
         if known.len() < REMEMBERED {
             known.insert(key, (object.clone(), Instant::now()));
         }
-        Ok(object)
+        Ok(FetchedSource::new(used, object.into_parts(), file))
     }
 
     fn speech<'a>(&'a self, workspace: &'a str) -> speech::Cache<'a> {

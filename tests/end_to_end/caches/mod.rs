@@ -7,6 +7,7 @@ mod faults;
 mod fields;
 mod origins;
 mod placement;
+mod previews;
 mod ranges;
 mod sequences;
 mod sources;
