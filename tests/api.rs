@@ -23,6 +23,7 @@ mod memory_store;
 mod openapi;
 mod outage;
 mod projects;
+mod proofs;
 mod renders;
 mod reservations;
 mod retention;

@@ -247,17 +247,28 @@ impl Api {
     }
 
     /// Returns a 2xx response. Retries connection errors, 429 and 502–504, unless the body is a stream.
-    pub(super) async fn send(&self, mut request: RequestBuilder) -> anyhow::Result<Response> {
+    pub(super) async fn send(&self, request: RequestBuilder) -> anyhow::Result<Response> {
+        self.send_waiting(request, Duration::ZERO).await
+    }
+
+    /// Like [`Self::send`], for a caller that expects 429: that status is retried silently for `wait_on_429`.
+    pub(super) async fn send_waiting(
+        &self,
+        mut request: RequestBuilder,
+        wait_on_429: Duration,
+    ) -> anyhow::Result<Response> {
         let start = Instant::now();
         let mut is_first = true;
         loop {
             let retry = request.try_clone();
+            let mut is_expected = false;
             let (error, seconds) = match request.send().await {
                 Ok(response) => {
                     self.has_responded.store(true, Ordering::Relaxed);
                     if response.status().is_success() {
                         return Ok(response);
                     }
+                    is_expected = response.status() == 429 && !wait_on_429.is_zero();
                     let is_transient = matches!(response.status().as_u16(), 429 | 502..=504);
                     let header = response.headers().get(RETRY_AFTER);
                     let seconds = header.and_then(|value| value.to_str().ok()?.parse().ok());
@@ -281,12 +292,17 @@ impl Api {
                 }
             };
             let delay = seconds.map(|seconds: u32| Duration::from_secs(seconds.max(1).into()));
+            let limit = if is_expected {
+                wait_on_429
+            } else {
+                self.retry_for
+            };
             let Some((retry, delay)) =
-                retry.zip(delay.filter(|delay| start.elapsed() + *delay < self.retry_for))
+                retry.zip(delay.filter(|delay| start.elapsed() + *delay < limit))
             else {
                 return Err(error);
             };
-            if std::mem::take(&mut is_first) {
+            if !is_expected && std::mem::take(&mut is_first) {
                 errln!(
                     "retrying for up to {} s: {error:#}",
                     self.retry_for.as_secs()

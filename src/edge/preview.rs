@@ -1,5 +1,7 @@
 //! `POST /v1/preview`: single frames of a composition as a picture, or all findings of validation.
 
+mod options;
+
 use axum::Json as JsonResponse;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
@@ -11,6 +13,7 @@ use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
+pub(super) use self::options::Options;
 use super::access::{Cost, strict_rejection};
 use super::body::WarningBody;
 use super::context::{Edge, Shared};
@@ -29,6 +32,8 @@ use framelane_model::preview::{PreviewError, PreviewRequest};
 
 /// Moments that one sheet can show.
 const MOST: usize = 36;
+/// The longer side of a proof, in pixels.
+const PROOF_SIDE: f64 = 480.0;
 /// SHA-256 of each frame as the encoder of a render would get it.
 const DIGESTS: HeaderName = HeaderName::from_static("x-frame-digest");
 /// Codes and places of warnings beyond those that a dry run gives.
@@ -405,60 +410,6 @@ enum Frames {
     Spread(usize),
 }
 
-/// The fields that belong to a preview, not to its composition.
-pub(super) struct Options {
-    at: Option<Value>,
-    sheet: Option<usize>,
-    is_dry: bool,
-    with_layout: bool,
-}
-
-impl Options {
-    pub(super) fn take(json: &mut Json) -> Result<Self, ApiError> {
-        let mut take = |name| json.take(name).filter(|value| !value.is_null());
-        let [is_dry, with_layout] = ["dry_run", "layout"].map(|name| {
-            let flag = take(name).map_or(Some(false), |flag| flag.as_bool());
-            flag.ok_or_else(|| {
-                violation(
-                    name,
-                    ViolationCode::Type,
-                    format!("`{name}` must be true or false."),
-                )
-            })
-        });
-        let sheet = match take("contact_sheet") {
-            None | Some(Value::Bool(false)) => None,
-            Some(Value::Bool(true)) => Some(9),
-            Some(count) => {
-                let count = serde_json::from_value(count)
-                    .ok()
-                    .filter(|count| (2..=MOST).contains(count));
-                let message = format!(
-                    "`contact_sheet` must be true, or a number of frames from 2 to {MOST}."
-                );
-                Some(
-                    count
-                        .ok_or_else(|| violation("contact_sheet", ViolationCode::Range, message))?,
-                )
-            }
-        };
-        let at = take("at");
-        if at.is_some() && sheet.is_some() {
-            return Err(violation(
-                "contact_sheet",
-                ViolationCode::Conflict,
-                "`contact_sheet` excludes `at`.",
-            ));
-        }
-        Ok(Self {
-            at,
-            sheet,
-            is_dry: is_dry?,
-            with_layout: with_layout?,
-        })
-    }
-}
-
 pub(super) fn judge(
     edge: &Edge,
     workspace: &str,
@@ -471,10 +422,16 @@ pub(super) fn judge(
         sheet,
         is_dry,
         with_layout,
+        is_proof,
     } = options;
+    let missing = if is_proof {
+        Missing::Reject
+    } else {
+        Missing::Example
+    };
     let mut shown = None;
     let judged = template.and_then(|template| {
-        let expanded = edge.expand(&template, values, Missing::Example)?;
+        let expanded = edge.expand(&template, values, missing)?;
         shown = (is_dry && template.has_variables()).then(|| expanded.json.clone());
         match edge.validate(workspace, &expanded.json) {
             Ok((composition, warnings)) => {
@@ -501,7 +458,7 @@ pub(super) fn judge(
         };
         return Ok(Judged::Findings { findings, cost });
     }
-    let (composition, validated, expanded) = judged.map_err(ApiError::validation)?;
+    let (mut composition, validated, expanded) = judged.map_err(ApiError::validation)?;
     if composition.output_format.facts().holds == Holds::Sound {
         let message = "Cannot preview an audio-only output format.";
         return Err(violation(
@@ -523,9 +480,21 @@ pub(super) fn judge(
         }
         Some(one) => vec![moment(&one, "at")?],
     };
+    let mut at = sheet.map_or(Frames::At(at), Frames::Spread);
+    if is_proof {
+        let longer_side = f64::from(composition.width.max(composition.height));
+        composition.render_scale = (PROOF_SIDE / longer_side).clamp(0.1, composition.render_scale);
+        // A still image has one frame, which `at` defaults to.
+        if composition.output_format.facts().holds != Holds::Still {
+            let middle = Frames::Spread(1);
+            at = composition
+                .thumbnail_time
+                .map_or(middle, |time| Frames::At(vec![time]));
+        }
+    }
     Ok(Judged::Frames(Box::new(Drawing {
         composition,
-        at: sheet.map_or(Frames::At(at), Frames::Spread),
+        at,
         validated,
         expanded,
         with_layout,

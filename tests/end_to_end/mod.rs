@@ -47,6 +47,7 @@ mod observe;
 mod one_shot;
 mod pictures;
 mod probe;
+mod proofs;
 mod qr;
 mod rate_control;
 mod remote_cli;

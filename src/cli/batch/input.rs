@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
 use framelane_model::capability::SpeechUse;
 use framelane_model::template::{
-    FileName, Missing, Row, Table, Template, Values, number_duplicates,
+    Extreme, FileName, Missing, Row, Table, Template, Values, number_duplicates,
 };
 use serde_json::{Value, json};
 
@@ -146,6 +146,64 @@ impl Input {
             body["number_duplicates"] = true.into();
         }
         body
+    }
+
+    /// The request for one row by itself: the template, with the values that the row has in a batch.
+    pub(super) fn single(&self, index: usize, uploads: &BTreeMap<PathBuf, Value>) -> Value {
+        let mut batch = self.body(&[index], uploads);
+        let mut request = batch["render_request"].take();
+        let mut merged = Values::new();
+        for values in [
+            request["values"].take(),
+            batch["values"].take(),
+            batch["rows"][0].take(),
+        ] {
+            if let Value::Object(values) = values {
+                merged.extend(self.template.without_absent(values));
+            }
+        }
+        request["values"] = merged.into();
+        request
+    }
+
+    pub(super) fn extremes(&self, rows: &[usize]) -> Vec<Extreme> {
+        let rows = rows
+            .iter()
+            .map(|index| (*index, &self.table.rows[*index].values));
+        self.template.extremes(rows)
+    }
+
+    /// Creates the directory for the files `names`, none of which may be an input.
+    pub(super) fn create_directory(
+        &self,
+        call: &BatchCall,
+        directory: &Path,
+        names: impl Iterator<Item = String>,
+    ) -> anyhow::Result<()> {
+        std::fs::create_dir_all(directory)
+            .with_context(|| format!("failed to create `{}`", directory.display()))?;
+        let files: BTreeSet<_> = self
+            .outputs
+            .iter()
+            .flat_map(|output| &output.files)
+            .chain([&call.template, &call.rows])
+            .chain(call.values.file())
+            .collect();
+        let inputs: BTreeSet<_> = files
+            .into_iter()
+            .filter_map(|file| file.canonicalize().ok())
+            .collect();
+        for name in names {
+            let is_input = directory
+                .join(&name)
+                .canonicalize()
+                .is_ok_and(|file| inputs.contains(&file));
+            ensure!(
+                !is_input,
+                "the output `{name}` would overwrite an input; choose another directory"
+            );
+        }
+        Ok(())
     }
 }
 

@@ -2,7 +2,9 @@
 
 mod input;
 mod paths;
+mod proof;
 mod run;
+mod uploads;
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -29,9 +31,9 @@ pub(super) struct BatchCall {
     /// CSV file, or a .json file with an array of objects. Paths in it must be inside its directory.
     rows: PathBuf,
     /// Directory for the outputs and manifest.csv. A rerun skips finished rows that have not changed.
-    #[arg(short, long, value_name = "DIR", required_unless_present = "dry_run")]
+    #[arg(short, long, value_name = "DIR", required_unless_present_any = ["dry_run", "proof"])]
     output: Option<PathBuf>,
-    /// Render only these rows, such as `1-3,7`. The first row below the header is 1.
+    /// Render or proof only these rows, such as `1-3,7`. The first row below the header is 1.
     #[arg(long = "rows", value_name = "RANGES", value_delimiter = ',', value_parser = range)]
     only: Vec<RangeInclusive<usize>>,
     /// Number the rows that repeat an earlier file name, as in Ana-2.mp4, instead of rejecting the batch.
@@ -40,6 +42,9 @@ pub(super) struct BatchCall {
     /// Validate every row without rendering.
     #[arg(long)]
     dry_run: bool,
+    /// Instead of rendering, write a small frame of each row to this directory, and index.html with the rows to check.
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["output", "dry_run"])]
+    proof: Option<PathBuf>,
     /// Encoding of the CSV file, such as windows-1251. Default: detect it.
     #[arg(long)]
     charset: Option<String>,
@@ -47,6 +52,16 @@ pub(super) struct BatchCall {
     values: ValueFlags,
     #[command(flatten)]
     flags: ApiFlags,
+}
+
+impl BatchCall {
+    /// The indices of the rows that `--rows` selects.
+    fn selected(&self, input: &Input) -> Vec<usize> {
+        let is_selected = |index: &usize| {
+            self.only.is_empty() || self.only.iter().any(|range| range.contains(&(index + 1)))
+        };
+        (0..input.outputs.len()).filter(is_selected).collect()
+    }
 }
 
 fn range(text: &str) -> Result<RangeInclusive<usize>, &'static str> {
@@ -71,16 +86,17 @@ pub(super) fn run(call: &BatchCall) -> anyhow::Result<ExitCode> {
     );
     call.flags.run(input.speech_use(), async |api| {
         validate(api, &input, call).await?;
+        if let Some(directory) = &call.proof {
+            return proof::run(api, &input, call, directory).await;
+        }
         let Some(directory) = call.output.as_ref().filter(|_| !call.dry_run) else {
             outln!("{count} rows are valid");
             return Ok(ExitCode::SUCCESS);
         };
         let mut run = Run::open(&input, directory.clone(), call)?;
-        let is_selected = |index: &usize| {
-            call.only.is_empty() || call.only.iter().any(|range| range.contains(&(index + 1)))
-        };
-        let (finished, rows): (Vec<_>, Vec<_>) = (0..count)
-            .filter(is_selected)
+        let (finished, rows): (Vec<_>, Vec<_>) = call
+            .selected(&input)
+            .into_iter()
             .partition(|index| run.results.contains_key(index));
         let outcome = run.render(api, &rows).await;
         run.write_manifest()

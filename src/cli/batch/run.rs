@@ -10,9 +10,9 @@ use framelane_model::template::{Table, manifest_line};
 use serde_json::{Value, json};
 
 use super::input::Input;
+use super::uploads::upload;
 use super::{BatchCall, MANIFEST};
 use crate::cli::api::{Api, ApiError, describe};
-use crate::cli::local_files::upload_file;
 use crate::cli::{progress, render};
 
 /// One line of JSON for each downloaded file, which a rerun skips, and for each failed render.
@@ -36,34 +36,8 @@ impl<'a> Run<'a> {
         directory: PathBuf,
         call: &BatchCall,
     ) -> anyhow::Result<Self> {
-        fs::create_dir_all(&directory)
-            .with_context(|| format!("failed to create `{}`", directory.display()))?;
-        let files: BTreeSet<_> = input
-            .outputs
-            .iter()
-            .flat_map(|output| &output.files)
-            .chain([&call.template, &call.rows])
-            .chain(call.values.file())
-            .collect();
-        let inputs: BTreeSet<_> = files
-            .into_iter()
-            .filter_map(|file| file.canonicalize().ok())
-            .collect();
-        for name in input
-            .outputs
-            .iter()
-            .map(|output| output.name.as_str())
-            .chain([MANIFEST])
-        {
-            let is_input = directory
-                .join(name)
-                .canonicalize()
-                .is_ok_and(|file| inputs.contains(&file));
-            ensure!(
-                !is_input,
-                "the output `{name}` would overwrite an input; choose another directory"
-            );
-        }
+        let names = input.outputs.iter().map(|output| output.name.clone());
+        input.create_directory(call, &directory, names.chain([MANIFEST.to_owned()]))?;
         let path = directory.join(JOURNAL);
         let mut journal = File::options()
             .create(true)
@@ -107,11 +81,15 @@ impl<'a> Run<'a> {
     }
 
     pub(super) async fn render(&mut self, api: &Api, rows: &[usize]) -> anyhow::Result<()> {
-        let uploads = self.upload(api, rows).await?;
+        let uploads = upload(api, self.input, rows).await?;
+        for (index, error) in uploads.failed_rows {
+            self.results
+                .insert(index, json!({"status": "failed", "error": error}));
+        }
         let mut rows = rows.to_vec();
         rows.retain(|index| !self.results.contains_key(index));
         while !rows.is_empty() {
-            let batch = self.submit(api, &rows, &uploads).await?;
+            let batch = self.submit(api, &rows, &uploads.urls).await?;
             if batch["error"].is_null() {
                 break;
             }
@@ -143,40 +121,6 @@ impl<'a> Run<'a> {
         self.results
             .get(&index)
             .is_some_and(|result| result["status"] == status)
-    }
-
-    /// Uploads the files of `rows`, and returns their URLs. A file that the server rejects fails the rows that use it.
-    async fn upload(
-        &mut self,
-        api: &Api,
-        rows: &[usize],
-    ) -> anyhow::Result<BTreeMap<PathBuf, Value>> {
-        let outputs = &self.input.outputs;
-        let files: BTreeSet<_> = rows
-            .iter()
-            .flat_map(|index| &outputs[*index].files)
-            .collect();
-        let mut uploads = BTreeMap::new();
-        for file in files {
-            let upload = upload_file(api, file, false).await;
-            match upload.with_context(|| format!("failed to upload `{}`", file.display())) {
-                Ok(mut upload) => drop(uploads.insert(file.clone(), upload["source_url"].take())),
-                Err(error) if error.is::<ApiError>() => {
-                    errln!("failed: {error:#}");
-                    for index in rows
-                        .iter()
-                        .filter(|index| outputs[**index].files.contains(file))
-                    {
-                        self.results.insert(
-                            *index,
-                            json!({"status": "failed", "error": format!("{error:#}")}),
-                        );
-                    }
-                }
-                Err(error) => return Err(error),
-            }
-        }
-        Ok(uploads)
     }
 
     /// Runs one batch to its end, and returns it.

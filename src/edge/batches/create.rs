@@ -14,6 +14,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
+use super::dry_run::DryRunBody;
 use super::read::BatchBody;
 use super::validate::Totals;
 use super::{Details, Input, Loaded};
@@ -33,7 +34,7 @@ use crate::template::{Document, Fields, Table, Values, merge_unused_data, number
 const NUMBERING_LEVEL: Level = Level(14);
 /// The query parameters of a CSV request: those that are text, and those that are JSON.
 const TEXT_PARAMS: [&str; 3] = ["project_id", "webhook_url", "charset"];
-const JSON_PARAMS: [&str; 7] = [
+const JSON_PARAMS: [&str; 8] = [
     "version",
     "values",
     "priority",
@@ -41,6 +42,7 @@ const JSON_PARAMS: [&str; 7] = [
     "row_events",
     "number_duplicates",
     "dry_run",
+    "include_rows",
 ];
 
 /// Request to create a batch.
@@ -73,6 +75,8 @@ pub(crate) struct NewBody {
     number_duplicates: Option<bool>,
     /// Validates every row without queuing any.
     dry_run: Option<bool>,
+    /// With `dry_run`: also returns the parsed `rows` and their `extremes`.
+    include_rows: Option<bool>,
 }
 
 #[derive(Debug)]
@@ -80,18 +84,6 @@ enum Rows {
     Json(Value),
     /// With the name of its charset.
     Csv(Vec<u8>, Option<String>),
-}
-
-/// The result of a batch's dry run.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = BatchDryRun)]
-struct DryRunBody {
-    /// Whether the batch would be accepted.
-    valid: bool,
-    /// Number of rows; 0 if they cannot be read.
-    row_count: usize,
-    /// Errors and warnings, about 100 at most.
-    violations: Vec<JudgedBody>,
 }
 
 /// An existing batch, or the result of a dry run.
@@ -128,7 +120,11 @@ fn read_request(options: &Value, rows: Rows) -> Result<NewBody, ApiError> {
         row_events: fields.optional("row_events"),
         number_duplicates: fields.optional("number_duplicates"),
         dry_run: fields.optional("dry_run"),
+        include_rows: fields.optional("include_rows"),
     };
+    if new.include_rows == Some(true) && new.dry_run != Some(true) {
+        fields.reject("include_rows", ViolationCode::Conflict, "requires dry_run");
+    }
     fields.raw("rows");
     match (fields.raw("project_id"), fields.raw("render_request")) {
         (None, None) => fields.reject(
@@ -209,6 +205,7 @@ async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, 
         ("row_events" = Option<bool>, Query, description = "With CSV: `row_events`"),
         ("number_duplicates" = Option<bool>, Query, description = "With CSV: `number_duplicates`"),
         ("dry_run" = Option<bool>, Query, description = "With CSV: `dry_run`"),
+        ("include_rows" = Option<bool>, Query, description = "With CSV: `include_rows`"),
     ),
     request_body(content = NewBody, content_type = "application/json", description = "Or the rows as `text/csv`"),
     responses(
@@ -284,26 +281,13 @@ pub(crate) async fn create(
             warnings,
         ))
     };
-    let dry_run = |row_count, violations: Vec<Violation>, others: Vec<JudgedBody>| {
-        let violations: Vec<_> = violations
-            .into_iter()
-            .map(JudgedBody::from)
-            .chain(others)
-            .collect();
-        let valid = violations.iter().all(|finding| finding.severity != "error");
-        Ok(created(
-            StatusCode::OK,
-            ResultBody::DryRun(DryRunBody {
-                valid,
-                row_count,
-                violations,
-            }),
-        ))
-    };
+    let dry_run = |body| created(StatusCode::OK, ResultBody::DryRun(body));
     let is_dry = request.dry_run == Some(true);
     let (mut loaded, mut warnings) = match edge.pool.run(&workspace, load).await? {
         Ok(loaded) => loaded,
-        Err(violations) if is_dry => return dry_run(0, violations, Vec::new()),
+        Err(violations) if is_dry => {
+            return Ok(dry_run(DryRunBody::new(0, violations, Vec::new())));
+        }
         Err(violations) => return Err(ApiError::validation(violations)),
     };
     let totals = Totals::of(&edge, &workspace, &loaded, numbers_duplicates).await?;
@@ -318,7 +302,12 @@ pub(crate) async fn create(
             .map(JudgedBody::error)
             .into_iter()
             .chain(warnings.into_iter().map(JudgedBody::from));
-        return dry_run(rows, violations, others.collect());
+        let body = DryRunBody::new(rows, violations, others.collect());
+        if request.include_rows != Some(true) {
+            return Ok(dry_run(body));
+        }
+        let serialise = move || dry_run(body.with_rows(Arc::unwrap_or_clone(loaded)));
+        return edge.pool.run(&workspace, serialise).await;
     }
     if !violations.is_empty() {
         return Err(ApiError::validation(violations));

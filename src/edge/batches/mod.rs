@@ -2,6 +2,7 @@
 
 mod cost;
 pub(super) mod create;
+mod dry_run;
 mod feed;
 mod hold;
 mod inputs;

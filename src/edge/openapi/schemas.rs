@@ -192,6 +192,11 @@ fn preview_schema(mut schema: Value) -> Value {
         "type": ["boolean", "null"],
         "description": "Respond with JSON that also has the times and boxes of the elements.",
     });
+    schema["properties"]["proof"] = json!({
+        "type": ["boolean", "null"],
+        "description": "One small frame at `thumbnail_time`, or else from the middle, with `layout`. \
+            As in a render, examples do not stand in for missing values. Excludes `at` and `contact_sheet`.",
+    });
     schema["properties"]["contact_sheet"] = json!({
         "type": ["boolean", "integer", "null"],
         "minimum": 2,

@@ -9,6 +9,7 @@ mod definitions;
 mod edit;
 mod expand;
 mod expression;
+mod extremes;
 mod fields;
 mod file_names;
 mod format;
@@ -49,6 +50,8 @@ use serde_json::{Map, Value};
 pub use edit::{Changes, Document, MAX_OPS};
 #[doc(hidden)]
 pub use expression::{Choices, chosen_literals};
+#[doc(hidden)]
+pub use extremes::Extreme;
 pub use fields::Fields;
 #[doc(hidden)]
 pub use file_names::{FileName, number_duplicates};
@@ -258,6 +261,16 @@ impl Template {
             fuel: expansion.fuel,
             notes,
         })
+    }
+
+    /// `values` without those that stand for no value, such as null. The others override a batch's `values`.
+    #[doc(hidden)]
+    pub fn without_absent(&self, mut values: Values) -> Values {
+        values.retain(|name, value| {
+            let variable = self.variables.as_ref().and_then(|all| all.get(name));
+            variable.is_none_or(|variable| !variable.kind.is_absent(value))
+        });
+        values
     }
 
     /// The values of `url` variables in `values`, each with its path, such as `slides[0].photo`.

@@ -268,7 +268,7 @@ impl Variable {
 
 impl Kind {
     /// Whether a value stands for none. Forms send `""` for every type.
-    fn is_absent(&self, value: &Value) -> bool {
+    pub(super) fn is_absent(&self, value: &Value) -> bool {
         value.is_null()
             || value == ""
                 && match self {

@@ -1,0 +1,272 @@
+//! `framelane batch --proof`: a small frame of each row, and a page with the rows that most need a look.
+
+mod page;
+mod rank;
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::process::ExitCode;
+use std::time::Duration;
+use std::{fs, io};
+
+use anyhow::{Context as _, ensure};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use futures::StreamExt as _;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use self::page::Page;
+use super::BatchCall;
+use super::input::Input;
+use super::uploads::{Uploads, upload};
+use crate::cli::api::{Api, ApiError, describe};
+use crate::cli::progress;
+
+const PAGE: &str = "index.html";
+const ACCEPT: &str = "application/json, image/jpeg;matte=checkerboard;q=0.5";
+/// One fetches its sources while the other is drawn. More would only fill the workspace's preview queue.
+const CONCURRENT_PREVIEWS: usize = 2;
+/// How long one preview waits for a full queue or a rate limit.
+const WAIT_ON_429: Duration = Duration::from_secs(600);
+/// A row can cause a timeout or a 5xx, but this many in succession mean that the server is unusable.
+const MAX_REQUEST_FAILURES: usize = 4;
+
+/// The result of a row's preview.
+struct Proof {
+    /// The row's index.
+    index: usize,
+    /// Of the output, in seconds. `None`: the row has failed.
+    duration: Option<f64>,
+    /// The errors of a failed row, or else its warnings.
+    problems: Vec<Problem>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Problem {
+    code: String,
+    path: Option<String>,
+    message: String,
+}
+
+/// From the most to the least severe.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Severity {
+    Failure,
+    Warning,
+    /// About the preview, not the row: speech and faces await the render.
+    Note,
+}
+
+impl Proof {
+    fn failed(index: usize, code: &str, message: String) -> Self {
+        Self {
+            index,
+            duration: None,
+            problems: vec![Problem {
+                code: code.to_owned(),
+                path: None,
+                message,
+            }],
+        }
+    }
+
+    fn severity_of(&self, problem: &Problem) -> Severity {
+        if self.duration.is_none() {
+            Severity::Failure
+        } else if problem.code.ends_with("_pending") {
+            Severity::Note
+        } else {
+            Severity::Warning
+        }
+    }
+
+    fn has(&self, severity: Severity) -> bool {
+        self.problems
+            .iter()
+            .any(|problem| self.severity_of(problem) == severity)
+    }
+}
+
+/// A proof with its frame.
+struct Drawn {
+    proof: Proof,
+    jpeg: Option<Vec<u8>>,
+}
+
+impl From<Proof> for Drawn {
+    fn from(proof: Proof) -> Self {
+        Self { proof, jpeg: None }
+    }
+}
+
+fn frame_name(index: usize) -> String {
+    format!("row-{:05}.jpg", index + 1)
+}
+
+pub(super) async fn run(
+    api: &Api,
+    input: &Input,
+    call: &BatchCall,
+    directory: &Path,
+) -> anyhow::Result<ExitCode> {
+    let rows = call.selected(input);
+    let names = rows.iter().copied().map(frame_name);
+    input.create_directory(call, directory, names.chain([PAGE.to_owned()]))?;
+    let mut proofs = Vec::new();
+    let outcome = draw_all(api, input, &rows, directory, &mut proofs).await;
+    proofs.sort_by_key(|proof| proof.index);
+    let summary = summary(&proofs, rows.len());
+    let page = Page {
+        title: &call.rows.file_name().unwrap_or_default().to_string_lossy(),
+        summary: &summary,
+        input,
+        proofs: &proofs,
+        extremes: &input.extremes(&rows),
+        directory,
+    };
+    let file = directory.join(PAGE);
+    let written = page.html().and_then(|html| fs::write(&file, html));
+    outcome?;
+    written.with_context(|| format!("failed to write `{}`", file.display()))?;
+    errln!("{summary}: {}", file.display());
+    let has_failure = proofs.iter().any(|proof| proof.has(Severity::Failure));
+    Ok(if has_failure {
+        ExitCode::FAILURE
+    } else {
+        ExitCode::SUCCESS
+    })
+}
+
+fn summary(proofs: &[Proof], selected: usize) -> String {
+    let count = |severity| proofs.iter().filter(|proof| proof.has(severity)).count();
+    format!(
+        "{} of {} checked, {} failed, {} with warnings",
+        proofs.len(),
+        row_count(selected),
+        count(Severity::Failure),
+        count(Severity::Warning)
+    )
+}
+
+fn row_count(count: usize) -> String {
+    format!("{count} row{}", if count == 1 { "" } else { "s" })
+}
+
+/// Writes the frames of `rows`. After an error, `proofs` has the rows that were finished.
+async fn draw_all(
+    api: &Api,
+    input: &Input,
+    rows: &[usize],
+    directory: &Path,
+    proofs: &mut Vec<Proof>,
+) -> anyhow::Result<()> {
+    let uploads = &upload(api, input, rows).await?;
+    let bar = progress::bar(
+        "{bar:40} {pos}/{len} proofs, {eta} left",
+        rows.len() as u64,
+        false,
+    );
+    if bar.is_hidden() {
+        errln!("previewing {}", row_count(rows.len()));
+    }
+    let mut responses = futures::stream::iter(rows.iter().copied())
+        .map(|index| async move { (index, draw(api, input, uploads, index).await) })
+        .buffer_unordered(CONCURRENT_PREVIEWS);
+    let mut request_failures = 0;
+    let mut warned = BTreeSet::new();
+    while let Some((index, response)) = responses.next().await {
+        request_failures = if response.is_ok() {
+            0
+        } else {
+            request_failures + 1
+        };
+        let Drawn { proof, jpeg } = match response {
+            Ok(drawn) => drawn,
+            Err(error) if request_failures == MAX_REQUEST_FAILURES => return Err(error),
+            Err(error) => Proof::failed(index, "request_failed", format!("{error:#}")).into(),
+        };
+        let file = directory.join(frame_name(index));
+        replace(&file, jpeg).with_context(|| format!("failed to write `{}`", file.display()))?;
+        for problem in &proof.problems {
+            let label = match proof.severity_of(problem) {
+                Severity::Failure => "failed",
+                _ if warned.insert((problem.code.clone(), problem.path.clone())) => "warning",
+                _ => continue,
+            };
+            let name = &input.outputs[index].name;
+            bar.suspend(|| errln!("{label}: {name}: {}", describe(&json!(problem))));
+        }
+        proofs.push(proof);
+        bar.inc(1);
+    }
+    Ok(())
+}
+
+/// A failed row must not keep the frame of an earlier run.
+fn replace(file: &Path, jpeg: Option<Vec<u8>>) -> io::Result<()> {
+    match jpeg {
+        Some(jpeg) => fs::write(file, jpeg),
+        None if file.try_exists()? => fs::remove_file(file),
+        None => Ok(()),
+    }
+}
+
+/// Previews one row. An error means that the server has neither drawn nor rejected it.
+async fn draw(api: &Api, input: &Input, uploads: &Uploads, index: usize) -> anyhow::Result<Drawn> {
+    if let Some(message) = uploads.failed_rows.get(&index) {
+        return Ok(Proof::failed(index, "upload_failed", message.clone()).into());
+    }
+    let mut body = input.single(index, &uploads.urls);
+    body["proof"] = true.into();
+    let request = api
+        .post("/v1/preview", serde_json::to_vec(&body)?)
+        .header("accept", ACCEPT);
+    let response = match api.send_waiting(request, WAIT_ON_429).await {
+        Ok(response) => response,
+        Err(error) => return rejected(index, error).map(Drawn::from),
+    };
+    let mut preview: Value =
+        serde_json::from_slice(&response.bytes().await?).context("the preview is not JSON")?;
+    let image = preview["image"]
+        .as_str()
+        .context("the response has no image")?;
+    let jpeg = STANDARD.decode(image)?;
+    let duration = preview["layout"]["duration"]
+        .as_f64()
+        .context("the response has no duration")?;
+    Ok(Drawn {
+        proof: Proof {
+            index,
+            duration: Some(duration),
+            problems: serde_json::from_value(preview["warnings"].take())?,
+        },
+        jpeg: Some(jpeg),
+    })
+}
+
+/// The failed proof, if `error` is about the row's values or sources.
+fn rejected(index: usize, error: anyhow::Error) -> anyhow::Result<Proof> {
+    let Some(ApiError(body)) = error.downcast_ref() else {
+        return Err(error);
+    };
+    let is_of_row = matches!(
+        body["error"]["code"].as_str(),
+        Some("validation_failed" | "not_found" | "invalid_state")
+    );
+    let problems = Vec::<Problem>::deserialize(&body["error"]["details"]).unwrap_or_default();
+    if !is_of_row || problems.is_empty() {
+        return Err(error);
+    }
+    ensure!(
+        problems
+            .iter()
+            .all(|problem| problem.path.as_deref() != Some("proof")),
+        "the server does not support --proof; upgrade it"
+    );
+    Ok(Proof {
+        index,
+        duration: None,
+        problems,
+    })
+}

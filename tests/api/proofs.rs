@@ -1,0 +1,66 @@
+//! The rows of a batch's dry run, and the validation of `proof`.
+
+use serde_json::json;
+
+use super::batches::post_csv;
+use super::projects::{assert_has, project, template};
+use super::world::World;
+
+#[tokio::test]
+async fn a_dry_run_returns_the_parsed_rows_on_request() {
+    let world = World::new();
+    let project = project(&world, &template())
+        .await
+        .replace("/v1/projects/", "project_id=");
+    let post = async |options: &str, csv: &str| {
+        post_csv(&world, &format!("{project}&{options}"), csv.to_owned()).await
+    };
+    let csv = "Name;Seconds;email\nAna;2,5;a@example.com\n\n\"Bo; Jr\";;\n";
+    let with_rows = "dry_run=true&include_rows=true";
+    let result = post(with_rows, csv).await.json();
+    assert_eq!(
+        result["rows"],
+        json!([{"row": 1, "values": {"name": "Ana", "seconds": 2.5}}, {"row": 2, "values": {"name": "Bo; Jr"}}])
+    );
+    assert_eq!(
+        result["extremes"][0],
+        json!({"row": 2, "column": "name", "kind": "longest", "size": 6.0})
+    );
+    let plain = post("dry_run=true", csv).await.json();
+    assert_eq!(plain["row_count"], 2);
+    assert_eq!(plain.get("rows").or(plain.get("extremes")), None);
+    assert_has(
+        &post("include_rows=true", csv).await,
+        422,
+        "requires dry_run",
+    );
+    let unreadable = post(with_rows, "name,seconds\nAna,long\n").await.json();
+    assert_eq!(unreadable["valid"], false);
+    assert_eq!(unreadable.get("rows"), None);
+
+    // Invalid rows are returned too. A null or blank number would replace the batch's value in a client's merge.
+    let rows = json!([{"name": null, "seconds": ""}, {"name": "Ana", "seconds": 0}]);
+    let body =
+        json!({"render_request": template(), "rows": rows, "dry_run": true, "include_rows": true});
+    let invalid = world.post("/v1/batches", &body).await.json();
+    assert_eq!(invalid["valid"], false);
+    assert_eq!(invalid["rows"][0]["values"], json!({}));
+    assert_eq!(invalid["rows"][1]["values"], rows[1]);
+}
+
+#[tokio::test]
+async fn a_proof_takes_no_time_and_no_example() {
+    let world = World::new();
+    let path = project(&world, &template()).await + "/preview";
+    for (body, message) in [
+        (json!({"proof": true}), "name is required"),
+        (json!({"proof": 1}), "`proof` must be true or false"),
+        (json!({"proof": true, "at": 1}), "`proof` excludes"),
+        (
+            json!({"proof": true, "contact_sheet": 4}),
+            "`proof` excludes",
+        ),
+    ] {
+        assert_has(&world.post(&path, &body).await, 422, message);
+    }
+}
