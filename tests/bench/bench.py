@@ -12,6 +12,7 @@ import graphics
 import layout
 import peers
 import points
+import proofs
 import report
 import reuse
 import scale
@@ -71,7 +72,7 @@ def main() -> None:
     if only == ["cache"]:
         raise SystemExit(0 if cache.measure(arguments.binary, arguments.media, arguments.seconds) else 1)
     single = {"batch": batch.measure, "graphics": graphics.measure, "layout": layout.measure, "voices": voices.measure}
-    groups = {**single, **points.GROUPS, **reuse.GROUPS, **scale.GROUPS, **speech.GROUPS}
+    groups = {**single, "proofs": proofs.measure, **points.GROUPS, **reuse.GROUPS, **scale.GROUPS, **speech.GROUPS}
     if only and set(only) <= set(groups):
         within_bounds = [groups[name](arguments.binary, arguments.media) for name in only]
         raise SystemExit(0 if all(within_bounds) else 1)
