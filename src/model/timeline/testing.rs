@@ -86,6 +86,30 @@ pub(crate) fn picture(width: u32, height: u32) -> MediaInfo {
 
 /// Validates and resolves.
 pub(crate) fn try_resolve(body: &Value, sources: Vec<MediaInfo>) -> Result<Resolved, ResolveError> {
+    resolve_with(body, sources, &Lines)
+}
+
+/// A timeline without warnings, whose texts are as wide as their boxes.
+pub(crate) fn inked_timeline(body: &Value, sources: Vec<MediaInfo>) -> Timeline {
+    struct FullLines;
+    impl TextMeasure for FullLines {
+        fn measure(&self, style: &TextStyle, width: f64) -> TextBlock {
+            TextBlock {
+                ink: [0.0, 0.0, width, LINES],
+                ..Lines.measure(style, width)
+            }
+        }
+    }
+    let (timeline, warnings) = resolve_with(body, sources, &FullLines).expect("a test's sources");
+    assert_eq!(warnings, [], "{body}");
+    timeline
+}
+
+fn resolve_with(
+    body: &Value,
+    sources: Vec<MediaInfo>,
+    measure: &dyn TextMeasure,
+) -> Result<Resolved, ResolveError> {
     let limits = Limits::default();
     let json = Json::parse(body.to_string().as_bytes()).expect("a test's JSON");
     let (composition, _) =
@@ -94,7 +118,7 @@ pub(crate) fn try_resolve(body: &Value, sources: Vec<MediaInfo>) -> Result<Resol
         digest: Digest([number; 32]),
         info,
     });
-    Timeline::resolve(composition, sources.collect(), &Lines, &limits)
+    Timeline::resolve(composition, sources.collect(), measure, &limits)
 }
 
 /// A timeline without warnings.

@@ -8,7 +8,9 @@ use crate::plan::placeholders;
 use crate::timeline::Timeline;
 use crate::timeline::handle_tests::shown;
 use crate::timeline::scene_tests::{block, clip, layers, media, scene, span, with};
-use crate::timeline::testing::{frames, sound, timeline, try_resolve, video, with_sound};
+use crate::timeline::testing::{
+    frames, inked_timeline, sound, timeline, try_resolve, video, with_sound,
+};
 use crate::timeline::warning_tests::check;
 
 /// One second of video that holds.
@@ -119,11 +121,76 @@ fn only_what_covers_the_last_frame_stays_with_it() {
     ] {
         let fields = with(bar.clone(), fields);
         // The card's child stays with it.
-        for (cover, index) in [(block(fields.clone()), 0), (with(card.clone(), fields), 1)] {
+        for (cover, index) in [
+            (block(json!({})), 0),
+            (card.clone(), 1),
+            (json!({"type": "box", "background_color": "black"}), 0),
+            (json!({"type": "scene", "background_color": "black"}), 0),
+            (json!({"type": "text", "text": "A"}), 0),
+            (media("video", json!({})), 0),
+        ] {
+            let cover = with(cover, fields.clone());
             let body = json!({"duration": 4, "elements": [cover, held(json!({"width": 400}))]});
-            let timeline = timeline(&body, vec![clip()]);
+            let timeline = inked_timeline(&body, vec![clip()]);
             assert_eq!(draws(&timeline, index, 119), expected, "{body}");
         }
+    }
+}
+
+#[test]
+fn a_label_beside_the_clip_stays_with_its_background_but_captions_leave() {
+    let label = json!({"type": "text", "text": "A", "duration": 1, "x": 50, "width": 90});
+    let captions = json!({"type": "text", "captions_url": "http://a/cues", "duration": 1});
+    let cues =
+        crate::timeline::subtitles::probe(b"WEBVTT\n\n00:00.000 --> 00:15.000\nA\n").unwrap();
+    let clip_below = held(json!({"width": 400, "z_index": -1}));
+    let body = json!({"duration": 4, "elements": [clip_below, label, captions, block(json!({"duration": 1}))]});
+    let timeline = inked_timeline(&body, vec![clip(), cues]);
+    let drawn = |frame| [1, 2, 3].map(|element| draws(&timeline, element, frame));
+    assert_eq!(drawn(29), [true; 3]);
+    assert_eq!(drawn(119), [true, false, true]);
+}
+
+#[test]
+fn the_next_title_or_slide_replaces_one_that_stays() {
+    let title = json!({"type": "text", "text": "A"});
+    let bar = block(json!({"width": 90}));
+    for (first, changes, is_replaced) in [
+        (&title, json!({"text": "Longer"}), true),
+        (&title, json!({"y": 50}), false),
+        (
+            &json!({"type": "scene", "background_color": "#0008"}),
+            json!({}),
+            true,
+        ),
+        (&bar, json!({}), true),
+        (&bar, json!({"width": 80}), false),
+        (&bar, json!({"width": 900}), false),
+    ] {
+        let first = with(first.clone(), json!({"duration": 1}));
+        let next = with(with(first.clone(), changes), json!({"time": 2}));
+        let body = json!({"duration": 4, "elements": [first, next, held(json!({}))]});
+        let timeline = inked_timeline(&body, vec![clip()]);
+        assert!(draws(&timeline, 0, 59), "{body}");
+        assert_eq!(draws(&timeline, 0, 60), !is_replaced, "{body}");
+        assert_eq!(draws(&timeline, 1, 119), is_replaced, "{body}");
+    }
+}
+
+#[test]
+fn a_video_that_stays_is_frozen_silent_and_fetched_by_previews() {
+    let inset = media(
+        "video",
+        json!({"source_url": "http://a/inset", "in_point": 10, "width": 90}),
+    );
+    let second = json!({"duration": 1});
+    for cover in [with(inset.clone(), second.clone()), scene(second, &[inset])] {
+        let body = json!({"duration": 9, "elements": [cover, held(json!({}))]});
+        let timeline = timeline(&body, vec![clip(), clip()]);
+        assert_eq!(shown(&timeline, 240), [29, 329], "{body}");
+        assert_eq!(timeline.mix().unwrap().clips[0].length, 48_000, "{body}");
+        let (request, _) = validate(&Json::new(body), &Limits::default()).unwrap();
+        assert!(placeholders(&request, &[MediaTime::new(8, 1)], |_| Some(20.0)).is_empty());
     }
 }
 
