@@ -36,6 +36,42 @@ fn a_copy_is_the_plain_line_moved_from_the_left_edge() {
 }
 
 #[test]
+fn a_right_to_left_line_opens_with_its_first_word_at_the_right_edge() {
+    for count in [1, 30] {
+        let rest = json!({"text": " שני".repeat(count), "style": {"color": "transparent"}});
+        let fields = json!({"text": null, "spans": [{"text": "ראשון"}, rest], "marquee": {"speed": -30, "gap": "100%"}});
+        let [left, _, right, _] = frame(&canvas(&[ticker(&fields)]), 0).ink();
+        assert!(
+            (130..170).contains(&left) && right >= 195,
+            "{left} to {right}"
+        );
+    }
+}
+
+#[test]
+fn an_automatic_direction_follows_the_text() {
+    for (text, direction, speed) in [
+        ("• 24 أخبار BBC", "auto", -30),
+        ("News أخبار", "auto", 30),
+        ("24", "auto", 30),
+        ("BBC أخبار", "rtl", -30),
+        ("أخبار", "ltr", 30),
+    ] {
+        let moved = |marquee: Value| {
+            offsets(
+                &json!({"text": text, "text_direction": direction, "marquee": marquee}),
+                3,
+            )
+        };
+        assert_eq!(
+            moved(json!({"speed": 30, "direction": "auto"})),
+            moved(json!({"speed": speed})),
+            "{text}"
+        );
+    }
+}
+
+#[test]
 fn every_frame_continues_the_previous_one_within_the_box() {
     // The long line is rasterised in parts.
     for text in ["fj".to_owned(), "Long news. ".repeat(60)] {

@@ -290,8 +290,14 @@ impl Timeline {
         let text = self.written(element, at)?;
         // The final width: a gap that changed would move the copies.
         let (width, _) = self.placement(element)?.size;
+        let start = if marquee.starts_at_right(text.style) {
+            // Whole pixels keep the text sharp.
+            (text.lines.ink[2] + text.style.x_inset - width).ceil()
+        } else {
+            0.0
+        };
         let scroll = Scroll {
-            distance: marquee.speed * (at - element.common().time).as_f64(),
+            distance: start + marquee.velocity(text.style) * (at - element.common().time).as_f64(),
             gap: marquee
                 .gap
                 .map_or(text.style.font_size, |gap| gap.pixels(width)),

@@ -1,8 +1,9 @@
 //! Text that scrolls endlessly through its box.
 
-use super::{Element, ElementKind, Text, TextAlign, TextWrap};
+use super::{Element, ElementKind, Text, TextAlign, TextDirection, TextStyle, TextWrap};
 use crate::composition::Length;
 use crate::composition::fields::css::Viewport;
+use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::numbers::Number;
 use crate::composition::fields::object::object;
 use crate::composition::fields::spelled::DISTANCE;
@@ -12,13 +13,52 @@ const LINE_BREAKS: [char; 10] = [
     '\n', '\u{b}', '\u{c}', '\r', '\u{1c}', '\u{1d}', '\u{1e}', '\u{85}', '\u{2028}', '\u{2029}',
 ];
 
+names! {
+    /// Where a marquee with a positive speed moves.
+    MarqueeDirection {
+        /// To the left.
+        Left = "left";
+        /// So that the words enter in reading order.
+        Auto = "auto";
+    }
+}
+
 object! {
     /// The movement of a ticker.
     Marquee / MarqueeGiven = "marquee" {
-        /// Speed to the left in pixels or viewport units per second, within ±100,000 pixels. A negative one moves to the right.
+        /// Speed in pixels or viewport units per second, within ±100,000 pixels. A negative one reverses `direction`.
         speed: f64, required = Viewport(Number { min: -100_000.0, max: 100_000.0, above: false });
         /// Space between copies, in pixels or percent of the element's width. Defaults to 1 em.
         gap: Length, optional = DISTANCE;
+        /// Where the text moves. `auto` follows `text_direction`: right-to-left text moves to the right.
+        direction: MarqueeDirection, or "\"left\"" = Choice::<MarqueeDirection>::NEW;
+    }
+}
+
+impl Marquee {
+    /// Pixels per second to the left, for a text of this style.
+    pub(crate) fn velocity(&self, style: &TextStyle) -> f64 {
+        if self.direction == MarqueeDirection::Auto && is_right_to_left(style) {
+            -self.speed
+        } else {
+            self.speed
+        }
+    }
+
+    /// Whether the line starts at the right edge instead of the left one.
+    pub(crate) fn starts_at_right(&self, style: &TextStyle) -> bool {
+        self.velocity(style) <= 0.0 && is_right_to_left(style)
+    }
+}
+
+fn is_right_to_left(style: &TextStyle) -> bool {
+    match style.text_direction {
+        TextDirection::Ltr => false,
+        TextDirection::Rtl => true,
+        TextDirection::Auto => {
+            let text = style.text.as_deref().unwrap_or_default();
+            unicode_bidi::get_base_direction(text) == unicode_bidi::Direction::Rtl
+        }
     }
 }
 
@@ -32,7 +72,7 @@ impl Element {
 }
 
 impl Text {
-    /// Sets what a marquee implies: one line that starts at the left edge, and is clipped to the box.
+    /// Sets what a marquee implies: one left-aligned line that is clipped to the box.
     pub(crate) fn apply_marquee(&mut self) {
         let style = &mut self.style;
         if style.marquee.is_none() {
