@@ -275,7 +275,8 @@ impl Timeline {
         }
         let between_all = self.composition.transitions_in(list).iter().enumerate();
         let between_all = between_all.filter(|(_, one)| one.from_id.is_none());
-        if self.row(list).len() < 2 && !self.has_one_scene_only(list) {
+        let skipped = self.skipped_joins(list, &passages);
+        if skipped.is_empty() && self.row(list).len() < 2 && !self.has_one_scene_only(list) {
             warnings.extend(between_all.map(|(index, _)| {
                 let message =
                     "no two consecutive elements have the lowest z_index; set from_id and to_id";
@@ -286,6 +287,7 @@ impl Timeline {
                 )
             }));
         }
+        warnings.splice(..0, skipped);
         warnings.extend(self.taken_by_scenes(list, &passages));
         passages.sort_by_key(|passage| (passage.frames.start, passage.transition));
         (apart(passages), warnings)
@@ -348,8 +350,60 @@ impl Timeline {
         let seen = seen.filter(|element| !element.has_backdrop() && !element.is_mask());
         let has_scenes = seen.filter_map(Element::scene).count() > 1;
         self.row_of(list, |element| {
-            element.flex().is_none() && (!has_scenes || element.scene().is_some())
+            is_joinable(element)
+                && element.flex().is_none()
+                && (!has_scenes || element.scene().is_some())
         })
+    }
+
+    /// A warning for each shot that a transition without IDs would join but for its mask or backdrop blur.
+    fn skipped_joins(&self, list: Option<usize>, passages: &[Passage]) -> Vec<Warning> {
+        let mut transitions = self.composition.transitions_in(list).iter().enumerate();
+        let Some((index, transition)) = transitions.find(|(_, one)| one.from_id.is_none()) else {
+            return Vec::new();
+        };
+        let is_shot = |element: &Element| {
+            element.is_visible()
+                && element.flex().is_none()
+                && !element.is_mask()
+                && (element.scene().is_some() || !element.has_backdrop())
+        };
+        // As in `row`, frosted scenes do not take the transition from the footage below them.
+        let shots = self
+            .composition
+            .children(list)
+            .filter(|one| is_shot(one) && !one.has_backdrop());
+        let has_scenes = shots.filter_map(Element::scene).count() > 1;
+        let row = self.row_of(list, |one| {
+            is_shot(one) && (!has_scenes || one.scene().is_some())
+        });
+        let cuts = row.array_windows().filter(|[from, to]| {
+            let pair = Pair {
+                index,
+                transition,
+                from,
+                to,
+            };
+            self.frames_of(&pair).is_some()
+                && passages
+                    .iter()
+                    .all(|one| one.from != from.index && one.to != to.index)
+        });
+        let mut skipped = Vec::from_iter(cuts.flatten().filter(|shot| !is_joinable(shot)));
+        skipped.dedup_by_key(|shot| shot.index);
+        let warning = |shot: &&Element| {
+            let reason = if shot.has_backdrop() {
+                "backdrop_blur; put it into a scene with the footage that it blurs, or use a fade motion"
+            } else {
+                "a mask; put it and its mask into a scene"
+            };
+            Warning::new(
+                self.composition.transition_path(list, index),
+                "transition_ignored",
+                format!("the transition skips {}, which has {reason}", shot.path()),
+            )
+        };
+        skipped.into_iter().map(warning).collect()
     }
 
     /// A warning if scenes have taken a transition without IDs, and left a cut between two clips without one.
@@ -361,7 +415,9 @@ impl Timeline {
             .all(|element| element.scene().is_some())
             .then_some(())?;
         let clips = self.row_of(list, |element| {
-            self.source_of(element.index).is_some() && self.fills_canvas(element)
+            is_joinable(element)
+                && self.source_of(element.index).is_some()
+                && self.fills_canvas(element)
         });
         let [from, to] = clips.array_windows().find(|[from, to]| {
             self.frames_of(&Pair {
@@ -392,10 +448,10 @@ impl Timeline {
         list: Option<usize>,
         is_candidate: impl Fn(&Element) -> bool,
     ) -> Vec<&Element> {
-        let seen = self.composition.children(list).filter(|element| {
-            element.is_visible() && !element.has_backdrop() && is_candidate(element)
-        });
-        let seen = seen.filter(|element| !element.is_mask_or_masked());
+        let seen = self
+            .composition
+            .children(list)
+            .filter(|element| element.is_visible() && is_candidate(element));
         let seen = seen.filter_map(|element| Some((element.visual()?.z_index, element)));
         let lowest = seen.clone().map(|(z_index, _)| z_index).min();
         let lowest = seen.filter(|(z_index, _)| Some(*z_index) == lowest);
@@ -427,6 +483,10 @@ impl Timeline {
         };
         FrameRange::new(index(first), index(last))
     }
+}
+
+fn is_joinable(element: &Element) -> bool {
+    !element.has_backdrop() && !element.is_mask_or_masked()
 }
 
 /// The blend mode that both have.

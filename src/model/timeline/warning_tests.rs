@@ -388,3 +388,45 @@ fn text_and_paths_that_leave_their_box_are_reported() {
         check(&json!({"elements": [element]}), expected);
     }
 }
+
+#[test]
+fn a_transition_reports_the_masked_or_frosted_shot_that_it_skips() {
+    let slide = json!({"type": "scene", "duration": 2, "background_color": "#f008"});
+    let mask = block(json!({"id": "m", "width": 90}));
+    let masked = |element| with(element, json!({"mask": "m"}));
+    let frosted = with(slide.clone(), json!({"backdrop_blur": 9}));
+    let title = masked(block(json!({"duration": 2})));
+    let wrapped = scene(json!({}), &[masked(slide.clone()), mask.clone()]);
+    for (elements, expected) in [
+        (
+            json!([slide, slide, masked(slide.clone()), mask]),
+            Some("[2], which has a mask"),
+        ),
+        (
+            json!([slide, masked(slide.clone()), mask]),
+            Some("[1], which has a mask"),
+        ),
+        (
+            json!([masked(shot(0.0)), shot(2.0), shot(4.0), mask]),
+            Some("[0], which has a mask"),
+        ),
+        (
+            json!([slide, slide, frosted]),
+            Some("[2], which has backdrop_blur"),
+        ),
+        (json!([title, mask, shot(0.0), shot(2.0)]), None),
+        (json!([slide, slide, wrapped]), None),
+    ] {
+        let (_, mut warnings) = resolved(&joined("iris", elements.as_array().unwrap()));
+        warnings.retain(|warning| warning.code == "transition_ignored");
+        assert_eq!(
+            warnings.len(),
+            usize::from(expected.is_some()),
+            "{elements}"
+        );
+        assert!(
+            expected.is_none_or(|part| warnings[0].message.contains(part)),
+            "{warnings:?}"
+        );
+    }
+}
