@@ -12,7 +12,7 @@ pub(super) const MAX_POINTS: usize = 5000;
 /// A point's distance from the view box is clamped to this many view boxes: the rasteriser has single precision.
 const MAX_DISTANCE: f64 = 10_000.0;
 /// The quiet zone of a QR code, in modules.
-const QR_MARGIN: i32 = 4;
+pub(crate) const QR_MARGIN: i32 = 4;
 /// The longer side in pixels if both are `"auto"`, as of a primitive.
 const NATURAL_SIDE: f64 = 100.0;
 
@@ -27,6 +27,8 @@ pub struct PathFit {
     travel: (f64, f64),
     /// Whether there is nothing to draw.
     pub(crate) is_blank: bool,
+    /// The modules along a side of a QR code, with its quiet zone.
+    pub(crate) qr_modules: Option<i32>,
 }
 
 impl PathFit {
@@ -129,6 +131,7 @@ pub(super) fn polyline(points: &[Vertex], view_box: Option<[f64; 4]>) -> Generat
             is_stretched: view_box.is_some(),
             travel,
             is_blank: points.len() < 2,
+            qr_modules: None,
         },
     }
 }
@@ -158,7 +161,8 @@ pub(super) fn qr_code(content: &str) -> Result<GeneratedPath, DataTooLong> {
             }
         }
     }
-    let module = 1.0 / f64::from(code.size() + 2 * QR_MARGIN);
+    let modules = code.size() + 2 * QR_MARGIN;
+    let module = 1.0 / f64::from(modules);
     Ok(GeneratedPath {
         path: PathData::generated(&text, module, Rect::new(0.0, 0.0, 1.0, 1.0)),
         fit: PathFit {
@@ -166,6 +170,7 @@ pub(super) fn qr_code(content: &str) -> Result<GeneratedPath, DataTooLong> {
             is_stretched: false,
             travel: (0.0, 0.0),
             is_blank: content.is_empty(),
+            qr_modules: Some(modules),
         },
     })
 }

@@ -7,7 +7,7 @@ mod check;
 mod contract;
 mod counter;
 mod fields;
-mod generated_path;
+pub(crate) mod generated_path;
 mod json;
 mod keyframes;
 mod limits;

@@ -357,6 +357,14 @@ impl Expanded {
         let mut blamed: Vec<Violation> = Vec::new();
         for mut violation in violations {
             let Origin { path: field, copy } = self.origins.of(&violation.path);
+            // A shape whose `qr` is null is reported as lacking `path`.
+            let field = field
+                .strip_suffix(".path")
+                .map(|shape| format!("{shape}.qr"))
+                .filter(|qr| {
+                    violation.code == ViolationCode::Required && self.filled.contains_key(qr)
+                })
+                .unwrap_or(field);
             if let Some(cause) = self.notes.causes.get(&field) {
                 violation.message.clone_from(cause);
             }

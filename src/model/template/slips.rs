@@ -66,6 +66,7 @@ pub(super) fn literal_placeholders(
     for (field, text) in [
         ("text", &container["text"]),
         ("speech.text", &container["speech"]["text"]),
+        ("qr", &container["qr"]),
         ("script", &container["script"]),
         ("counter.prefix", &counter["prefix"]),
         ("counter.suffix", &counter["suffix"]),

@@ -42,6 +42,13 @@ pub(super) fn assert_violation<T: std::fmt::Debug>(
     );
 }
 
+#[test]
+fn a_null_qr_code_names_its_value() {
+    let template = json!({"variables": {"f": {"type": "text", "default": null}},
+        "elements": [{"type": "shape", "qr": "{{f}}", "duration": 1}]});
+    assert_violation(expand(&template, &json!({})), "values.f", "elements[0].qr");
+}
+
 pub(super) fn block(fields: &Value) -> Value {
     let mut block = json!({"type": "shape", "shape": "rectangle", "duration": 1});
     block

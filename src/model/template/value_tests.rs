@@ -207,6 +207,11 @@ fn templates_and_values_that_are_probably_not_meant_are_reported() {
             "placeholder_ignored elements[0].text",
         ),
         (listed(&text("{x} {{name}} \\{{name}}")), json!({}), ""),
+        (
+            json!({"elements": [{"type": "shape", "qr": "{{link}}"}]}),
+            json!({}),
+            "placeholder_ignored elements[0].qr",
+        ),
         (pile, json!({}), "copies_overlap elements[0].repeat"),
         (stack, json!({}), ""),
         (

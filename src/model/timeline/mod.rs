@@ -36,6 +36,7 @@ mod outline_tests;
 mod paging;
 pub(crate) mod placeholder;
 mod presets;
+mod qr;
 mod ramp;
 mod reframing;
 mod relative;

@@ -133,7 +133,7 @@ fn outlines_are_checked() {
         [{"points": corner, "view_box": [0, 0, 9, 5]}, "path_outside_view_box [0].points"],
         [{"points": corner, "view_box": [0, 0, 9, 5], "clip": true}, ""],
         [{"path": "M0 0H1", "view_box": [0, 0, 2e6, 1]}, "Range [0].view_box[2]"],
-        [{"qr": "é".repeat(250)}, ""],
+        [{"qr": "é".repeat(250), "height": 200}, ""],
         [{"qr": "é".repeat(251)}, "LimitExceeded [0].qr"],
         [{"qr": 1}, "Type [0].qr"],
         [{"qr": "a", "view_box": [0, 0, 1, 1]}, "Conflict [0].view_box"],
@@ -174,5 +174,49 @@ proptest! {
         prop_assert!(path.perimeter(1.0) / graphic.stroke.unwrap().dashes[0] / 2.0 < 10_001.0);
         let frame = kurbo::Rect::new(-0.01, -0.01, 200.01, 100.01);
         prop_assert!(view_box.is_some() || frame.contains_rect(path.bounding_box()));
+    }
+}
+
+#[test]
+fn a_qr_code_that_may_not_scan_is_reported() {
+    let code = |fields: &Value| body(&with(json!({"qr": "a", "width": 100}), fields));
+    let growing = json!({"scale": [{"time": 0, "value": 10}, {"time": 0.8, "value": 100}]});
+    // Each fault with a near miss.
+    let cases = json!([
+        [{"fill": "yellow"}, {"fill": "red"}],
+        [{"fill": "#0003"}, {"fill": "#000c"}],
+        [{"fill": "linear-gradient(navy, white)"}, {"fill": "linear-gradient(navy, green)"}],
+        [{"width": 57}, {"width": 58}],
+        [{"qr": "a".repeat(200)}, {"qr": "a".repeat(40)}],
+        [{"scale": 50}, {"keyframes": growing}],
+        [{"border_radius": "50%"}, {"border_radius": "50%", "width": 200}],
+        [{"mask_shape": "circle"}, {"border_radius": 30}],
+        [{"border_color": "red", "border_width": 14}, {"border_color": "red", "border_width": 6}],
+    ]);
+    for case in cases.as_array().unwrap() {
+        assert_eq!(findings(&code(&case[0])), "qr_unscannable [0]", "{case}");
+        assert_eq!(findings(&code(&case[1])), "", "{case}");
+    }
+    let draft = with(code(&json!({})), &json!({"render_scale": 0.5}));
+    assert_eq!(findings(&draft), "qr_unscannable [0]");
+    let scene = with(code(&json!({})), &json!({"type": "scene", "scale": 50}));
+    assert_eq!(
+        findings(&json!({"elements": [scene]})),
+        "qr_unscannable [0].[0]"
+    );
+}
+
+#[test]
+fn a_box_shrinks_a_qr_code_only_on_request() {
+    for (shrink, expected) in [(None, 200.0), (Some(1), 150.0)] {
+        let body = json!({"duration": 1, "elements": [{"type": "box", "width": 300, "elements": [
+            {"type": "shape", "qr": "a", "width": 200, "height": 200, "flex_shrink": shrink},
+            {"type": "shape", "shape": "rectangle", "width": 200},
+        ]}]});
+        let timeline = timeline(&body, Vec::new());
+        let code = timeline
+            .placement(&timeline.composition.elements[1])
+            .unwrap();
+        assert_eq!(code.size.0, expected);
     }
 }

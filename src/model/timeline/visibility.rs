@@ -322,7 +322,7 @@ pub(super) fn text_edges(text: Written<'_>, size: (f64, f64)) -> Edges {
 }
 
 /// The middle frames of `count` equal parts.
-fn evenly((first, last): (u64, u64), count: u64) -> impl Iterator<Item = u64> {
+pub(super) fn evenly((first, last): (u64, u64), count: u64) -> impl Iterator<Item = u64> {
     (0..count).map(move |part| first + (last - first + 1) * (2 * part + 1) / (2 * count))
 }
 

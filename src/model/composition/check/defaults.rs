@@ -228,6 +228,12 @@ fn of_shape(shape: &mut Shape, fields: &Value) {
     if shape.has_backdrop() && fields["fill"].is_null() {
         shape.fill = Fill::Solid(Rgba::NOTHING);
     }
+    if shape.qr.is_some()
+        && fields["flex_shrink"].is_null()
+        && let Some(item) = &mut shape.visual.item
+    {
+        item.flex_shrink = 0.0;
+    }
     if shape.primitive == Some(Primitive::Line) {
         if let Fill::Solid(color) = shape.fill
             && fields["stroke"].is_null()

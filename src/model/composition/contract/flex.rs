@@ -151,7 +151,7 @@ object! {
         position: Position, implied = Replaceable(Choice::<Position>::NEW, || Some(Position::Static));
         /// In a box: share of the free space on the main axis. Defaults to 0.
         flex_grow: f64, implied = Replaceable(FLEX_FACTOR, || Some(0.0));
-        /// In a box: weight for shrinking when space is short. Defaults to 1.
+        /// In a box: weight for shrinking when space is short. Defaults to 1, or 0 for a QR code.
         flex_shrink: f64, implied = Replaceable(FLEX_FACTOR, || Some(1.0));
         /// In a box: length on the main axis before growing or shrinking.
         flex_basis: Size, optional = EXTENT;
