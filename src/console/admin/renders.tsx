@@ -32,6 +32,17 @@ export function jobLink(job: Job): JSX.Element {
   );
 }
 
+/** The output's file name, unless it is the default, which repeats the ID. */
+function FileName({ job }: { job: Job }): JSX.Element | null {
+  const output = job.render?.output;
+  if (!output || output.filename === `${job.id}.${output.format}`) return null;
+  return (
+    <div class="summary file-name" title={output.filename}>
+      {output.filename}
+    </div>
+  );
+}
+
 export function elapsed({ started_at, finished_at }: Job): string {
   return started_at ? duration((finished_at ? Date.parse(finished_at) : Date.now()) - Date.parse(started_at)) : "–";
 }
@@ -71,6 +82,7 @@ export function Renders({ query }: { query: URLSearchParams }): JSX.Element {
                   <div class="row unbroken">
                     <Thumbnail output={job.render?.output} />
                     <div>
+                      <FileName job={job} />
                       {jobLink(job)}
                       <Metadata of={job.render} />
                     </div>

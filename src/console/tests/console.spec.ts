@@ -86,12 +86,17 @@ test("results, cache hits and errors are shown, and markup stays text", async ({
 test("batches lead to their rows, and webhook deliveries are listed", async ({ page, request, server }) => {
   await post(request, "/v1/renders", title());
   const options = { metadata: { note: MARKUP }, webhook_url: `${server.edge}/${MARKUP.replaceAll(" ", "+")}` };
-  const { id } = await post(request, "/v1/batches", { render_request: title(), rows: [{}, {}], ...options });
+  const template = { ...title(), variables: { name: { type: "text" } }, output_filename: "<b>{{name}}" };
+  const rows = [{ name: "Ana" }, { name: "Zoé" }];
+  const { id } = await post(request, "/v1/batches", { render_request: template, rows, ...options });
   await page.goto(`${server.console}#/batches`);
   await expect(page.getByRole("row", { name: id })).toContainText(`${MARKUP}completed2 of 2 completed`);
   await audit(page);
   await page.getByRole("link", { name: id }).click();
   await expect(page.locator("tbody img")).toHaveCount(2);
+  await page.keyboard.type("gr");
+  await expect(page.locator("tbody img")).toHaveCount(3);
+  await expect(page.locator(".file-name")).toHaveText(["<b>Zoé.mp4", "<b>Ana.mp4"]);
   await page.keyboard.type("gw");
   await expect(page.getByRole("row", { name: id })).toContainText(/batch\.completed.*injected.*default/);
   await audit(page);
@@ -115,7 +120,8 @@ test("the list loads one page, and its filters are deep links", async ({ page, r
 });
 
 test("the render table fits a laptop and a phone", async ({ page, request, server }) => {
-  await finished(request, { ...title({ font_family: "Absent" }), metadata: { note: "long ".repeat(40) } });
+  const long = "long ".repeat(40).trim();
+  await finished(request, { ...title({ font_family: "Absent" }), metadata: { note: long }, output_filename: long });
   await post(request, `${server.admin}/admin/v1/nodes/${server.node}/drain`);
   await post(request, "/v1/renders", title());
   await page.goto(`${server.console}#/renders`);
