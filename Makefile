@@ -89,6 +89,7 @@ test-long: ## the large forms of the simulation, the corpus and the property tes
 	$(MAKE) --no-print-directory acceptance CLAIMS=corpus
 	FRAMELANE_CASES=500 $(TEST) --test main -- random:: media::splicing::
 	FRAMELANE_CASES=300 $(TEST) --test template_memory
+	$(TEST) --test main -- --ignored api::batch_archives::
 	FRAMELANE_CASES=all FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::edits:: --nocapture
 	FRAMELANE_CASES=500 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::sequences:: caches::audio_chunks:: gpu_traffic:: --nocapture
 	FRAMELANE_CASES=500 $(TEST) --test main -- speech::voices::rows

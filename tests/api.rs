@@ -3,6 +3,7 @@
 
 mod access;
 mod admin;
+mod batch_archives;
 mod batches;
 mod connections;
 mod contract;

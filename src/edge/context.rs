@@ -326,7 +326,7 @@ impl Shared {
     }
 
     /// Base of links for a request with these headers, without a slash at the end.
-    fn public_url(&self, headers: &HeaderMap, uri: &Uri) -> String {
+    pub(super) fn public_url(&self, headers: &HeaderMap, uri: &Uri) -> String {
         let config = self.config();
         if let Some(url) = &config.public_url {
             return url.trim_end_matches('/').to_owned();

@@ -1,5 +1,5 @@
 //! `GET /files/…`: serves what a signed link names, out of the object store. The link is the
-//! only authority; the path names a render and one of its files, never an object key.
+//! only authority; the path names a resource and one of its files, never an object key.
 
 use std::ops::Range;
 use std::time::{Duration, SystemTime};
@@ -8,9 +8,10 @@ use axum::body::Body;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use cluster::model::{Asset, AssetId, JobId, LogTime, ObjectRef};
+use cluster::model::{Asset, AssetId, BatchId, JobId, LogTime, ObjectRef};
 
 use super::access::NO_CONNECTION;
+use super::batches::archive;
 use super::context::{Edge, Shared};
 use super::error::{ApiError, Code, ErrorBody};
 use super::openapi::FileBytes;
@@ -33,15 +34,16 @@ struct Served {
 
 /// Download a file from a signed URL.
 ///
-/// The URL comes from a render's `output` or from `download`, and requires no API key.
+/// The URL comes from a render's `output` or from `download`, and requires no API key. A batch's archive is always
+/// sent whole, without `ETag`, `Last-Modified` or `Content-Length`.
 #[utoipa::path(
     get,
     path = "/files/{render}/{part}/{filename}",
     tag = "files",
     operation_id = "download_file",
     params(
-        ("render" = String, Path, description = "Render, upload or import ID"),
-        ("part" = String, Path, description = "`output` or `thumbnail` for a render; `source` for an upload or import"),
+        ("render" = String, Path, description = "Render, batch, upload or import ID"),
+        ("part" = String, Path, description = "`output` or `thumbnail` for a render; `archive` or `partial-archive` for a batch; `source` for an upload or import"),
         ("filename" = String, Path, description = "Download filename"),
         ("expires" = u64, Query, description = "Expiry time in Unix seconds"),
         ("key" = String, Query, description = "Signing key ID"),
@@ -76,15 +78,14 @@ pub(crate) async fn file(
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let params = params.only(&["expires", "key", "signature"])?;
+    if let Ok(batch) = render.parse::<BatchId>() {
+        return archive::serve(&edge, batch, &part, &filename, claim(&params)?).await;
+    }
     if let Ok(asset) = render.parse::<AssetId>() {
         if part != SOURCE {
             return Err(ApiError::not_found("file"));
         }
-        let claim = Claim {
-            expires: params.integer("expires", 0..=u64::MAX)?.unwrap_or(0),
-            key: params.text("key").unwrap_or_default(),
-            signature: params.text("signature").unwrap_or_default(),
-        };
+        let claim = claim(&params)?;
         let subject = source_subject(asset, &filename);
         edge.signer.check_subject(&subject, claim, edge.now())?;
         let served = served_source(&edge, asset, &filename)?;
@@ -92,11 +93,7 @@ pub(crate) async fn file(
     }
     let job: JobId = render.parse().map_err(|_| ApiError::not_found("file"))?;
     let part = FilePart::from_name(&part).ok_or_else(|| ApiError::not_found("file"))?;
-    let claim = Claim {
-        expires: params.integer("expires", 0..=u64::MAX)?.unwrap_or(0),
-        key: params.text("key").unwrap_or_default(),
-        signature: params.text("signature").unwrap_or_default(),
-    };
+    let claim = claim(&params)?;
     let name = FileName {
         job,
         part,
@@ -105,6 +102,14 @@ pub(crate) async fn file(
     edge.signer.check(name, claim, edge.now())?;
     let served = served(&edge, name)?;
     respond(&edge, &served, &method, &headers).await
+}
+
+fn claim(params: &Params) -> Result<Claim<'_>, ApiError> {
+    Ok(Claim {
+        expires: params.integer("expires", 0..=u64::MAX)?.unwrap_or(0),
+        key: params.text("key").unwrap_or_default(),
+        signature: params.text("signature").unwrap_or_default(),
+    })
 }
 
 /// What links call the bytes of an upload or import.

@@ -19,6 +19,10 @@ const RETRY_AFTER: u16 = 5;
 const TEST_CALLS: usize = 16;
 const TEST_CALLS_OF_WORKSPACE: usize = 2;
 
+/// Concurrent downloads of batches, in all and of one workspace. Each holds a list of its files in memory.
+const ARCHIVES: usize = 32;
+const ARCHIVES_OF_WORKSPACE: usize = 8;
+
 /// The places of one listener, by what takes them.
 #[derive(Debug)]
 pub(super) struct ConnectionPlaces {
@@ -30,6 +34,8 @@ pub(super) struct ConnectionPlaces {
     pub(super) uploads: Arc<Places>,
     /// Test calls of webhooks.
     pub(super) test_calls: Arc<Places>,
+    /// Downloads of batches, which also count as requests.
+    pub(super) archives: Arc<Places>,
 }
 
 impl ConnectionPlaces {
@@ -43,6 +49,7 @@ impl ConnectionPlaces {
             waits: Places::new("waits", part(2), usize::MAX),
             uploads: Places::new("uploads", part(4), usize::MAX),
             test_calls: Places::new("tests", test_calls, TEST_CALLS_OF_WORKSPACE),
+            archives: Places::new("archives", ARCHIVES, ARCHIVES_OF_WORKSPACE),
         }
     }
 }

@@ -73,6 +73,7 @@ fn client_routes(edge: &Edge) -> OpenApiRouter<Edge> {
         .routes(routes!(batches::read::read, batches::stop::cancel))
         .routes(routes!(batches::rows::rows))
         .routes(routes!(batches::rows::manifest))
+        .routes(routes!(batches::archive::download))
         .routes(routes!(batches::create::retry))
         .routes(routes!(batches::stop::purge))
         .routes(routes!(workspace::read))

@@ -166,7 +166,7 @@ impl Signer {
         if claim.expires <= now.0 / 1000 {
             return Err(ApiError::new(
                 Code::Forbidden,
-                "The signed URL has expired; get the render or upload again for a new one.",
+                "The signed URL has expired; get the render, the upload or the batch's download again for a new one.",
             ));
         }
         Ok(())

@@ -55,7 +55,7 @@ pub(super) async fn unfinished(world: &World, count: usize) -> Vec<JobId> {
     jobs
 }
 
-fn fail(world: &World, job: JobId) {
+pub(super) fn fail(world: &World, job: JobId) {
     let error = JobError {
         code: "source_not_found".to_owned(),
         message: "404".to_owned(),

@@ -20,6 +20,9 @@ use sha2::{Digest as _, Sha256};
 /// How long a read takes that fails.
 const FAILS_AFTER: Duration = Duration::from_millis(200);
 
+/// Bytes in a chunk of a streamed read.
+const CHUNK: usize = 1 << 20;
+
 /// The store.
 pub(crate) struct MemoryStore {
     pub(crate) directory: tempfile::TempDir,
@@ -35,6 +38,8 @@ pub(crate) struct MemoryStore {
     pub(crate) bytes_read: AtomicUsize,
     /// Reads that have failed because of `unreadable`.
     pub(crate) failed_reads: AtomicUsize,
+    /// A streamed read of more bytes than this fails after them.
+    pub(crate) reads_fail_after: AtomicUsize,
     /// What another process puts right before the next object that must be the first at its key.
     pub(crate) rival: Mutex<Option<Bytes>>,
 }
@@ -50,6 +55,7 @@ impl MemoryStore {
             unreadable: Mutex::default(),
             bytes_read: AtomicUsize::new(0),
             failed_reads: AtomicUsize::new(0),
+            reads_fail_after: AtomicUsize::new(usize::MAX),
             rival: Mutex::default(),
         }
     }
@@ -155,8 +161,13 @@ impl ObjectStore for MemoryStore {
             let within =
                 |at: u64| usize::try_from(at).map_or(bytes.len(), |at| at.min(bytes.len()));
             let (start, end) = (within(range.start), within(range.end));
-            let part = bytes.slice(start..end.max(start));
-            Ok(stream::iter([Ok(part)]).boxed())
+            let mut part = bytes.slice(start..end.max(start));
+            let limit = self.reads_fail_after.load(Ordering::SeqCst);
+            let reset = StoreError::Io(std::io::ErrorKind::ConnectionReset.into());
+            let failure = (part.len() > limit).then_some(Err(reset));
+            part.truncate(limit);
+            let chunks = Vec::from_iter(part.chunks(CHUNK).map(|chunk| Ok(part.slice_ref(chunk))));
+            Ok(stream::iter(chunks.into_iter().chain(failure)).boxed())
         }
         .boxed()
     }

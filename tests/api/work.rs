@@ -106,10 +106,15 @@ impl World {
 
     /// Has the rendered segments joined to a file of these bytes.
     pub(crate) async fn join(&self, job: JobId, bytes: &'static [u8]) {
+        self.join_as(job, "holiday film.mp4", bytes).await;
+    }
+
+    /// The same with a file name.
+    pub(crate) async fn join_as(&self, job: JobId, filename: &str, bytes: &'static [u8]) {
         let epoch = self.grant(job, TaskKind::Join);
         let artifact = Artifact {
             object: self.stored(job, "film.mp4", bytes).await,
-            filename: "holiday film.mp4".to_owned(),
+            filename: filename.to_owned(),
             content_type: "video/mp4".to_owned(),
             width: 1280,
             height: 720,

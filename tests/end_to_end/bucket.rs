@@ -3,10 +3,13 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
+use chaos::client::Client;
 use chaos::compositions::plain;
 use chaos::s3::{Operation, S3Server, Trouble};
+use serde_json::json;
 
 use crate::support::server::{node, shared_turn};
+use crate::support::zip::Archive;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -53,6 +56,38 @@ async fn a_render_lives_in_a_bucket_and_outlives_its_server() -> Result<()> {
     ensure!(node.api()?.request("POST", &purge, &[], None).await?.status == 200);
     ensure!(node.api()?.bytes(thumbnail).await.is_err());
     ensure!(server.unfinished()?.is_empty());
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_url_of_a_batch_in_a_bucket_outlives_its_server() -> Result<()> {
+    let turn = shared_turn().await?;
+    let server = S3Server::start(&turn.bench.file("s3"), &["videos"]).await?;
+    let mut node = node().in_bucket(&server, "videos").start().await?;
+    let client = Client::open(node.api()?);
+    let template = json!({
+        "variables": {"name": {"type": "text"}}, "output_filename": "{{name}}", "width": 160, "height": 90,
+        "elements": [{"type": "text", "text": "{{name}}", "font_size": 20, "duration": 0.2}],
+    });
+    let batch = json!({"render_request": template, "rows": [{"name": "Zoé"}, {"name": "Иван"}]});
+    let path = format!("/v1/batches/{}", client.make("/v1/batches", &batch).await?);
+    client.call("GET", &format!("{path}?wait=60"), None).await?;
+    let link = client
+        .call("GET", &format!("{path}/download?redirect=false"), None)
+        .await?;
+    let url = link.body["url"].as_str().context(link.body.clone())?;
+    let (_, file) = url.split_once("/files/").context("not the edge's URL")?;
+    node.kill().await?;
+    node.start_again().await?;
+
+    let url = format!("{}/files/{file}", node.api()?.edge());
+    let http = reqwest::Client::builder()
+        .no_proxy()
+        .timeout(LIMIT)
+        .build()?;
+    let response = http.get(url).send().await?.error_for_status()?;
+    let archive = Archive::from_bytes(&response.bytes().await?)?;
+    assert_eq!(archive.names(), ["Zoé.mp4", "Иван.mp4"]);
     Ok(())
 }
 

@@ -6,3 +6,4 @@ pub(crate) mod clips;
 pub(crate) mod golden;
 #[cfg(feature = "gst")]
 pub(crate) mod server;
+pub(crate) mod zip;

@@ -130,7 +130,7 @@ impl Inputs {
     }
 }
 
-fn ensure_not_purged(batch: &RenderBatch) -> Result<(), ApiError> {
+pub(super) fn ensure_not_purged(batch: &RenderBatch) -> Result<(), ApiError> {
     if batch.is_purged {
         return Err(ApiError::new(
             Code::ArtifactExpired,

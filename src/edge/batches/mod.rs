@@ -1,5 +1,6 @@
 //! `/v1/batches`: one render for each row. The template and rows are one stored object, which the leader feeds from.
 
+pub(super) mod archive;
 mod cost;
 pub(super) mod create;
 mod dry_run;

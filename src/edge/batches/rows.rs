@@ -27,7 +27,7 @@ use crate::status;
 use crate::store::disposition;
 use crate::template::{Row, Table, Values, manifest_line};
 
-/// The longest validity of a manifest's URLs, which is also S3's.
+/// The longest validity of a batch's URLs, which is also S3's.
 pub(crate) const MAX_LINK_TTL: Duration = Duration::from_secs(7 * 24 * 3600);
 
 /// A row of a batch.
@@ -141,12 +141,22 @@ fn manifest_object(cells: impl Iterator<Item = (String, Value)>) -> Value {
     object.into()
 }
 
-/// The cells of [`Table::MANIFEST_COLUMNS`].
-async fn results(
+/// The BOM and the header line of a CSV manifest.
+pub(super) fn csv_header(table: &Table) -> Vec<u8> {
+    let names = table
+        .cells(&Row::default())
+        .into_iter()
+        .map(|(name, _)| name.into());
+    let header = manifest_line(names.chain(Table::MANIFEST_COLUMNS.map(Value::from)));
+    ["\u{feff}".as_bytes(), &header].concat()
+}
+
+/// The cells of [`Table::MANIFEST_COLUMNS`]. Without `ttl`, the URLs are empty.
+pub(super) async fn results(
     edge: &Edge,
     batch: &RenderBatch,
     index: u32,
-    ttl: Duration,
+    ttl: Option<Duration>,
 ) -> Result<[Value; 8], ApiError> {
     let (id, status) = row_of(batch, index);
     let mut cells: [Value; 8] = Default::default();
@@ -173,6 +183,9 @@ async fn results(
         );
         if let Some(artifact) = &job.artifact {
             *sha256 = artifact.object.sha256.to_string().into();
+            let Some(ttl) = ttl else {
+                return Ok(cells);
+            };
             let files = [(url, FilePart::Output), (thumbnail, FilePart::Thumbnail)];
             let kept = if edge.keeps_files_of(&job) {
                 1 + usize::from(artifact.thumbnail.is_some())
@@ -232,15 +245,8 @@ pub(crate) async fn manifest(
     let (start, end, kind, extension) = if is_json {
         (b"[".to_vec(), "]", "application/json", "json")
     } else {
-        let names = loaded
-            .input
-            .table
-            .cells(&Row::default())
-            .into_iter()
-            .map(|(name, _)| name.into());
-        let header = manifest_line(names.chain(Table::MANIFEST_COLUMNS.map(Value::from)));
         (
-            ["\u{feff}".as_bytes(), &header].concat(),
+            csv_header(&loaded.input.table),
             "",
             "text/csv; charset=utf-8",
             "csv",
@@ -259,7 +265,7 @@ pub(crate) async fn manifest(
             let results = Table::MANIFEST_COLUMNS
                 .map(str::to_owned)
                 .into_iter()
-                .zip(results(&edge, &batch, index, ttl).await?);
+                .zip(results(&edge, &batch, index, Some(ttl)).await?);
             let cells = table.cells(row).into_iter().chain(results);
             Ok::<_, ApiError>(if is_json {
                 format!(

@@ -12,7 +12,7 @@ use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{RenderId, Workspace};
 use crate::params::Params;
-use crate::signing::FilePart;
+use crate::signing::{FilePart, SignedLink};
 use crate::timestamp::rfc3339;
 
 /// Download a render's output.
@@ -54,9 +54,7 @@ pub(crate) async fn download_job(
     job: &Job,
     params: &Params,
 ) -> Result<Response, ApiError> {
-    let redirects = params
-        .choice("redirect", &[("true", true), ("false", false)])?
-        .unwrap_or(true);
+    let form = LinkForm::of(params)?;
     let Some(artifact) = job
         .artifact
         .as_ref()
@@ -77,19 +75,40 @@ pub(crate) async fn download_job(
     }
     let details = edge.details(job).await.whole()?;
     let link = edge.link(job, artifact, FilePart::Output, &details).await?;
-    let no_store = (
-        header::CACHE_CONTROL,
-        HeaderValue::from_static("private, no-store"),
-    );
-    if redirects {
-        let location = HeaderValue::from_str(&link.url).map_err(|_| ApiError::internal())?;
-        Ok((StatusCode::FOUND, [no_store, (header::LOCATION, location)]).into_response())
-    } else {
-        let body = DownloadBody {
-            url: link.url,
-            expires_at: rfc3339(link.expires_at),
-        };
-        Ok(([no_store], Json(body)).into_response())
+    form.respond(link)
+}
+
+/// How a download route returns its signed URL.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LinkForm {
+    Redirect,
+    Json,
+}
+
+impl LinkForm {
+    /// The form that the `redirect` parameter selects.
+    pub(crate) fn of(params: &Params) -> Result<Self, ApiError> {
+        let choices = [("true", Self::Redirect), ("false", Self::Json)];
+        Ok(params
+            .choice("redirect", &choices)?
+            .unwrap_or(Self::Redirect))
+    }
+
+    pub(crate) fn respond(self, link: SignedLink) -> Result<Response, ApiError> {
+        let no_store = (
+            header::CACHE_CONTROL,
+            HeaderValue::from_static("private, no-store"),
+        );
+        if self == Self::Redirect {
+            let location = HeaderValue::from_str(&link.url).map_err(|_| ApiError::internal())?;
+            Ok((StatusCode::FOUND, [no_store, (header::LOCATION, location)]).into_response())
+        } else {
+            let body = DownloadBody {
+                url: link.url,
+                expires_at: rfc3339(link.expires_at),
+            };
+            Ok(([no_store], Json(body)).into_response())
+        }
     }
 }
 

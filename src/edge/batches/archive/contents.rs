@@ -1,0 +1,192 @@
+//! The files of a batch's archive: the manifest, then the output of each completed row.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use cluster::model::{Artifact, JobId, JobStatus, ObjectRef};
+use cluster::state::{Job, RenderBatch};
+use futures::stream::{self, BoxStream};
+use futures::{StreamExt, TryStreamExt};
+
+use super::zip::Entry;
+use super::{OnExpired, object};
+use crate::batches::Loaded;
+use crate::batches::read::row_of;
+use crate::batches::rows::{csv_header, results};
+use crate::context::Edge;
+use crate::error::{ApiError, Code};
+use crate::renders::expired;
+use crate::template::{FileName, manifest_line, number_duplicates};
+
+/// Concurrent requests to the store for the sizes and warnings of rows.
+const CONCURRENT_ROWS: usize = 32;
+/// The longest file name on common file systems.
+const MAX_NAME_BYTES: usize = 255;
+/// Characters that Windows forbids in a file name. In a ZIP archive, a colon also ends a drive name.
+const FORBIDDEN: [char; 9] = ['/', '\\', ':', '*', '?', '"', '<', '>', '|'];
+
+/// The output of a completed row.
+struct Output {
+    job: Arc<Job>,
+    object: ObjectRef,
+    name: FileName,
+}
+
+impl Output {
+    /// The output of the row at `index`, unless it has expired, was purged or is missing from the store.
+    async fn find(edge: Edge, id: JobId, index: u32, rows: u32) -> Result<Option<Self>, ApiError> {
+        let job = edge.state().jobs.get(&id).cloned();
+        let Some(job) = job.filter(|job| edge.keeps_files_of(job)) else {
+            return Ok(None);
+        };
+        let Some(artifact) = &job.artifact else {
+            return Ok(None);
+        };
+        let name = portable_name(id, artifact, index, rows);
+        let object = artifact.object.clone();
+        let is_stored = edge.parts.store.head(&object.key).await? == Some(object.size);
+        Ok(is_stored.then_some(Self { job, object, name }))
+    }
+
+    fn file_name(&self) -> String {
+        format!("{}.{}", self.name.stem, self.name.extension)
+    }
+
+    /// Its entry, which fails if the output has expired or was purged since it was found.
+    fn entry(&self, edge: &Edge) -> Entry {
+        let content = if edge.keeps_files_of(&self.job) {
+            object::read(Arc::clone(&edge.parts.store), self.object.clone())
+                .map_err(ApiError::from)
+                .boxed()
+        } else {
+            stream::iter([Err(expired())]).boxed()
+        };
+        let id = self.job.id;
+        Entry {
+            name: self.file_name(),
+            modified: self.job.finished_at.unwrap_or(self.job.submitted_at),
+            content: content
+                .map_err(move |error| io::Error::other(format!("{id}: {}", error.reason())))
+                .boxed(),
+        }
+    }
+}
+
+/// An output's name as common file systems accept it. The default name gets the row number, so that files sort by row.
+fn portable_name(id: JobId, artifact: &Artifact, index: u32, rows: u32) -> FileName {
+    let name = artifact.filename.as_str();
+    let (stem, extension) = name.rsplit_once('.').unwrap_or((name, ""));
+    let mut stem = if stem == id.to_string() {
+        let width = rows.to_string().len();
+        format!("{:0width$}-{stem}", index + 1)
+    } else {
+        stem.replace(FORBIDDEN, "_")
+    };
+    let max_bytes = MAX_NAME_BYTES.saturating_sub(extension.len() + 1);
+    stem.truncate(stem.floor_char_boundary(max_bytes));
+    FileName {
+        row: index as usize,
+        stem,
+        extension: extension.to_owned(),
+    }
+}
+
+/// The contents of an archive. They are fixed before its first byte, so that the manifest matches the files.
+pub(super) struct Contents {
+    edge: Edge,
+    batch: Arc<RenderBatch>,
+    /// By row index.
+    outputs: BTreeMap<usize, Output>,
+}
+
+impl Contents {
+    /// Finds the outputs of a finished batch.
+    ///
+    /// # Errors
+    /// 410 if one is gone and `on_expired` does not skip it; 503 if the store is unavailable.
+    pub(super) async fn of(
+        edge: &Edge,
+        batch: &Arc<RenderBatch>,
+        on_expired: OnExpired,
+    ) -> Result<Self, ApiError> {
+        let completed: Vec<(u32, JobId)> = batch
+            .rows
+            .iter()
+            .filter(|(_, (_, status))| *status == JobStatus::Completed)
+            .map(|(index, (id, _))| (*index, *id))
+            .collect();
+        let mut found = stream::iter(completed.clone())
+            .map(|(index, id)| Output::find(edge.clone(), id, index, batch.new.rows))
+            .buffered(CONCURRENT_ROWS);
+        let mut outputs = BTreeMap::new();
+        for (index, id) in completed {
+            if let Some(output) = found.try_next().await?.flatten() {
+                outputs.insert(index as usize, output);
+            } else if on_expired == OnExpired::Reject {
+                let message = format!(
+                    "Cannot download the batch: the output of row {} ({id}) has expired or was deleted. \
+                     Request a download with skip_expired=true for the remaining outputs.",
+                    index + 1
+                );
+                return Err(ApiError::new(Code::ArtifactExpired, message));
+            }
+        }
+        // Names that differed in the batch can be equal once they are portable.
+        let names = Vec::from_iter(outputs.values().map(|output| output.name.clone()));
+        for (index, stem) in number_duplicates(&names) {
+            if let Some(output) = outputs.get_mut(&index) {
+                output.name.stem = stem;
+            }
+        }
+        Ok(Self {
+            edge: edge.clone(),
+            batch: Arc::clone(batch),
+            outputs,
+        })
+    }
+
+    /// The archive's entries. `loaded` is the batch's input, which is released after the manifest.
+    pub(super) fn entries(self, loaded: Arc<Loaded>) -> BoxStream<'static, Entry> {
+        let contents = Arc::new(self);
+        let manifest = Arc::clone(&contents).manifest(loaded);
+        let outputs = (0..contents.batch.new.rows as usize)
+            .filter_map(move |index| Some(contents.outputs.get(&index)?.entry(&contents.edge)));
+        stream::iter(std::iter::once(manifest).chain(outputs)).boxed()
+    }
+
+    fn manifest(self: Arc<Self>, loaded: Arc<Loaded>) -> Entry {
+        let modified = self.batch.finished_at.unwrap_or(self.batch.created_at);
+        let header = Bytes::from(csv_header(&loaded.input.table));
+        let lines = stream::iter(0..self.batch.new.rows)
+            .map(move |index| Arc::clone(&self).line(Arc::clone(&loaded), index))
+            .buffered(CONCURRENT_ROWS)
+            .map_err(|error| io::Error::other(error.reason()));
+        Entry {
+            name: "manifest.csv".to_owned(),
+            modified,
+            content: stream::iter([Ok(header)]).chain(lines).boxed(),
+        }
+    }
+
+    /// A row of the manifest. As in the CLI's, `render_url` is the file's name.
+    async fn line(self: Arc<Self>, loaded: Arc<Loaded>, index: u32) -> Result<Bytes, ApiError> {
+        let mut cells = results(&self.edge, &self.batch, index, None).await?;
+        let [_row, _id, _status, url, .., error] = &mut cells;
+        let (_, status) = row_of(&self.batch, index);
+        if let Some(output) = self.outputs.get(&(index as usize)) {
+            *url = output.file_name().into();
+        } else if status == JobStatus::Completed {
+            let gone = expired();
+            *error = format!("{} [{}]", gone.reason(), gone.code().as_str()).into();
+        }
+        let table = &loaded.input.table;
+        let row = table
+            .rows
+            .get(index as usize)
+            .ok_or_else(ApiError::internal)?;
+        let input = table.cells(row).into_iter().map(|(_, cell)| cell);
+        Ok(manifest_line(input.chain(cells)).into())
+    }
+}
