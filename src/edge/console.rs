@@ -101,7 +101,7 @@ impl Page {
             r#"<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
-<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="viewport" content="width=device-width, initial-scale=1, interactive-widget=resizes-content">
 <title>framelane {title}</title>
 <link rel="icon" href="{name}/icon.svg">
 <link rel="stylesheet" href="{name}/app.css" nonce="{nonce}">

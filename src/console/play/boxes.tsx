@@ -1,12 +1,14 @@
-/** The elements' boxes over the preview: a click selects one, a drag moves it, and its handles resize it. */
+/** The elements' boxes over the preview: a click selects one, a drag moves or reorders it, and handles resize it. */
 import type { EditorView } from "@codemirror/view";
 import type { JSX } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
 import type { FrameLayout } from "../shared/api";
 import { percent } from "../shared/format";
+import { reordered } from "./arrange";
 import type { Composition } from "./composition";
 import { drag } from "./drag";
-import { select, set } from "./edits";
+import { commit, select, set } from "./edits";
+import { type Draggable, draggablesOf, reorder } from "./flow";
 import { type Vector, cornersOf, pointAt } from "./geometry";
 import { type Handle, type Outcome, type Snapping, handlesOf, move, resize } from "./gestures";
 import { type Placement, placementsOf } from "./placement";
@@ -29,29 +31,31 @@ export function Boxes({ view, composition, layout, selected, isCurrent }: BoxesP
   /** The index of the last pressed box, which tells the copies of a repeated element apart. */
   const [pressed, setPressed] = useState(0);
   const placements = useMemo(() => placementsOf(composition, layout), [composition, layout]);
+  const draggables = useMemo(() => draggablesOf(placements), [placements]);
   const chosen = [placements[pressed], ...placements].find((placement) => placement?.box.path === selected);
   // A finished drag stays in view until its frame arrives.
   const shown = dragged?.placement.layout === layout && !(dragged.isDone && isCurrent) ? dragged : undefined;
 
-  /** What a drag moves: the child of a box element moves its outermost box. */
-  function movable(placement: Placement): Placement {
-    const { in_flow, path } = placement.box;
-    if (!in_flow) return placement;
-    const below = placements.slice(0, placements.indexOf(placement));
-    return below.findLast(({ box }) => !box.in_flow && path.startsWith(`${box.path}.`)) ?? placement;
-  }
-  function follow(down: PointerEvent, placement: Placement, handle?: Handle): void {
-    const zoom = svg.current?.getScreenCTM()?.a;
-    if (!isCurrent || !zoom) return;
+  function follow(down: PointerEvent, { placement, siblings }: Draggable, handle?: Handle): void {
+    const toScreen = svg.current?.getScreenCTM();
+    if (!isCurrent || !toScreen?.a) return;
+    const zoom = toScreen.a;
+    const start: Vector = [(down.clientX - toScreen.e) / zoom, (down.clientY - toScreen.f) / zoom];
+    const { doc } = view.state;
     const { path } = placement.box;
     const others = placements.filter(({ box }) => !`${box.path}.`.startsWith(`${path}.`)).map(({ outline }) => outline);
     drag(down, (x, y, isDone, { altKey, type }) => {
-      if (type === "pointercancel") return setDragged(undefined);
+      // A shortcut during the drag may have given the path to another element.
+      if (type === "pointercancel" || view.state.doc !== doc) return setDragged(undefined);
       const pointer: Vector = [x / zoom, y / zoom];
       const snapping: Snapping = { others, distance: altKey ? 0 : SNAP_DISTANCE / zoom };
-      const outcome = handle ? resize(placement, handle, pointer, snapping) : move(placement, pointer, snapping);
+      let outcome: Outcome;
+      if (handle) outcome = resize(placement, handle, pointer, snapping);
+      else if (siblings) outcome = reorder(placement, siblings, start, pointer);
+      else outcome = move(placement, pointer, snapping);
       setDragged({ ...outcome, placement, isDone });
       if (isDone && Object.keys(outcome.fields).length) set(view, path, outcome.fields);
+      if (isDone && outcome.index !== undefined) commit(view, reordered(doc.toString(), path, outcome.index));
     });
   }
   /** A handle outside the canvas stays within reach at its edge. */
@@ -64,23 +68,23 @@ export function Boxes({ view, composition, layout, selected, isCurrent }: BoxesP
     <>
       <svg ref={svg} viewBox={`0 0 ${layout.width} ${layout.height}`} aria-hidden="true" data-current={isCurrent}>
         {placements.map((placement, index) => {
-          const { path, corners } = placement.box;
-          const target = movable(placement);
-          const isMovable = target.isFree.includes(true);
+          const { path, corners, in_flow } = placement.box;
+          const target = draggables[index];
+          const obstacle = in_flow ? "is placed by its box" : "has a relative, keyframed or placeholder position";
           function press(event: PointerEvent): void {
             select(view, path);
             setPressed(index);
-            if (isMovable) follow(event, target);
+            if (target) follow(event, target);
           }
           return (
             <polygon
               points={corners.join(" ")}
               data-path={path}
               data-selected={path === selected && !shown}
-              data-draggable={isMovable}
+              data-draggable={target !== undefined}
               onPointerDown={press}
             >
-              <title>{isMovable ? path : `${path} has a relative, keyframed or placeholder position`}</title>
+              <title>{target ? path : `${path} ${obstacle}`}</title>
             </polygon>
           );
         })}
@@ -96,7 +100,7 @@ export function Boxes({ view, composition, layout, selected, isCurrent }: BoxesP
             <i
               data-handle={handle.name}
               style={{ ...handleStyle(handle), cursor: `${handle.name}-resize` }}
-              onPointerDown={(event) => follow(event, chosen, handle)}
+              onPointerDown={(event) => follow(event, { placement: chosen }, handle)}
             />
           ))}
         </div>

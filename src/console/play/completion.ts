@@ -1,7 +1,7 @@
 /** Completes field names and values from the server's JSON Schema. */
 import { type Completion, type CompletionSource, insertCompletionText } from "@codemirror/autocomplete";
 import { type JSONPath, getLocation } from "jsonc-parser";
-import { nodeAt } from "./edits";
+import { nodeAt } from "./json";
 
 export interface Schema {
   $ref?: string;
@@ -11,20 +11,29 @@ export interface Schema {
   items?: Schema;
   properties?: Record<string, Schema>;
   enum?: unknown[];
-  type?: string;
+  const?: string;
+  type?: string | string[];
+  format?: string;
+  minimum?: number;
+  maximum?: number;
+  maxLength?: number;
+  default?: unknown;
+  "x-unsupported"?: true | unknown[];
   description?: string;
+}
+
+/** The alternatives of a schema, with references resolved. */
+export function variantsOf(root: Schema, schema?: Schema): Schema[] {
+  if (schema?.$ref) return variantsOf(root, root.$defs?.[schema.$ref.replace("#/$defs/", "")]);
+  return schema ? ((schema.anyOf ?? schema.oneOf)?.flatMap((one) => variantsOf(root, one)) ?? [schema]) : [];
 }
 
 /** The schemas that the value at `path` may match. An object's `type` selects among them. */
 function schemasAt(root: Schema, text: string, path: JSONPath): Schema[] {
-  function variants(schema?: Schema): Schema[] {
-    if (schema?.$ref) return variants(root.$defs?.[schema.$ref.replace("#/$defs/", "")]);
-    return schema ? ((schema.anyOf ?? schema.oneOf)?.flatMap(variants) ?? [schema]) : [];
-  }
   return path.reduce(
     (parents, step, depth) => {
       const all = parents.flatMap((parent) =>
-        variants(typeof step === "number" ? parent.items : parent.properties?.[step]),
+        variantsOf(root, typeof step === "number" ? parent.items : parent.properties?.[step]),
       );
       const type: unknown = nodeAt(text, [...path.slice(0, depth + 1), "type"])?.value;
       const typed = all.filter((schema) => schema.properties?.type?.enum?.includes(type));

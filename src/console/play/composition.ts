@@ -29,15 +29,66 @@ export interface Variable {
   fields?: Record<string, Variable>;
 }
 
+export function parse(text: string): Composition {
+  try {
+    return JSON.parse(text) as Composition;
+  } catch {
+    throw new Error("Fix the JSON syntax first.");
+  }
+}
+
+export function isObject(value: unknown): value is Values {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+export function isContainer(element?: Element): boolean {
+  return element?.type === "scene" || element?.type === "box";
+}
+
+export function labelOf(element?: Element): string {
+  return [element?.name, element?.id, element?.text, element?.type].map(asText).find(Boolean) ?? "element";
+}
+
+/** `name`, or else `name` with the lowest free number. */
+export function unusedName(name: string, separator: "-" | "_", taken: Set<string>): string {
+  const stem = name.replace(new RegExp(`${separator}\\d+$`), "");
+  let unused = name;
+  for (let number = 2; taken.has(unused); number++) unused = `${stem}${separator}${number}`;
+  return unused;
+}
+
 /** The elements with those of their scenes, by path such as `elements[0].elements[1]`. */
 export function elementsOf(container: Composition | Element | undefined, prefix = ""): Map<string, Element> {
   const elements = Array.isArray(container?.elements) ? container.elements : [];
   return new Map(
     elements.flatMap((element, index) => {
       const path = `${prefix}elements[${index}]`;
-      return element ? [[path, element] as const, ...elementsOf(element, `${path}.`)] : [];
+      return isObject(element) ? [[path, element] as const, ...elementsOf(element, `${path}.`)] : [];
     }),
   );
+}
+
+export function childrenOf(composition: Composition, parent: string): Map<string, Element> {
+  return new Map([...elementsOf(composition)].filter(([path]) => parentOf(path) === parent));
+}
+
+/** The path of an element's box or scene, or "" for the composition. */
+export function parentOf(path: string): string {
+  return path.slice(0, Math.max(0, path.lastIndexOf(".")));
+}
+
+export function childPath(parent: string, index: number): string {
+  return `${parent && `${parent}.`}elements[${index}]`;
+}
+
+/** An element's index in its list. */
+export function indexOf(path: string): number {
+  return Number(steps(path).at(-1));
+}
+
+/** Whether `path` is `outer`, or leads into it. */
+export function isWithin(path: string, outer: string): boolean {
+  return path === outer || path.startsWith(`${outer}.`) || path.startsWith(`${outer}[`);
 }
 
 export function steps(path: string): JSONPath {

@@ -14,6 +14,13 @@ const HIGHLIGHTS = HighlightStyle.define([
   { tag: [tags.number, tags.bool, tags.null], color: "var(--warn)" },
 ]);
 
+/** Without the focus, only the editor scrolls. On a phone, the page would leave the control that is being used. */
+const SCROLL_ALONE = EditorView.scrollHandler.of((view, { head }) => {
+  if (view.hasFocus) return false;
+  view.scrollDOM.scrollTop = view.lineBlockAt(head).top - view.scrollDOM.clientHeight / 4;
+  return true;
+});
+
 export function createEditor(
   doc: string,
   schema: Schema,
@@ -28,6 +35,7 @@ export function createEditor(
       jsonLanguage.data.of({ autocomplete: completion(schema, fonts) }),
       syntaxHighlighting(HIGHLIGHTS),
       lintGutter(),
+      SCROLL_ALONE,
       EditorView.lineWrapping,
       EditorView.cspNonce.of(document.querySelector<HTMLElement>("link[nonce]")?.nonce ?? ""),
       EditorView.contentAttributes.of({ "aria-label": "Composition", tabindex: "0" }),

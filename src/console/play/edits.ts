@@ -1,14 +1,17 @@
 /** Changes to the composition's text that keep its formatting. Each is one step of the undo history. */
 import { isolateHistory } from "@codemirror/commands";
-import type { ChangeSpec } from "@codemirror/state";
 import { EditorView } from "@codemirror/view";
-import { type JSONPath, type Node, findNodeAtLocation, parseTree } from "jsonc-parser";
-import { type Composition, type Element, type Values, elementsOf, inline, steps } from "./composition";
+import { type Node, findNodeAtLocation, parseTree } from "jsonc-parser";
+import { type Composition, type Element, type Values, elementsOf, parse, steps } from "./composition";
+import { change, difference, nodeAt } from "./json";
 import { quantity } from "./lengths";
 
-export function nodeAt(text: string, path: JSONPath): Node | undefined {
-  const root = parseTree(text);
-  return root && findNodeAtLocation(root, path);
+export interface Edit {
+  text: string;
+  /** The path of the element to select in `text`, or "". */
+  selected: string;
+  /** Tells the user what else has changed. */
+  note?: string;
 }
 
 /** The path of the innermost element at an offset, or "". */
@@ -33,25 +36,21 @@ export function select(view: EditorView, path: string): void {
 }
 
 export function read(view: EditorView): Composition {
-  try {
-    return JSON.parse(view.state.sliceDoc()) as Composition;
-  } catch {
-    throw new Error("Fix the JSON syntax first.");
-  }
+  return parse(view.state.sliceDoc());
 }
 
-/** A new field or item follows the last one, with the same separator. `modify` of jsonc-parser reformats whole lines. */
-function change(text: string, path: JSONPath, value: unknown): ChangeSpec {
-  const node = nodeAt(text, path);
-  if (node) return { from: node.offset, to: node.offset + node.length, insert: inline(value) };
-  const [key = "", above] = [path.at(-1), path.slice(0, -1)];
-  const last = nodeAt(text, above)?.children?.at(-1);
-  if (!last) return change(text, above, typeof key === "number" ? [value] : { [key]: value });
-  const gap = text.slice(text.slice(0, last.offset).trimEnd().length, last.offset) || " ";
-  return {
-    from: last.offset + last.length,
-    insert: `,${gap}${typeof key === "number" ? "" : `"${key}": `}${inline(value)}`,
-  };
+/** Applies an edit as a new undo step, or as part of the previous one. */
+export function commit(view: EditorView, { text, selected }: Edit, history: "isolate" | "join" = "isolate"): void {
+  const { offset = 0, length = 0 } = (selected ? nodeAt(text, steps(selected)) : undefined) ?? {};
+  view.dispatch({
+    changes: difference(view.state.sliceDoc(), text),
+    selection: { anchor: offset + length, head: offset },
+    scrollIntoView: true,
+    // Filters would indent the line.
+    filter: false,
+    // CodeMirror joins this event to the previous one after any delay.
+    ...(history === "join" ? { userEvent: "input.type.compose" } : { annotations: isolateHistory.of("full") }),
+  });
 }
 
 /** Sets fields of the object at `path`, or items of an array by index. */

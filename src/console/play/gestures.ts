@@ -39,6 +39,8 @@ export interface Outcome {
   quad: Quad;
   guides: Guide[];
   fields: Values;
+  /** The element's new index in its list, if that changes. */
+  index?: number;
 }
 
 export interface Handle {

@@ -1,4 +1,4 @@
-/** The playground: an editor, a preview and a timeline. */
+/** The playground: an editor, a preview, a timeline and a property panel. */
 import { redo, undo, undoDepth } from "@codemirror/commands";
 import { type JSX, render } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
@@ -13,6 +13,7 @@ import { type Values, asCurl, typeFirst, withValues } from "./composition";
 import { Editor, createEditor } from "./editor";
 import { elementAt, read, replaceAll } from "./edits";
 import example from "./example.json";
+import { Inspector } from "./inspector";
 import { Monitor } from "./monitor";
 import { type Family, Picker, catalogue, loadExample, pick, pickVoice, useExamples } from "./pickers";
 import { usePreview } from "./preview";
@@ -59,6 +60,7 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
   const values = useMemo(() => template && valuesOf(template, entered), [template, entered]);
   const preview = usePreview(text, values, time);
   const layout = preview.frame?.layout;
+  const selected = elementAt(text, cursor);
   const close = (): void => setDialog(undefined);
   const onProgress = (name: string, fraction: number): void => setUploading({ name, fraction });
 
@@ -113,7 +115,11 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
   }
   useLayoutEffect(() => {
     function onKeyDown(event: KeyboardEvent): void {
-      const isTyping = (event.target as HTMLElement).closest(".cm-editor, dialog, textarea, input:not([type=range])");
+      const target = event.target as HTMLElement;
+      // A property's input edits the composition, and shares its history.
+      const isTyping =
+        target.closest(".cm-editor, dialog, textarea, input:not([type=range])") &&
+        !target.closest(".property .control");
       if (!event.ctrlKey && !event.metaKey) return;
       if (event.key === "Enter") submit();
       else if (event.key.toLowerCase() === "z" && !isTyping) (event.shiftKey ? redo : undo)(view);
@@ -257,11 +263,21 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
             preview={preview}
             text={text}
             values={values}
-            selected={elementAt(text, cursor)}
+            selected={selected}
             time={time}
             onSeek={setTime}
           />
         </div>
+        <Inspector
+          view={view}
+          schema={schema}
+          fonts={capabilities.fonts}
+          preview={preview}
+          text={text}
+          selected={selected}
+          time={time}
+          onSeek={setTime}
+        />
       </main>
       {dialog === "projects" ? <Projects view={view} project={project} onOpen={setProject} onClose={close} /> : dialog}
     </div>

@@ -5,7 +5,8 @@ import { useEffect, useState } from "preact/hooks";
 import type { FrameLayout } from "../shared/api";
 import { Dialog } from "../shared/components";
 import { elementsOf, steps } from "./composition";
-import { append, elementAt, nodeAt, read, set, target } from "./edits";
+import { append, elementAt, read, set, target } from "./edits";
+import { nodeAt } from "./json";
 import { type OnProgress, sampleFile, sampleUrl } from "./upload";
 
 export type Family = "effects" | "motions" | "transitions";

@@ -86,7 +86,7 @@ function asHex(color: string): { rgb: string; alpha: string } {
   return { rgb: `#${hex.slice(0, 6)}`, alpha: hex.slice(6).replace(/ff|00/, "") };
 }
 
-function Swatch({ name, variable, value, onChange }: FieldProps): JSX.Element {
+export function Swatch({ name, variable, value, onChange }: FieldProps): JSX.Element {
   const color = asText(value ?? variable.default);
   const { rgb, alpha } = useMemo(() => asHex(color), [color]);
   return (

@@ -1,0 +1,89 @@
+/** The IDs of a composition's elements and groups, and the references to them. */
+import type { JSONPath } from "jsonc-parser";
+import { type Composition, type Values, asText, elementsOf, isObject, parentOf, steps } from "./composition";
+
+/** The fields of a composition or element that hold an ID. `*` is any index. */
+export const REFERRING_FIELDS = [
+  "time.after",
+  "time.with",
+  "duration.of",
+  "duration.until",
+  "transitions.*.from_id",
+  "transitions.*.to_id",
+  "groups.*.member_ids.*",
+  "duck.under.*",
+  "mask",
+  "offset_path",
+  "follow",
+  "audio_source",
+  "transcript_source",
+];
+
+/** What a repeat appends to an ID, as in `bar.2` or `say.{{ loop.index }}`. */
+const COPY_NUMBER = /\.(\d+|\{\{[^{}]*\}\})$/;
+const STRING_LITERAL = /(['"])(.*?)\1/g;
+
+export interface Reference {
+  /** The path of the referring element, or "" for the composition. */
+  owner: string;
+  /** Relative to the owner. */
+  field: JSONPath;
+  /** Relative to the composition. */
+  location: JSONPath;
+  value: string;
+}
+
+function stringsAt(value: unknown, pattern: string[], field: JSONPath): Pick<Reference, "field" | "value">[] {
+  const [step, ...rest] = pattern;
+  if (!step) return typeof value === "string" ? [{ field, value }] : [];
+  if (step !== "*") return isObject(value) ? stringsAt(value[step], rest, [...field, step]) : [];
+  return Array.isArray(value) ? value.flatMap((item, index) => stringsAt(item, rest, [...field, index])) : [];
+}
+
+export function referencesOf(composition: Composition): Reference[] {
+  return [["", composition] as const, ...elementsOf(composition)].flatMap(([owner, object]) =>
+    REFERRING_FIELDS.flatMap((pattern) => stringsAt(object, pattern.split("."), [])).map((found) => ({
+      ...found,
+      owner,
+      location: [...steps(owner), ...found.field],
+    })),
+  );
+}
+
+export function groupsOf({ groups }: Composition): Values[] {
+  return Array.isArray(groups) ? groups.map((group) => (isObject(group) ? group : {})) : [];
+}
+
+export function idsOf(composition: Composition): Set<string> {
+  const named = [...elementsOf(composition).values(), ...groupsOf(composition)];
+  return new Set(named.map(({ id }) => asText(id)).filter(Boolean));
+}
+
+/** Replaces each of `ids` that a reference names: directly, by one of its copies, or as a choice of an expression. */
+export function mapIds(reference: string, ids: Set<string>, replace: (id: string) => string): string {
+  let id = reference;
+  while (!ids.has(id) && COPY_NUMBER.test(id)) id = id.replace(COPY_NUMBER, "");
+  if (ids.has(id)) return replace(id) + reference.slice(id.length);
+  if (!reference.includes("{{")) return reference;
+  return reference.replace(STRING_LITERAL, (literal, quote: string, content: string, offset: number) =>
+    /[=!]=\s*$/.test(reference.slice(0, offset)) ? literal : quote + mapIds(content, ids, replace) + quote,
+  );
+}
+
+/** Those of `ids` that a reference names. */
+export function targetsOf(reference: unknown, ids: Set<string>): string[] {
+  const targets: string[] = [];
+  mapIds(asText(reference), ids, (id) => {
+    targets.push(id);
+    return id;
+  });
+  return targets;
+}
+
+/** The paths of an element's mask. Siblings with conditions may share its ID. */
+export function masksOf(composition: Composition, path: string): string[] {
+  const elements = elementsOf(composition);
+  const targets = targetsOf(elements.get(path)?.mask, idsOf(composition));
+  const siblings = [...elements.keys()].filter((other) => other !== path && parentOf(other) === parentOf(path));
+  return siblings.filter((sibling) => targets.includes(asText(elements.get(sibling)?.id)));
+}
