@@ -1,9 +1,10 @@
 /** Maps problems to ranges of the text. */
-import type { Diagnostic } from "@codemirror/lint";
+import type { Diagnostic as Mark } from "@codemirror/lint";
 import { type ParseError, findNodeAtLocation, parseTree, printParseErrorCode } from "jsonc-parser";
 import type { Problem } from "../shared/api";
 import { steps } from "./composition";
 
+export type Diagnostic = Mark & { code?: string };
 export type Violation = Problem & { severity: string; suggestion?: string | null };
 
 export function syntaxError(text: string): Diagnostic | undefined {
@@ -21,7 +22,7 @@ export function locate(text: string, violations: Violation[]): Diagnostic[] {
   if (!root) return [];
   // The copies of a repeated element share a path.
   const distinct = new Map(violations.map((violation) => [`${violation.path} ${violation.message}`, violation]));
-  return [...distinct.values()].map(({ path, severity, message, suggestion }) => {
+  return [...distinct.values()].map(({ code, path, severity, message, suggestion }) => {
     let node = root;
     // A value of the form is marked at its declaration.
     const location = steps(path ?? "");
@@ -35,6 +36,7 @@ export function locate(text: string, violations: Violation[]): Diagnostic[] {
       from: node.parent?.type === "property" ? node.parent.offset : node.offset,
       to: node.offset + (node.children ? 1 : node.length),
       severity: severity === "error" ? "error" : "warning",
+      code,
       source: path ?? "",
       message: suggestion && !message.includes(suggestion) ? `${message}; did you mean ${suggestion}?` : message,
     };

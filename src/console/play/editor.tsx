@@ -1,12 +1,15 @@
 import { json, jsonLanguage } from "@codemirror/lang-json";
 import { HighlightStyle, syntaxHighlighting } from "@codemirror/language";
-import { type Diagnostic, lintGutter, setDiagnostics } from "@codemirror/lint";
+import { lintGutter, setDiagnostics } from "@codemirror/lint";
 import { EditorView } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 import { basicSetup } from "codemirror";
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
+import { plural } from "../shared/format";
 import { type Schema, completion } from "./completion";
+import type { Diagnostic } from "./diagnostics";
+import { Group, groupBy } from "./groups";
 
 const HIGHLIGHTS = HighlightStyle.define([
   { tag: tags.propertyName, color: "var(--accent)" },
@@ -67,6 +70,13 @@ export function Editor({ view, checked, diagnostics }: EditorProps): JSX.Element
     view.dispatch({ selection: { anchor: Math.min(offset, view.state.doc.length) }, scrollIntoView: true });
     view.focus();
   }
+  const entry = ({ from, severity, source, message }: Diagnostic): JSX.Element => (
+    <button class={severity === "error" ? "bad" : "warn"} onClick={() => jump(from)}>
+      <code>{source}</code> {message}
+    </button>
+  );
+  // Each error needs a correction of its own.
+  const groups = groupBy(diagnostics, (diagnostic) => (diagnostic.severity === "error" ? diagnostic : diagnostic.code));
   return (
     <>
       <div id="editor" ref={host} />
@@ -76,11 +86,15 @@ export function Editor({ view, checked, diagnostics }: EditorProps): JSX.Element
             {checked === undefined ? "Not checked yet." : "No problems."} Ctrl-Space completes fields and values.
           </span>
         )}
-        {diagnostics.map(({ from, severity, source, message }) => (
-          <button class={severity === "error" ? "bad" : "warn"} onClick={() => jump(from)}>
-            <code>{source}</code> {message}
-          </button>
-        ))}
+        {groups.map((group) =>
+          group.length === 1 ? (
+            entry(group[0])
+          ) : (
+            <Group key={group[0].code} count={plural(group.length, "warning")} first={group[0]} tone="warn">
+              {group.map(entry)}
+            </Group>
+          ),
+        )}
       </div>
     </>
   );

@@ -5,24 +5,29 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/ho
 import { type Render, apiKey, request } from "../shared/api";
 import "../shared/base.css";
 import { Alert, CopyButton, Progress } from "../shared/components";
-import { useAction, usePoll } from "../shared/hooks";
+import { useAction, usePoll, useSessionState } from "../shared/hooks";
 import { Brand, KeyGate, OTHER_PAGE, SessionButtons } from "../shared/session";
-import { BatchDialog } from "./batch";
+import { BatchDialog, OpenedRow } from "./batch";
 import type { Schema } from "./completion";
 import { type Values, asCurl, typeFirst, withValues } from "./composition";
+import { asCsv, withoutColumns } from "./csv";
 import { Editor, createEditor } from "./editor";
 import { elementAt, read, replaceAll } from "./edits";
 import example from "./example.json";
+import { Form } from "./form";
 import { Inspector } from "./inspector";
 import { Monitor } from "./monitor";
 import { type Family, Picker, catalogue, loadExample, pick, pickVoice, useExamples } from "./pickers";
 import { usePreview } from "./preview";
 import { type Opened, Projects } from "./projects";
+import { timeOf } from "./proofs";
+import type { Proof } from "./ranking";
 import { Result } from "./result";
-import { asCsv, download, withSamples } from "./rows";
+import { type BatchInput, type Rows, download, withSamples } from "./rows";
 import "./style.css";
 import { addFile, sampleFile } from "./upload";
-import { Fields, withFontOptions, valuesOf, variablesOf } from "./variables";
+import { rowValues, sharedValues, valuesOf } from "./values";
+import { withFontOptions, variablesOf } from "./variables";
 
 type Capabilities = Record<Family, { supported: string[] }> & Record<"fonts" | "voices" | "speech_providers", string[]>;
 
@@ -47,17 +52,24 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
     }),
   );
   const [time, setTime] = useState(1.5);
-  const [entered, setEntered] = useState<Values>({});
+  const [entered, setEntered] = useSessionState<Values>("entered", {});
+  /** The dropped CSV file, and the row of it that the preview shows. */
+  const [batch, setBatch] = useState<{ input: BatchInput; row?: Proof }>();
   const [project, setProject] = useState<Opened>();
   const [dialog, setDialog] = useState<JSX.Element | "projects">();
   const [uploading, setUploading] = useState<{ name: string; fraction: number }>();
   /** The opened example's CSV file, and the declarations that it suits. */
-  const [sample, setSample] = useState<{ rows?: string; variables: string }>();
+  const [sample, setSample] = useSessionState<{ rows?: string; variables?: string }>("sample", {});
   const fileInput = useRef<HTMLInputElement>(null);
   const action = useAction();
   const examples = useExamples();
   const template = useMemo(() => variablesOf(text), [text]);
-  const values = useMemo(() => template && valuesOf(template, entered), [template, entered]);
+  const row = batch?.row;
+  const values = useMemo(
+    () => template && (row ? rowValues(template, entered, row.values) : valuesOf(template, entered)),
+    [template, entered, row],
+  );
+  const shared = sharedValues(template ?? {}, entered);
   const preview = usePreview(text, values, time);
   const layout = preview.frame?.layout;
   const selected = elementAt(text, cursor);
@@ -68,6 +80,10 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
     close();
     preview.redraw();
   }
+  function closeBatch(): void {
+    setBatch(undefined);
+    preview.redraw();
+  }
   /** Runs what may upload files. */
   function run(work: () => Promise<void>): void {
     close();
@@ -76,36 +92,42 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
   function open(text: string): void {
     replaceAll(view, text);
     setEntered({});
+    setBatch(undefined);
     setProject(undefined);
   }
   function submit(): void {
-    if (action.isBusy || dialog) return;
+    if (action.isBusy || dialog || (batch && !row)) return;
     action.run(async () => {
       const { id } = await request<Render>("POST", "v1/renders", withValues(text, values));
       setDialog(<Result id={id} onClose={closeAndRedraw} />);
     });
   }
+  function showBatch(rows: Rows): void {
+    const template = read(view);
+    if (!template.variables)
+      throw new Error("A batch needs a template: add variables, or open the example Year in review.");
+    setBatch({ input: { template, shared: sharedValues(template, entered), rows } });
+  }
+  function openRow(input: BatchInput, row: Proof): void {
+    setBatch({ input, row });
+    action.run(async () => setTime(await timeOf(input, row)));
+  }
   function addFiles(files: File[]): void {
+    if (!row) setBatch(undefined);
     run(async () => {
       let end = layout?.duration ?? 0;
       for (const file of files) {
         if (!/\.[ct]sv$/i.test(file.name)) end = await addFile(view, file, end, onProgress);
-        else if (read(view).variables)
-          setDialog(
-            <BatchDialog
-              text={view.state.sliceDoc()}
-              rows={await withSamples(file, onProgress)}
-              onClose={closeAndRedraw}
-            />,
-          );
-        else throw new Error("A batch needs a template: add variables, or open the example Year in review.");
+        else showBatch(await withSamples(file, onProgress));
       }
     });
   }
   async function downloadRows(): Promise<void> {
     const variables = template?.variables ?? {};
-    const rows = sample?.variables === JSON.stringify(variables) && sample.rows;
-    const file = rows ? await sampleFile(rows) : asCsv(variables, values ?? {});
+    const omitted = Object.keys(shared);
+    const path = sample.variables === JSON.stringify(variables) && sample.rows;
+    const rows = path && (await withoutColumns(await sampleFile(path), variables, omitted));
+    const file = rows || asCsv(variables, values ?? {}, omitted);
     download(file, file.name);
   }
   function onDrop(event: DragEvent): void {
@@ -235,23 +257,27 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
             </button>
           </div>
           {values && (
-            <details open>
-              <summary>Variables</summary>
-              <p class="row">
-                <button onClick={() => action.run(downloadRows)}>Download CSV</button>
-                <span class="muted">Drop a CSV file to render each row.</span>
-              </p>
-              <Fields
-                variables={withFontOptions(template?.variables ?? {}, text, capabilities.fonts)}
-                values={values}
-                onChange={(name, value) => setEntered((entered) => ({ ...entered, [name]: value }))}
-              />
-            </details>
+            <Form
+              variables={withFontOptions(template?.variables ?? {}, text, capabilities.fonts)}
+              values={values}
+              shared={shared}
+              row={row}
+              onEnter={setEntered}
+              onDownload={() => action.run(downloadRows)}
+            />
           )}
           <Editor view={view} checked={preview.checked} diagnostics={preview.diagnostics} />
         </section>
         <div class="stack stage">
           <Alert error={action.error ?? preview.error} />
+          {row && (
+            <OpenedRow
+              row={row.row}
+              file={batch.input.rows.file}
+              onBack={() => action.run(() => showBatch(batch.input.rows))}
+              onClose={closeBatch}
+            />
+          )}
           {uploading && (
             <div class="notice row" role="status">
               <span class="grow">Uploading {uploading.name}</span>
@@ -279,7 +305,20 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
           onSeek={setTime}
         />
       </main>
-      {dialog === "projects" ? <Projects view={view} project={project} onOpen={setProject} onClose={close} /> : dialog}
+      {batch && (
+        <BatchDialog
+          key={batch.input.rows}
+          input={batch.input}
+          isHidden={!!row}
+          onOpen={(row) => openRow(batch.input, row)}
+          onClose={closeBatch}
+        />
+      )}
+      {dialog === "projects" ? (
+        <Projects view={view} project={project} onLoad={open} onOpen={setProject} onClose={close} />
+      ) : (
+        dialog
+      )}
     </div>
   );
 }

@@ -60,7 +60,7 @@ export function Monitor({ view, preview, text, values, selected, time, onSeek }:
     function onKeyDown(event: KeyboardEvent): void {
       const target = event.target as HTMLElement;
       if (target !== document.body && !target.closest(".stage")) return;
-      if (target.closest(".pending")) return;
+      if (target.closest(".notice")) return;
       const frames = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
       if (frames && layout) pause(Math.max(0, Math.min(time, layout.duration) + frames / layout.frame_rate));
       else if (event.key !== " ") return;
@@ -110,7 +110,7 @@ export function Monitor({ view, preview, text, values, selected, time, onSeek }:
         )}
       </div>
       {pending.length > 0 && !draft.url && !hasErrors && (
-        <div class="notice row pending">
+        <div class="notice row">
           <button disabled={!expanded || isApproved || isPlaying} onClick={() => setApproved(expanded)}>
             Generate {new Intl.ListFormat("en-GB").format(pending)}
           </button>

@@ -1,10 +1,9 @@
 /** Validation and previews that follow the editor and the playhead. */
-import type { Diagnostic } from "@codemirror/lint";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type ApiError, type DryRun, type FrameLayout, type PreviewImage, asApiError, request } from "../shared/api";
 import { sleep } from "../shared/hooks";
 import type { Composition, Values } from "./composition";
-import { type Violation, locate, syntaxError } from "./diagnostics";
+import { type Diagnostic, type Violation, locate, syntaxError } from "./diagnostics";
 
 const TYPING_PAUSE_MS = 200;
 const RETRY_MS = 3000;
@@ -89,10 +88,17 @@ async function validate(text: string, values?: Values): Promise<Validation> {
   };
 }
 
+export function isAudio({ output_format }: Composition): boolean {
+  return ["mp3", "m4a", "wav"].includes(output_format ?? "");
+}
+
 /** An audio format has no frames, but its timeline is that of a video. */
 export function asVideo(composition: Composition): Composition {
-  const isAudio = ["mp3", "m4a", "wav"].includes(composition.output_format ?? "");
-  return isAudio ? { ...composition, output_format: null, encoding: null } : composition;
+  return isAudio(composition) ? { ...composition, output_format: null, encoding: null } : composition;
+}
+
+export function imageOf({ image, content_type }: PreviewImage): Blob {
+  return new Blob([Uint8Array.from(atob(image), (character) => character.charCodeAt(0))], { type: content_type });
 }
 
 async function draw(validation: Validation | undefined, at: number): Promise<Frame | undefined> {
@@ -106,8 +112,7 @@ async function draw(validation: Validation | undefined, at: number): Promise<Fra
       layout: true,
     });
     const warnings = drawn.warnings.map((warning): Violation => ({ ...warning, severity: "warning" }));
-    const bytes = Uint8Array.from(atob(drawn.image), (character) => character.charCodeAt(0));
-    const url = URL.createObjectURL(new Blob([bytes], { type: drawn.content_type }));
+    const url = URL.createObjectURL(imageOf(drawn));
     return {
       ...validation,
       diagnostics: locate(text, warnings),

@@ -7,7 +7,7 @@ import { type EditResult, type Project, type ProjectList, request } from "../sha
 import { Alert, Dialog, Empty } from "../shared/components";
 import { dateTime } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
-import { read, replaceAll } from "./edits";
+import { read } from "./edits";
 
 /** `depth` is the length of the undo history when it was opened. Earlier steps belong to another composition. */
 export type Opened = Pick<Project, "id" | "name" | "version"> & { depth?: number };
@@ -15,11 +15,13 @@ export type Opened = Pick<Project, "id" | "name" | "version"> & { depth?: number
 interface ProjectsProps {
   view: EditorView;
   project?: Opened;
+  /** Replaces the composition. */
+  onLoad: (text: string) => void;
   onOpen: (project: Opened) => void;
   onClose: () => void;
 }
 
-export function Projects({ view, project, onOpen, onClose }: ProjectsProps): JSX.Element {
+export function Projects({ view, project, onLoad, onOpen, onClose }: ProjectsProps): JSX.Element {
   const [name, setName] = useState("");
   const [cursor, setCursor] = useState("");
   const list = usePoll<ProjectList>(`v1/projects?limit=50${cursor && `&cursor=${cursor}`}`, () => true);
@@ -38,7 +40,7 @@ export function Projects({ view, project, onOpen, onClose }: ProjectsProps): JSX
   }
   async function open(id: string): Promise<void> {
     const opened = await request<Project>("GET", `v1/projects/${id}?view=full`);
-    replaceAll(view, JSON.stringify(opened.render_request, null, 2));
+    onLoad(JSON.stringify(opened.render_request, null, 2));
     onOpen({ ...opened, depth: undoDepth(view.state) });
   }
   const saveButton = project && (

@@ -1,8 +1,9 @@
 import type { JSX } from "preact";
 import { type Render, isActive, request } from "../shared/api";
-import { Alert, Badge, Dialog, Player, Problems, Progress } from "../shared/components";
+import { Alert, Badge, Dialog, Player, Progress } from "../shared/components";
 import { duration } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
+import { Warnings } from "./groups";
 
 /** Follows a render, and plays it. */
 export function Result({ id, onClose }: { id: string; onClose: () => void }): JSX.Element {
@@ -33,11 +34,7 @@ export function Result({ id, onClose }: { id: string; onClose: () => void }): JS
         </div>
       )}
       {render?.output && <Player output={render.output} autoPlay />}
-      {render && render.warnings.length > 0 && (
-        <div class="notice warn">
-          <Problems problems={render.warnings} />
-        </div>
-      )}
+      <Warnings warnings={render?.warnings ?? []} />
     </Dialog>
   );
 }

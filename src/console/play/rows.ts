@@ -1,6 +1,6 @@
-/** A template's CSV file. */
+/** The rows of a dropped CSV file. */
 import { asApiError } from "../shared/api";
-import { type Values, type Variable, asText } from "./composition";
+import { type Composition, type Values, asText } from "./composition";
 import { type OnProgress, sampleUrl } from "./upload";
 
 /** A whole cell, quoted or not, such as `media/photo.jpg`. */
@@ -14,27 +14,20 @@ export interface Rows {
   samples: string[];
 }
 
+export interface BatchInput {
+  template: Composition;
+  /** The form's values for every row. */
+  shared: Values;
+  rows: Rows;
+}
+
+export function firstText({ variables }: Composition, values?: Values | null): string {
+  const texts = Object.entries(variables ?? {}).filter(([, { type }]) => type === "text");
+  return texts.map(([name]) => asText(values?.[name])).find(Boolean) ?? "";
+}
+
 export function download(content: Blob, name: string): void {
   Object.assign(document.createElement("a"), { href: URL.createObjectURL(content), download: name }).click();
-}
-
-function columnsOf(variables: Record<string, Variable | null>, values: Values | null, prefix = ""): [string, string][] {
-  return Object.entries(variables).flatMap(([name, variable]): [string, string][] => {
-    const value = values?.[name] ?? variable?.default;
-    if (variable?.type !== "list") return [[prefix + name, asText(value)]];
-    if (prefix) return [[prefix + name, Array.isArray(value) ? JSON.stringify(value) : asText(value)]];
-    const fields = variable.fields ?? {};
-    if (!Array.isArray(value) || !value.length) return Object.keys(fields).map((field) => [`${name}.1.${field}`, ""]);
-    return value.flatMap((item: Values | null, index) => columnsOf(fields, item, `${name}.${index + 1}.`));
-  });
-}
-
-/** A header and one row. Excel needs the BOM to read UTF-8. */
-export function asCsv(variables: Record<string, Variable>, values: Values): File {
-  const columns = columnsOf(variables, values);
-  const header = columns.map(([name]) => name);
-  const row = columns.map(([, cell]) => (/[",;\t\r\n]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell));
-  return new File([`\uFEFF${header.join()}\r\n${row.join()}\r\n`], "rows.csv");
 }
 
 /** Replaces the paths of the examples' media with uploads. All other bytes stay, as the server detects the encoding. */

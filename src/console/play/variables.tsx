@@ -21,15 +21,6 @@ export function variablesOf(text: string): Composition | undefined {
   }
 }
 
-/** For each variable, what was entered, the composition's own value, or the example. */
-export function valuesOf({ variables, values }: Composition, entered: Values): Values {
-  const value = ([name, variable]: [string, Variable | null]): [string, unknown] => [
-    name,
-    Object.hasOwn(entered, name) ? entered[name] : (values?.[name] ?? variable?.example),
-  ];
-  return { ...values, ...Object.fromEntries(Object.entries(variables ?? {}).map(value)) };
-}
-
 /** Offers `fonts` for the texts that fill a `font_family`, as `{{ name }}` or, in a list, `{{ item.name }}`. */
 export function withFontOptions(variables: Variables, text: string, fonts: string[]): Variables {
   const uses = [...text.matchAll(/"font_family"\s*:\s*"\{\{\s*(?:\w+(?=\.))?(\.?\w+)\s*\}\}"/g)].map(

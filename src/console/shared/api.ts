@@ -40,24 +40,43 @@ export function isActive(status?: string): boolean {
   return status === "queued" || status === "processing";
 }
 
+export interface SendOptions {
+  accept?: string;
+  signal?: AbortSignal;
+  /** A 429 with one of these codes is retried after its `Retry-After`. */
+  retryOn?: ("rate_limited" | "queue_full")[];
+}
+
 /** A string is sent as JSON text, and a file as CSV. */
-export async function send(method: string, path: string, body?: object | string): Promise<Response> {
+export async function send(
+  method: string,
+  path: string,
+  body?: object | string,
+  options: SendOptions = {},
+): Promise<Response> {
+  const timeout = AbortSignal.timeout(method === "GET" ? READ_TIMEOUT_MS : WRITE_TIMEOUT_MS);
   const key = apiKey();
   const response = await fetch(path, {
     method,
     headers: {
-      Accept: "application/json",
+      Accept: options.accept ?? "application/json",
       ...(key && { Authorization: `Bearer ${key}` }),
       ...(body !== undefined && { "Content-Type": body instanceof Blob ? "text/csv" : "application/json" }),
     },
     body: typeof body === "string" || body instanceof Blob ? body : JSON.stringify(body),
-    signal: AbortSignal.timeout(method === "GET" ? READ_TIMEOUT_MS : WRITE_TIMEOUT_MS),
+    signal: options.signal ? AbortSignal.any([timeout, options.signal]) : timeout,
   }).catch(() => {
     throw new ApiError("The server is not responding.");
   });
   if (response.ok) return response;
   if (response.status === 401 && key === apiKey()) dispatchEvent(new Event(UNAUTHORIZED));
   const { error } = (await response.json().catch(() => ({}))) as { error?: Problem };
+  // A proxy's response has no code.
+  if (response.status === 429 && options.retryOn?.some((code) => code === (error?.code ?? "rate_limited"))) {
+    const seconds = Number(response.headers.get("Retry-After")) || 1;
+    await new Promise((resolve) => setTimeout(resolve, seconds * 1000));
+    return send(method, path, body, options);
+  }
   throw new ApiError(
     error?.message ?? `The server responded with ${response.status}.`,
     response.status,
@@ -65,8 +84,13 @@ export async function send(method: string, path: string, body?: object | string)
   );
 }
 
-export async function request<T>(method: string, path: string, body?: object | string): Promise<T> {
-  return (await (await send(method, path, body)).json()) as T;
+export async function request<T>(
+  method: string,
+  path: string,
+  body?: object | string,
+  options?: SendOptions,
+): Promise<T> {
+  return (await (await send(method, path, body, options)).json()) as T;
 }
 
 export function asApiError(error: unknown): ApiError {
@@ -75,5 +99,5 @@ export function asApiError(error: unknown): ApiError {
 
 /** A signed URL may name another server of the cluster, which the CSP blocks. Every server accepts the signature. */
 export function reachableUrl(url: string): string {
-  return /\/((?:files\/render_|v1\/uploads\/upload_).*[?&]signature=.*)/.exec(url)?.[1] ?? url;
+  return /\/((?:files\/(?:render|batch)_|v1\/uploads\/upload_).*[?&]signature=.*)/.exec(url)?.[1] ?? url;
 }

@@ -48,7 +48,15 @@ export type BatchCounts = {
   queued: number;
   total: number;
 };
-export type BatchDryRun = { row_count: number; valid: boolean; violations: Violation[] };
+export type BatchDryRun = {
+  extremes?: BatchExtreme[] | null;
+  row_count: number;
+  rows?: BatchDryRunRow[] | null;
+  valid: boolean;
+  violations: Violation[];
+};
+export type BatchDryRunRow = { row: number; values: { [key: string]: unknown } };
+export type BatchExtreme = { column: string; kind: string; row: number; size: number };
 export type BatchList = { data: Batch[]; has_more: boolean; next_cursor?: string | null };
 export type BatchRef = { id: string; row: number };
 export type BatchRow = {
@@ -67,6 +75,7 @@ export type CompositionSummary = {
   width: number;
 };
 export type Cuts = { path: string; removed: RemovedRange[] };
+export type Download = { expires_at: string; url: string };
 export type DryRun = { expanded?: { [key: string]: unknown } | null; valid: boolean; violations: Violation[] };
 export type EditDiff = { added_ids: string[]; removed_ids: string[]; transitions_changed: boolean };
 export type EditResult = {

@@ -1,7 +1,7 @@
 /** A real server for each test, and a page that fails the test on any console error. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { createInterface } from "node:readline";
 import { test as base, expect } from "@playwright/test";
@@ -93,6 +93,16 @@ export async function choose(page, dialog, name) {
   await page.getByRole("button", { name: dialog, exact: true }).click();
   await page.getByRole("dialog").getByRole("button", { name, exact: true }).click();
   await expect(page.getByRole("dialog")).toHaveCount(0);
+}
+
+export async function downloadRows(page) {
+  const [download] = await Promise.all([page.waitForEvent("download"), page.getByText("Download CSV").click()]);
+  return readFile(await download.path());
+}
+
+export function dropRows(page, rows) {
+  const file = { name: "rows.csv", mimeType: "text/csv", buffer: Buffer.from(rows) };
+  return page.locator("[type=file]").setInputFiles(file);
 }
 
 /** Polls the top left pixel of the preview. */

@@ -1,15 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect } from "@playwright/test";
-import { audit, choose, corner, replace, test, title } from "./fixtures";
-
-async function downloadRows(page) {
-  const [download] = await Promise.all([page.waitForEvent("download"), page.getByText("Download CSV").click()]);
-  return readFileSync(await download.path());
-}
-
-function dropRows(page, buffer) {
-  return page.locator("[type=file]").setInputFiles({ name: "rows.csv", mimeType: "text/csv", buffer });
-}
+import { audit, choose, corner, downloadRows, dropRows, replace, test, title } from "./fixtures";
 
 test("an example's CSV is downloaded, and is valid as it is", async ({ page }) => {
   await page.goto("/play");
@@ -20,9 +11,9 @@ test("an example's CSV is downloaded, and is valid as it is", async ({ page }) =
   await expect(page.getByRole("dialog").getByRole("status")).toHaveText("Every row is valid.");
 });
 
-test("the form's pickers and lists become a CSV, whose rows are labelled by file name", async ({ page, request }) => {
+test("a form that is filled in completely becomes one row, labelled by file name", async ({ page, request }) => {
   const variables = {
-    name: { type: "text", example: "José" },
+    name: { type: "text", example: "Bo" },
     tint: { type: "color", default: "red" },
     face: { type: "text", default: null },
     lines: { type: "list", fields: { say: { type: "text" } }, example: [{ say: "Hi" }] },
@@ -31,6 +22,7 @@ test("the form's pickers and lists become a CSV, whose rows are labelled by file
   await page.goto("/play");
   await replace(page, { variables, output_filename: "for {{name}}", background_color: "{{tint}}", ...title(line) });
   await expect(page.getByLabel("Pick tint")).toHaveValue("#ff0000");
+  await page.getByLabel("name", { exact: true }).fill("José");
   await page.getByLabel("Pick tint").fill("#0000ff");
   await corner(page).toBe("0011");
   const [face] = await page.getByLabel("face").selectOption({ index: 1 });

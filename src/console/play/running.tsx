@@ -1,0 +1,87 @@
+/** Follows a batch, and offers its files. */
+import type { JSX } from "preact";
+import {
+  type Batch,
+  type BatchRow,
+  type BatchRowList,
+  type Download,
+  isActive,
+  reachableUrl,
+  request,
+  send,
+} from "../shared/api";
+import { Alert, Badge, Progress, RowCounts, Thumbnail } from "../shared/components";
+import { useAction, usePoll } from "../shared/hooks";
+import type { Composition } from "./composition";
+import { download, firstText } from "./rows";
+
+/** The output's file name. Until there is one, or if it is only the render's ID, the row's first text. */
+function labelOf({ values, render }: Pick<BatchRow, "values" | "render">, template: Composition): string {
+  return render?.output && template.output_filename ? render.output.filename : firstText(template, values);
+}
+
+export function Running({ id, template }: { id: string; template: Composition }): JSX.Element {
+  const path = `v1/batches/${id}`;
+  const { data: batch, error, reload } = usePoll<Batch>(path, (batch) => !isActive(batch.status), 1000);
+  const page = usePoll<BatchRowList>(
+    `${path}/rows?limit=100`,
+    ({ data }) => data.every((row) => !isActive(row.status)),
+    1000,
+  );
+  const action = useAction(reload);
+  async function downloadManifest(): Promise<void> {
+    download(await (await send("GET", `${path}/manifest?format=csv`)).blob(), "manifest.csv");
+  }
+  /** The URL expires, so each click signs one. The browser streams it to disk. */
+  async function downloadArchive(): Promise<void> {
+    const { url } = await request<Download>("GET", `${path}/download?redirect=false`);
+    Object.assign(document.createElement("a"), { href: reachableUrl(url), download: "" }).click();
+  }
+  return (
+    <>
+      {batch && (
+        <div class="row">
+          <span role="status">
+            <Badge state={batch.status} /> <RowCounts batch={batch} />
+          </span>
+          <span class="grow">{isActive(batch.status) && <Progress fraction={batch.progress} />}</span>
+          {isActive(batch.status) && (
+            <button class="danger" onClick={() => action.run(() => request("DELETE", path))}>
+              Cancel batch
+            </button>
+          )}
+          <button onClick={() => action.run(downloadManifest)}>Download manifest</button>
+          {!isActive(batch.status) && batch.rows.completed > 0 && !batch.purged && (
+            <button class="primary" onClick={() => action.run(downloadArchive)}>
+              Download ZIP
+            </button>
+          )}
+        </div>
+      )}
+      <Alert error={error ?? action.error ?? batch?.error} />
+      <ul>
+        {page.data?.data.map(({ row, status, values, render }) => (
+          <li class="row" key={row}>
+            <Thumbnail output={render?.output} />
+            <span class="grow clipped">
+              {row}. {labelOf({ values, render }, template)}
+            </span>
+            {render?.output?.url ? (
+              <a href={reachableUrl(render.output.url)} download>
+                Download
+              </a>
+            ) : (
+              <Badge state={status} />
+            )}
+            <Alert error={render?.error} />
+          </li>
+        ))}
+      </ul>
+      <p class="muted">
+        <code>{id}</code>
+        {isActive(batch?.status) && " continues if you close this."}
+        {page.data?.has_more && " The manifest has all rows."}
+      </p>
+    </>
+  );
+}

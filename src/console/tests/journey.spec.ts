@@ -1,0 +1,104 @@
+/** From a built-in template to a ZIP of branded videos, without typing JSON. */
+import { execFileSync } from "node:child_process";
+import { readFileSync, readdirSync, writeFileSync } from "node:fs";
+import { expect } from "@playwright/test";
+import { audit, choose, downloadRows, draft, dropRows, test } from "./fixtures";
+
+/** The most that a channel of a block's mean may differ after JPEG and H.264, of 255. */
+const TOLERANCE = 30;
+
+/** The mean colours of a frame's blocks. */
+function blocksOf(file, seconds) {
+  const seek = seconds ? ["-ss", String(seconds)] : [];
+  const output = "-frames:v 1 -vf format=rgb24,scale=48:27:flags=area -f rawvideo -".split(" ");
+  const blocks = execFileSync("ffmpeg", ["-v", "error", ...seek, "-i", file, ...output]);
+  expect(blocks).toHaveLength(48 * 27 * 3);
+  return blocks;
+}
+
+function difference(one, other) {
+  return Math.max(...one.map((value, index) => Math.abs(value - other[index])));
+}
+
+for (const width of [1440, 390]) {
+  test(`at ${width} px, a template is branded, proofed, rendered and downloaded`, async ({ page }, info) => {
+    const button = (name) => page.getByRole("button", { name, exact: true });
+    const field = (name) => page.getByLabel(name, { exact: true });
+    const grid = page.getByRole("region", { name: "Proofs" });
+    async function review(name) {
+      await page.screenshot({ path: info.outputPath(`${name}.png`) });
+      await audit(page);
+      const overflows = (boxes) => boxes.some((box) => box.scrollWidth > box.clientWidth);
+      expect(await page.locator("html, dialog").evaluateAll(overflows)).toBe(false);
+    }
+    async function proofOf(name) {
+      const png = await grid
+        .getByRole("button", { name })
+        .locator("img")
+        .evaluate(async (image) => {
+          await image.decode();
+          const size = { width: image.naturalWidth, height: image.naturalHeight };
+          const canvas = Object.assign(document.createElement("canvas"), size);
+          canvas.getContext("2d").drawImage(image, 0, 0);
+          return canvas.toDataURL().split(",")[1];
+        });
+      const file = info.outputPath("proof.png");
+      writeFileSync(file, png, "base64");
+      return blocksOf(file);
+    }
+    await page.setViewportSize({ width, height: 844 });
+    await page.goto("/play");
+    await choose(page, "Examples", "Product ad");
+    await field("ratio").selectOption("16:9");
+    await field("font").selectOption("Inter");
+    await field("Pick brand_color").fill("#1040c0");
+
+    await page.getByRole("treeitem", { name: "{{product}}" }).click();
+    await button("Add text").click();
+    await field("text").fill("Free delivery");
+    await field("text_color").fill("black");
+    await field("font_size").fill("5vmin");
+    await button("Make variable from text").click();
+    await field("Variable name").fill("offer");
+    await button("Make variable").click();
+    await page.reload();
+
+    const [header, row] = String(await downloadRows(page)).split("\r\n");
+    expect(header).toContain("offer");
+    expect(header).not.toMatch(/ratio|font|brand_color/);
+    const rowOf = (product, offer) => row.replace("Scarlet hibiscus", product).replace("Free delivery", offer);
+    // No font has this character of the private use area.
+    const rows = [row, rowOf("Rose", "Two for one"), rowOf("Red mallow", "Gift \u{10FFF0}")];
+    await dropRows(page, [header, ...rows].join("\r\n"));
+    await expect(page.getByRole("definition")).toHaveText(["16:9", "Inter", "#1040c0"]);
+    await expect(grid).toContainText("3 of 3 rows, 1 with warnings");
+    await expect(grid.getByRole("button").first()).toContainText(/3\. Red mallow.*glyph/);
+    await review("proofs");
+    const badProof = await proofOf("Red mallow");
+    await grid.getByRole("button").first().click();
+    await expect(page.getByRole("log")).toContainText("no font has a glyph");
+    await expect(field("product")).toHaveValue("Red mallow");
+    await expect(button("Back to proofs")).toBeInViewport();
+    await review("row");
+
+    await dropRows(page, [header, rowOf("Red mallow", "Gift wrapped")].join("\r\n"));
+    await expect(grid.getByText("1 of 1 row", { exact: true })).toBeVisible();
+    const proof = await proofOf("Red mallow");
+    await button("Start 1 render").click();
+    await button("Download ZIP").waitFor({ timeout: 120_000 });
+    const [download] = await Promise.all([page.waitForEvent("download"), button("Download ZIP").click()]);
+    await review("finished");
+    const videos = info.outputPath("videos");
+    execFileSync("python3", ["-m", "zipfile", "-e", await download.path(), videos]);
+    expect(readdirSync(videos).sort()).toEqual(["Red mallow.mp4", "manifest.csv"]);
+    expect(readFileSync(`${videos}/manifest.csv`, "utf8")).toContain("Gift wrapped");
+
+    const video = `${videos}/Red mallow.mp4`;
+    const probe = "-v error -select_streams v -show_entries stream=width,height -of csv=p=0".split(" ");
+    expect(String(execFileSync("ffprobe", [...probe, video]))).toContain("1920,1080");
+    const frame = blocksOf(video, (await draft(page)).thumbnail_time);
+    expect(difference(frame, proof)).toBeLessThan(TOLERANCE);
+    // The comparison notices one word.
+    expect(difference(frame, badProof)).toBeGreaterThan(TOLERANCE);
+  });
+}
