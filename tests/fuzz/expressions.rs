@@ -27,7 +27,7 @@ const GRAMMAR: [(char, &str); 4] = [
     ),
     (
         'L',
-        "l;[];[N,N];[S,A];L[N:];L[N:N:N];S|list;l|map(attribute='n');l|map(attribute='t');L|selectattr('n','eq',N);(L or L);\
+        "l;[];[N,N];[S,A];L[N:];L[N:N:N];S|list;l|map(attribute='n');l|map(attribute='t');L|selectattr('n','eq',N);L|rejectattr('n','none');(L or L);\
            S|graphemes;L|map('length');range(N);range(N,N,N);L|sort;L|sort(A,A);l|sort(attribute='t');L|reverse;L|ticks;L|ticks(N)",
     ),
 ];

@@ -37,6 +37,15 @@ fn a_market_update_derives_its_change_and_axis() {
             &[0.05, 0.047],
             "|T|$0.0470|-6.0%|0.0470|0.0480|0.0490|0.0500|",
         ),
+        (
+            &[0.0042; 5],
+            "|T|$0.0042|0.0%|0.0000|0.0020|0.0040|0.0060|0.0080|0.0100|",
+        ),
+        (&[0.0], "|T|$0.00|0.00|0.20|0.40|0.60|0.80|1.00|"),
+        (
+            &[0.0042, 0.00423],
+            "|T|$0.004230|+0.7%|0.004200|0.004210|0.004220|0.004230|",
+        ),
         (&year, "|T|$351.00|+251.0%|100|200|300|400|"),
     ] {
         let texts = shown("market-update", &market(prices));
@@ -46,6 +55,27 @@ fn a_market_update_derives_its_change_and_axis() {
     assert_eq!(points[0][251], json!({"x": 251, "y": -351}));
     let view_boxes = fields("market-update", &market(&year), "view_box");
     assert_eq!(view_boxes, vec![json!([0, -400, 251, 300]); 2]);
+}
+
+#[test]
+fn a_market_update_sorts_a_thousand_dates() {
+    for (pattern, order) in [
+        ("Y-03-05", None),
+        ("3/5/Y 4:00 PM", Some("mdy")),
+        ("5. März Y", None),
+    ] {
+        let day =
+            |year: i32| json!({"date": pattern.replace('Y', &year.to_string()), "price": year});
+        let days = Value::from_iter((2000..3000).rev().map(day));
+        let values = json!({"title": "T", "locale": "de", "days": days, "date_order": order});
+        let texts = shown("market-update", &values);
+        assert!(
+            texts.starts_with("|T|2.999,00|+50,0\u{a0}%|05.03.2000|"),
+            "{texts}"
+        );
+        let points = fields("market-update", &values, "points");
+        assert_eq!(points[0][1], json!({"x": 1, "y": -2001}));
+    }
 }
 
 fn run(gps: &[Value]) -> Value {
@@ -73,6 +103,35 @@ fn a_route_keeps_its_proportions_across_the_antimeridian() {
     let routes = fields("run", &run(&gps), "points");
     let x = |index: usize| routes[0][index]["x"].as_f64().unwrap();
     assert!((x(1) - x(0) - 0.1).abs() < 1e-5, "{routes:?}");
+}
+
+#[test]
+fn a_route_skips_only_the_samples_without_a_fix() {
+    let fixes = [json!({"lat": 51, "lon": 0}), json!({"lat": 0, "lon": 1})];
+    let expected = fields("run", &run(&fixes), "points");
+    assert_eq!(expected[0].as_array().unwrap().len(), 2);
+    for lost in [
+        json!({"lat": 0, "lon": 0}),
+        json!({"lat": 5, "lon": null}),
+        json!({}),
+    ] {
+        let gps = [&lost, &fixes[0], &lost, &fixes[1]].map(Value::clone);
+        assert_eq!(fields("run", &run(&gps), "points"), expected);
+        assert!(fields("run", &run(&gps[..3]), "points").is_empty());
+    }
+}
+
+#[test]
+fn the_time_of_a_run_is_optional() {
+    for (start, expected) in [
+        ("2026-05-17", "May 17, 2026|"),
+        ("2026-05-17 07:30", "May 17, 2026 · 7:30"),
+    ] {
+        let mut values = run(&[]);
+        values["start"] = json!(start);
+        let texts = shown("run", &values);
+        assert!(texts.contains(expected), "{texts}");
+    }
 }
 
 #[test]
@@ -119,6 +178,40 @@ fn the_weather_names_the_weekdays() {
     for count in [0, 1, 7] {
         let texts = shown("weather", &json!({"days": vec![&day; count]}));
         assert_eq!(texts.matches("Thursday|⛅|-3°|-3°|").count(), count);
+    }
+}
+
+#[test]
+fn the_weather_sorts_its_days() {
+    let days = ["Apr 1, 2026", "Mar 31, 2026"]
+        .map(|date| json!({"date": date, "sky": "sun", "low": 1, "high": 2}));
+    let texts = shown("weather", &json!({"days": days}));
+    assert!(texts.contains("|Mar 31 – Apr 1|Tuesday|"), "{texts}");
+}
+
+#[test]
+fn a_qr_code_escapes_values_only_inside_a_link() {
+    let value = "https://a/+b&c@";
+    for qr in [
+        "{{exact}}",
+        "{{exact}}{{exact}}",
+        "https://e.com/{{escaped}}?text=Hi {{escaped}}#{{escaped}}",
+        "HTTPS://{{exact}}/{{escaped}}",
+        "{{exact}}?u={{escaped}}",
+        "mailto:{{exact}}?subject={{escaped}}",
+        "WIFI:S:who?a=;P:{{exact}};;",
+        "BEGIN:VCARD\nURL:https://e.com/{{escaped}}\nFN:{{exact}}",
+    ] {
+        let variable = json!({"type": "text", "default": value});
+        let request = json!({
+            "variables": {"exact": variable, "escaped": variable},
+            "elements": [{"type": "shape", "duration": 1, "qr": qr}],
+        });
+        let expected = qr
+            .replace("{{exact}}", value)
+            .replace("{{escaped}}", "https%3A%2F%2Fa%2F%2Bb%26c%40");
+        let composition = expand(&request, &json!({})).unwrap();
+        assert_eq!(composition["elements"][0]["qr"], expected);
     }
 }
 

@@ -1,8 +1,10 @@
 //! Placeholders in one string: their syntax, where each type may stand, and how its value is escaped there.
 
 use std::borrow::Cow;
+use std::sync::LazyLock;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use regex::Regex;
 
 use super::record::Datum;
 use super::variables::Kind;
@@ -13,6 +15,17 @@ const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'.')
     .remove(b'_')
     .remove(b'~');
+
+/// A last line that has reached the path, query or fragment of a URL. `URL:` is a vCard's.
+const LINK_PATTERN: &str = r"(?xi)
+    (?: ^ | \n ) (?: URL: )?
+    (?: [a-z][a-z0-9+.-]* :// [^/?\#\s]* [/?\#]
+      | (?: [a-z]+ : )? [^:?\s]* \? [a-z0-9_.-]+ = )
+    .* $";
+/// Bounds the search, and exceeds what a QR code may hold.
+const MAX_LINK_BYTES: usize = 1024;
+
+static LINK: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(LINK_PATTERN).ok());
 
 pub(super) enum Part<'a> {
     Literal(&'a str),
@@ -85,6 +98,8 @@ pub(super) enum Place {
     Name,
     Media,
     Webhook,
+    /// The path, query or fragment of a URL in a QR code.
+    Link,
     /// `type` and `id`.
     Fixed,
     Other,
@@ -106,6 +121,13 @@ impl Place {
             _ if is_media_field(key) => Self::Media,
             _ => Self::Other,
         }
+    }
+
+    /// The place of a placeholder that follows these `literals` in a QR code. No value decides how another is escaped.
+    pub(super) fn in_qr(literals: &str) -> Self {
+        let is_link = literals.len() <= MAX_LINK_BYTES
+            && LINK.as_ref().is_some_and(|link| link.is_match(literals));
+        if is_link { Self::Link } else { Self::Text }
     }
 
     fn is_url(self) -> bool {
@@ -162,14 +184,15 @@ impl Place {
             Datum::Boolean(flag) => flag.to_string().into(),
         };
         let is_untrusted = matches!(kind, Kind::Text { .. } | Kind::Color);
-        let is_path = || self == Self::Name || self.is_url() && !text.contains('?');
+        let is_in_url = self.is_url() || self == Self::Link;
+        let is_path = || self == Self::Name || is_in_url && !text.contains('?');
         if is_untrusted && matches!(&*value, "." | "..") && is_path() {
             return Err(format!("{value:?} cannot be part of a file name or path"));
         }
         match self {
             Self::Name if is_untrusted => text
                 .push_str(&value.replace(|c: char| c.is_control() || c == '/' || c == '\\', "_")),
-            _ if is_untrusted && self.is_url() => {
+            _ if is_untrusted && is_in_url => {
                 text.extend(utf8_percent_encode(&value, RESERVED));
             }
             _ => text.push_str(&value),

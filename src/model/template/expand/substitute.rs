@@ -171,18 +171,26 @@ impl<'a> Expansion<'a> {
         Some((key.to_owned(), value?))
     }
 
-    fn substitute(&mut self, template: &str, place: Place, path: &str) -> Option<Value> {
+    fn substitute(&mut self, template: &str, mut place: Place, path: &str) -> Option<Value> {
         let literal = template.split("{{").next().unwrap_or_default();
         let collects_drawn =
             self.keeps_all && slips::DRAWN.iter().any(|field| path.ends_with(field));
         let mut is_recorded = self.keeps_all || self.filled.contains_key(path);
         let bindings = self.bindings.clone();
         let mut text = String::new();
+        let is_qr = place == Place::Text && path.ends_with(".qr");
+        let mut literals = String::new();
         let mut parts = parts(template).enumerate().peekable();
         while let Some((index, part)) = parts.next() {
             let length = text.len();
             match part {
-                Part::Literal(literal) => text.push_str(literal),
+                Part::Literal(literal) => {
+                    text.push_str(literal);
+                    if is_qr {
+                        literals.push_str(literal);
+                        place = Place::in_qr(&literals);
+                    }
+                }
                 Part::Unclosed => {
                     let message =
                         r"a placeholder has no closing }} or quote; write \{{ for literal braces";

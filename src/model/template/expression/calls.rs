@@ -46,6 +46,11 @@ const FILTERS: &[Signature] = &[
         &["attribute", "test", "value"],
         &["attribute"],
     ),
+    (
+        "rejectattr",
+        &["attribute", "test", "value"],
+        &["attribute"],
+    ),
     ("sum", &["attribute"], &[]),
     ("upper", &[], &[]),
     ("trim", &["chars"], &[]),
@@ -58,7 +63,11 @@ const FILTERS: &[Signature] = &[
     ("title", &[], &[]),
     ("truncate", &["length", "killwords", "end", "leeway"], &[]),
     ("wordcount", &[], &[]),
-    ("sort", &["reverse", "case_sensitive", "attribute"], &[]),
+    (
+        "sort",
+        &["reverse", "case_sensitive", "attribute", "order"],
+        &[],
+    ),
     ("reverse", &[], &[]),
     ("ticks", &["count"], &[]),
     ("sin", &[], &[]),
@@ -209,12 +218,12 @@ impl<'a> Call<'a> {
                 self.selected(&input.ty)?.require_number(name)?;
                 Type::Number
             }
-            "selectattr" => {
+            "selectattr" | "rejectattr" => {
                 let field = self.selected(&input.ty)?;
                 match self.literal("test") {
                     Some(test) => self.check_test(test, &field)?,
                     None if self.argument("value").is_some() => {
-                        return Err(type_error("selectattr needs a test for its value"));
+                        return Err(type_error(format!("{name} needs a test for its value")));
                     }
                     None => {}
                 }

@@ -9,7 +9,7 @@ use minijinja::{Environment, Error, ErrorKind, State, UndefinedBehavior, Value, 
 use serde_json::Value as Json;
 
 use super::context::{locale, to_json};
-use super::{arithmetic, colors, dates, lists, strings, times};
+use super::{arithmetic, colors, dates, lists, sorting, strings, times};
 use crate::template::format;
 use crate::template::notation::denoised;
 
@@ -28,7 +28,7 @@ const MAX_DECIMALS: i16 = 20;
 /// The cost of loading a locale's data.
 const FORMAT_FUEL: u64 = 20;
 /// The cost of formatting each month in two styles.
-const MONTH_NAMES_FUEL: u64 = 24 * FORMAT_FUEL;
+pub(super) const MONTH_NAMES_FUEL: u64 = 24 * FORMAT_FUEL;
 /// As for the built-in filters.
 const BYTES_PER_FUEL: usize = 64;
 
@@ -66,11 +66,12 @@ pub(super) fn environment(fuel: u64) -> Environment<'static> {
     environment.add_filter("number", number);
     environment.add_filter("percent", percent);
     environment.add_filter("plural", plural);
+    environment.add_filter("rejectattr", filters::rejectattr);
     environment.add_filter("reverse", lists::reverse);
     environment.add_filter("round", round);
     environment.add_filter("selectattr", filters::selectattr);
     environment.add_filter("sin", sin);
-    environment.add_filter("sort", lists::sort);
+    environment.add_filter("sort", sorting::sort);
     environment.add_filter("sum", sum);
     environment.add_filter("ticks", lists::ticks);
     environment.add_filter("time", time);

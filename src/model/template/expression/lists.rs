@@ -3,11 +3,10 @@
 use minijinja::{Error, ErrorKind, State, Value};
 
 use super::arithmetic::{calculate, rounded};
-use super::filters::{Outcome, charge_bytes, finite, invalid, keyed};
+use super::filters::{Outcome, finite, invalid, keyed};
 use crate::template::notation::denoised;
 
 const MAX_ITEMS: i128 = 1000;
-const SORT_FUEL_PER_ITEM: u64 = 4;
 const DEFAULT_TICK_COUNT: u16 = 5;
 /// Up to this multiple of their step, neighbouring ticks are different floats.
 const MAX_TICK_INDEX: f64 = 4e15;
@@ -52,42 +51,6 @@ pub(super) fn reverse(value: &Value) -> Outcome {
     let mut items = Vec::from_iter(value.try_iter()?);
     items.reverse();
     Ok(items.into())
-}
-
-/// In either direction, equal items keep their order and nulls are last.
-pub(super) fn sort(
-    state: &State<'_, '_>,
-    list: &Value,
-    reverse: Option<&Value>,
-    case_sensitive: Option<&Value>,
-    attribute: Option<&str>,
-) -> Outcome {
-    let is_descending = reverse.is_some_and(Value::is_true);
-    let ignores_case = !case_sensitive.is_some_and(Value::is_true);
-    let mut pairs = Vec::new();
-    let mut nulls = Vec::new();
-    for item in list.try_iter()? {
-        state.consume_fuel(SORT_FUEL_PER_ITEM)?;
-        let key = match attribute {
-            Some(name) => item.get_attr(name).unwrap_or_default(),
-            None => item.clone(),
-        };
-        charge_bytes(state, key.as_str().map_or(0, str::len))?;
-        match key.as_str() {
-            Some(text) if ignores_case => pairs.push((Value::from(text.to_lowercase()), item)),
-            _ if key.is_undefined() => nulls.push(item),
-            _ => pairs.push((key, item)),
-        }
-    }
-    pairs.sort_by(|(one, _), (other, _)| {
-        if is_descending {
-            other.cmp(one)
-        } else {
-            one.cmp(other)
-        }
-    });
-    let sorted = pairs.into_iter().map(|(_, item)| item);
-    Ok(sorted.chain(nulls).collect())
 }
 
 /// The distance between ticks: `digit` × 10 ^ `exponent`.

@@ -11,6 +11,7 @@ mod lists;
 mod literals;
 mod names;
 mod records;
+mod sorting;
 mod strings;
 #[cfg(test)]
 mod tests;

@@ -32,7 +32,7 @@ pub(super) fn parse(
     })
 }
 
-fn read(text: &str, local_months: impl FnOnce() -> Vec<String>) -> Option<Time> {
+pub(super) fn read(text: &str, local_months: impl FnOnce() -> Vec<String>) -> Option<Time> {
     if text.len() > dates::MAX_BYTES {
         return None;
     }
