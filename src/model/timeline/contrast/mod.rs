@@ -207,12 +207,18 @@ fn is_plain_text(element: &Element) -> bool {
     let changes_color = text.common.keyframes.as_ref().is_some_and(|keys| {
         keys.text_color.is_some() || keys.stroke_color.is_some() || keys.background_color.is_some()
     });
+    let is_visible = |color: Rgba| color.a > 0;
+    let has_shadow = text
+        .visual
+        .shadow_color
+        .map_or(text.style.shadow, is_visible);
+    let has_outline =
+        text.style.outline().is_some() && text.style.stroke_color.is_none_or(is_visible);
     !changes_color
         && !element.is_mask_or_masked()
         && !element.is_blank()
-        && !text.style.shadow
-        && text.visual.shadow_color.is_none()
-        && text.style.outline().is_none()
+        && !has_shadow
+        && !has_outline
         && text.style.word_animation.is_none()
 }
 
