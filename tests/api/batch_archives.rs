@@ -146,15 +146,17 @@ async fn completed_rows_are_files_and_all_rows_are_in_the_manifest() {
 #[tokio::test]
 async fn names_are_portable_and_distinct() {
     let long = "語".repeat(100);
-    let numbered = format!("{}-2", &long[..240]);
+    let cut = [6, 7].map(|row| format!("{row}-{}", &long[..249]));
     let cases = [
-        ("Q1: why?", "Q1_ why_"),
-        ("q1| why*", "q1_ why_-2"),
+        ("Q1: why?", "1-Q1_ why_"),
+        ("q1| why*", "2-q1_ why_"),
         ("Zoé", "Zoé"),
         ("Zoe\u{301}", "Zoe\u{301}-2"),
         ("..v1.2", "..v1.2"),
-        (&long[..], &long[..249]),
-        (&long[..270], &numbered[..]),
+        (&long[..], &cut[0][..]),
+        (&long[..270], &cut[1][..]),
+        ("Con", "8-Con"),
+        ("Conny", "Conny"),
     ];
     let batch = Batch::start(cases.len()).await;
     for (stem, _) in cases {

@@ -74,16 +74,31 @@ impl Output {
     }
 }
 
+/// Whether Windows takes a file for a device, whatever its extension.
+fn is_device(name: &str) -> bool {
+    let base = name.split('.').next().unwrap_or_default();
+    matches!(
+        base.trim_end().to_ascii_uppercase().as_bytes(),
+        b"CON"
+            | b"PRN"
+            | b"AUX"
+            | b"NUL"
+            | [b'C', b'O', b'M', b'0'..=b'9']
+            | [b'L', b'P', b'T', b'0'..=b'9']
+    )
+}
+
 /// An output's name as common file systems accept it. The default name gets the row number, so that files sort by row.
+/// So does a name that has to change: it then stays distinct, whichever other rows have expired.
 fn portable_name(id: JobId, artifact: &Artifact, index: u32, rows: u32) -> FileName {
     let name = artifact.filename.as_str();
     let (stem, extension) = name.rsplit_once('.').unwrap_or((name, ""));
-    let mut stem = if stem == id.to_string() {
+    let is_portable = name.len() <= MAX_NAME_BYTES && !name.contains(FORBIDDEN) && !is_device(name);
+    let mut stem = stem.replace(FORBIDDEN, "_");
+    if !is_portable || stem == id.to_string() {
         let width = rows.to_string().len();
-        format!("{:0width$}-{stem}", index + 1)
-    } else {
-        stem.replace(FORBIDDEN, "_")
-    };
+        stem = format!("{:0width$}-{stem}", index + 1);
+    }
     let max_bytes = MAX_NAME_BYTES.saturating_sub(extension.len() + 1);
     stem.truncate(stem.floor_char_boundary(max_bytes));
     FileName {
