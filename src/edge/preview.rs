@@ -185,6 +185,7 @@ pub(super) async fn respond(
         validated,
         expanded,
         with_layout,
+        is_proof,
     } = match judged {
         Judged::Findings { mut findings, cost } => {
             // Not an error: clients preview only what is valid, and previews use no quota.
@@ -225,6 +226,7 @@ pub(super) async fn respond(
         workspace,
         composition,
         with_layout,
+        is_proof,
         assets,
         at,
         is_spread,
@@ -402,6 +404,7 @@ pub(super) struct Drawing {
     validated: Vec<Warning>,
     expanded: Expanded,
     with_layout: bool,
+    is_proof: bool,
 }
 
 enum Frames {
@@ -498,6 +501,7 @@ pub(super) fn judge(
         validated,
         expanded,
         with_layout,
+        is_proof,
     })))
 }
 

@@ -38,6 +38,9 @@ pub struct PreviewRequest {
     /// Also returns the layout of the first frame.
     #[serde(default)]
     pub with_layout: bool,
+    /// Also decodes the images that the frames do not show.
+    #[serde(default)]
+    pub is_proof: bool,
 }
 
 impl PreviewRequest {

@@ -35,6 +35,7 @@ mod peak_memory;
 mod prepare;
 mod preview;
 pub mod program;
+mod proof;
 pub mod sandbox;
 pub mod scratch;
 mod segment;

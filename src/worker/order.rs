@@ -129,6 +129,9 @@ pub struct PreviewOrder {
     /// Also returns the layout of the first frame.
     #[serde(default)]
     pub with_layout: bool,
+    /// Also decodes the images that the frames do not show.
+    #[serde(default)]
+    pub is_proof: bool,
     /// The sources that `sources` leaves out.
     #[serde(default)]
     pub placeholders: Vec<Placeholder>,

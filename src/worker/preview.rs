@@ -13,7 +13,7 @@ use super::order::{Made, PreviewOrder};
 use super::prepare::{Known, resolve};
 use super::segment::single_frames;
 use super::tools::Tools;
-use super::{faces, failure};
+use super::{faces, failure, proof};
 use crate::composition::time::MediaTime;
 use crate::composition::{ElementKind, Json, Limits, validate};
 use crate::media::{Frame, PixelFormat, Plane, stills};
@@ -53,6 +53,10 @@ pub(super) fn preview(
         (&order.out, true),
         run,
     )?;
+    if order.is_proof {
+        let damaged = proof::decode_images(tools, &known, run)?;
+        known.warnings.extend(damaged);
+    }
     faces::detect_in_stills(tools, &known, run)?;
     faces::reframe(&mut known, &tools.still_faces, run);
     let Known {

@@ -37,6 +37,8 @@ pub(super) struct Tools {
     probed: VecDeque<(Digest, SourceKind, MediaInfo)>,
     /// The faces of the images of recent previews.
     pub(super) still_faces: BTreeMap<Digest, Analysis>,
+    /// The images of recent proofs that decoded without damage.
+    pub(super) intact_images: BTreeSet<Digest>,
     /// The current order is an [`Order::Partial`].
     pub(super) has_partial_sources: bool,
 }
@@ -68,6 +70,7 @@ impl Tools {
             compositor: None,
             probed: VecDeque::new(),
             still_faces: BTreeMap::new(),
+            intact_images: BTreeSet::new(),
             has_partial_sources: false,
         }
     }

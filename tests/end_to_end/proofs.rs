@@ -84,6 +84,26 @@ async fn planted_faults_come_first() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_truncated_image_is_found_outside_the_frame() -> Result<()> {
+    let turn = shared_turn().await?;
+    let origin = turn.bench.origin().await?;
+    let png = fs::read("tests/media/framelane.png")?;
+    let jpeg = fs::read("docs/examples/frames/demo.jpg")?;
+    fs::write(turn.bench.file("whole.png"), &png)?;
+    fs::write(turn.bench.file("half.png"), &png[..png.len() / 2])?;
+    fs::write(turn.bench.file("half.jpg"), &jpeg[..jpeg.len() / 2])?;
+    let template = json!({"variables": {"photo": {"type": "url"}}, "elements": [
+        {"type": "text", "text": "Hello", "duration": 0.9},
+        {"type": "image", "source_url": "{{photo}}", "time": 0.9, "duration": 0.1}]});
+    let rows = ["whole.png", "half.png", "half.jpg"].map(|name| json!({"photo": origin.url(name)}));
+    write(&turn, &template, &json!(rows))?;
+    expect(&turn, BATCH, 1, "1 failed, 1 with warnings").await?;
+    let page = fs::read_to_string(turn.bench.file("proofs/index.html"))?;
+    assert!(page.contains("invalid_source") && page.contains("source_damaged"));
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_proof_has_its_rows_frame_and_values() -> Result<()> {
     let turn = shared_turn().await?;
     let scenes = ["#f00", "{{color}}", "#00f"].map(|color| {

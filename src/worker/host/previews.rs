@@ -155,6 +155,7 @@ impl Previews {
             is_spread: request.is_spread,
             with_checkerboard: request.with_checkerboard,
             with_layout: request.with_layout,
+            is_proof: request.is_proof,
             placeholders: request.placeholders,
             frames_done: 0,
             out: dirs.output.clone(),
