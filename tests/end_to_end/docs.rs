@@ -1,10 +1,13 @@
-//! The manual's examples: JSON blocks validate, example files render, and the tutorial runs as written.
+//! The manual's examples: JSON blocks validate, example files render, and the tutorials run as written.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
+use chaos::claim::Bench;
 use chaos::measure::probe;
+use chaos::origin::Origin;
+use chaos::receiver::Receiver;
 use framelane::composition::{Dialect, Limits, validate};
 use framelane_model::template::{Missing, Template};
 use serde_json::{Value, json};
@@ -182,6 +185,22 @@ async fn the_narrated_slideshow_is_as_long_as_its_voice_over() -> Result<()> {
     Ok(())
 }
 
+/// Runs Bash commands in the scratch directory, and fails if one of them does.
+async fn run_script(bench: &Bench, script: &str) -> Result<()> {
+    let script = format!(
+        "PATH=$(dirname \"$0\"):$PATH\ntrap 'kill $(jobs -p) || true; wait' EXIT\n{script}"
+    );
+    let run = Command::new("bash")
+        .args(["-euo", "pipefail", "-c", &script, BINARY])
+        .env_remove("FRAMELANE_URL")
+        .current_dir(bench.file("."))
+        .kill_on_drop(true)
+        .output();
+    let done = tokio::time::timeout(Duration::from_secs(600), run).await??;
+    ensure!(done.status.success(), "{done:?}");
+    Ok(())
+}
+
 #[tokio::test]
 async fn getting_started_runs_when_pasted() -> Result<()> {
     let turn = shared_turn().await?;
@@ -195,21 +214,98 @@ async fn getting_started_runs_when_pasted() -> Result<()> {
         .map(|(_, content)| content)
         .collect();
     let script = script.replace("8080", &chaos::node::free_port().await?.to_string());
-    let script = format!(
-        "PATH=$(dirname \"$0\"):$PATH\ntrap 'kill $(jobs -p) || true; wait' EXIT\n{script}"
-    );
-    let run = Command::new("bash")
-        .args(["-euo", "pipefail", "-c", &script, BINARY])
-        .env_remove("FRAMELANE_URL")
-        .current_dir(turn.bench.file("."))
-        .kill_on_drop(true)
-        .output();
-    let done = tokio::time::timeout(Duration::from_secs(600), run).await??;
-    ensure!(done.status.success(), "{done:?}");
+    run_script(&turn.bench, &script).await?;
     for name in ["first.mp4", "remote.mp4", "api.mp4"] {
         let found = probe::probe(&turn.bench.file(name)).await?;
         let duration = probe::seconds(&found["format"]["duration"])?;
         ensure!((duration - 3.5).abs() < 0.01, "{name} lasts {duration} s");
     }
     Ok(())
+}
+
+/// The JSON of a response, or of the last event of a stream.
+fn response(text: &str) -> Result<Value> {
+    let event = text
+        .lines()
+        .rev()
+        .find_map(|line| line.strip_prefix("data: "));
+    serde_json::from_str(event.unwrap_or(text)).with_context(|| format!("invalid JSON: {text}"))
+}
+
+/// Whether `actual` has every field that is shown, with the same value where that does not vary between runs.
+fn agrees(shown: &Value, actual: &Value) -> bool {
+    const STABLE: [&str; 7] = [
+        "object", "type", "status", "warnings", "code", "message", "details",
+    ];
+    let mut fields = shown.as_object().into_iter().flatten();
+    fields.all(|(name, value)| {
+        // A queued render can start at any moment.
+        let stable = STABLE.contains(&name.as_str()) && !value.is_object() && value != "queued";
+        match actual.get(name) {
+            Some(found) if stable => found == value,
+            Some(found) => agrees(value, found),
+            None => false,
+        }
+    })
+}
+
+#[tokio::test]
+async fn the_api_page_runs_and_shows_real_responses() -> Result<()> {
+    let turn = shared_turn().await?;
+    let node = node().start().await?;
+    let media = Path::new(ROOT).join("docs/examples/media");
+    std::fs::copy(media.join("clip.mp4"), turn.bench.file("clip.mp4"))?;
+    let origin = Origin::start(media).await?;
+    let receiver = Receiver::start().await?;
+    let page = std::fs::read_to_string(Path::new(ROOT).join("docs/api.md"))?
+        .replace("http://127.0.0.1:8080", node.api()?.edge())
+        .replace("https://example.com/music.mp3", &origin.url("music.mp3"))
+        .replace("https://example.com/hook", &receiver.url);
+    // `make clients` runs the rest.
+    let (page, _) = page
+        .split_once("## Client generation")
+        .context("no section on clients")?;
+
+    // A block that follows commands in their section is their output.
+    let mut script = String::new();
+    let mut responses = Vec::new();
+    for section in page.split("\n##") {
+        let mut blocks = blocks(section).into_iter().peekable();
+        while let Some((_, commands)) = blocks.find(|(info, _)| *info == "sh") {
+            if let Some((_, shown)) = blocks.next_if(|(info, _)| *info != "sh") {
+                script += &format!("{{\n{commands}}} > {}.out\n", responses.len());
+                responses.push(response(&shown)?);
+            } else {
+                script += &commands;
+            }
+        }
+    }
+    ensure!(responses.len() >= 7, "too few responses: {responses:?}");
+    // The replayed request has created no third render.
+    script += "api /v1/renders | jq -e '.data | length == 2'\n";
+    run_script(&turn.bench, &script).await?;
+    for (index, shown) in responses.iter().enumerate() {
+        let printed = std::fs::read_to_string(turn.bench.file(&format!("{index}.out")))?;
+        ensure!(
+            agrees(shown, &response(&printed)?),
+            "the page shows {shown}, but got {printed}"
+        );
+    }
+
+    let (_, section) = page
+        .split_once("### Receive a webhook")
+        .context("no section on webhooks")?;
+    let shown = response(&blocks(section)[0].1)?;
+    let delivered = async {
+        while !receiver
+            .got()
+            .iter()
+            .any(|event| agrees(&shown, &event.body()))
+        {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), delivered)
+        .await
+        .with_context(|| format!("no webhook like {shown} arrived"))
 }
