@@ -309,3 +309,21 @@ async fn the_api_page_runs_and_shows_real_responses() -> Result<()> {
         .await
         .with_context(|| format!("no webhook like {shown} arrived"))
 }
+
+#[tokio::test]
+async fn the_template_tutorial_runs_when_pasted() -> Result<()> {
+    let turn = shared_turn().await?;
+    let page = std::fs::read_to_string(Path::new(ROOT).join("docs/template-tutorial.md"))?;
+    let script: String = blocks(&page)
+        .into_iter()
+        .filter(|(info, _)| *info == "sh")
+        .map(|(_, commands)| commands)
+        .collect();
+    run_script(&turn.bench, &script).await?;
+    for name in ["dock.mp4", "videos/fern.mp4", "videos/sol.mp4"] {
+        let found = probe::probe(&turn.bench.file(name)).await?;
+        let duration = probe::seconds(&found["format"]["duration"])?;
+        ensure!((duration - 2.0).abs() < 0.01, "{name} lasts {duration} s");
+    }
+    Ok(())
+}
