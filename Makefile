@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: image-test speech deb clients pictures golden-diff help setup setup-test demo cluster test test-long test-rust test-browser test-schema lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
+.PHONY: image-test speech deb clients docs pictures golden-diff help setup setup-test demo cluster test test-long test-rust test-browser test-schema lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
 
 # Every release build selects the whole workspace, so that all resolve the same features and share their artifacts.
 # The build cache's clippy-driver is for test builds: it turns MIR optimisations off.
@@ -134,6 +134,12 @@ acceptance: setup-test ## check the acceptance claims at full size (CLAIMS="cras
 	$(if $(FORMER),--former $(FORMER)) $(if $(FACES),--faces $(FACES)) $(or $(CLAIMS),all)
 	$(if $(CLAIMS),,cargo test --workspace --locked --lib --test catalogue -- --ignored)
 	$(if $(CLAIMS),,FULL=1 .ci/schema-check "$(BIN)/framelane")
+
+docs: ## build the manual as a site in target/docs (MODELS=directory, REPOSITORY=URL)
+	@.ci/setup docs
+	$(RELEASE) --bin framelane-speech
+	@python3 -B -X utf8 .ci/site/build.py --binary "$(BIN)/framelane" --target "$(TARGET)" \
+	$(if $(MODELS),--models "$(MODELS)") $(if $(REPOSITORY),--repository "$(REPOSITORY)")
 
 pictures: setup-test ## regenerate the contact sheets in docs/pictures
 	DRAW_GOLDEN=1 cargo test --workspace --test main --locked -- golden:: motions:: transitions:: values::

@@ -1,4 +1,4 @@
-# Publishes the container image and the Debian packages of a version tag, such as v0.1.0.
+# Publishes the container image, the Debian packages and the manual of a version tag, such as v0.1.0.
 name: release
 on:
   push:
@@ -65,3 +65,27 @@ jobs:
       - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --generate-notes ./*.deb SHA256SUMS
         env:
           GH_TOKEN: ${{ github.token }}
+
+  # Independent of the other jobs, so that a repository without GitHub Pages still gets its release.
+  docs:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    concurrency: pages
+    permissions:
+      contents: read
+      pages: write
+      id-token: write
+    environment:
+      name: github-pages
+      url: ${{ steps.deploy.outputs.page_url }}
+    steps:
+      - uses: actions/checkout@v4
+      - name: Check that the tag is the version
+        run: grep -qxF "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - run: make docs REPOSITORY="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
+      - uses: actions/upload-pages-artifact@v3
+        with:
+          path: target/docs
+      - id: deploy
+        uses: actions/deploy-pages@v4
