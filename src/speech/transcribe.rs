@@ -37,6 +37,12 @@ pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
             && is_x86_feature_detected!("bmi2"),
         "this CPU lacks AVX2, FMA, F16C or BMI2"
     );
+    #[cfg(target_arch = "aarch64")]
+    ensure!(
+        std::arch::is_aarch64_feature_detected!("fp16")
+            && std::arch::is_aarch64_feature_detected!("dotprod"),
+        "this CPU lacks the FP16 or dot product instructions of Armv8.2"
+    );
     let failed = || format!("failed to read the model `{}`", request.model.display());
     let size = request.model.metadata().with_context(failed)?.len();
     let policy = Policy {
