@@ -202,6 +202,16 @@ mod tests {
     }
 
     #[test]
+    fn the_description_of_elements_names_every_type() {
+        let schema = json_schema();
+        let description = schema["properties"]["elements"]["description"].as_str();
+        let description = description.expect("a description").to_lowercase();
+        for table in Elements::TABLES {
+            assert!(description.contains(table.name), "{}", table.name);
+        }
+    }
+
+    #[test]
     fn the_composition_s_own_part_is_as_documented() {
         let mut schema = json_schema();
         schema["$defs"] = json!("left out here");

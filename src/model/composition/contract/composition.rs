@@ -51,7 +51,8 @@ object! {
         background_image_url: String, optional = MEDIA_URL;
         /// Writes an alpha channel. Requires `webm` (codec `vp9`) or `mov` (codec `prores`).
         alpha: bool, or "false" = Bool;
-        /// Video, image, text, shape, waveform, audio and scene elements. At equal `z_index`, the earlier element is drawn on top.
+        /// Video, image, text, shape, waveform, audio, media, box and scene elements. At equal `z_index`, the earlier
+        /// element is drawn on top.
         elements: Vec<Element>, or "[]" = Elements;
         /// Transitions between visual elements.
         transitions: Vec<Transition>, or "[]" = TRANSITIONS;
