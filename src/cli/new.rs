@@ -85,7 +85,9 @@ pub(super) fn run(call: &NewCall) -> anyhow::Result<ExitCode> {
     print_columns("", &composition["variables"]);
     outln!("To render each row:");
     for span in entry.summary.split('`') {
-        if span.starts_with("framelane models pull ") {
+        if span == "make speech" {
+            outln!("  {span}   # in the checkout, unless you use the package or the image");
+        } else if span.starts_with("framelane models pull ") {
             outln!("  {span}");
         }
     }

@@ -58,6 +58,8 @@ async fn every_copy_validates_and_previews_or_names_its_models() -> Result<()> {
             next.matches("models pull").count() == models.len(),
             "{next}"
         );
+        let needs_engine = !models.is_empty();
+        ensure!(next.contains("make speech") == needs_engine, "{next}");
         let copy = turn.bench.file(name);
         for ratio in RATIOS {
             let line = format!("validate template.json --json --set ratio={ratio}");
