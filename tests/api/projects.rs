@@ -70,6 +70,27 @@ async fn an_inline_template_needs_values_to_render_and_previews_with_examples() 
 }
 
 #[tokio::test]
+async fn every_route_that_takes_a_composition_ignores_its_schema_field() {
+    let world = World::new();
+    let mut request = template();
+    request["$schema"] = json!("{{unknown}}.json");
+    request["values"] = json!({"name": "Bo"});
+    assert_has(&world.post("/v1/renders", &request).await, 202, "queued");
+
+    let path = project(&world, &request).await;
+    let render = world.post(&format!("{path}/renders"), &json!({})).await;
+    assert_has(&render, 202, "queued");
+
+    let batch = json!({"render_request": request, "rows": [{"name": "Cy"}]});
+    assert_has(&world.post("/v1/batches", &batch).await, 202, "batch_");
+
+    request["dry_run"] = json!(true);
+    let preview = world.post("/v1/preview", &request).await.json();
+    assert_eq!(preview["expanded"]["elements"][0]["text"], "Hi Bo");
+    assert!(!preview.to_string().contains("$schema"), "{preview}");
+}
+
+#[tokio::test]
 async fn a_replay_after_an_edit_returns_the_first_render() {
     let world = World::new();
     let (path, other) = (

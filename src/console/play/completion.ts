@@ -67,6 +67,7 @@ export function completion(schema: Schema, fonts: string[]): CompletionSource {
       const parent = path.slice(0, -1);
       const present = nodeAt(text, parent)?.children?.map((property): unknown => property.children?.[0]?.value);
       const fields = new Map(schemasAt(schema, text, parent).flatMap((own) => Object.entries(own.properties ?? {})));
+      fields.delete("$schema"); // Only other editors need it.
       const missing = [...fields].filter(([name]) => name === word.text || !present?.includes(name));
       return {
         from: word.from,

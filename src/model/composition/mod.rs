@@ -71,6 +71,7 @@ pub use limits::Limits;
 pub use outline::Outline;
 pub use path_data::PathData;
 pub use problem::{Violation, ViolationCode, Warning};
+pub(crate) use schema::SCHEMA_FIELD;
 #[doc(hidden)]
 pub use schema::speak_schema;
 pub use schema::{json_schema, probe_schema, request_schemas, transcribe_schema, webhook_schema};

@@ -9,6 +9,9 @@ use super::fields::object::Object;
 use super::fields::schema::object_schema;
 use super::{Composition, Group};
 
+/// The top-level field that tells an editor where the schema is. It is not part of a [`Composition`].
+pub(crate) const SCHEMA_FIELD: &str = "$schema";
+
 /// The composition. A field with `x-unsupported` is part of the contract and refused by this build:
 /// `true` for any value but the default, else the values.
 pub fn json_schema() -> Value {
@@ -44,6 +47,10 @@ pub fn json_schema() -> Value {
     audio["then"] = json!({ "not": given("source_url") });
     audio["else"] = given("source_url");
     add_templates(&mut schema, &mut definitions);
+    schema["properties"][SCHEMA_FIELD] = json!({
+        "type": ["string", "null"],
+        "description": "URL or path of the composition's JSON Schema, for editors. It is ignored and never fetched.",
+    });
     schema.insert("$defs".into(), Value::Object(definitions));
     Value::Object(schema)
 }

@@ -67,7 +67,7 @@ use self::numbers::NumberReader;
 use self::origins::{Origin, Origins};
 use self::variables::{Kind, Variables};
 use crate::composition::{
-    Dialect, Json, Limits, Named, Violation, ViolationCode, Warning, validate,
+    Dialect, Json, Limits, Named, SCHEMA_FIELD, Violation, ViolationCode, Warning, member, validate,
 };
 
 const MAX_VIOLATIONS: usize = 100;
@@ -125,6 +125,11 @@ impl Template {
                 .shift_remove(name)
                 .filter(|value| !value.is_null())
         };
+        // Removed first, so that it is not expanded and reaches no worker or cache key.
+        if let Some(other) = take(SCHEMA_FIELD).filter(|schema| !schema.is_string()) {
+            let path = member("", SCHEMA_FIELD);
+            return Err(vec![wrong_type(&path, "a string", &other)]);
+        }
         let variables = take("variables")
             .map(|declared| Variables::read(&declared, "variables", 0, &mut errors));
         let values = match take("values") {

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use super::{Document, Missing, Table, Template, manifest_line};
-use crate::composition::{Dialect, Limits, Violation, validate};
+use crate::composition::{Dialect, Json, Limits, Violation, validate};
 use crate::timeline::testing::try_resolve;
 
 /// The valid composition that `template` gives with `values`.
@@ -25,6 +25,40 @@ fn a_request_without_variables_is_not_copied() {
     let template = Template::new(json!({"elements": []}), Dialect::Native).unwrap();
     let expanded = template.expand(&[], Missing::Reject, 500, 1 << 20).unwrap();
     assert!(std::ptr::eq(expanded.json.value(), template.body.value()));
+}
+
+#[test]
+fn a_schema_field_changes_neither_the_expansion_nor_the_warnings() {
+    for dialect in [Dialect::Native, Dialect::Hosted] {
+        let outcome = |request: &Value| {
+            let template = Template::new(request.clone(), dialect).unwrap();
+            let expanded = template.expand(&[], Missing::Reject, 500, 1 << 20).unwrap();
+            json!({"composition": expanded.json.value(), "warnings": expanded.warnings()})
+        };
+        for variables in [Value::Null, json!({})] {
+            let mut request = json!({"duration": 1, "variables": variables});
+            let expected = outcome(&request);
+            for schema in [json!("schema.json"), json!("{{unknown}}"), Value::Null] {
+                request["$schema"] = schema;
+                assert_eq!(outcome(&request), expected, "{request}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_schema_field_is_a_top_level_string_with_or_without_expansion() {
+    let check = |request: Value| validate(&Json::new(request), &Limits::default());
+    assert_eq!(
+        check(json!({"$schema": "schema.json", "duration": 1})).unwrap(),
+        check(json!({"duration": 1})).unwrap()
+    );
+    let number = json!({"$schema": 1, "duration": 1});
+    let path = r#"["$schema"]"#;
+    assert_violation(expand(&number, &json!({})), path, "must be a string");
+    assert_violation(check(number), path, "must be a string");
+    let nested = json!({"duration": 1, "encoding": {"$schema": "schema.json"}});
+    assert_violation(check(nested), &format!("encoding{path}"), "unknown field");
 }
 
 #[track_caller]

@@ -31,8 +31,16 @@ const COUPLED: [&str; 8] = [
     "locale",
     "to_id",
 ];
-/// Fields that are expanded before a render is planned.
-const TEMPLATE: [&str; 6] = ["if", "let", "repeat", "unless", "values", "variables"];
+/// Fields that expansion removes before a render is planned.
+const TEMPLATE: [&str; 7] = [
+    "$schema",
+    "if",
+    "let",
+    "repeat",
+    "unless",
+    "values",
+    "variables",
+];
 /// Fields that need a speech model or a voice, which these servers lack.
 const SPEECH: [&str; 6] = [
     "language",

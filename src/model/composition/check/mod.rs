@@ -25,12 +25,14 @@ mod warnings;
 use serde_json::{Value, json};
 
 use super::contract::{
-    ImportRequest, ProbeRequest, SpeakRequest, TranscribeGiven, TranscribeRequest, UploadGiven,
-    UploadRequest, WebhookRequest,
+    CompositionGiven, ImportRequest, ProbeRequest, SpeakRequest, TranscribeGiven,
+    TranscribeRequest, UploadGiven, UploadRequest, WebhookRequest,
 };
-use super::fields::object::{Object, Part, read};
-use super::fields::report::Report;
-use super::{Composition, Json, Limits, Violation, ViolationCode, Warning};
+use super::fields::object::{Object, Part, read, reader_except};
+use super::fields::report::{Report, member};
+use super::{
+    Composition, Json, Limits, SCHEMA_FIELD, Violation, ViolationCode, Warning, type_name,
+};
 
 /// Checks a request body.
 ///
@@ -43,7 +45,7 @@ pub fn validate(
     let mut report = Report::new(limits);
     let side = |name: &str| json.value()[name].as_f64();
     report.canvas = side("width").zip(side("height")).unwrap_or(report.canvas);
-    let given = read::<Composition>(json.value(), "", &mut report);
+    let given = read_composition(json.value(), &mut report);
     let Some(mut given) = given else {
         return Err(report.violations);
     };
@@ -69,6 +71,18 @@ pub fn validate(
     warnings::check(&composition, &mut report);
     slips::check(&composition, json.value(), &mut report);
     Ok((composition, report.warnings))
+}
+
+/// Reads the composition's fields. Of `$schema`, only the type is checked.
+fn read_composition(body: &Value, report: &mut Report<'_>) -> Option<CompositionGiven> {
+    let schema = &body[SCHEMA_FIELD];
+    if !matches!(schema, Value::Null | Value::String(_)) {
+        let message = format!("must be a string, not {}", type_name(schema));
+        report.violation(&member("", SCHEMA_FIELD), ViolationCode::Type, message);
+    }
+    let extra = Some(SCHEMA_FIELD);
+    let mut reader = reader_except(extra, Composition::TABLE, &[], body, "", report)?;
+    Some(Composition::read(&mut reader))
 }
 
 /// Checks the body of `POST /v1/uploads`; a file has at most `most_bytes`.

@@ -369,7 +369,7 @@ pub(crate) fn reader<'a, 'r, 'l>(
 }
 
 /// The same for an object with an `extra` field, which the caller reads.
-pub(super) fn reader_except<'a, 'r, 'l>(
+pub(crate) fn reader_except<'a, 'r, 'l>(
     extra: Option<&str>,
     table: &'static Table,
     overrides: &'a [Change],
