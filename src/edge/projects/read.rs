@@ -73,11 +73,11 @@ struct SummaryBody {
     frame_rate: Option<f64>,
     /// Output format.
     output_format: Option<String>,
-    /// Number of elements, those in scenes included.
+    /// Number of elements, those in scenes and boxes included.
     element_count: usize,
     /// Number of transitions, those in scenes included.
     transition_count: usize,
-    /// The elements, each scene before those in it.
+    /// The elements, each scene or box before those in it.
     elements: Vec<ElementBody>,
 }
 
