@@ -141,12 +141,17 @@ docs: ## build the manual as a site in target/docs (MODELS=directory, REPOSITORY
 	@python3 -B -X utf8 .ci/site/build.py --binary "$(BIN)/framelane" --target "$(TARGET)" \
 	$(if $(MODELS),--models "$(MODELS)") $(if $(REPOSITORY),--repository "$(REPOSITORY)")
 
-pictures: setup-test ## regenerate the contact sheets in docs/pictures
+pictures: setup-test speech ## regenerate the contact sheets, strips and illustrations in docs/pictures
 	DRAW_GOLDEN=1 cargo test --workspace --test main --locked -- golden:: motions:: transitions:: values::
 	$(RELEASE) --bin sheets
 	"$(BIN)/sheets"
 	"$(BIN)/framelane" gallery docs/examples/media/clip.mp4 -o target/gallery
 	.ci/strips target/gallery
+	"$(BIN)/framelane" preview docs/pictures/layout.json -o docs/pictures/layout.png
+	"$(BIN)/framelane" preview docs/pictures/masks.json -o docs/pictures/masks.jpg
+	.ci/setup portraits
+	"$(BIN)/framelane" models pull faces
+	"$(BIN)/framelane" preview docs/pictures/faces.json -o docs/pictures/faces.jpg
 
 golden-diff: setup-test ## render the previous version of changed goldens (NAMES="text_bold")
 	@.ci/golden-diff $(NAMES)
