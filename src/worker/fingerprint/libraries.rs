@@ -2,13 +2,14 @@
 //! libraries it was linked to, and what these loaded since (plugins, drivers, codecs).
 //!
 //! Only files with code are listed, and only ELF files: fonts, caches and translations are mapped
-//! as data, and what libraries compile at run time (Orc, LLVM) may be mapped from a nameless
+//! as data, and what libraries compile at run time (Orc, shaders) may be mapped from a nameless
 //! temporary file whose content is never the same twice. Names come without their directories, and
 //! nothing says where or in which order files were mapped: neither changes what they compute.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
+use std::ops::Range;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
@@ -19,6 +20,9 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use crate::program::OWN;
+
+/// The context of this module's errors.
+pub(super) const FAILURE: &str = "failed to fingerprint the loaded libraries";
 
 /// Notes lie behind the program headers, at the beginning of a file.
 const START: u64 = 64 << 10;
@@ -34,31 +38,26 @@ const DELETED: &str = " (deleted)";
 pub struct Library {
     /// Its name, without directories.
     pub name: String,
-    /// `build-id:` and its GNU build-id, or `sha256:` of the whole file where it has none; in
-    /// hexadecimal.
+    /// `build-id:` and its GNU build-id, or `sha256:` of the whole file where it has none, or
+    /// `code-sha256:` of its mapped code if that file is deleted or unreadable; in hexadecimal.
     pub id: String,
 }
 
 /// The libraries of this process and its program, in order of name and id, each once. `memory` is `/proc/self/mem`.
 ///
 /// # Errors
-/// When the kernel does not say what is mapped, or a file without a build-id is replaced while
-/// it is read.
+/// When the mappings or a library's memory cannot be read, or a library is replaced meanwhile.
 pub(super) fn of_this_process(memory: &File) -> io::Result<Vec<Library>> {
-    let read = |file: &Mapped| {
-        let mut start = vec![0; usize::try_from(file.length.min(START)).unwrap_or_default()];
-        memory
-            .read_exact_at(&mut start, file.address)
-            .map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", file.path)))?;
-        Ok(start)
-    };
     let program = fs::read_link(OWN)?;
-    let mapped = parse(&fs::read_to_string("/proc/self/maps")?);
-    let found = list(&mapped, &program, read, |file| {
-        digest(&mapped_path(file, &program))
-    })?;
+    let mapped = mappings(&program)?;
+    let found = list(
+        &mapped,
+        &program,
+        |file| read_start(file, memory),
+        |file| content_id(file, &program, memory),
+    )?;
     // What was read by its path was what is mapped, if that is still there.
-    if parse(&fs::read_to_string("/proc/self/maps")?) != mapped {
+    if mappings(&program)? != mapped {
         return Err(io::Error::other(
             "shared libraries changed during fingerprinting",
         ));
@@ -73,8 +72,7 @@ pub(super) fn of_this_process(memory: &File) -> io::Result<Vec<Library>> {
 /// When the kernel does not say what is mapped.
 pub(super) fn paths_of_this_process() -> io::Result<Vec<PathBuf>> {
     let program = fs::read_link(OWN)?;
-    let mapped = parse(&fs::read_to_string("/proc/self/maps")?);
-    let libraries = mapped
+    let libraries = mappings(&program)?
         .into_iter()
         .filter(|file| !is_program(file, &program) && !file.path.ends_with(DELETED));
     Ok(libraries.map(|file| file.path.into()).collect())
@@ -89,27 +87,56 @@ struct Mapped {
     address: u64,
     /// Bytes mapped there.
     length: u64,
+    /// Addresses of its executable segments.
+    code: Vec<Range<u64>>,
 }
 
-/// The files with code in the text of a `/proc/<pid>/maps`.
-fn parse(maps: &str) -> Vec<Mapped> {
-    let lines: Vec<_> = maps.lines().filter_map(Line::parse).collect();
-    let code = lines.iter().filter(|line| line.access.contains('x'));
-    let with_code: BTreeSet<_> = code.map(|line| line.file).collect();
-    let mut starts = BTreeMap::new();
-    for line in lines.iter().filter(|line| line.offset == 0) {
-        starts.entry(line.file).or_insert((line.from, line.to));
+impl Mapped {
+    fn name(&self) -> &str {
+        let path = self.path.strip_suffix(DELETED).unwrap_or(&self.path);
+        path.rsplit('/').next().unwrap_or(path)
     }
-    let files = starts
-        .into_iter()
-        .filter(|(file, _)| with_code.contains(file));
-    files
-        .map(|(file, (from, to))| Mapped {
-            path: file.path.to_owned(),
-            address: from,
-            length: to.saturating_sub(from),
-        })
-        .collect()
+
+    /// Whether it is the program, or is named like a shared library.
+    fn is_installed(&self, program: &Path) -> bool {
+        is_program(self, program) || self.name().split('.').skip(1).any(|part| part == "so")
+    }
+
+    fn read_error(&self, error: &io::Error) -> io::Error {
+        let message = format!("failed to read the mapping of {}: {error}", self.path);
+        io::Error::new(error.kind(), message)
+    }
+}
+
+fn mappings(program: &Path) -> io::Result<Vec<Mapped>> {
+    // Paths need not be UTF-8.
+    let maps = fs::read("/proc/self/maps")?;
+    Ok(parse(&String::from_utf8_lossy(&maps), program))
+}
+
+/// The files with code in the text of a `/proc/<pid>/maps`, without devices and JIT output.
+fn parse(maps: &str, program: &Path) -> Vec<Mapped> {
+    let lines: Vec<_> = maps.lines().filter_map(Line::parse).collect();
+    let mut files = BTreeMap::new();
+    for line in lines.iter().filter(|line| line.offset == 0) {
+        files.entry(line.file).or_insert_with(|| Mapped {
+            path: line.file.path.to_owned(),
+            address: line.from,
+            length: line.to.saturating_sub(line.from),
+            code: Vec::new(),
+        });
+    }
+    for line in lines.iter().filter(|line| line.access.contains('x')) {
+        if let Some(file) = files.get_mut(&line.file) {
+            file.code.push(line.from..line.to);
+        }
+    }
+    files.retain(|_, file| {
+        // The kernel also shows memfds and System V segments as deleted files. JIT output may be ELF.
+        let is_volatile = file.path.ends_with(DELETED) || file.path.starts_with("/dev/");
+        !file.code.is_empty() && (!is_volatile || file.is_installed(program))
+    });
+    files.into_values().collect()
 }
 
 /// A line that maps a part of a file.
@@ -142,8 +169,7 @@ impl<'a> Line<'a> {
         let (range, access, offset) = (next()?, next()?, next()?);
         let (device, inode) = (next()?, next()?);
         let path = rest.trim_start();
-        // Devices hold no libraries, and the memory of some cannot be read.
-        (path.starts_with('/') && !path.starts_with("/dev/")).then_some(())?;
+        path.starts_with('/').then_some(())?;
         let number = |digits| u64::from_str_radix(digits, 16).ok();
         let (from, to) = range.split_once('-')?;
         Some(Self {
@@ -160,29 +186,33 @@ impl<'a> Line<'a> {
     }
 }
 
-/// Identifies each file: `start` reads its beginning as it is mapped, `digest` the whole of one
+/// Identifies each file: `start` reads its beginning as it is mapped, `identify` hashes one
 /// that has no build-id.
 fn list(
     mapped: &[Mapped],
     program: &Path,
     start: impl Fn(&Mapped) -> io::Result<Vec<u8>>,
-    digest: impl Fn(&Mapped) -> io::Result<String>,
+    identify: impl Fn(&Mapped) -> io::Result<String>,
 ) -> io::Result<Vec<Library>> {
     let mut libraries = Vec::new();
     for file in mapped {
-        let start = start(file)?;
+        let start = match start(file) {
+            Ok(start) => start,
+            Err(error) if file.is_installed(program) => return Err(file.read_error(&error)),
+            // Device memory outside /dev, or a truncated cache.
+            Err(_) => continue,
+        };
         if !start.starts_with(&ELFMAG) {
             continue;
         }
         let id = match build_id(&start) {
             Some(id) => format!("build-id:{}", hex::encode(id)),
-            None => format!("sha256:{}", digest(file)?),
+            None => identify(file).map_err(|error| file.read_error(&error))?,
         };
-        let path = file.path.strip_suffix(DELETED).unwrap_or(&file.path);
         let name = if is_program(file, program) {
             PROGRAM
         } else {
-            path.rsplit('/').next().unwrap_or(path)
+            file.name()
         };
         libraries.push(Library {
             name: name.to_owned(),
@@ -192,6 +222,29 @@ fn list(
     libraries.sort();
     libraries.dedup();
     Ok(libraries)
+}
+
+fn read_start(file: &Mapped, memory: &File) -> io::Result<Vec<u8>> {
+    let mut start = vec![0; usize::try_from(file.length.min(START)).unwrap_or_default()];
+    memory.read_exact_at(&mut start, file.address)?;
+    Ok(start)
+}
+
+/// The ID of a file without a build-id.
+fn content_id(file: &Mapped, program: &Path, memory: &File) -> io::Result<String> {
+    if let Ok(whole) = digest(&mapped_path(file, program)) {
+        return Ok(format!("sha256:{whole}"));
+    }
+    // Other segments contain relocated addresses, which differ between processes.
+    let mut hasher = Sha256::new();
+    let mut page = [0_u8; 4096];
+    for segment in &file.code {
+        for address in segment.clone().step_by(page.len()) {
+            memory.read_exact_at(&mut page, address)?;
+            hasher.update(page.as_slice());
+        }
+    }
+    Ok(format!("code-sha256:{}", hex::encode(hasher.finalize())))
 }
 
 fn is_program(file: &Mapped, program: &Path) -> bool {
@@ -252,7 +305,7 @@ mod tests {
 7f0000028000-7f00001b0000 r-xp 00028000 fe:00 22                         /usr/lib/libb.so.1
 7f0000200000-7f0000210000 r-xp 00000000 fe:00 33                         /opt/liba.so
 7f0000300000-7f0000500000 r--p 00000000 fe:00 44                         /usr/lib/locale/locale-archive
-7f0000600000-7f0000610000 r-xs 00000000 00:01 55                         /tmp/orcexec.x (deleted)
+7f0000600000-7f0000610000 r-xs 00000000 00:01 55                         /tmp/orcexec.x
 7f0000700000-7f0000702000 r-xp 00000000 00:00 0                          [vdso]
 7f0000710000-7f0000712000 r-xs 00000000 00:05 66                         /dev/nvidia0
 7f0000800000-7f0000801000 r-xp 00000000 00:00 0 
@@ -288,9 +341,9 @@ mod tests {
                 elf(with_build_id)
             })
         };
-        let digest = |file: &Mapped| Ok(format!("of {}", file.path));
+        let digest = |file: &Mapped| Ok(format!("sha256:of {}", file.path));
         let program = Path::new("/usr/bin/other name (deleted)");
-        list(&parse(maps), program, start, digest).unwrap()
+        list(&parse(maps, program), program, start, digest).unwrap()
     }
 
     fn names(libraries: &[Library]) -> Vec<&str> {
@@ -309,6 +362,64 @@ mod tests {
                 .iter()
                 .all(|library| library.id.starts_with("build-id:"))
         );
+    }
+
+    /// One page of code at address 4096.
+    fn mapping(path: &str) -> Vec<Mapped> {
+        let line = format!("1000-2000 r-xp 00000000 00:01 77    {path}");
+        parse(&line, Path::new(OWN))
+    }
+
+    #[test]
+    fn jit_output_and_devices_are_ignored() {
+        for path in [
+            "/memfd:swiftshader_jit (deleted)",
+            "/memfd:/.glXXXXXX (deleted)",
+            "/SYSV00000000 (deleted)",
+            "/anon_hugepage (deleted)",
+            "/tmp/#1234 (deleted)",
+            "/tmp/orcexec.soAb12 (deleted)",
+            "/dev/zero (deleted)",
+            "/dev/dri/renderD128",
+            "anon_inode:i915.gem",
+        ] {
+            assert!(mapping(path).is_empty(), "{path}");
+        }
+    }
+
+    #[test]
+    fn a_library_whose_file_cannot_be_read_is_known_by_its_mapped_code() {
+        let memory = tempfile::tempfile().unwrap();
+        let program = Path::new(OWN);
+        for path in [
+            "/opt/a driver/lib a.so.1 (deleted)",
+            "/nonexistent/lib a.so.1",
+            "/dev/shm/nonexistent/lib a.so.1",
+        ] {
+            for code in [vec![1_u8; 4096], vec![2_u8; 4096]] {
+                memory.write_all_at(&code, 4096).unwrap();
+                let identify = |file: &Mapped| content_id(file, program, &memory);
+                let found = list(&mapping(path), program, |_| Ok(ELFMAG.to_vec()), identify);
+                let expected = Library {
+                    name: "lib a.so.1".to_owned(),
+                    id: format!("code-sha256:{}", hex::encode(Sha256::digest(code))),
+                };
+                assert_eq!(found.unwrap(), [expected], "{path}");
+            }
+        }
+    }
+
+    #[test]
+    fn unreadable_memory_is_an_error_only_in_a_library() {
+        let memory = tempfile::tempfile().unwrap();
+        let program = Path::new(OWN);
+        let start = |file: &Mapped| read_start(file, &memory);
+        let identify = |file: &Mapped| content_id(file, program, &memory);
+        let device = list(&mapping("/sys/card/resource0"), program, start, identify);
+        assert!(device.unwrap().is_empty());
+        let library = list(&mapping("/opt/liba.so"), program, start, identify);
+        let error = library.unwrap_err().to_string();
+        assert!(error.contains("mapping of /opt/liba.so"), "{error}");
     }
 
     #[test]

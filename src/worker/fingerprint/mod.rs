@@ -18,7 +18,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
 use std::time::Duration;
 
-use anyhow::anyhow;
+use anyhow::{Context as _, anyhow};
 use cluster::model::{Digest, Fingerprint};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
@@ -168,8 +168,8 @@ fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Resul
     };
     facts.golden = golden.as_ref().ok().map(ToString::to_string);
     facts.golden_failure = golden.err();
-    facts.libraries = libraries::of_this_process(memory)?;
-    facts.paths = libraries::paths_of_this_process()?;
+    facts.libraries = libraries::of_this_process(memory).context(libraries::FAILURE)?;
+    facts.paths = libraries::paths_of_this_process().context(libraries::FAILURE)?;
     facts.fingerprint = facts.digest();
     Ok(facts)
 }

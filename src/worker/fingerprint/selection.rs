@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, ensure};
 
-use super::{RenderFacts, cards};
+use super::{RenderFacts, cards, libraries};
 use crate::render::{Adapter, Backend};
 use crate::settings::WorkerSettings;
 use crate::{tools, trial};
@@ -86,12 +86,20 @@ fn test_all<'a>(
                 ));
             }
             Ok(facts) => first.get_or_insert(facts).gpus.push(gpu.clone()),
-            Err(error) => warnings.push(format!(
-                "GPU {gpu} is unusable inside the worker sandbox: {error:#}"
-            )),
+            Err(error) => warnings.push(format!("GPU {gpu} {}", diagnosis(&error))),
         }
     }
     first
+}
+
+/// Why a card failed its trial, whose errors arrive as text.
+fn diagnosis(error: &anyhow::Error) -> String {
+    let cause = error.root_cause().to_string();
+    if cause.starts_with(libraries::FAILURE) {
+        format!("is unused: {cause}")
+    } else {
+        format!("is unusable inside the worker sandbox: {error:#}")
+    }
 }
 
 /// Tests a card, or the CPU backend.
@@ -120,4 +128,17 @@ fn test(settings: &WorkerSettings, gpu: Option<&Adapter>) -> anyhow::Result<Rend
         })?;
     }
     Ok(facts)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_fingerprinting_error_blames_neither_the_sandbox_nor_the_memory_limit() {
+        let cause = format!("{}: liba.so", libraries::FAILURE);
+        let error = anyhow!("{cause}").context("raise render.worker_memory");
+        assert_eq!(diagnosis(&error), format!("is unused: {cause}"));
+        assert!(diagnosis(&anyhow!("no device")).contains("sandbox"));
+    }
 }
