@@ -77,6 +77,9 @@ services:
   render:
     <<: *node
     deploy: { replicas: 2 }
+    # For NVIDIA GPUs, enable both lines: the runtime mounts the Vulkan ICD. See docs/operations/gpu.md.
+    # runtime: nvidia
+    # gpus: all
     environment:
       <<: *settings
       FRAMELANE__ROLES: '["render"]'

@@ -12,6 +12,8 @@ spec:
       annotations: { prometheus.io/scrape: "true", prometheus.io/port: "8081" }
     spec:
       automountServiceAccountToken: false
+      # For an NVIDIA GPU, add `nvidia.com/gpu: 1` to the limits. Except on GKE or with CDI, this runtime mounts the Vulkan ICD.
+      # runtimeClassName: nvidia
       # The drain timeout below, plus 20 s to requeue unfinished tasks and exit.
       terminationGracePeriodSeconds: 110
       securityContext:

@@ -101,6 +101,6 @@ pub(super) fn failed(error: &anyhow::Error, settings: &Settings) -> Vec<Finding>
         return findings;
     }
     let advice =
-        "install the GPU's Vulkan driver, or set render.backend and render.adapter to auto";
+        "the node cannot start: fix this, or set render.backend and render.adapter to auto";
     vec![missing(ADAPTER, format!("{error:#}"), advice)]
 }

@@ -11,8 +11,9 @@ const VENDORS: [(&str, &str, &str); 3] = [
     (
         "0x10de",
         "NVIDIA",
-        "install the NVIDIA driver with its Vulkan ICD; in a container, pass the GPU and set \
-         NVIDIA_DRIVER_CAPABILITIES=compute,utility,graphics,video",
+        "install the NVIDIA driver with its Vulkan ICD; a container needs the NVIDIA runtime \
+         (`--runtime nvidia --gpus all`, or `runtimeClassName: nvidia`) or a CDI device \
+         (`--device nvidia.com/gpu=all`), because `--gpus` alone may not mount the ICD",
     ),
     ("0x1002", "AMD", MESA),
     ("0x8086", "Intel", MESA),
@@ -102,6 +103,7 @@ mod tests {
             panic!("expected one warning")
         };
         assert!(warning.contains("NVIDIA GPU at 0000:01:00.0"), "{warning}");
+        assert!(warning.contains("--runtime nvidia"), "{warning}");
         assert!(unusable(root, true).is_empty());
         let [warning] = &denied(root, |_| Err(ErrorKind::PermissionDenied.into()))[..] else {
             panic!("expected one warning")
