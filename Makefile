@@ -93,6 +93,7 @@ test-long: ## the large forms of the simulation, the corpus and the property tes
 	FRAMELANE_CASES=all FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::edits:: --nocapture
 	FRAMELANE_CASES=500 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::sequences:: caches::audio_chunks:: gpu_traffic:: --nocapture
 	FRAMELANE_CASES=500 $(TEST) --test main -- speech::voices::rows
+	.ci/vulkan
 	.ci/setup portraits
 	$(TEST) --test main -- speech::portraits --ignored
 	@echo "make test-long: ok"
