@@ -4,6 +4,8 @@
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::sync::LazyLock;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
@@ -26,13 +28,19 @@ const START_LIMIT: Duration = Duration::from_secs(90);
 pub const WORKER_MEMORY: &str = "1 GiB";
 
 /// A port that is not in use. It lies below those that connections are made from, so that none takes
-/// it meanwhile.
+/// it meanwhile. Ports are handed out in sequence, so that no caller gets one whose server has yet to
+/// start or is restarting.
 ///
 /// # Errors
 /// When none is found.
 pub async fn free_port() -> Result<u16> {
-    for _ in 0..100 {
-        let port = rand::rng().random_range(20_000..30_000);
+    const FIRST: u32 = 20_000;
+    const COUNT: u32 = 10_000;
+    // A random start keeps processes apart.
+    static NEXT: LazyLock<AtomicU32> =
+        LazyLock::new(|| AtomicU32::new(rand::rng().random_range(0..COUNT)));
+    for _ in 0..COUNT {
+        let port = u16::try_from(FIRST + NEXT.fetch_add(1, Ordering::Relaxed) % COUNT)?;
         if TcpListener::bind(("127.0.0.1", port)).await.is_ok() {
             return Ok(port);
         }
@@ -479,5 +487,20 @@ impl Node {
     pub async fn start_again(&mut self) -> Result<()> {
         self.running = Some(Running::start(&self.options, self.home.path()).await?);
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::HashSet;
+
+    use super::free_port;
+
+    #[tokio::test]
+    async fn a_port_is_not_handed_out_twice() {
+        let mut ports = HashSet::new();
+        for _ in 0..500 {
+            assert!(ports.insert(free_port().await.unwrap()));
+        }
     }
 }

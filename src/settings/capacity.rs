@@ -127,6 +127,12 @@ fn count(number: impl TryInto<u32>) -> u32 {
 }
 
 impl Settings {
+    /// The machine's memory in bytes, or the cgroup's limit if that is lower.
+    #[doc(hidden)]
+    pub fn machine_memory() -> u64 {
+        MACHINE.memory
+    }
+
     /// `render.slots`, or one per core. A node's cards may lower it.
     pub fn slot_count(&self) -> u32 {
         MACHINE.slots(&self.render)

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use tokio::process::Command;
 
 use crate::support::clips::decoded_sound;
-use crate::support::server::{node, shared_turn};
+use crate::support::server::{SLOTS, node, shared_turn};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 const BINARY: &str = env!("CARGO_BIN_EXE_framelane");
@@ -193,6 +193,7 @@ async fn run_script(bench: &Bench, script: &str) -> Result<()> {
     let run = Command::new("bash")
         .args(["-euo", "pipefail", "-c", &script, BINARY])
         .env_remove("FRAMELANE_URL")
+        .env("FRAMELANE__RENDER__SLOTS", SLOTS.to_string())
         .current_dir(bench.file("."))
         .kill_on_drop(true)
         .output();

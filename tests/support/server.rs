@@ -1,20 +1,39 @@
 //! A place to try claims on the binary this test run built. Claims that measure time or memory
-//! have the machine to themselves; of the others, two share it, because a server that starts or
-//! joins leaves a core idle.
+//! have the machine to themselves; the others share it, as many as its cores and memory allow.
 
 use std::ffi::OsString;
 use std::process::Command;
+use std::sync::LazyLock;
 
 use anyhow::Result;
 use chaos::claim::Bench;
+use chaos::connections::raise_open_files;
 use chaos::node::{NodeOptions, WORKER_MEMORY};
+use framelane::settings::Settings;
 use tempfile::TempDir;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-/// Claims that may share the machine at one time.
-const SHARES: u32 = 2;
+/// The slots of a test server. With the default, one per core, every test would fill the machine.
+pub(crate) const SLOTS: u32 = 2;
 
-static MACHINE: Semaphore = Semaphore::const_new(SHARES as usize);
+/// The memory of a share: 1 GiB for each slot's worker, and as much for the test's other processes.
+const SHARE_MEMORY: u64 = 3 << 30;
+
+/// Claims that may share the machine at one time. Both inputs respect cgroup limits.
+static SHARES: LazyLock<u32> = LazyLock::new(|| {
+    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    share_count(cores, Settings::machine_memory())
+});
+
+/// Tokio's semaphore is fair, so shared turns cannot overtake a waiting [`turn`].
+static MACHINE: LazyLock<Semaphore> = LazyLock::new(|| Semaphore::new(*SHARES as usize));
+
+/// A core for each slot, but two shares on a small machine: a server that starts or joins leaves a core idle.
+fn share_count(cores: usize, memory: u64) -> u32 {
+    let by_cores = u32::try_from(cores).unwrap_or(u32::MAX) / SLOTS;
+    let by_memory = u32::try_from(memory / SHARE_MEMORY).unwrap_or(u32::MAX);
+    by_memory.clamp(1, by_cores.max(2))
+}
 
 /// The machine or a share of it, and a scratch directory, until this is dropped.
 pub(crate) struct Turn {
@@ -25,7 +44,7 @@ pub(crate) struct Turn {
 
 /// Waits until no other claim is being tried, and keeps others out.
 pub(crate) async fn turn() -> Result<Turn> {
-    take(SHARES).await
+    take(*SHARES).await
 }
 
 /// Waits for a share of the machine: for claims that hold however long things take.
@@ -35,9 +54,11 @@ pub(crate) async fn shared_turn() -> Result<Turn> {
 
 async fn take(shares: u32) -> Result<Turn> {
     let shares = MACHINE.acquire_many(shares).await?;
+    // The clients and origins of all tests share this process, whose soft limit is often 1,024.
+    raise_open_files()?;
     let scratch = tempfile::tempdir()?;
     Ok(Turn {
-        bench: Bench::new(binary(), scratch.path()),
+        bench: Bench::new(binary(), scratch.path()).with_slots(SLOTS),
         _scratch: scratch,
         _shares: shares,
     })
@@ -48,16 +69,17 @@ fn binary() -> OsString {
     std::env::var_os("FRAMELANE_BINARY").unwrap_or_else(|| env!("CARGO_BIN_EXE_framelane").into())
 }
 
-/// The command line, whose local renders get the worker memory of test servers.
+/// The command line, whose local renders get the slots and worker memory of test servers.
 pub(crate) fn cli() -> Command {
     let mut command = Command::new(binary());
+    command.env("FRAMELANE__RENDER__SLOTS", SLOTS.to_string());
     command.env("FRAMELANE__RENDER__WORKER_MEMORY", WORKER_MEMORY);
     command
 }
 
 /// Options for a node of the built binary.
 pub(crate) fn node() -> NodeOptions {
-    NodeOptions::new(binary())
+    NodeOptions::new(binary()).slots(SLOTS)
 }
 
 /// Hides the font families that are installed on this machine.
@@ -65,4 +87,22 @@ pub(crate) fn without_installed_fonts(options: NodeOptions) -> NodeOptions {
     options
         .variable("XDG_DATA_HOME", "/nonexistent")
         .variable("XDG_DATA_DIRS", "/nonexistent")
+}
+
+#[test]
+fn the_scarcer_of_cores_and_memory_limits_the_shares() {
+    for (cores, gib, shares) in [
+        (2, 24, 2),
+        (2, 7, 2),
+        (8, 16, 4),
+        (32, 128, 16),
+        (32, 16, 5),
+        (32, 2, 1),
+    ] {
+        assert_eq!(
+            share_count(cores, gib << 30),
+            shares,
+            "{cores} cores, {gib} GiB"
+        );
+    }
 }

@@ -150,6 +150,7 @@ pub struct Bench {
     binary: PathBuf,
     former: Option<PathBuf>,
     scratch: PathBuf,
+    slots: Option<u32>,
 }
 
 impl Bench {
@@ -159,6 +160,7 @@ impl Bench {
             binary: binary.into(),
             former: None,
             scratch: scratch.into(),
+            slots: None,
         }
     }
 
@@ -169,6 +171,13 @@ impl Bench {
         self
     }
 
+    /// Sets the slots of nodes whose claim sets none, instead of one per core.
+    #[must_use]
+    pub fn with_slots(mut self, slots: u32) -> Self {
+        self.slots = Some(slots);
+        self
+    }
+
     /// The earlier build, if one is named.
     pub fn former(&self) -> Option<&Path> {
         self.former.as_deref()
@@ -176,7 +185,11 @@ impl Bench {
 
     /// Options for a node of the binary.
     pub fn node(&self) -> NodeOptions {
-        NodeOptions::new(&self.binary)
+        let options = NodeOptions::new(&self.binary);
+        match self.slots {
+            Some(slots) => options.slots(slots),
+            None => options,
+        }
     }
 
     /// The binary under test.
