@@ -75,14 +75,8 @@ ifneq ($(CURDIR),$(BUILD_CACHE_COPY))
 lint test test-long: setup-test
 	@.ci/cached $(MAKE) --no-print-directory $@ $(if $(FACES),FACES=$(abspath $(FACES)))
 else
-# Some end-to-end tests measure time and memory, so nothing runs beside them.
-test: $(CONSOLE_TOOLS) ## everything: units, properties, goldens, media, end to end and in a browser (SKIP="name …")
-	@begun=$$(date +%s) && \
-	cargo test --workspace --locked --no-run && built=$$(date +%s) && \
-	{ $(TEST) --test main -- end_to_end:: $(SKIP:%=--skip %); status=$$?; } && \
-	tested=$$(date +%s) && $(MAKE) --no-print-directory -j2 -O -k test-rust test-browser test-schema && \
-	ended=$$(date +%s) && { ((status == 0)) || { echo "make test: end-to-end tests failed; see above"; false; }; } && \
-	echo "make test: ok; build $$((built - begun)) s, end to end $$((tested - built)) s, other tests $$((ended - tested)) s"
+test: $(CONSOLE_TOOLS) ## everything: units, properties, goldens, media, end to end and in a browser (ONLY="name …", SKIP="name …")
+	@.ci/test env $(TEST)
 
 test-long: ## the large forms of the simulation, the corpus and the property tests, and real faces (FACES=directory)
 	$(MAKE) --no-print-directory simulation SEEDS=1000

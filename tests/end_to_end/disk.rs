@@ -1,6 +1,5 @@
 //! A data directory on a disk that fills up: by uploads, by what is on no record, and from outside.
 
-use std::io::Write as _;
 use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
@@ -14,6 +13,7 @@ use cluster::disk_space::DiskSpace;
 use serde_json::{Value, json};
 
 use crate::support::server::turn;
+use crate::support::skip;
 
 /// A render of a short text takes a second or two on an idle machine.
 const LIMIT: Duration = Duration::from_secs(60);
@@ -49,8 +49,8 @@ async fn a_disk_that_fills_up_ends_nothing_and_work_goes_on_once_there_is_space(
     let disk = match SmallDisk::mount(&turn.bench.file("disk"), "64m")? {
         Mounted::Disk(disk) => disk,
         Mounted::Forbidden(reason) => {
-            let skipped = format!("SKIPPED: this system forbids user namespaces: {reason}\n");
-            return Ok(std::io::stderr().write_all(skipped.as_bytes())?);
+            skip::report(&format!("this system forbids user namespaces: {reason}"));
+            return Ok(());
         }
     };
     let binary = Path::new(env!("CARGO_BIN_EXE_framelane"));
@@ -136,8 +136,8 @@ async fn on_a_short_disk_only_who_keeps_much_of_it_is_refused() -> Result<()> {
     let disk = match SmallDisk::mount(&turn.bench.file("disk"), "64m")? {
         Mounted::Disk(disk) => disk,
         Mounted::Forbidden(reason) => {
-            let skipped = format!("SKIPPED: this system forbids user namespaces: {reason}\n");
-            return Ok(std::io::stderr().write_all(skipped.as_bytes())?);
+            skip::report(&format!("this system forbids user namespaces: {reason}"));
+            return Ok(());
         }
     };
     let binary = Path::new(env!("CARGO_BIN_EXE_framelane"));

@@ -4,6 +4,8 @@
 use serde_json::json;
 
 use super::{image, scene, text, video, with};
+#[cfg(feature = "gpu")]
+use crate::support::backends::own_gpu;
 use crate::support::golden::{golden, staged};
 
 goldens! {
@@ -239,7 +241,7 @@ fn a_crop_that_leaves_next_to_nothing_is_drawn() {
 fn every_picture_keeps_its_own_table() {
     use framelane::render::gpu::GpuCompositor;
     use framelane::render::{Compositor as _, Graph};
-    let Ok(mut gpu) = GpuCompositor::new("auto") else {
+    let Some(mut gpu) = own_gpu() else {
         return;
     };
     let layers = |brightness: u32| {
@@ -273,10 +275,8 @@ fn every_picture_keeps_its_own_table() {
 #[cfg(feature = "gpu")]
 #[test]
 fn a_frame_that_needs_much_memory_is_the_same_with_little() {
-    use framelane::render::gpu::GpuCompositor;
     use framelane::render::{Compositor as _, Graph};
-    // The other goldens fail where there must be a GPU.
-    let Ok(mut gpu) = GpuCompositor::new("auto") else {
+    let Some(mut gpu) = own_gpu() else {
         return;
     };
     let blurred = |x: u32, mode: &str| {
@@ -305,8 +305,7 @@ fn a_frame_that_needs_much_memory_is_the_same_with_little() {
 fn a_frame_that_failed_leaves_no_empty_textures() {
     use framelane::render::gpu::GpuCompositor;
     use framelane::render::{Compositor as _, Graph};
-    // The other goldens fail where there must be a GPU.
-    let Ok(mut gpu) = GpuCompositor::new("auto") else {
+    let Some(mut gpu) = own_gpu() else {
         return;
     };
     let (scene, pictures) = staged(&scene(&[

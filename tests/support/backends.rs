@@ -2,6 +2,8 @@
 
 use framelane::render::Compositor;
 use framelane::render::cpu::CpuCompositor;
+#[cfg(feature = "gpu")]
+use framelane::render::{RenderError, gpu::GpuCompositor};
 
 /// Runs `test` on the CPU and on the GPU, without shortcuts.
 pub(crate) fn each_backend(mut test: impl FnMut(&mut dyn Compositor)) {
@@ -14,15 +16,8 @@ pub(crate) fn on_gpu(_: bool, _: impl FnOnce(&mut dyn Compositor)) {}
 
 /// Skips `test` on a machine without an adapter, unless `FRAMELANE_REQUIRE_GPU` is set.
 #[cfg(feature = "gpu")]
-#[expect(
-    clippy::print_stderr,
-    reason = "reports why half of a test was skipped"
-)]
 pub(crate) fn on_gpu(shortcuts: bool, test: impl FnOnce(&mut dyn Compositor)) {
     use std::sync::{Mutex, OnceLock, PoisonError};
-
-    use framelane::render::RenderError;
-    use framelane::render::gpu::GpuCompositor;
 
     static GPUS: [OnceLock<Result<Mutex<GpuCompositor>, RenderError>>; 2] =
         [const { OnceLock::new() }; 2];
@@ -36,12 +31,21 @@ pub(crate) fn on_gpu(shortcuts: bool, test: impl FnOnce(&mut dyn Compositor)) {
     });
     match opened {
         Ok(gpu) => test(&mut *gpu.lock().unwrap_or_else(PoisonError::into_inner)),
-        Err(error) => {
-            assert!(
-                std::env::var_os("FRAMELANE_REQUIRE_GPU").is_none(),
-                "{error}"
-            );
-            eprintln!("skipped on the GPU: {error}");
-        }
+        Err(error) => skip_gpu(error),
     }
+}
+
+/// A compositor that no other test uses. `None` skips the test, as [`on_gpu`] does.
+#[cfg(feature = "gpu")]
+pub(crate) fn own_gpu() -> Option<GpuCompositor> {
+    GpuCompositor::new("auto").inspect_err(skip_gpu).ok()
+}
+
+#[cfg(feature = "gpu")]
+fn skip_gpu(error: &RenderError) {
+    assert!(
+        std::env::var_os("FRAMELANE_REQUIRE_GPU").is_none(),
+        "{error}"
+    );
+    super::skip::report(&format!("no GPU: {error}"));
 }

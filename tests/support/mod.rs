@@ -6,4 +6,6 @@ pub(crate) mod clips;
 pub(crate) mod golden;
 #[cfg(feature = "gst")]
 pub(crate) mod server;
+#[cfg(any(feature = "gpu", feature = "gst"))]
+pub(crate) mod skip;
 pub(crate) mod zip;

@@ -1,5 +1,9 @@
 //! The built-in composition, with the engines of this build.
 
+#[cfg(all(feature = "gst", feature = "gpu"))]
+#[path = "../../../tests/support/skip.rs"]
+mod skip;
+
 use super::*;
 
 fn render(tools: &mut Tools) -> Result<Digest, Failure> {
@@ -16,13 +20,12 @@ fn the_composition_is_valid_and_uses_both_files() {
 
 #[cfg(all(feature = "gst", feature = "gpu"))]
 #[test]
-#[expect(clippy::print_stderr, reason = "reports why the test was skipped")]
 fn every_run_makes_the_same_bytes() {
     let settings = WorkerSettings::default();
     let first = render(&mut Tools::new(&settings));
     let first = match first {
         Err(failure) if std::env::var_os("FRAMELANE_REQUIRE_GPU").is_none() => {
-            eprintln!("skipped: {}", failure.message);
+            skip::report(&failure.message);
             return;
         }
         first => first.unwrap(),

@@ -3,8 +3,9 @@
 
 mod diagnostics;
 mod manifests;
+#[path = "../../../../tests/support/skip.rs"]
+mod skip;
 
-use std::io::Write as _;
 use std::net::{IpAddr, Ipv4Addr};
 use std::os::unix::fs::PermissionsExt as _;
 use std::sync::Arc;
@@ -27,11 +28,6 @@ use crate::{LocalStore, ObjectStore as _, digest};
 /// Looks public, and leads to loopback.
 const OUTSIDE: &str = "93.184.215.14";
 
-/// Says so past the test harness, which keeps what passing tests print to itself.
-fn skipped(why: &str) {
-    let _ = writeln!(std::io::stderr(), "SKIPPED: {why}");
-}
-
 /// The real program, or a notice on stderr that it is not installed.
 fn real() -> Option<YtDlp> {
     let found = YtDlp::find("auto");
@@ -40,7 +36,7 @@ fn real() -> Option<YtDlp> {
             std::env::var_os("FRAMELANE_REQUIRE_YTDLP").is_none(),
             "yt-dlp is not installed, and FRAMELANE_REQUIRE_YTDLP is set"
         );
-        skipped("yt-dlp is not installed, so nothing is known of video pages");
+        skip::report("yt-dlp is not installed, so nothing is known of video pages");
     }
     found
 }
@@ -406,7 +402,7 @@ async fn it_can_write_and_connect_nowhere_else() {
         .handle_access(AccessFs::from_write(landlock::ABI::V4))
         .and_then(|rules| rules.handle_access(AccessNet::from_all(landlock::ABI::V4)));
     if hard.and_then(landlock::Ruleset::create).is_err() {
-        skipped("this kernel cannot fence a program in (Landlock from Linux 6.7 on)");
+        skip::report("this kernel cannot fence a program in (Landlock from Linux 6.7 on)");
         return;
     }
     let (silent_port, connections) = silent().await;

@@ -1,5 +1,8 @@
 //! The GPU backend against the CPU backend.
 
+#[path = "../../../../../tests/support/skip.rs"]
+mod skip;
+
 use std::sync::{LazyLock, Mutex, PoisonError};
 
 use framelane_render::RenderError;
@@ -13,7 +16,6 @@ use super::footage::{Footage, SMALL};
 use crate::clip::{Clip, max_difference};
 
 /// Skips `test` on a machine without an adapter, unless `FRAMELANE_REQUIRE_GPU` is set.
-#[expect(clippy::print_stderr, reason = "reports why a test was skipped")]
 fn on_gpu(test: impl FnOnce(&mut GpuCompositor)) {
     static GPU: LazyLock<Result<Mutex<GpuCompositor>, RenderError>> =
         LazyLock::new(|| GpuCompositor::new("auto").map(Mutex::new));
@@ -24,7 +26,7 @@ fn on_gpu(test: impl FnOnce(&mut GpuCompositor)) {
                 std::env::var_os("FRAMELANE_REQUIRE_GPU").is_none(),
                 "{error}"
             );
-            eprintln!("skipped on the GPU: {error}");
+            skip::report(&format!("no GPU: {error}"));
         }
     }
 }
