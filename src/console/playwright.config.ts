@@ -1,7 +1,15 @@
 import { execSync } from "node:child_process";
+import { existsSync, mkdirSync } from "node:fs";
+import { homedir } from "node:os";
 import { defineConfig } from "@playwright/test";
 
 const lookup = "command -v chromium || command -v google-chrome || command -v chromium-browser";
+
+// A snap has a private /tmp, so the profile, downloads and uploads go into its own directory.
+if (existsSync("/snap/bin/chromium")) {
+  process.env.TMPDIR = `${homedir()}/snap/chromium/common`;
+  mkdirSync(process.env.TMPDIR, { recursive: true });
+}
 
 export default defineConfig({
   testDir: "tests",

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use serde_json::{Value, json};
+use tempfile::TempDir;
 
 use super::{RECTANGLE, canvas, frame, on_all_backends, shape, with};
 
@@ -131,7 +132,22 @@ fn cases() -> Vec<(Value, String)> {
     ]
 }
 
-pub(super) fn screenshot(directory: &Path, body: &str) -> image::RgbImage {
+/// A directory that Chromium can read and write. A snap has a private `/tmp`, and no access to hidden directories
+/// such as `~/.cache`. Its own directory suits any other Chromium too.
+fn browser_directory() -> TempDir {
+    let parent = match std::env::home_dir() {
+        Some(home) if Path::new("/snap/bin/chromium").is_file() => {
+            home.join("snap/chromium/common")
+        }
+        _ => std::env::temp_dir(),
+    };
+    std::fs::create_dir_all(&parent).unwrap();
+    tempfile::tempdir_in(parent).unwrap()
+}
+
+pub(super) fn screenshot(body: &str) -> image::RgbImage {
+    let directory = browser_directory();
+    let directory = directory.path();
     let page = format!(
         "<!doctype html><style>*{{margin:0;background:black}}svg{{display:block}}</style>{body}"
     );
@@ -183,7 +199,7 @@ fn shapes_and_gradients_match_chromium() {
             svg.replace("ID", &format!("g{index}"))
         )
     });
-    let page = screenshot(directory, &svgs.collect::<String>());
+    let page = screenshot(&svgs.collect::<String>());
     let compositions: Vec<_> = cases
         .iter()
         .map(|(fields, _)| canvas(&[shape(fields)]))

@@ -64,8 +64,7 @@ fn a_follower_is_within_a_pixel_of_chromiums() {
             .unwrap();
         }
     }
-    let directory = tempfile::tempdir().unwrap();
-    let page = screenshot(directory.path(), &html);
+    let page = screenshot(&html);
     let mut errors = Vec::new();
     for (row, composition) in (0..).zip(&compositions) {
         let pixels = frame(composition, 10);

@@ -1,8 +1,10 @@
 /** A real server for each test, and a page that fails the test on any console error. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { copyFileSync } from "node:fs";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
+import { basename } from "node:path";
 import { createInterface } from "node:readline";
 import { test as base, expect } from "@playwright/test";
 import axe from "axe-core";
@@ -32,6 +34,17 @@ export const test = base.extend({
     child.kill("SIGKILL");
     await exit;
     await rm(data, { recursive: true, maxRetries: 5 });
+  },
+  /** Copies a file to where the browser can read it. A snap cannot read the build cache, which is in a hidden directory. */
+  // eslint-disable-next-line no-empty-pattern -- Playwright requires the pattern.
+  browserCopy: async ({}, use) => {
+    const directory = await mkdtemp(`${tmpdir()}/framelane-`);
+    await use((path) => {
+      const copy = `${directory}/${basename(path)}`;
+      copyFileSync(path, copy);
+      return copy;
+    });
+    await rm(directory, { recursive: true });
   },
   baseURL: ({ server }, use) => use(server.edge),
   page: async ({ page, provoked }, use) => {

@@ -89,7 +89,7 @@ test("a value becomes a variable, and literal braces stay literal", async ({ pag
   expect(await source(page)).toBe(original);
 });
 
-test("elements are added, duplicated, reordered and deleted by mouse and keyboard", async ({ page }) => {
+test("elements are added, duplicated, reordered and deleted by mouse and keyboard", async ({ page, browserCopy }) => {
   const rows = page.getByRole("treeitem").locator("span");
   await page.goto("/play");
   await row(page, "hello").dragTo(row(page, "hint"));
@@ -113,7 +113,7 @@ test("elements are added, duplicated, reordered and deleted by mouse and keyboar
   await expect(box(page, "elements[2].elements[0].elements[2]")).toHaveAttribute("data-selected", "true");
   const sample = await field(page, "source_url").inputValue();
   const [chooser] = await Promise.all([page.waitForEvent("filechooser"), button(page, "Upload source_url").click()]);
-  await chooser.setFiles("../../docs/examples/media/logo.svg");
+  await chooser.setFiles(browserCopy("../../docs/examples/media/logo.svg"));
   await expect(field(page, "source_url")).not.toHaveValue(sample);
   await expectValid(page);
 });

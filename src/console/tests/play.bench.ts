@@ -5,14 +5,17 @@ import { draft, replace, test } from "./fixtures";
 
 test.use({ settings: { FRAMELANE__RENDER__SLOTS: "0" } });
 
-test("an edit within one segment plays in at most 0.4 × the time of the first play", async ({ page }, testInfo) => {
+test("an edit within one segment plays in at most 0.4 × the time of the first play", async ({
+  page,
+  browserCopy,
+}, testInfo) => {
   const clip = testInfo.outputPath("clip.mp4");
   // The hue drifts, so that no frame repeats.
   const options = "-vf scale=1920:1080,setpts=N/30/TB,hue=h=2*t -r 30 -t 30 -preset veryfast";
   execSync(`ffmpeg -v error -stream_loop -1 -i ../../docs/examples/media/clip.mp4 ${options} '${clip}'`);
   await page.goto("/play");
   await replace(page, { width: 1920, height: 1080, duration: 30, elements: [] });
-  await page.locator("[type=file]").setInputFiles(clip);
+  await page.locator("[type=file]").setInputFiles(browserCopy(clip));
   await expect(page.locator(".track [data-type=video]")).toBeVisible();
   const composition = await draft(page);
   const seconds = [];

@@ -70,7 +70,7 @@ test("a voice adds a narrated scene, whose length the preview estimates", async 
   await expect(page.getByRole("log")).toContainText("word times are estimated");
 });
 
-test("a dropped file is uploaded, scrubbed, rendered and played", async ({ page }, testInfo) => {
+test("a dropped file is uploaded, scrubbed, rendered and played", async ({ page, browserCopy }, testInfo) => {
   const clip = testInfo.outputPath("clip.mp4");
   execSync(`ffmpeg -v error -filter_complex 'color=red:64x36:d=2[a];color=blue:64x36:d=1[b];[a][b]concat' '${clip}'`);
   const logo = testInfo.outputPath("mark.png");
@@ -102,12 +102,8 @@ test("a dropped file is uploaded, scrubbed, rendered and played", async ({ page 
   await choose(page, "Effect", "invert");
   await corner(page).toBe("0111");
 
-  await page
-    .locator("[type=file]")
-    .setInputFiles([
-      ...["teal-orange.cube", "captions.srt", "photo-3.jpg"].map((name) => `../../docs/examples/media/${name}`),
-      logo,
-    ]);
+  const media = ["teal-orange.cube", "captions.srt", "photo-3.jpg"].map((name) => `../../docs/examples/media/${name}`);
+  await page.locator("[type=file]").setInputFiles([...media, logo].map(browserCopy));
   const uploaded = expect.stringContaining("/upload_");
   await expect
     .poll(() => draft(page))
@@ -150,10 +146,14 @@ test("an effect on the starter adds a photo, and an example opens with its media
   await audit(page);
 });
 
-test("Space plays a draft with audio in a loop, and an edit cancels an unfinished one", async ({ page, request }) => {
+test("Space plays a draft with audio in a loop, and an edit cancels an unfinished one", async ({
+  page,
+  request,
+  browserCopy,
+}) => {
   await page.goto("/play");
   await replace(page, { ...title(), width: 1280, height: 720, webhook_url: "https://receiver.invalid/" });
-  await page.locator("[type=file]").setInputFiles("../../docs/examples/media/music.mp3");
+  await page.locator("[type=file]").setInputFiles(browserCopy("../../docs/examples/media/music.mp3"));
   await page.locator(".track [data-type=audio]").click();
   await page.keyboard.press("Space");
   const video = page.getByLabel("Draft");

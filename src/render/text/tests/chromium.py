@@ -89,7 +89,7 @@ document.fonts.ready.then(async () => {
 
 def page():
     faces = "".join(
-        f"@font-face{{font-family:'{name}';src:url('{(FONTS / file).as_uri()}')}}"
+        f"@font-face{{font-family:'{name}';src:url('fonts/{file}')}}"
         for name, file in FAMILIES.items()
     )
     names = ",".join(f"'{name}'" for name in FAMILIES)
@@ -127,7 +127,13 @@ def lines(seen):
 
 def main():
     browser = shutil.which("chromium") or sys.exit("chromium is not on the path")
-    with tempfile.TemporaryDirectory() as directory:
+    parent = None
+    # A snap has a private /tmp, and may not be able to read the checkout.
+    if pathlib.Path("/snap/bin/chromium").is_file():
+        parent = pathlib.Path.home() / "snap/chromium/common"
+        parent.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=parent) as directory:
+        shutil.copytree(FONTS, pathlib.Path(directory) / "fonts")
         file = pathlib.Path(directory) / "page.html"
         file.write_text(page(), encoding="utf-8")
         flags = [
