@@ -66,6 +66,48 @@ jobs:
       - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
       - run: make ${{ matrix.target }}
 
+  arm64:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-24.04
+    # The target needs Debian 12 on x86-64.
+    container: rust:1.95-bookworm
+    timeout-minutes: 300
+    env:
+      CARGO_INCREMENTAL: "0"
+    steps:
+      - uses: actions/checkout@v4
+      # The checkout belongs to the runner's user, and the container runs as root.
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: apt-get update
+      - run: make test-arm64
+
+  upgrade:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    env:
+      LAST_RELEASE: 98efc75b010363b101bbbf01ecf4b5cbce3b9e8e
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The default fetches only the newest commit.
+          fetch-depth: 0
+      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - run: .ci/setup test
+      - id: former
+        run: |
+          binary=$(.ci/former "$LAST_RELEASE")
+          echo "FORMER=$binary" >>"$GITHUB_ENV"
+      - run: make acceptance CLAIMS=growth FORMER="$FORMER"
+      - if: ${{ !cancelled() && steps.former.outcome == 'success' }}
+        run: make chaos LINE=upgrade FORMER="$FORMER" SEED=${{ github.run_number }}
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: upgrade-runs
+          path: target/chaos/
+          if-no-files-found: ignore
+
   # These two jobs run as root: they mount disks, and give processes networks of their own.
   chaos:
     if: github.event_name == 'schedule'
