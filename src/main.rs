@@ -3,5 +3,6 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    framelane::cli::run()
+    // The variable is read here, so that a new commit recompiles only this file.
+    framelane::cli::run_with_commit(option_env!("FRAMELANE_COMMIT"))
 }

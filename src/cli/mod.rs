@@ -42,6 +42,7 @@ mod task;
 mod transcribe;
 mod validate;
 mod values;
+mod version;
 
 use std::fmt::Arguments;
 use std::io::{self, Write as _};
@@ -49,7 +50,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, FromArgMatches as _, Parser, Subcommand};
 
 use crate::settings::{Settings, SettingsError};
 
@@ -246,7 +247,15 @@ struct ServerFlags {
 
 /// Reads the call, carries it out, and returns its exit status.
 pub fn run() -> ExitCode {
-    match Call::parse().command {
+    run_with_commit(None)
+}
+
+/// Like [`run`], with the build's commit for `--version`.
+#[doc(hidden)]
+pub fn run_with_commit(commit: Option<&str>) -> ExitCode {
+    let matches = version::command(commit).get_matches();
+    let call = Call::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    match call.command {
         Command::Serve {
             flags,
             accept_clock,
