@@ -25,6 +25,8 @@ $(CONSOLE_TOOLS): src/console/package-lock.json | setup-test
 	cd src/console && npm ci --ignore-scripts --no-audit --no-fund
 
 deb: export FRAMELANE_REQUIRE_CONSOLE := 1
+# The commit that `framelane --version` prints. A source archive has none.
+deb image-test: export FRAMELANE_COMMIT ?= $(if $(wildcard .git),$(shell git describe --always --dirty --abbrev=8 --exclude '*'))
 
 demo: ## build, and render docs/examples/demo.json to demo.mp4
 	@begun=$$(date +%s) && .ci/setup && installed=$$(date +%s) && \

@@ -1,4 +1,4 @@
-# Publishes the container image, the Debian packages and the manual of a version tag, such as v0.1.0.
+# Publishes the container image, the Debian packages and the manual of a version tag, such as v0.1.1.
 name: release
 on:
   push:
@@ -7,51 +7,91 @@ on:
 permissions:
   contents: read
 
+env:
+  FRAMELANE_COMMIT: ${{ github.sha }}
+  REGISTRY: ${{ vars.REGISTRY || 'ghcr.io' }}
+
 jobs:
-  image:
+  version:
     runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - uses: actions/checkout@v4
+      - name: Check that Cargo.toml has the tag's version
+        run: grep -qxF "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+      - name: Check that kustomization.yaml has the tag's version
+        run: |
+          grep -qF "newTag: \"${GITHUB_REF_NAME#v}\"" config/deploy/kubernetes/kustomization.yaml
+
+  image:
+    needs: version
+    strategy:
+      matrix:
+        arch: [amd64, arm64]
+    runs-on: ${{ matrix.arch == 'arm64' && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
     timeout-minutes: 90
     permissions:
       contents: read
       packages: write
     steps:
       - uses: actions/checkout@v4
-      - name: Check that the tag is the version
-        run: grep -qxF "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - run: make image-test ENGINE=docker
       - uses: docker/login-action@v3
         with:
-          registry: ${{ vars.REGISTRY || 'ghcr.io' }}
+          registry: ${{ env.REGISTRY }}
           username: ${{ github.actor }}
           password: ${{ secrets.REGISTRY_TOKEN || github.token }}
       - name: Push the tested image
-        env:
-          REGISTRY: ${{ vars.REGISTRY || 'ghcr.io' }}
         run: |
-          for tag in "${GITHUB_REF_NAME#v}" latest; do
-            docker tag framelane "$REGISTRY/${GITHUB_REPOSITORY,,}:$tag"
-            docker push "$REGISTRY/${GITHUB_REPOSITORY,,}:$tag"
-          done
+          image=$REGISTRY/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}-${{ matrix.arch }}
+          docker tag framelane "$image"
+          docker push "$image"
 
   # A package depends on the libraries of the release that it was built on.
   deb:
+    needs: version
     strategy:
       matrix:
+        arch: [amd64, arm64]
         debian: [bookworm, trixie]
-    runs-on: ubuntu-24.04
+    runs-on: ${{ matrix.arch == 'arm64' && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
     container: rust:1.95-${{ matrix.debian }}
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
       - run: make deb
+      - name: Install the package and render with it
+        run: |
+          apt-get install -y ./target/debian/*.deb
+          framelane --version | grep -F "($FRAMELANE_COMMIT)"
+          framelane render docs/examples/title.json -o target/title.mp4
       - run: for file in target/debian/*.deb; do cp "$file" "$(basename "$file" .deb)_${{ matrix.debian }}.deb"; done
       - uses: actions/upload-artifact@v4
         with:
-          name: ${{ matrix.debian }}
+          name: deb-${{ matrix.debian }}-${{ matrix.arch }}
           path: "*.deb"
 
-  publish:
+  # The version's tag and `latest` are set only once every build has passed.
+  manifest:
     needs: [image, deb]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      packages: write
+    steps:
+      - uses: docker/login-action@v3
+        with:
+          registry: ${{ env.REGISTRY }}
+          username: ${{ github.actor }}
+          password: ${{ secrets.REGISTRY_TOKEN || github.token }}
+      - name: Push one manifest list for both architectures
+        run: |
+          image=$REGISTRY/${GITHUB_REPOSITORY,,}
+          version=${GITHUB_REF_NAME#v}
+          docker buildx imagetools create --tag "$image:$version" --tag "$image:latest" "$image:$version"-{amd64,arm64}
+
+  publish:
+    needs: manifest
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
@@ -59,15 +99,16 @@ jobs:
     steps:
       - uses: actions/download-artifact@v4
         with:
-          pattern: "{bookworm,trixie}"
+          pattern: deb-*
           merge-multiple: true
       - run: sha256sum ./*.deb > SHA256SUMS
       - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --generate-notes ./*.deb SHA256SUMS
         env:
           GH_TOKEN: ${{ github.token }}
 
-  # Independent of the other jobs, so that a repository without GitHub Pages still gets its release.
+  # No job depends on this one, so that a repository without GitHub Pages still gets its release.
   docs:
+    needs: version
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     concurrency: pages
@@ -80,8 +121,6 @@ jobs:
       url: ${{ steps.deploy.outputs.page_url }}
     steps:
       - uses: actions/checkout@v4
-      - name: Check that the tag is the version
-        run: grep -qxF "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
       - run: make docs REPOSITORY="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       - uses: actions/upload-pages-artifact@v3
