@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: image-test speech deb clients docs pictures golden-diff help setup setup-test demo cluster test test-long test-rust test-browser test-schema lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
+.PHONY: image-test speech deb clients docs pictures golden-diff help setup setup-test demo cluster test test-long test-arm64 test-rust test-browser test-schema lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
 
 # Every release build selects the whole workspace, so that all resolve the same features and share their artifacts.
 # The build cache's clippy-driver is for test builds: it turns MIR optimisations off.
@@ -12,7 +12,7 @@ TARGET := $(or $(CARGO_TARGET_DIR),target)
 BIN := $(TARGET)/release
 
 help: ## list the targets
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 14
+	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):.*## (.*)/\1\t\2/' | expand -t 14
 
 setup: ## install missing native packages (Debian, Ubuntu) and font families
 	@.ci/setup
@@ -104,6 +104,16 @@ lint: $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, tsc, ESLint, layers, file
 	npm --prefix src/console run lint
 	.ci/clippy
 endif
+
+test-arm64: ## cross-compile for AArch64, and compare it with x86-64 under QEMU (FACES=directory, FRAMELANE_BINARY=x86-64 build)
+	@.ci/setup arm64
+	$(if $(FRAMELANE_BINARY),,$(RELEASE) --bin framelane-speech)
+	.ci/arm64/cargo build --locked --workspace --bin framelane --bin framelane-speech --test main --test catalogue
+	.ci/arm64/cargo test --locked -p shaders
+	.ci/arm64/cargo test --locked --workspace --test main --test catalogue --no-fail-fast -- \
+	golden:: motions:: transitions:: values:: captions:: graphics:: --skip end_to_end::
+	.ci/arm64/compare "$(or $(FRAMELANE_BINARY),$(BIN)/framelane)"
+	@echo "make test-arm64: ok"
 
 check: lint ## everything that can be checked without running the product
 	.ci/optional taplo taplo fmt --check
