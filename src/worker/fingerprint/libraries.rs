@@ -374,7 +374,7 @@ mod tests {
     fn jit_output_and_devices_are_ignored() {
         for path in [
             "/memfd:swiftshader_jit (deleted)",
-            "/memfd:/.glXXXXXX (deleted)",
+            "/memfd:/.glAb12Cd (deleted)",
             "/SYSV00000000 (deleted)",
             "/anon_hugepage (deleted)",
             "/tmp/#1234 (deleted)",
