@@ -147,6 +147,7 @@ fn change_label(change: &Change) -> String {
     let name = change.name;
     match change.presence {
         _ if !change.is_rendered => format!("`{name}` is not supported"),
+        Presence::Required if name == "duration" => format!("`{name}` is required outside a box"),
         Presence::Required => format!("`{name}` is required"),
         Presence::Optional => format!("`{name}` is optional"),
         Presence::Default(json) => format!("`{name}` defaults to `{json}`"),

@@ -46,6 +46,17 @@ pub fn json_schema() -> Value {
         json!({ "required": ["speech"], "properties": { "speech": { "type": "object" } } });
     audio["then"] = json!({ "not": given("source_url") });
     audio["else"] = given("source_url");
+    // In a box every element may omit `duration`, and one definition serves all parents.
+    let optional = definitions["video"]["properties"]["duration"].clone();
+    for table in Elements::TABLES {
+        let element = &mut definitions[table.name];
+        if let Some(Value::Array(required)) = element.get_mut("required")
+            && required.contains(&json!("duration"))
+        {
+            required.retain(|name| name != "duration");
+            element["properties"]["duration"] = optional.clone();
+        }
+    }
     add_templates(&mut schema, &mut definitions);
     schema["properties"][SCHEMA_FIELD] = json!({
         "type": ["string", "null"],

@@ -112,8 +112,9 @@ object! {
         /// previous one.
         time: MediaTime, or "0" = SecondsOr(Seconds::MOMENT, Nested::<RelativeTime>::NEW);
         /// Duration in seconds. For video and audio it defaults to the length of the trimmed source. A clip up to 0.25 s
-        /// shorter holds its last frame; a longer `duration` needs `loop`, `hold` or `freeze_at`. Text requires it, except that
-        /// captions default to the end of the last cue, or of the clip that they follow. A scene defaults to the end of its last element.
+        /// shorter holds its last frame; a longer `duration` needs `loop`, `hold` or `freeze_at`. Image, media, shape and text
+        /// elements require it outside a box. Captions default to the end of the last cue, or of the clip that they follow.
+        /// A scene defaults to the end of its last element.
         duration: MediaTime, optional = SecondsOr(Seconds::LENGTH, EndOrShare);
         /// `false` disables the element: it is not drawn or mixed, and its media is not fetched.
         visible: bool, or "true" = Bool;
