@@ -311,3 +311,11 @@ async fn a_project_retains_an_upload_that_an_expression_names() {
         );
     }
 }
+
+#[tokio::test]
+async fn an_unknown_field_s_error_lists_each_known_field_once() {
+    let batch = json!({"render_request": template(), "rows": [{"name": "Cy"}], "colour": 1});
+    let error = World::new().post("/v1/batches", &batch).await.json();
+    let message = error["error"]["details"][0]["message"].as_str().unwrap();
+    assert_eq!(message.matches("project_id").count(), 1, "{message}");
+}
