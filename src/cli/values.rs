@@ -83,6 +83,7 @@ impl ValueFlags {
                 read.with_context(|| format!("`{}` is not a JSON object", file.display()))?,
                 file,
             );
+            values.shift_remove("$schema");
         }
         template
             .set_values(&mut values, &self.set)

@@ -81,8 +81,10 @@ async fn every_route_that_takes_a_composition_ignores_its_schema_field() {
     let render = world.post(&format!("{path}/renders"), &json!({})).await;
     assert_has(&render, 202, "queued");
 
-    let batch = json!({"render_request": request, "rows": [{"name": "Cy"}]});
-    assert_has(&world.post("/v1/batches", &batch).await, 202, "batch_");
+    let mut body = json!({"$schema": "body.json", "render_request": request});
+    assert_eq!(world.post("/v1/projects", &body).await.status, 201);
+    body["rows"] = json!([{"name": "Cy"}]);
+    assert_has(&world.post("/v1/batches", &body).await, 202, "batch_");
 
     request["dry_run"] = json!(true);
     let preview = world.post("/v1/preview", &request).await.json();

@@ -148,11 +148,12 @@ async fn paths_with_placeholders_render_as_in_a_single_render() -> Result<()> {
         json!({"name": "2", "plan": "blue", "badges": []}),
     ];
     directory.expect(BATCH, &json!(rows), "3 rendered").await?;
-    for (index, row) in rows.iter().enumerate() {
+    for (index, mut row) in rows.into_iter().enumerate() {
+        row["$schema"] = json!("values.schema.json");
         directory
             .expect(
                 "render template.json --values rows.json -o single.png",
-                row,
+                &row,
                 "written",
             )
             .await?;

@@ -3,7 +3,9 @@
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::composition::{Typed, Violation, ViolationCode, member, nearest, type_name};
+use crate::composition::{
+    SCHEMA_FIELD, Typed, Violation, ViolationCode, member, nearest, type_name,
+};
 
 /// Characters of a name or an option that a message quotes: the length of the longest valid ID.
 pub(super) const MAX_QUOTED: usize = 255;
@@ -61,7 +63,7 @@ impl<'a> Fields<'a> {
     /// Ends reading.
     ///
     /// # Errors
-    /// The violations, with one for each field that was not read.
+    /// The violations, with one for each field that was not read. A top-level `$schema` is ignored.
     pub fn finish(mut self) -> Result<(), Vec<Violation>> {
         let Some(object) = self.object.as_object() else {
             return Err(vec![wrong_type(self.path, "an object", self.object)]);
@@ -69,6 +71,7 @@ impl<'a> Fields<'a> {
         for name in object
             .keys()
             .filter(|name| !self.known.contains(&name.as_str()))
+            .filter(|name| !(self.path.is_empty() && *name == SCHEMA_FIELD))
             .take(100)
         {
             let path = member(self.path, name);
