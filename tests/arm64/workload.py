@@ -175,6 +175,7 @@ def main(binary: str, directory: str, *steps: str) -> None:
         try:
             getattr(workload, step)()
             (workload.results / f"{step}.done").touch()
+            os.sync()  # A timeout stops the virtual machine without a shutdown.
         except Exception:
             traceback.print_exc()
         print(f"{platform.machine()}: {step} took {time.monotonic() - start:.0f} s", flush=True)
