@@ -21,8 +21,8 @@ def call(path: str, body: dict | None = None) -> dict:
         return json.load(response)
 
 
-def expand(text: str) -> dict | None:
-    """Return a composition or an element as an expanded composition, or None if it is neither."""
+def parse(text: str) -> dict | None:
+    """Return a composition or an element as a composition, or None if it is neither."""
     try:
         # A dry run fetches nothing.
         value = json.loads(LOCAL_PATH.sub(r'"https://cdn.example/\1', text))
@@ -30,17 +30,22 @@ def expand(text: str) -> dict | None:
         return None
     if not isinstance(value, dict) or not value.keys() & {"type", "elements"}:
         return None
-    composition = {"elements": [value]} if "type" in value else value
-    response = call("/v1/preview", {**composition, "dry_run": True})
-    return (response.get("expanded") or composition) if response["valid"] else None
+    return {"elements": [value]} if "type" in value else value
 
 
 def compositions() -> Iterator[tuple[Path, dict]]:
-    for file in sorted(ROOT.glob("docs/examples/*.json")):
-        yield file, expand(file.read_text(encoding="utf-8")) or sys.exit(f"{file}: the server rejects it")
+    """Yield expanded compositions. An example must be valid; a page may show a fragment or an error."""
+    texts = [(file, file.read_text(encoding="utf-8")) for file in sorted(ROOT.glob("docs/examples/*.json"))]
     for page in sorted(ROOT.glob("docs/**/*.md")):
-        blocks = map(expand, BLOCK.findall(page.read_text(encoding="utf-8")))
-        yield from ((page, block) for block in blocks if block)
+        texts += [(page, block) for block in BLOCK.findall(page.read_text(encoding="utf-8"))]
+    for file, text in texts:
+        composition = parse(text)
+        response = call("/v1/preview", {**composition, "dry_run": True}) if composition else {}
+        if response.get("valid"):
+            yield file, response.get("expanded") or composition
+        elif file.suffix == ".json":
+            reason = json.dumps(response["violations"]) if response else "it is not a composition"
+            sys.exit(f"{file.relative_to(ROOT)}: the server rejects it: {reason}")
 
 
 def causes(error: ValidationError) -> list[ValidationError]:
