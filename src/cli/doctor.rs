@@ -353,7 +353,20 @@ fn check_voices(settings: &Settings) -> anyhow::Result<Vec<Finding>> {
 
 fn check_faces(settings: &Settings) -> Finding {
     match settings.face_model() {
-        Ok(Some(files)) => found("faces", files.model.display().to_string()),
+        Ok(Some(files)) => {
+            let path = files.model.display().to_string();
+            match crate::store::hash_file(&files.model) {
+                Ok((digest, _)) if digest.to_string() == super::models::YUNET_SHA256 => {
+                    found("faces", path)
+                }
+                _ => warning(
+                    "faces",
+                    format!(
+                        "`{path}` has the wrong SHA-256; remove it, and run `framelane models pull faces` again"
+                    ),
+                ),
+            }
+        }
         Ok(None) => Finding {
             absent: true,
             advice: Some("for `\"focus\": \"face\"`, run `framelane models pull faces`"),

@@ -2,10 +2,12 @@
 //!
 //! A render node starts it, and writes the request to stdin as a line of JSON. An error is the last line of stderr.
 
+mod ggml;
 mod speak;
 mod transcribe;
 
 use std::io::{self, Write as _};
+use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, ensure};
@@ -39,5 +41,13 @@ fn run() -> anyhow::Result<()> {
         &request.context(
             "invalid request; install framelane and framelane-speech of the same version",
         )?,
+    )
+}
+
+/// The error of a model file, with its remedy.
+fn unusable(path: &Path) -> String {
+    format!(
+        "failed to use `{}` (remove it, and run `framelane models pull` again)",
+        path.display()
     )
 }

@@ -1,10 +1,10 @@
 //! Transcribes one chunk with whisper.cpp, on one thread.
 //!
 //! After the request, stdin has 16 kHz mono s16le; stdout gets the tokens as JSON. Without
-//! audio it only checks the CPU and the model's header.
+//! audio it only checks the CPU, and that the model is complete.
 
 use std::io::{self, Read as _, Write as _};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::{Context as _, bail, ensure};
 use framelane_sandbox::{Mode, Policy};
@@ -13,6 +13,9 @@ use serde_json::{Value, json};
 use whisper_rs::{
     DtwMode, DtwModelPreset, FullParams, SamplingStrategy, WhisperContext, WhisperContextParameters,
 };
+
+use crate::ggml::{Header, ModelFile};
+use crate::unusable;
 
 /// Shorter audio is padded: dynamic time warping aborts on it.
 const MIN_SAMPLES: usize = 2 * 16_000;
@@ -52,9 +55,10 @@ pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
         ..Policy::default()
     };
     framelane_sandbox::confine(&policy)?.seal()?;
-    let preset = alignment_heads(&request.model).with_context(failed)?;
-    // whisper.cpp aborts on a file that ends before its tensors.
-    ensure!(size > 1 << 20, "{}: it is truncated", failed());
+    let damaged = || unusable(&request.model);
+    let (file, header) = ModelFile::open(&request.model).with_context(damaged)?;
+    let preset = alignment_heads(&header).with_context(failed)?;
+    file.check_complete(&header).with_context(damaged)?;
     let mut pcm = Vec::new();
     io::stdin().read_to_end(&mut pcm)?;
     let mut samples: Vec<f32> = pcm
@@ -72,18 +76,11 @@ pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
     Ok(writeln!(io::stdout(), "{result}")?)
 }
 
-/// The attention heads that follow time, by the sizes in a ggml file's header.
-fn alignment_heads(model: &Path) -> anyhow::Result<DtwModelPreset> {
-    let mut header = [[0; 4]; 11];
-    std::fs::File::open(model)?
-        .read_exact(header.as_flattened_mut())
-        .context("it is too short")?;
-    let [magic, vocabulary, .., layers, mels] = header.map(u32::from_le_bytes);
-    ensure!(
-        magic == u32::from_be_bytes(*b"ggml"),
-        "it is not a Whisper model in ggml format"
-    );
-    Ok(match (layers, mels, vocabulary == 51_864) {
+/// The attention heads that follow time, by the model's sizes.
+fn alignment_heads(header: &Header) -> anyhow::Result<DtwModelPreset> {
+    let layers = header.decoder_layers;
+    let is_english_only = header.vocabulary == 51_864;
+    Ok(match (layers, header.mel_bins, is_english_only) {
         (4, 80, true) => DtwModelPreset::TinyEn,
         (4, 80, false) => DtwModelPreset::Tiny,
         (6, 80, true) => DtwModelPreset::BaseEn,
@@ -131,7 +128,7 @@ fn transcribe(
     };
     options.dtw_parameters.mode = DtwMode::ModelPreset { model_preset };
     let context = WhisperContext::new_with_params(&request.model, options)
-        .context("failed to load the model")?;
+        .with_context(|| unusable(&request.model))?;
     let language = request
         .language
         .as_deref()

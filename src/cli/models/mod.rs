@@ -22,6 +22,8 @@ use super::ConfigFlags;
 const PIPER: &str = "rhasspy/piper-voices";
 const KOKORO: &str = "onnx-community/Kokoro-82M-v1.0-ONNX";
 const YUNET: &str = crate::worker::FaceModel::FILE;
+pub(super) const YUNET_SHA256: &str =
+    "8f2383e4dd3cfbb4553ea8718107fc0423210dc964f9f4280604804ed2552fa4";
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
@@ -140,7 +142,7 @@ async fn faces(hub: &Hub, model: &Path) -> anyhow::Result<()> {
     let remote = Remote {
         repository: "opencv/face_detection_yunet".to_owned(),
         path: YUNET.to_owned(),
-        sha256: "8f2383e4dd3cfbb4553ea8718107fc0423210dc964f9f4280604804ed2552fa4".to_owned(),
+        sha256: YUNET_SHA256.to_owned(),
         size: 232_589,
     };
     Ok(fs::rename(remote.download(hub, model).await?, model)?)

@@ -1,7 +1,7 @@
 //! Synthesises one chunk with Piper or Kokoro, on one thread.
 //!
 //! Stdout gets a line of JSON with the sample rate and the times and spoken forms of the items, and then mono s16le.
-//! Without items it only checks the libraries and the voice file.
+//! Without items it only checks the libraries and the voice file, and that the model is complete.
 
 mod espeak;
 mod kokoro;
@@ -24,6 +24,7 @@ use serde_json::json;
 use self::reader::Reader;
 use self::track::{Pause, Track};
 use self::voice::{Model, Voice};
+use crate::unusable;
 
 #[derive(Deserialize)]
 pub(crate) struct Request {
@@ -101,7 +102,9 @@ pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
     })?;
     let mut track = Track::new(voice.sample_rate(), chunk.rate, chunk.words.len());
     track.pauses.clone_from(&chunk.pauses);
-    if !utterances.is_empty() {
+    if utterances.is_empty() {
+        onnx::check_complete(&chunk.model).with_context(|| unusable(&chunk.model))?;
+    } else {
         let mut model = Model::load(&environment, &chunk.model, voice.as_ref())
             .with_context(|| unusable(&chunk.model))?;
         for utterance in &utterances {
@@ -159,11 +162,4 @@ fn open_voice(path: &Path) -> anyhow::Result<Box<dyn Voice>> {
         .check()
         .with_context(|| format!("`{name}` is not supported (choose another voice)"))?;
     Ok(Box::new(voice))
-}
-
-fn unusable(path: &Path) -> String {
-    format!(
-        "failed to use `{}` (remove it, and run `framelane models pull` again)",
-        path.display()
-    )
 }

@@ -1,4 +1,10 @@
-//! Edits of a serialised model. Field numbers are those of <https://github.com/onnx/onnx/blob/main/onnx/onnx.proto>.
+//! Checks and edits of a serialised model. Field numbers are those of <https://github.com/onnx/onnx/blob/main/onnx/onnx.proto>.
+
+use std::fs::File;
+use std::os::unix::fs::FileExt as _;
+use std::path::Path;
+
+use anyhow::{Context as _, ensure};
 
 const MODEL_GRAPH: usize = 7;
 const GRAPH_NODE: usize = 1;
@@ -14,6 +20,27 @@ struct Field<'a> {
     content: &'a [u8],
     /// With its tag and length.
     encoded: &'a [u8],
+}
+
+/// Checks that a model has a graph and ends with a field, without reading its weights.
+pub(super) fn check_complete(path: &Path) -> anyhow::Result<()> {
+    const TRUNCATED: &str = "it is truncated or damaged";
+    let file = File::open(path)?;
+    let size = file.metadata()?.len();
+    let mut offset = 0;
+    let mut has_graph = false;
+    while offset < size {
+        // Two varints.
+        let mut buffer = [0; 20];
+        let count = file.read_at(&mut buffer, offset)?;
+        let mut rest = &buffer[..count];
+        let (number, length) = field_header(&mut rest).context(TRUNCATED)?;
+        has_graph |= number == MODEL_GRAPH;
+        offset += (count - rest.len()) as u64;
+        offset = offset.saturating_add(length as u64);
+    }
+    ensure!(has_graph && offset == size, TRUNCATED);
+    Ok(())
 }
 
 /// Makes a tensor an output. Protobuf merges a repeated message into the first.
@@ -75,22 +102,30 @@ fn fields(mut rest: &[u8]) -> Option<Vec<Field<'_>>> {
     let mut fields = Vec::new();
     while !rest.is_empty() {
         let start = rest;
-        let tag = varint(&mut rest)?;
-        let length = match tag & 7 {
-            0 => varint(&mut rest).and(Some(0))?,
-            1 => 8,
-            2 => varint(&mut rest)?,
-            5 => 4,
-            _ => return None,
-        };
+        let (number, length) = field_header(&mut rest)?;
         let content = rest.split_off(..length)?;
         fields.push(Field {
-            number: tag >> 3,
+            number,
             content,
             encoded: &start[..start.len() - rest.len()],
         });
     }
     Some(fields)
+}
+
+/// The number of the next field, and the length of its content.
+fn field_header(rest: &mut &[u8]) -> Option<(usize, usize)> {
+    let tag = varint(rest)?;
+    let number = tag >> 3;
+    let length = match tag & 7 {
+        0 => varint(rest).and(Some(0))?,
+        1 => 8,
+        2 => varint(rest)?,
+        5 => 4,
+        _ => return None,
+    };
+    // A run of zeros is no field.
+    (number != 0).then_some((number, length))
 }
 
 fn varint(rest: &mut &[u8]) -> Option<usize> {

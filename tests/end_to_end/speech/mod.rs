@@ -3,6 +3,7 @@
 mod auxiliary;
 mod cluster;
 mod cuts;
+mod damaged_models;
 mod faces;
 mod models;
 mod portraits;

@@ -12,10 +12,10 @@ use super::{
 };
 use crate::support::server::{node, shared_turn};
 
-const VOICE: &str = "en_US-ljspeech-medium";
+pub(super) const VOICE: &str = "en_US-ljspeech-medium";
 
 /// Options with the voice, which is downloaded once.
-async fn with_voice(options: NodeOptions) -> Result<NodeOptions> {
+pub(super) async fn with_voice(options: NodeOptions) -> Result<NodeOptions> {
     static PULLED: OnceCell<()> = OnceCell::const_new();
     let pull = async || {
         let done = framelane(models().await?)

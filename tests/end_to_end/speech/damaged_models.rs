@@ -1,0 +1,43 @@
+//! `doctor` on models whose copy was interrupted.
+
+use std::fs::{self, File};
+
+use anyhow::Result;
+use framelane_worker::FaceModel;
+
+use super::voices::{VOICE, with_voice};
+use super::{framelane, models};
+use crate::support::server::{node, shared_turn};
+
+#[tokio::test]
+async fn doctor_names_each_truncated_model_and_the_remedy() -> Result<()> {
+    let _turn = shared_turn().await?;
+    with_voice(node()).await?;
+    let directory = tempfile::tempdir()?;
+    let voice = format!("voices/{VOICE}.onnx");
+    fs::create_dir(directory.path().join("voices"))?;
+    for name in ["tiny.bin", &voice, &format!("{voice}.json")] {
+        fs::copy(models().await?.join(name), directory.path().join(name))?;
+    }
+    fs::write(directory.path().join(FaceModel::FILE), [0x08, 0x06])?;
+
+    // One missing byte leaves every header of the Whisper model intact.
+    for missing_bytes in [0, 1, 30_000_000] {
+        for name in ["tiny.bin", &voice] {
+            let file = File::options()
+                .write(true)
+                .open(directory.path().join(name))?;
+            file.set_len(file.metadata()?.len() - missing_bytes)?;
+        }
+        let report = framelane(directory.path()).arg("doctor").output().await?;
+        let report = String::from_utf8(report.stdout)?;
+        let is_reported = |name: &str| {
+            let mut lines = report.lines();
+            lines.any(|line| line.contains(name) && line.contains("remove it"))
+        };
+        assert_eq!(is_reported("tiny.bin"), missing_bytes > 0, "{report}");
+        assert_eq!(is_reported(&voice), missing_bytes > 0, "{report}");
+        assert!(is_reported(FaceModel::FILE), "{report}");
+    }
+    Ok(())
+}
