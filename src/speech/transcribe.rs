@@ -128,7 +128,7 @@ fn transcribe(
     };
     options.dtw_parameters.mode = DtwMode::ModelPreset { model_preset };
     let context = WhisperContext::new_with_params(&request.model, options)
-        .with_context(|| unusable(&request.model))?;
+        .with_context(|| format!("failed to load the model `{}`", request.model.display()))?;
     let language = request
         .language
         .as_deref()
