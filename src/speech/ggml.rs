@@ -102,3 +102,41 @@ fn bytes_per_256_elements(tensor_type: u32) -> Option<u64> {
         _ => return None,
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_model_of_each_tensor_type_is_complete_only_with_its_last_byte() {
+        // The bytes of 32 elements, from the block structures in ggml-common.h.
+        let types = [
+            (0, 128),
+            (1, 64),
+            (2, 18),
+            (3, 20),
+            (6, 22),
+            (7, 24),
+            (8, 34),
+        ];
+        let words =
+            |words: &[u32]| Vec::from_iter(words.iter().flat_map(|word| word.to_le_bytes()));
+        for (tensor_type, block_bytes) in types {
+            // No layers, mel filters or tokens, which leaves 11 tensors.
+            let mut bytes = words(&[u32::from_be_bytes(*b"ggml")]);
+            bytes.extend(words(&[0; 14]));
+            for _ in 0..11 {
+                bytes.extend(words(&[2, 1, tensor_type, 32, 3]));
+                bytes.push(b'w');
+                bytes.extend(vec![0; 3 * block_bytes]);
+            }
+            for length in [bytes.len(), bytes.len() - 1] {
+                let file = tempfile::NamedTempFile::new().unwrap();
+                std::fs::write(&file, &bytes[..length]).unwrap();
+                let (model, header) = ModelFile::open(file.path()).unwrap();
+                let is_complete = model.check_complete(&header).is_ok();
+                assert_eq!(is_complete, length == bytes.len(), "type {tensor_type}");
+            }
+        }
+    }
+}

@@ -35,6 +35,9 @@ async fn doctor_names_each_truncated_model_and_the_remedy() -> Result<()> {
             let mut lines = report.lines();
             lines.any(|line| line.contains(name) && line.contains("remove it"))
         };
+        for accepted in ["model tiny", &format!("{VOICE} (default)")] {
+            assert_eq!(report.contains(accepted), missing_bytes == 0, "{report}");
+        }
         assert_eq!(is_reported("tiny.bin"), missing_bytes > 0, "{report}");
         assert_eq!(is_reported(&voice), missing_bytes > 0, "{report}");
         assert!(is_reported(FaceModel::FILE), "{report}");

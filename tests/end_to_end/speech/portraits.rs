@@ -303,3 +303,14 @@ async fn real_faces_stay_whole_and_the_templates_with_models_render() -> Result<
     }
     Ok(())
 }
+
+#[tokio::test]
+#[ignore = "slow, and needs the face model: `make test-long` runs it"]
+async fn doctor_accepts_the_published_face_model() -> Result<()> {
+    let _turn = shared_turn().await?;
+    let report = framelane(&models().await?).arg("doctor").output().await?;
+    let report = String::from_utf8(report.stdout)?;
+    let line = report.lines().find(|line| line.contains(MODEL));
+    assert!(line.is_some_and(|line| line.starts_with("ok")), "{report}");
+    Ok(())
+}
