@@ -83,6 +83,8 @@ test: $(CONSOLE_TOOLS) ## everything: units, properties, goldens, media, end to 
 test-long: ## the large forms of the simulation, the corpus and the property tests, and real faces (FACES=directory)
 	$(MAKE) --no-print-directory simulation SEEDS=1000
 	$(MAKE) --no-print-directory acceptance CLAIMS=corpus
+	@# `--test main` alone does not build framelane-speech, which the speech tests start.
+	$(TEST) --no-run
 	FRAMELANE_CASES=500 $(TEST) --test main -- random:: media::splicing::
 	FRAMELANE_CASES=300 $(TEST) --test template_memory
 	$(TEST) --test main -- --ignored api::batch_archives::
