@@ -427,7 +427,8 @@ const IDENTITIES: [&str; 24] = [
     "$[::-1][::-1]",
     "$|reverse|reverse",
     "[$, 1]|reverse|last",
-    "[$, '']|sort|last",
+    // Without `case_sensitive`, a blank string or a time such as "9:30" may sort before ''.
+    "[$, '']|sort(case_sensitive=true)|last",
 ];
 const SOURCES: [&str; 5] = [
     "name",
