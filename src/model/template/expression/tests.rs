@@ -403,7 +403,7 @@ fn the_files_of_a_choice_are_found() {
 }
 
 /// Expressions that return their operand `$`, by every operation that can carry a string.
-const IDENTITIES: [&str; 24] = [
+const IDENTITIES: [&str; 25] = [
     "'a'|replace('a', $)",
     "$|replace('a', 'a')",
     "$|truncate(9999)",
@@ -429,6 +429,7 @@ const IDENTITIES: [&str; 24] = [
     "[$, 1]|reverse|last",
     // Without `case_sensitive`, a blank string or a time such as "9:30" may sort before ''.
     "[$, '']|sort(case_sensitive=true)|last",
+    "(['b' ~ $, 'a']|sort|last)[1:]",
 ];
 const SOURCES: [&str; 5] = [
     "name",
