@@ -202,5 +202,5 @@ fuzz: ## fuzz the parsers, 20 minutes each (TARGETS="mp4 ogg", TIME=60s)
 layers: ## check module dependencies
 	@.ci/layers
 
-sizes: ## check file and repository sizes
+sizes: ## check the lengths of source files and the total size of assets
 	@.ci/sizes
