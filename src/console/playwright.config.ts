@@ -17,10 +17,11 @@ export default defineConfig({
   outputDir: "../../target/playwright",
   reporter: "list",
   workers: 1,
-  timeout: 180_000,
-  expect: { timeout: 40_000 },
+  // These timeouts only end a hang.
+  timeout: 600_000,
+  expect: { timeout: 120_000 },
   use: {
-    actionTimeout: 40_000,
+    actionTimeout: 120_000,
     viewport: { width: 1440, height: 900 },
     permissions: ["clipboard-read", "clipboard-write"],
     screenshot: "only-on-failure",

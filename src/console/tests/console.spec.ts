@@ -7,7 +7,10 @@ test.use({ settings: { FRAMELANE__ADMIN__LISTEN: "127.0.0.1:0" } });
 
 async function finished(request, composition) {
   const { id } = await post(request, "/v1/renders", composition);
-  return (await request.get(`/v1/renders/${id}?wait=60`)).json();
+  for (;;) {
+    const render = await (await request.get(`/v1/renders/${id}?wait=20`)).json();
+    if (!["queued", "processing"].includes(render.status)) return render;
+  }
 }
 
 test("a node is drained, and a render is followed, cancelled and retried", async ({ page, request, server }) => {
@@ -35,7 +38,7 @@ test("a node is drained, and a render is followed, cancelled and retried", async
   await expect(page.getByRole("status")).toHaveText("cancelled");
   await page.getByRole("button", { name: "Retry" }).click();
   await expect(page.getByRole("status")).toHaveText("processing");
-  expect(page.url()).not.toContain(id);
+  await expect.poll(() => page.url()).not.toContain(id);
 });
 
 test("results, cache hits and errors are shown, and markup stays text", async ({ page, request, server }) => {
@@ -112,6 +115,7 @@ test("the list loads one page, and its filters are deep links", async ({ page, r
   await page.getByRole("link", { name: "Older" }).click();
   await expect(rows).toHaveCount(3);
   await page.keyboard.type(`/${oldest.id.slice(-10).toLowerCase()}`);
+  await expect(page).toHaveURL(new RegExp(oldest.id.slice(-10), "i"));
   await page.reload();
   await expect(rows).toHaveText([new RegExp(oldest.id)]);
   await audit(page);
@@ -128,7 +132,8 @@ test("the render table fits a laptop and a phone", async ({ page, request, serve
   await expect(page.getByText("All live nodes are drained")).toBeVisible();
   for (const width of [1440, 390]) {
     await page.setViewportSize({ width, height: 900 });
-    expect(await page.locator(".table").evaluate((table) => table.scrollWidth - table.clientWidth)).toBe(0);
+    const overflow = () => page.locator(".table").evaluate((table) => table.scrollWidth - table.clientWidth);
+    await expect.poll(overflow).toBe(0);
     await expect(page.locator("[data-state=completed]")).toBeInViewport({ ratio: 1 });
   }
   await audit(page);

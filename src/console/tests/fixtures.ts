@@ -94,11 +94,24 @@ export function title(fields = {}) {
 }
 
 export const editor = (page) => page.getByRole("textbox", { name: "Composition" });
+export const draftText = (page) => page.evaluate(() => sessionStorage.draft);
 export const draft = (page) => page.evaluate(() => JSON.parse(sessionStorage.draft));
 
+/** Polls the editor's composition, which may be absent or invalid JSON until an edit arrives. */
+export function expectDraft(page, message = "the draft") {
+  return expect.poll(() => draft(page).catch(String), { message });
+}
+
+/** Polls the editor's text. */
+export function expectDraftText(page) {
+  return expect.poll(() => draftText(page));
+}
+
 export async function replace(page, composition) {
+  const text = typeof composition === "string" ? composition : JSON.stringify(composition);
   await editor(page).press("Control+a");
-  await page.keyboard.insertText(typeof composition === "string" ? composition : JSON.stringify(composition));
+  await page.keyboard.insertText(text);
+  await expectDraftText(page).toBe(text);
 }
 
 /** Opens a dialog of the playground, and clicks a button that closes it. */

@@ -1,7 +1,7 @@
 /** Box elements against Chromium's flexbox, and in the playground. */
 import { readFileSync } from "node:fs";
 import { expect } from "@playwright/test";
-import { draft, post, replace, test } from "./fixtures";
+import { expectDraft, post, replace, test } from "./fixtures";
 
 const TREES = 200;
 const TREES_PER_REQUEST = 8;
@@ -226,5 +226,5 @@ test("dragging the child of a box moves the box", async ({ page }) => {
   await page.mouse.down();
   await page.mouse.move(x + width / 2 + canvas.width / 4, y + width / 2, { steps: 3 });
   await page.mouse.up();
-  expect(await draft(page)).toEqual(composition(100));
+  await expectDraft(page).toEqual(composition(100));
 });

@@ -1,5 +1,5 @@
 import { expect } from "@playwright/test";
-import { draft, replace, test } from "./fixtures";
+import { expectDraft, replace, test } from "./fixtures";
 
 const SHAPE = { type: "shape", shape: "rectangle", duration: 1, x: 100, y: 60, width: 80, height: 40 };
 const TEXT = { type: "text", text: "Happy", duration: 1, font_size: "10vmin" };
@@ -40,7 +40,7 @@ test("a drag snaps to its axis, to centres and to edges, unless Alt is down", as
     await pull(page, polygon, by);
     await expect(page.locator(".guide"), name).toHaveCount(guides);
     await page.mouse.up();
-    expect.soft((await draft(page)).elements[0], name).toEqual({ ...element, ...changes });
+    await expectDraft(page, name).toHaveProperty("elements.0", { ...element, ...changes });
   }
 });
 
@@ -58,10 +58,10 @@ test("a handle resizes in the element's units, and the opposite side stays", asy
     await show(page, [{ ...SHAPE, ...fields }]);
     await pull(page, handle(page, grip), by);
     await page.mouse.up();
-    expect.soft((await draft(page)).elements[0], name).toEqual({ ...SHAPE, ...fields, ...changes });
+    await expectDraft(page, name).toHaveProperty("elements.0", { ...SHAPE, ...fields, ...changes });
   }
   await page.keyboard.press("Control+z");
-  expect((await draft(page)).elements).toEqual([SHAPE]);
+  await expectDraft(page).toHaveProperty("elements", [SHAPE]);
 
   const text = await show(page, [TEXT]);
   await pull(
@@ -72,13 +72,13 @@ test("a handle resizes in the element's units, and the opposite side stays", asy
   await page.mouse.up();
   await pull(page, handle(page, "w"), [80, 0]);
   await page.mouse.up();
-  expect((await draft(page)).elements).toEqual([{ ...TEXT, font_size: "20vmin", width: "80%", x: "60%" }]);
+  await expectDraft(page).toHaveProperty("elements", [{ ...TEXT, font_size: "20vmin", width: "80%", x: "60%" }]);
 
   const child = { type: "shape", shape: "rectangle", duration: 1, width: "25%", height: 40 };
   await show(page, [{ type: "box", width: 240, padding: 20, elements: [child] }], "elements[0].elements[0]");
   await pull(page, handle(page, "e"), [30, 0]);
   await page.mouse.up();
-  expect((await draft(page)).elements[0].elements).toEqual([{ ...child, width: "40%" }]);
+  await expectDraft(page).toHaveProperty("elements.0.elements", [{ ...child, width: "40%" }]);
 
   await show(page, [{ ...SHAPE, keyframes: { width: [{ time: 0, value: 50 }] } }]);
   await expect(page.locator("[data-handle]")).toHaveCount(2);

@@ -1,7 +1,19 @@
 import { expect } from "@playwright/test";
-import { MARKUP, audit, choose, corner, draft, editor, replace, test, title } from "./fixtures";
+import {
+  MARKUP,
+  audit,
+  choose,
+  corner,
+  draft,
+  draftText,
+  editor,
+  expectDraft,
+  expectDraftText,
+  replace,
+  test,
+  title,
+} from "./fixtures";
 
-const source = (page) => page.evaluate(() => sessionStorage.draft);
 const field = (page, name) => page.getByRole("region", { name: "Properties" }).getByLabel(name, { exact: true });
 const button = (page, name) => page.getByRole("button", { name, exact: true });
 const row = (page, name) => page.getByRole("treeitem", { name }).first();
@@ -26,22 +38,22 @@ test("fields come from the schema, keep the formatting, and undo", async ({ page
   await row(page, "Hi").click();
   await expect(field(page, "font_family")).toHaveAttribute("placeholder", "Poppins");
   await field(page, "font_size").press("ArrowUp");
-  expect(await source(page)).toBe(original.replace("9vmin", "10vmin"));
+  await expectDraftText(page).toBe(original.replace("9vmin", "10vmin"));
   await field(page, "font_size").clear();
   await page.keyboard.type("20.05");
-  expect(await source(page)).toBe(text(`"font_size": 20.05, "duration": 1.0`));
+  await expectDraftText(page).toBe(text(`"font_size": 20.05, "duration": 1.0`));
   await page.keyboard.press("Control+z");
-  expect(await source(page)).toBe(original);
+  await expectDraftText(page).toBe(original);
   await expect(field(page, "font_size")).toHaveValue("9vmin");
 
   await field(page, "Pick text_color").fill("#ff0000");
   await field(page, "text_align").selectOption("left");
   await button(page, "Reset font_size").click();
-  expect(await source(page)).toBe(text(`"duration": 1.0, "text_color": "#ff0000", "text_align": "left"`));
+  await expectDraftText(page).toBe(text(`"duration": 1.0, "text_color": "#ff0000", "text_align": "left"`));
   await field(page, "visible").clear();
   await page.keyboard.type("false");
   await field(page, "opacity").fill("200");
-  expect((await draft(page)).elements[0].visible).toBe(false);
+  await expectDraft(page).toHaveProperty("elements.0.visible", false);
   await field(page, "visible").check();
   await expect(field(page, "opacity")).toHaveAccessibleDescription(/100/);
   await field(page, "opacity").clear();
@@ -53,7 +65,7 @@ test("fields come from the schema, keep the formatting, and undo", async ({ page
   await button(page, "Edit motion in JSON").click();
   await expect(editor(page)).toBeFocused();
   await page.keyboard.insertText("[]");
-  expect((await draft(page)).elements[0]).toMatchObject({ motion: [], visible: true });
+  await expectDraft(page).toMatchObject({ elements: [{ motion: [], visible: true }] });
 
   for (const elements of [7, [null, 7, { type: {}, text: {} }], [{ type: "text", text: [], x: {}, name: MARKUP }]]) {
     await replace(page, { elements, groups: [null] });
@@ -72,7 +84,7 @@ test("a value becomes a variable, and literal braces stay literal", async ({ pag
     ...canvas,
     elements: [...elements, { type: "shape", shape: "rectangle", fill: "red", duration: 1 }],
   });
-  const original = await source(page);
+  const original = await draftText(page);
   await row(page, "shape").click();
   await button(page, "Make variable from fill").click();
   await field(page, "Variable name").fill("my paint");
@@ -82,11 +94,11 @@ test("a value becomes a variable, and literal braces stay literal", async ({ pag
   await field(page, "Variable name").fill("paint");
   await button(page, "Make variable").click();
   await expect(field(page, "fill")).toHaveValue("{{paint}}");
-  expect((await draft(page)).variables).toEqual({ paint: { type: "color", default: "red" } });
+  await expectDraft(page).toHaveProperty("variables", { paint: { type: "color", default: "red" } });
   await page.getByLabel("Pick paint").fill("#0000ff");
   await corner(page).toBe("0011");
   await button(page, "Undo").click();
-  expect(await source(page)).toBe(original);
+  await expectDraftText(page).toBe(original);
 });
 
 test("elements are added, duplicated, reordered and deleted by mouse and keyboard", async ({ page, browserCopy }) => {
@@ -94,7 +106,7 @@ test("elements are added, duplicated, reordered and deleted by mouse and keyboar
   await page.goto("/play");
   await row(page, "hello").dragTo(row(page, "hint"));
   await expect(rows).toHaveText(["tagline", "hint", "hello"]);
-  const original = await source(page);
+  const original = await draftText(page);
   for (const name of ["Move up", "Duplicate", "Move down"]) await button(page, name).click();
   await expect(rows).toHaveText(["tagline", "hello", "hint", "hello-2"]);
   await button(page, "Delete").click();
@@ -104,7 +116,7 @@ test("elements are added, duplicated, reordered and deleted by mouse and keyboar
   await expect(page.getByText("Deleted “hello”. Removed it from the transitions")).toBeVisible();
   await expectValid(page);
   for (let step = 0; step < 7; step++) await page.keyboard.press("Control+z");
-  expect(await source(page)).toBe(original);
+  await expectDraftText(page).toBe(original);
 
   await replace(page, { width: 320, height: 180 });
   for (const type of ["shape", "scene", "scene", "box", "text", "image"])
@@ -131,7 +143,7 @@ test("a drag reorders within its copy of a box that fills the canvas", async ({ 
   await page.goto("/play");
   await replace(page, composition([card, bars, shape("last")]));
   await child("elements[0].elements[0]").dragTo(child("elements[1]"));
-  expect(await draft(page)).toEqual(composition([bars, card, shape("last")]));
+  await expectDraft(page).toEqual(composition([bars, card, shape("last")]));
 });
 
 test("on a phone, the ad's headline is reordered and edited with the preview in view", async ({ page }) => {
@@ -144,14 +156,15 @@ test("on a phone, the ad's headline is reordered and edited with the preview in 
   column.push(...column.splice(1, 1));
   const child = (index) => box(page, `elements[0].elements[0].elements[${index}]`);
   await child(1).dragTo(child(column.length - 1));
-  expect(await draft(page)).toEqual(expected);
+  await expectDraft(page).toEqual(expected);
   for (const input of [field(page, "opacity"), page.getByLabel("price", { exact: true }), field(page, "text")]) {
     await input.fill("50");
     await expectValid(page);
     await expect(page.getByAltText("Preview")).toBeInViewport({ ratio: 1 });
     await expect(input).toBeInViewport();
-    expect((await input.boundingBox()).y).toBeGreaterThan((await page.locator(".frame").boundingBox()).height);
+    const gap = async () => (await input.boundingBox()).y - (await page.locator(".frame").boundingBox()).height;
+    await expect.poll(gap).toBeGreaterThan(0);
   }
-  expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
+  await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
   await audit(page);
 });

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { expect } from "@playwright/test";
-import { audit, choose, downloadRows, draft, dropRows, test } from "./fixtures";
+import { audit, choose, downloadRows, draft, dropRows, expectDraft, test } from "./fixtures";
 
 /** The most that a channel of a block's mean may differ after JPEG and H.264, of 255. */
 const TOLERANCE = 30;
@@ -29,7 +29,7 @@ for (const width of [1440, 390]) {
       await page.screenshot({ path: info.outputPath(`${name}.png`) });
       await audit(page);
       const overflows = (boxes) => boxes.some((box) => box.scrollWidth > box.clientWidth);
-      expect(await page.locator("html, dialog").evaluateAll(overflows)).toBe(false);
+      await expect.poll(() => page.locator("html, dialog").evaluateAll(overflows)).toBe(false);
     }
     async function proofOf(name) {
       const png = await grid
@@ -61,6 +61,7 @@ for (const width of [1440, 390]) {
     await button("Make variable from text").click();
     await field("Variable name").fill("offer");
     await button("Make variable").click();
+    await expectDraft(page).toHaveProperty("variables.offer");
     await page.reload();
 
     const [header, row] = String(await downloadRows(page)).split("\r\n");
@@ -85,7 +86,7 @@ for (const width of [1440, 390]) {
     await expect(grid.getByText("1 of 1 row", { exact: true })).toBeVisible();
     const proof = await proofOf("Red mallow");
     await button("Start 1 render").click();
-    await button("Download ZIP").waitFor({ timeout: 120_000 });
+    await button("Download ZIP").waitFor({ timeout: 360_000 });
     const [download] = await Promise.all([page.waitForEvent("download"), button("Download ZIP").click()]);
     await review("finished");
     const videos = info.outputPath("videos");

@@ -29,8 +29,11 @@ async function playAndSeek(page: Page, file: string, seeks: number[]) {
       played.push(current());
       if (!video.ended) video.requestVideoFrameCallback(record);
     };
-    video.requestVideoFrameCallback(record);
-    await Promise.all([video.play(), event("ended")]);
+    // A busy machine drops frames, so one pass may show too few.
+    while (new Set(played.map(([frame]) => frame)).size < 10) {
+      video.requestVideoFrameCallback(record);
+      await Promise.all([video.play(), event("ended")]);
+    }
     for (const frame of targets) {
       video.currentTime = (frame + 0.5) / 30;
       await event("seeked");

@@ -1,14 +1,27 @@
 import { execSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { expect } from "@playwright/test";
-import { MARKUP, audit, choose, corner, draft, editor, expectPlayback, replace, test, title } from "./fixtures";
+import {
+  MARKUP,
+  audit,
+  choose,
+  corner,
+  draft,
+  editor,
+  expectDraft,
+  expectDraftText,
+  expectPlayback,
+  replace,
+  test,
+  title,
+} from "./fixtures";
 
 test("editing completes fields, marks errors and updates the preview", async ({ page, server, request }) => {
   await page.goto(server.playground);
   await corner(page).toBe("0001");
   await expect(page.getByRole("log")).toContainText("No problems");
   await choose(page, "Transition", "dip_to_white");
-  expect((await draft(page)).transitions).toMatchObject([{ type: "dip_to_white", duration: 0.8 }]);
+  await expectDraft(page).toMatchObject({ transitions: [{ type: "dip_to_white", duration: 0.8 }] });
 
   await replace(page, "{,");
   await expect(page.getByRole("log")).toContainText("Invalid JSON");
@@ -27,10 +40,12 @@ test("editing completes fields, marks errors and updates the preview", async ({ 
   await page.keyboard.type('"ri');
   await page.getByRole("listbox").getByRole("option", { name: "right" }).click();
   await choose(page, "Motion", "fade");
-  expect((await draft(page)).elements[0]).toMatchObject({ text_align: "right", motion: [{ type: "fade" }] });
+  await expectDraft(page).toMatchObject({ elements: [{ text_align: "right", motion: [{ type: "fade" }] }] });
 
   await page.getByRole("button", { name: "Copy as curl" }).click();
-  const { id } = JSON.parse(execSync(await page.evaluate(() => navigator.clipboard.readText()), { stdio: "pipe" }));
+  const clipboard = () => page.evaluate(() => navigator.clipboard.readText());
+  await expect.poll(clipboard).toMatch(/^curl /);
+  const { id } = JSON.parse(execSync(await clipboard(), { stdio: "pipe" }));
   expect(await (await request.get(`/admin/v1/jobs/${id}/composition`)).json()).toEqual(await draft(page));
 });
 
@@ -66,7 +81,7 @@ test("a voice adds a narrated scene, whose length the preview estimates", async 
   await page.goto("/play");
   await replace(page, title());
   await choose(page, "Voice", "af_heart");
-  expect((await draft(page)).elements[1].elements[0].speech.voice).toBe("af_heart");
+  await expectDraft(page).toHaveProperty("elements.1.elements.0.speech.voice", "af_heart");
   await expect(page.getByRole("log")).toContainText("word times are estimated");
 });
 
@@ -95,7 +110,7 @@ test("a dropped file is uploaded, scrubbed, rendered and played", async ({ page,
   await page.mouse.down();
   await page.mouse.move(grip.x + 2 + (await page.locator(".tracks").boundingBox()).width / 3, grip.y + 5);
   await page.mouse.up();
-  expect((await draft(page)).elements[1]).toMatchObject({ time: 1, duration: 2, in_point: 1 });
+  await expectDraft(page).toMatchObject({ elements: [{}, { time: 1, duration: 2, in_point: 1 }] });
   await page.keyboard.press("Control+z");
   await page.keyboard.press("ArrowRight");
   await expect(page.getByLabel("Timeline")).toContainText("2.60 /");
@@ -142,7 +157,7 @@ test("an effect on the starter adds a photo, and an example opens with its media
   await expect(page.locator(".track [data-type=audio]").first()).toBeAttached();
   await expect(page.getByRole("log")).toContainText("No problems");
   await expect(page.getByLabel("photo", { exact: true }).first()).toHaveValue(/upload_/);
-  expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
+  await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
   await audit(page);
 });
 
@@ -184,7 +199,6 @@ test("drags keep formatting and units, skip relative values, and can be undone",
   {"type": "scene", "id": "s", "time": {"with": "a"}, "duration": 3, "scale": 50, "elements": [
     {"type": "shape", "shape": "rectangle", "width": 40, "height": 40, "duration": "end", "x": "100px",
      "keyframes": {"y": [{"time": 0, "value": 50}]}}]}]}`;
-  const text = () => page.evaluate(() => sessionStorage.draft);
   /** Drags by fractions of the preview or the tracks. */
   async function drag(area, selector, right, down = 0) {
     const within = page.locator(`${area}[data-current=true]`);
@@ -203,20 +217,20 @@ test("drags keep formatting and units, skip relative values, and can be undone",
   await drag(".tracks", `${first} .end`, -0.25);
   await drag(".tracks", `${first} .start`, 0.05);
   const edited = source(`"x": "20%", "y": 50, "duration": 1.8, "time": 0.7`);
-  expect(await text()).toBe(edited);
+  await expectDraftText(page).toBe(edited);
 
   await drag(".tracks", '[data-path="elements[1]"]', 0.1);
   await expect(page.locator(`.tracks ${inner}`)).toHaveCount(0);
   await drag("svg", inner, 0.1, 0.2);
-  expect(await text()).toBe(edited.replace("100px", "140px"));
+  await expectDraftText(page).toBe(edited.replace("100px", "140px"));
   await expect(page.locator(`.tracks ${inner}`)).toHaveAttribute("data-selected", "true");
   await audit(page);
   await page.getByRole("button", { name: "Elements of s" }).click();
   await expect(page.locator(`.tracks ${inner}`)).toHaveCount(0);
   await page.keyboard.press("Control+z");
-  expect(await text()).toBe(edited);
+  await expectDraftText(page).toBe(edited);
   await page.getByRole("button", { name: "Undo" }).click();
-  expect(await text()).toBe(source(`"x": "20%", "y": 50, "duration": 2, "time": 0.5`));
+  await expectDraftText(page).toBe(source(`"x": "20%", "y": 50, "duration": 2, "time": 0.5`));
 });
 
 test("a template has a form, is saved and opened, and renders a CSV file", async ({ page, request }) => {
@@ -242,7 +256,7 @@ test("a template has a form, is saved and opened, and renders a CSV file", async
   await page.getByRole("button", { name: MARKUP }).click();
   await expect(page.getByRole("dialog")).toHaveCount(0);
   await expect(page.getByRole("heading", { level: 1 })).toContainText("version 2");
-  expect((await draft(page)).variables).toEqual(variables);
+  await expectDraft(page).toHaveProperty("variables", variables);
   await page.getByRole("button", { name: "Undo" }).click();
   await expect(page.getByRole("heading", { level: 1 })).toHaveText("Playground");
   await page.keyboard.press("Control+Shift+z");

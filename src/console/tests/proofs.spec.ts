@@ -122,7 +122,7 @@ test("a proof opens its row at its time, and only an edit draws the proofs again
   await button(page, "Back to proofs").click();
   await expect(page.getByRole("term")).toHaveText(["tint"]);
   await expect(grid(page)).toContainText("2 of 2 rows");
-  expect(requested).toHaveLength(4);
+  await expect.poll(() => requested).toHaveLength(4);
   await button(page, "Close").click();
   await expect(field(page, "name")).toHaveValue("Bo");
 });
@@ -157,8 +157,8 @@ test.describe(() => {
     await dropRows(page, ["name", ...names(103), MARKUP].join("\n"));
     await expect(grid(page)).toContainText("104 of 104 rows, 1 failed, 4 with warnings");
     await expect(page.getByRole("dialog").getByRole("status")).toContainText("not every row could be drawn");
+    await expect(page.locator(".proof b")).toHaveCount(100);
     const labels = await page.locator(".proof b").allTextContents();
-    expect(labels).toHaveLength(100);
     expect(labels.slice(0, 8).map(parseFloat)).toEqual([103, 11, 12, 13, 104, 1, 17, 2]);
     expect(labels[4]).toBe(`104. ${MARKUP}`);
     await expect(page.locator(".proof").nth(1)).toContainText(`clamped and 1 more: ${MARKUP}`);
