@@ -17,7 +17,7 @@ LOCAL_PATH = re.compile(r'"([\w/-]*media/|[\w-]+\.(?:mp4|mp3|jpg|png|svg|srt|cub
 def call(path: str, body: dict | None = None) -> dict:
     headers = {"Authorization": f"Bearer {sys.argv[2]}", "Content-Type": "application/json"}
     data = None if body is None else json.dumps(body).encode()
-    with urlopen(Request(sys.argv[1] + path, data, headers), timeout=60) as response:
+    with urlopen(Request(sys.argv[1] + path, data, headers), timeout=300) as response:
         return json.load(response)
 
 

@@ -43,7 +43,7 @@ def violations(components: dict, name: str, text: str) -> list[str]:
 
 
 def main() -> None:
-    with urlopen(sys.argv[1], timeout=30) as response:
+    with urlopen(sys.argv[1], timeout=300) as response:
         document = json.load(response)
     validate(document)
     found = list(examples(document))
