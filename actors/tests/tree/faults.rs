@@ -6,7 +6,7 @@ use actors::testkit::{FakeCoordinator, FakeHost};
 use cluster::command::Command;
 use cluster::model::{JobStatus, TaskKind};
 
-use crate::support::Tree;
+use crate::support::{Tree, short_stall, timings};
 
 /// How often each segment was given to a child.
 fn tries(tree: &Tree) -> [usize; 4] {
@@ -39,6 +39,8 @@ fn failure(tree: &Tree, kind: TaskKind) -> Option<String> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_worker_killed_mid_segment_has_only_that_segment_rendered_again() {
     let tree = Tree::start(1, 4, 100, false).await;
+    // The segment cannot end before the signal arrives.
+    tree.host.trick(TaskKind::Segment(1), "hang");
     let job = tree.submit(1);
     tree.until("the second segment is being rendered", |tree| {
         tree.committed(job) == 1
@@ -76,12 +78,12 @@ async fn a_worker_killed_mid_segment_has_only_that_segment_rendered_again() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_worker_that_dies_or_stalls_is_replaced_and_the_job_completes() {
     let cases = [
-        ("die", "worker exited: signal 6"),
-        ("hang", "worker stalled for 0 s"),
+        ("die", "worker exited: signal 6", timings()),
+        ("hang", "worker stalled for 2 s", short_stall()),
     ];
-    for (trick, want) in cases {
+    for (trick, want, timings) in cases {
         // With a second slot, the segment could be taken over before its trick has an effect.
-        let tree = Tree::start(1, 4, 10, false).await;
+        let tree = Tree::with_timings(1, 4, 10, timings).await;
         tree.host.trick(TaskKind::Segment(2), trick);
         let job = tree.submit(1);
         let message = |tree: &Tree| failure(tree, TaskKind::Segment(2));

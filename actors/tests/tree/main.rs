@@ -16,7 +16,7 @@ use actors::{JobProgress, start_node};
 use cluster::command::{Command, Outcome};
 use cluster::model::{Boot, JobId, JobStatus, Registration, TaskKind};
 
-use support::{Tree, node_config, start_leader, timings};
+use support::{PATIENCE, Tree, default_poll, node_config, start_leader, timings};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_job_goes_from_queued_to_completed() {
@@ -44,7 +44,7 @@ async fn a_job_goes_from_queued_to_completed() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_without_a_coordinator_works_for_the_leader_of_another_tree() {
     let coordinator = FakeCoordinator::new();
-    let leading = start_leader(coordinator.clone(), None).await;
+    let leading = start_leader(coordinator.clone(), None, timings()).await;
     let host = FakeHost::new(4, 5, true);
     let node = node_config(node(7, 1, 2), host.clone(), "");
     let rendering = start_node(node, leading.leader(), timings()).await.unwrap();
@@ -55,19 +55,18 @@ async fn a_node_without_a_coordinator_works_for_the_leader_of_another_tree() {
             tokio::time::sleep(Duration::from_millis(2)).await;
         }
     };
-    let limit = Duration::from_secs(20);
-    tokio::time::timeout(limit, completed).await.unwrap();
+    tokio::time::timeout(PATIENCE, completed).await.unwrap();
     // An idle slot may take over a segment that has just started, so one can be made twice.
     assert_eq!(BTreeSet::from_iter(host.published()).len(), 7);
     assert_eq!(leading.nodes()[0].slots, 2);
-    rendering.drain(Duration::from_millis(50)).await;
+    rendering.drain(PATIENCE).await;
     rendering.stop().await;
     let is_known = async {
         while leading.nodes()[0].state != "draining" {
             tokio::time::sleep(Duration::from_millis(2)).await;
         }
     };
-    let is_known = tokio::time::timeout(limit, is_known).await;
+    let is_known = tokio::time::timeout(PATIENCE, is_known).await;
     is_known.expect("the leader grants it nothing more");
     leading.stop().await;
 }
@@ -155,10 +154,12 @@ async fn work_goes_on_when_leadership_is_lost_and_regained() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_leader_goes_on_from_the_progress_that_it_followed() {
     let tree = Tree::start(1, 2, 200, false).await;
+    // The job stays on the board however late the test looks.
+    tree.host.trick(TaskKind::Segment(1), "hang");
     tree.until("the slot is free", Tree::is_all_free).await;
     let job = tree.submit(1);
     tree.until("a segment is being rendered", |tree| {
-        tree.handle.nodes().iter().any(|node| node.attempts == 2)
+        tree.handle.nodes().iter().any(|node| node.attempts == 2) || tree.committed(job) >= 1
     })
     .await;
     tree.coordinator.set_leadership(Leadership::Other);
@@ -195,6 +196,8 @@ async fn a_new_leader_goes_on_from_the_progress_that_it_followed() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_that_restarts_begins_anew_and_the_job_completes() {
     let tree = Tree::start(1, 3, 60, false).await;
+    // The job cannot end before the restart.
+    tree.host.trick(TaskKind::Segment(2), "hang");
     let job = tree.submit(1);
     tree.until("a segment is committed", |tree| tree.committed(job) >= 1)
         .await;
@@ -215,7 +218,9 @@ async fn a_node_that_restarts_begins_anew_and_the_job_completes() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn draining_finishes_what_is_held_and_takes_nothing_new() {
-    let tree = Tree::start(1, 2, 40, false).await;
+    let tree = Tree::with_timings(1, 2, 40, default_poll()).await;
+    // The segment takes longer than the drain waits.
+    tree.host.trick(TaskKind::Segment(1), "slow");
     let job = tree.submit(1);
     tree.until("a segment is committed", |tree| tree.committed(job) >= 1)
         .await;

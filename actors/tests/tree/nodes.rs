@@ -55,6 +55,11 @@ async fn a_source_that_no_node_can_use_ends_its_job_and_no_node() {
     let other = node_config(node(OTHER.0, 1, 1), host.clone(), "");
     let other = start_node(other, tree.handle.leader(), timings()).await;
     let other = other.unwrap();
+    tree.until("both nodes have a free slot", |tree| {
+        let nodes = tree.handle.nodes();
+        nodes.iter().map(|node| node.slots_free).sum::<u32>() == 2
+    })
+    .await;
     for id in 1..=3 {
         for host in [&tree.host, &host] {
             for _ in 0..3 {

@@ -4,11 +4,11 @@ use actors::testkit::{StoreFault, node};
 use cluster::command::Command;
 use cluster::model::{Boot, Digest, Failure, Fingerprint, JobStatus, Registration, TaskKind};
 
-use crate::support::Tree;
+use crate::support::{Tree, short_stall};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_job_whose_actors_keep_panicking_fails_alone() {
-    let tree = Tree::start(2, 1, 5, false).await;
+    let tree = Tree::with_timings(2, 1, 5, short_stall()).await;
     tree.host.trick(TaskKind::Segment(0), "hang");
     let job = tree.submit(1);
     tree.until("it is bound to the way its node renders", |tree| {
@@ -57,7 +57,10 @@ fn failure(tree: &Tree) -> Option<Failure> {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_output_that_is_not_stored_in_time_counts_against_nobody() {
     let tree = Tree::start(1, 1, 5, false).await;
-    tree.host.spoil(TaskKind::Segment(0), StoreFault::Hang);
+    // The retries hang too: an ended job forgets its attempts.
+    for _ in 0..100 {
+        tree.host.spoil(TaskKind::Segment(0), StoreFault::Hang);
+    }
     let job = tree.submit(1);
     tree.until("that is reported", |tree| failure(tree).is_some())
         .await;

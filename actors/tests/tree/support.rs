@@ -11,7 +11,7 @@ use cluster::command::{Command, Outcome};
 use cluster::model::{Boot, FrameRange, Incarnation, JobId, NodeId, NodeInfo};
 use cluster::state::Job;
 
-const PATIENCE: Duration = Duration::from_secs(20);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
 pub(crate) struct Tree {
     pub(crate) handle: RootHandle,
@@ -20,15 +20,12 @@ pub(crate) struct Tree {
     slots: u32,
 }
 
+/// Short intervals, and timeouts that a busy machine does not reach.
 pub(crate) fn timings() -> Timings {
     Timings {
         poll: Duration::from_millis(100),
-        suspect: Duration::from_millis(900),
-        lease: Duration::from_secs(4),
         round: Duration::from_millis(5),
-        ready: Duration::from_secs(5),
-        stall: Duration::from_millis(600),
-        files_stall: Duration::from_millis(600),
+        stall: PATIENCE * 10,
         publish_limit: Duration::from_millis(500),
         fingerprint_gone: Duration::from_millis(100),
         retry_base: Duration::from_millis(50),
@@ -38,16 +35,33 @@ pub(crate) fn timings() -> Timings {
     }
 }
 
+/// For tests in which a worker that hangs must be replaced.
+pub(crate) fn short_stall() -> Timings {
+    Timings {
+        stall: Duration::from_secs(2),
+        ..timings()
+    }
+}
+
+/// For tests of what a drain leaves: it waits five polls beyond its grace period at most.
+pub(crate) fn default_poll() -> Timings {
+    Timings {
+        poll: Timings::default().poll,
+        ..timings()
+    }
+}
+
 /// Starts the tree of a process with a coordinator.
 pub(crate) async fn start_leader(
     coordinator: Arc<FakeCoordinator>,
     node: Option<NodeConfig>,
+    timings: Timings,
 ) -> RootHandle {
     let config = Config {
         node: NodeId(1),
         incarnation: Incarnation(1),
         concurrent_per_workspace: 0,
-        timings: timings(),
+        timings,
         webhooks: actors::Schedule::default(),
     };
     let ports = Ports {
@@ -84,6 +98,25 @@ impl Tree {
         Self::with(FakeCoordinator::new(), host, slots, 1, "").await
     }
 
+    /// Like [`Self::start`], with other timings and without audio.
+    pub(crate) async fn with_timings(
+        slots: u32,
+        segments: u64,
+        frames: u64,
+        timings: Timings,
+    ) -> Self {
+        let coordinator = FakeCoordinator::new();
+        let host = FakeHost::new(segments, frames, false);
+        let node = node_config(node(1, 1, slots), host.clone(), "");
+        let handle = start_leader(coordinator.clone(), Some(node), timings).await;
+        Self {
+            handle,
+            coordinator,
+            host,
+            slots,
+        }
+    }
+
     /// A tree whose workers get `argument` at their start.
     pub(crate) async fn with(
         coordinator: Arc<FakeCoordinator>,
@@ -93,7 +126,7 @@ impl Tree {
         argument: &str,
     ) -> Self {
         let node = node_config(node(1, incarnation, slots), host.clone(), argument);
-        let handle = start_leader(coordinator.clone(), Some(node)).await;
+        let handle = start_leader(coordinator.clone(), Some(node), timings()).await;
         Self {
             handle,
             coordinator,

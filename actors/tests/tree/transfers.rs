@@ -8,7 +8,7 @@ use cluster::model::{Admission, AssetId, JobId, JobStatus, NewRender, TaskKind};
 use actors::ports::Coordinator as _;
 use actors::testkit::{SILENT_RECEIVER, new_import, submission};
 
-use crate::support::Tree;
+use crate::support::{PATIENCE, Tree};
 
 fn fetched_render(tree: &Tree, id: u128, workspace: &str) -> JobId {
     let job = JobId(id);
@@ -131,7 +131,7 @@ async fn silent_receivers_and_slow_sources_do_not_delay_a_drain() {
     })
     .await;
     let drain = tree.handle.drain(Duration::from_secs(3600));
-    let drained = tokio::time::timeout(Duration::from_secs(12), drain).await;
+    let drained = tokio::time::timeout(PATIENCE, drain).await;
     drained.expect("the drain does not wait for its grace period");
     assert_eq!(tree.host.transferring(), 0);
     let import = tree.job(JobId(1));
