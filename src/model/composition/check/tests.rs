@@ -500,6 +500,7 @@ fn the_listing_of_violations_ends_somewhere() {
 }
 
 #[test]
+#[ignore = "wall-clock bound: run by `make acceptance`"]
 fn checking_ends_with_the_listing() {
     // Names that need the most comparing: all unlike, none a slip.
     let unknown = |count: usize| -> Json {

@@ -53,6 +53,25 @@ fn dry_run(name: &str, request: &Request, missing: Missing) -> Result<(), Vec<Vi
     })
 }
 
+/// Every unknown field that is checked allocates its message, so allocations count the work.
+#[test]
+fn fields_beyond_the_listed_violations_are_not_checked() {
+    let allocations = |count: usize| {
+        let body: serde_json::Map<_, _> = (0..count)
+            .map(|n| (format!("unknown_field_number_{n}"), json!(1)))
+            .collect();
+        let json = Json::parse(&serde_json::to_vec(&body).unwrap()).unwrap();
+        let check = || {
+            let violations = validate(&json, &Limits::default()).unwrap_err();
+            assert_eq!(violations.len(), 1001);
+        };
+        allocation_counter::measure(check).count_total
+    };
+    let few = allocations(2_000);
+    let many = allocations(150_000);
+    assert!(many < few * 10, "{many} allocations instead of {few}");
+}
+
 #[test]
 fn every_stressor_is_bounded_and_valid_ones_are_accepted() {
     for Stressor {
