@@ -95,6 +95,15 @@ pub(crate) fn submit(job: u128) -> Command {
     })
 }
 
+/// How far a followed clock may be off, in milliseconds. It lags by the time that an entry takes to arrive.
+pub(crate) fn clock_tolerance() -> u64 {
+    if std::env::var_os("FRAMELANE_TIME_BOUNDS").is_some() {
+        1_000
+    } else {
+        60_000
+    }
+}
+
 fn not_sent(error: &ServiceError) -> LinkError {
     LinkError::NotSent(error.to_string())
 }

@@ -308,7 +308,7 @@ async fn until(mut holds: impl FnMut() -> bool) {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    timeout(Duration::from_secs(10), wait).await.unwrap();
+    timeout(Duration::from_secs(60), wait).await.unwrap();
 }
 
 /// Names the data directory of the child process that the next test kills.

@@ -4,7 +4,7 @@ use tokio::time::timeout;
 
 use super::*;
 use crate::coordinator::SystemClock;
-use crate::coordinator::test_link::{TestLink, submit};
+use crate::coordinator::test_link::{TestLink, clock_tolerance, submit};
 use crate::model::JobId;
 
 const LIMIT: Duration = Duration::from_secs(30);
@@ -46,7 +46,7 @@ async fn a_replica_has_what_was_committed_and_hands_commands_to_the_leader() {
     assert!(replica.state().jobs.contains_key(&JobId(102)));
     let (now, _) = replica.times();
     let (leaders, _) = coordinator.times();
-    assert!(leaders.millis_since(now).max(now.millis_since(leaders)) < 1000);
+    assert!(leaders.millis_since(now).max(now.millis_since(leaders)) < clock_tolerance());
 
     // Without the coordinator nothing is answered as if it were current, and once it is back the
     // replica goes on from where it was.

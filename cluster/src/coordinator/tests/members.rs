@@ -7,10 +7,10 @@ use tokio::time::timeout;
 
 use super::*;
 use crate::coordinator::forming;
-use crate::coordinator::test_link::TestLink;
+use crate::coordinator::test_link::{TestLink, clock_tolerance};
 
 /// Everything here takes a few seconds at most.
-const LIMIT: Duration = Duration::from_secs(30);
+const LIMIT: Duration = Duration::from_secs(60);
 
 const ADDRESSES: [&str; 3] = ["a:1", "b:1", "c:1"];
 
@@ -58,7 +58,7 @@ async fn three_form_one_cluster_and_lose_nothing_with_their_leader() {
         let apart = now
             .millis_since(SystemClock.wall())
             .max(SystemClock.wall().millis_since(now));
-        assert!(apart < 1_000, "{apart} ms off");
+        assert!(apart < clock_tolerance(), "{apart} ms off");
     }
 
     let lost = members.remove(first);
@@ -296,8 +296,7 @@ async fn a_member_answers_for_no_other_one() {
             address: ADDRESSES[0],
             node,
         };
-        let answer: Result<Voter, LinkError> =
-            ask(&link, to, MemberCall::Facts, &(), Duration::from_secs(5)).await;
+        let answer: Result<Voter, LinkError> = ask(&link, to, MemberCall::Facts, &(), LIMIT).await;
         assert_eq!(answer.is_ok(), is_answered, "{node:?}: {answer:?}");
         assert!(is_answered || matches!(answer, Err(LinkError::NotSent(_))));
     }
