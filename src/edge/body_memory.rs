@@ -114,7 +114,7 @@ mod tests {
 
     const BODY: usize = 2 << 20;
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn one_workspace_leaves_as_much_as_it_has_and_gets_more_when_it_gives_back() {
         let memory = Arc::new(BodyMemory::new(BODY));
         let limit = Duration::from_millis(200);

@@ -252,7 +252,7 @@ async fn a_key_is_made_shown_once_listed_by_its_hint_and_revoked() {
 #[tokio::test]
 async fn too_many_requests_get_a_time_to_retry_and_replays_are_free() {
     let world = World::with(|config| {
-        config.limits.requests_per_minute = 60;
+        config.limits.requests_per_minute = 1;
         config.limits.burst = 3;
     });
     let body = composition().to_string();

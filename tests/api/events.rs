@@ -299,6 +299,7 @@ async fn progress_comes_at_most_once_a_second_without_an_id_and_never_goes_back(
         };
         world.observer.show(id, progress);
     };
+    let begun = Instant::now();
     show(100, 0.3);
     let first = stream.next().await.expect("progress");
     assert_eq!((first.name.as_str(), first.id), ("progress", None));
@@ -307,7 +308,6 @@ async fn progress_comes_at_most_once_a_second_without_an_id_and_never_goes_back(
         json!({"id": id.to_string(), "progress": 0.3, "frames": {"total": 300, "done": 100},
                "fps": 25.0, "eta_seconds": 8.0})
     );
-    let begun = Instant::now();
     for frames in [110, 120, 130, 90] {
         show(frames, 0.4);
     }

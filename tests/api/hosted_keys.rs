@@ -93,7 +93,7 @@ async fn key_names_and_counts_are_limited() {
 async fn new_keys_bring_no_new_rate_limit() {
     let world = World::with(|config| {
         config.dialect = framelane::composition::Dialect::Hosted;
-        (config.limits.requests_per_minute, config.limits.burst) = (5, 5);
+        (config.limits.requests_per_minute, config.limits.burst) = (1, 5);
     });
     let mut key = world.key(Some("ours"));
     for _ in 0..5 {

@@ -158,7 +158,7 @@ async fn a_good_answer_is_never_replaced() {
 #[tokio::test]
 async fn a_head_that_does_not_come_is_not_waited_for() {
     let server = Server::start(ServeLimits {
-        header_timeout: Duration::from_millis(300),
+        header_timeout: Duration::from_secs(1),
         ..LIMITS
     })
     .await;

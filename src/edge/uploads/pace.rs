@@ -104,7 +104,7 @@ mod tests {
         Ok(count)
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_byte_now_and_then_is_no_better_than_silence() {
         let pause = Duration::from_millis(20);
         let begun = Instant::now();
@@ -121,7 +121,7 @@ mod tests {
         assert_eq!(slow.expect("it is never silent"), 50);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn time_that_the_store_takes_does_not_count() {
         let bytes =
             stream::iter([b"x"; 5].map(|byte| Ok::<_, std::io::Error>(Bytes::from_static(byte))));

@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use axum::Extension;
 use axum::routing::post;
+use tokio::sync::{Barrier, Notify};
 use tokio::time::{sleep, timeout};
 
 use super::super::credentials::Proof;
@@ -44,13 +45,18 @@ async fn a_new_authority_and_new_certificates_lose_no_call() {
     let client = Client::new(calling.clone(), Handshake::default());
 
     let is_done = Arc::new(AtomicBool::new(false));
-    let callers: Vec<_> = (0..8)
+    const CALLERS: usize = 8;
+    let first_calls = Arc::new(Barrier::new(CALLERS + 1));
+    let callers: Vec<_> = (0..CALLERS)
         .map(|_| {
             let (client, address) = (client.clone(), server.address.clone());
             let is_done = Arc::clone(&is_done);
+            let first_calls = Arc::clone(&first_calls);
             tokio::spawn(async move {
-                let mut names = BTreeSet::new();
-                while !is_done.load(Ordering::Relaxed) {
+                let first = client.call(&address, "/who", "x".into(), LIMIT).await;
+                first_calls.wait().await;
+                let mut names = BTreeSet::from([first.expect("no call is lost")]);
+                while !is_done.load(Ordering::Relaxed) || names.len() < 2 {
                     let answer = client.call(&address, "/who", "x".into(), LIMIT).await;
                     names.insert(answer.expect("no call is lost"));
                     sleep(Duration::from_millis(1)).await;
@@ -59,6 +65,7 @@ async fn a_new_authority_and_new_certificates_lose_no_call() {
             })
         })
         .collect();
+    first_calls.wait().await;
 
     let place = old.0.path();
     let mut both = [
@@ -86,7 +93,7 @@ async fn a_new_authority_and_new_certificates_lose_no_call() {
     is_done.store(true, Ordering::Relaxed);
 
     for caller in callers {
-        let names = caller.await.unwrap();
+        let names = timeout(LIMIT, caller).await.unwrap().unwrap();
         assert_eq!(names, BTreeSet::from(["calling".into(), "renewed".into()]));
     }
     // Certificates of the old authority are refused now.
@@ -150,7 +157,12 @@ async fn a_connection_ends_some_time_after_its_authority_is_taken_out() {
     let calling = theirs.files("client", "client", Role::Edge);
     fs::write(calling.join("ca.pem"), &both).unwrap();
     let calling = Credentials::certificates(&calling, PACE).await.unwrap();
-    let stuck = post(std::future::pending::<()>);
+    let arrived = Arc::new(Notify::new());
+    let notify = Arc::clone(&arrived);
+    let stuck = post(move || async move {
+        notify.notify_one();
+        std::future::pending::<()>().await;
+    });
     let server = Server::start(
         Router::new().route("/write", stuck),
         called,
@@ -160,7 +172,7 @@ async fn a_connection_ends_some_time_after_its_authority_is_taken_out() {
 
     let client = Client::new(calling, Handshake::default());
     let change = async {
-        sleep(Duration::from_millis(200)).await;
+        timeout(LIMIT, arrived.notified()).await.unwrap();
         fs::write(files.join("ca.pem"), read(&ours)).unwrap();
     };
     let (outcome, ()) = tokio::join!(server.call(&client, "/write", "x"), change);

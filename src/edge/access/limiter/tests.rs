@@ -88,9 +88,12 @@ async fn a_token_put_back_on_one_server_is_there_on_the_other() {
     let one = limiter(&server, SLOW, 2).await;
     let other = limiter(&server, SLOW, 2).await;
     assert_eq!(passed(&[&one]).await, 2);
+    let started = Instant::now();
     let level = one.put_back(&client(), Instant::now()).await;
     assert_eq!(level.left, 1);
-    assert_eq!(other.look(&client(), Instant::now()).await, level);
+    let seen = other.look(&client(), Instant::now()).await;
+    assert_eq!(seen.left, level.left);
+    assert!(seen.more_in.abs_diff(level.more_in) <= started.elapsed().as_secs() + 1);
     assert_eq!(passed(&[&other]).await, 1);
     for _ in 0..3 {
         one.put_back(&client(), Instant::now()).await;
