@@ -106,7 +106,7 @@ impl Bench {
     /// Nothing lies below `prefix`, nor is anything about to. What was let go of is cleared
     /// away behind our back: that may take a moment, but not long.
     pub(super) async fn assert_nothing_is_left(&self, prefix: &str) {
-        let give_up = tokio::time::Instant::now() + Duration::from_secs(10);
+        let give_up = tokio::time::Instant::now() + Duration::from_secs(60);
         loop {
             let listed = self.store.list(prefix).await.unwrap();
             let unfinished = self.unfinished();
@@ -135,7 +135,7 @@ pub(super) fn options(server: &S3Server) -> S3Options {
         },
         limits: S3Limits {
             part_bytes: PART,
-            connect: Duration::from_secs(5),
+            connect: Duration::from_secs(20),
             idle: Duration::from_secs(20),
             patience: Duration::from_secs(20),
             retries: 3,

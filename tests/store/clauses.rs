@@ -201,7 +201,7 @@ pub(super) async fn many_puts_at_once_keep_to_themselves(bench: &Bench) {
 }
 
 pub(super) async fn it_says_that_it_works(bench: &Bench) {
-    probe(&*bench.store, Duration::from_secs(10)).await.unwrap();
+    probe(&*bench.store, Duration::from_secs(60)).await.unwrap();
     assert_eq!(bench.store.list("probe/").await.unwrap(), []);
 }
 

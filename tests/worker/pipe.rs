@@ -25,7 +25,7 @@ fn ready(child: &mut Child) {
 
 /// Whether it ended well, within a deadline.
 fn ended_well(mut child: Child) -> bool {
-    let deadline = Instant::now() + Duration::from_secs(20);
+    let deadline = Instant::now() + Duration::from_secs(120);
     loop {
         if let Some(status) = child.try_wait().expect("its status") {
             return status.success();

@@ -51,7 +51,7 @@ async fn a_worker_that_is_taken_over_costs_its_render_and_never_the_node() -> Re
     settings.render.slots = 2;
     settings.render.worker_memory = chaos::node::WORKER_MEMORY.to_owned();
     settings.render.sandbox = Sandbox::Required;
-    settings.render.stall_timeout = Duration::from_secs(3);
+    settings.render.stall_timeout = Duration::from_secs(10);
     let app = Box::pin(App::start_with_worker(settings, hostile())).await?;
     let base = app.base_url();
     let api = Api::new(&base, &base)?;

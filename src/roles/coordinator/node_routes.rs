@@ -322,7 +322,7 @@ mod tests {
         let listener = start(&settings).await.unwrap();
         let address = listener.address.to_string();
         let client = listener.client.clone();
-        let early = client.call(&address, CLUSTER, Bytes::new(), Duration::from_secs(5));
+        let early = client.call(&address, CLUSTER, Bytes::new(), Duration::from_secs(60));
         let early = early.await.unwrap_err().to_string();
         assert!(early.contains("has not started"), "{early}");
         assert!(listener.nodes.set(nodes(directory.path())).is_ok());

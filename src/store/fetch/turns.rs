@@ -125,7 +125,7 @@ mod tests {
         std::iter::from_fn(|| turns.begin(workspace, host)).collect()
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_workspace_waits_alive_until_one_of_its_downloads_ends() {
         let mut turns = Turns::new(8);
         turns.alive = Duration::from_millis(1);

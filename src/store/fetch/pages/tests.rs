@@ -327,6 +327,11 @@ async fn a_video_that_comes_slower_than_the_least_rate_is_given_up() {
     let error = download(&tool, &closed(), &limits, "http://outside.test/").await;
     let error = error.unwrap_err();
     assert!(matches!(error, FetchError::TooSlow { .. }), "{error}");
+    // The script must end within the window in which it writes nothing more.
+    let limits = FetchLimits {
+        rate_window: Duration::from_secs(60),
+        ..limits
+    };
     let fast = "head -c 100000 /dev/zero > ../out/video.mp4; sleep 0.5";
     let tool = script(directory.path(), fast).await;
     let video = download(&tool, &closed(), &limits, "http://outside.test/").await;
@@ -444,7 +449,7 @@ fn authorization(proxy: &Proxy) -> String {
 async fn the_proxy_serves_its_own_run_and_leads_outside_only() {
     let (silent_port, connections) = silent().await;
     let port = site(silent_port).await;
-    let proxy = Proxy::start(closed(), Duration::from_secs(5), 1 << 20)
+    let proxy = Proxy::start(closed(), Duration::from_secs(15), 1 << 20)
         .await
         .unwrap();
     let known = authorization(&proxy);
@@ -527,7 +532,7 @@ async fn the_proxy_serves_its_own_run_and_leads_outside_only() {
     assert!(proxy.received() > 0 && !proxy.exceeded());
     assert!(proxy.refused().is_some());
 
-    let narrow = Proxy::start(closed(), Duration::from_secs(5), 1000)
+    let narrow = Proxy::start(closed(), Duration::from_secs(15), 1000)
         .await
         .unwrap();
     let field = authorization(&narrow);

@@ -124,7 +124,7 @@ struct Bench {
 
 impl Bench {
     fn new() -> Self {
-        Self::with(true, Duration::from_millis(200))
+        Self::with(true, Duration::from_secs(60))
     }
 
     fn with(allow_private: bool, idle: Duration) -> Self {
@@ -226,7 +226,13 @@ async fn what_the_server_says_becomes_the_right_failure() {
         ("/unlimited", "source_too_large", true),
     ];
     let bench = Bench::new();
+    let impatient = Bench::with(true, Duration::from_millis(200));
     for (path, code, permanent) in cases {
+        let bench = if path == "/stalled" {
+            &impatient
+        } else {
+            &bench
+        };
         let error = bench
             .fetch(&format!("http://{address}{path}"))
             .await

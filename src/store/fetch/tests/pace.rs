@@ -90,8 +90,10 @@ async fn a_download_that_turns_slow_goes_on_where_it_was() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/", listener.local_addr().unwrap());
     tokio::spawn(async move { axum::serve(listener, app).await });
-    for (min_rate, idle) in [(10_000, LONG), (0, WINDOW)] {
-        let object = bench(min_rate, WINDOW, idle).fetch(&url).await.unwrap();
+    // Only the silence after the first half may reach these limits.
+    let window = Duration::from_secs(1);
+    for (min_rate, idle) in [(10_000, LONG), (0, window)] {
+        let object = bench(min_rate, window, idle).fetch(&url).await.unwrap();
         assert_eq!(object.size, 4 << 20);
     }
 }
