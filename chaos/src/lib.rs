@@ -44,6 +44,7 @@ pub mod latencies;
 pub mod lossy_disk;
 pub mod measure;
 pub mod mutate;
+mod namespace;
 pub mod network;
 pub mod node;
 pub mod origin;

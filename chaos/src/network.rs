@@ -11,6 +11,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
 
+use crate::namespace;
+
 /// Set in a process that has a network of its own.
 const INSIDE: &str = "FRAMELANE_CHAOS_NETWORK";
 /// Longest until a namespace is there.
@@ -24,9 +26,8 @@ pub fn enter(arguments: &[OsString]) -> Result<Option<Command>> {
     if std::env::var_os(INSIDE).is_some() {
         return Ok(None);
     }
-    let mut command = Command::new("unshare");
+    let mut command = namespace::unshare("--net");
     command
-        .args(["--user", "--map-root-user", "--net"])
         .arg(std::env::current_exe()?)
         .args(arguments)
         .env(INSIDE, "1");

@@ -3,10 +3,11 @@
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
 
+use crate::namespace;
 use crate::node::NodeOptions;
 
 /// A disk; it is gone when this is dropped.
@@ -36,8 +37,8 @@ impl SmallDisk {
             "mount -t tmpfs -o size={size} tmpfs '{}' && echo mounted && exec sleep 7200",
             at.display()
         );
-        let mut holder = Command::new("unshare")
-            .args(["--user", "--map-root-user", "--mount", "sh", "-c", &script])
+        let mut holder = namespace::unshare("--mount")
+            .args(["sh", "-c", &script])
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
@@ -79,14 +80,7 @@ impl SmallDisk {
         std::fs::create_dir(self.path().join("data"))?;
         let holder = self.holder.id().to_string();
         let options = options.clone().data_in(self.mounted.join("data"));
-        Ok(options.launched_by(&[
-            "nsenter",
-            "--target",
-            &holder,
-            "--user",
-            "--mount",
-            "--preserve-credentials",
-        ]))
+        Ok(options.launched_by(&namespace::nsenter("--mount", &holder)))
     }
 
     /// A node of `binary` with its data, and its log, on this disk. `script` is written: a
@@ -97,10 +91,10 @@ impl SmallDisk {
     pub fn server(&self, binary: &Path, script: &Path) -> Result<NodeOptions> {
         let binary = std::path::absolute(binary)?;
         let text = format!(
-            "#!/bin/sh\nexec nsenter --target {} --user --mount --preserve-credentials sh -c \
+            "#!/bin/sh\nexec {} sh -c \
              'exec \"{}\" serve --listen 127.0.0.1:0 --data-dir \"{home}/data\" \
              2>>\"{home}/server.log\"'\n",
-            self.holder.id(),
+            namespace::nsenter("--mount", &self.holder.id().to_string()).join(" "),
             binary.display(),
             home = self.mounted.display(),
         );
