@@ -18,13 +18,24 @@ jobs:
       - run: rustup toolchain install 1.95 --profile minimal --component clippy,rustfmt && rustup default 1.95
       - run: .ci/setup
       - run: sudo apt-get install -y --no-install-recommends prometheus # for promtool
-      - run: cargo install --locked cargo-deny cargo-machete typos-cli taplo-cli
+      - run: cargo install --locked cargo-deny@0.22.3 cargo-machete@0.10.1 typos-cli@1.52.0 taplo-cli@0.10.0
       - run: make check
         env:
           REQUIRE_TOOLS: "1"
 
   native:
+    name: native (${{ matrix.system }})
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { system: ubuntu-24.04, container: "" }
+          - { system: debian-13, container: "rust:1.95-trixie" }
     runs-on: ubuntu-24.04
+    container:
+      image: ${{ matrix.container }}
+      # The tests of killed servers need a process that reaps their orphans.
+      options: --init
     timeout-minutes: 90
     env:
       # Incremental state would not fit GitHub's cache.
@@ -33,21 +44,23 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install 1.95 --profile minimal --component clippy,rustfmt && rustup default 1.95
+      # The checkout belongs to the runner's user, and a container runs as root.
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/cache@v4
         with:
           path: |
             ~/.cache/framelane-build
             ~/.cargo/registry
             ~/.local/share/framelane/fonts
-          key: build-1.95-${{ hashFiles('Cargo.lock') }}-${{ github.sha }}
+          key: build-1.95-${{ matrix.system }}-${{ hashFiles('Cargo.lock') }}-${{ github.sha }}
           restore-keys: |
-            build-1.95-${{ hashFiles('Cargo.lock') }}-
-            build-1.95-
+            build-1.95-${{ matrix.system }}-${{ hashFiles('Cargo.lock') }}-
+            build-1.95-${{ matrix.system }}-
       - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: golden-differences
+          name: golden-differences-${{ matrix.system }}
           path: ~/.cache/framelane-build/source/target/golden/
           if-no-files-found: ignore
 
@@ -135,7 +148,14 @@ jobs:
       - uses: actions/checkout@v4
       - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
       - run: sudo apt-get update && sudo apt-get install -y faketime
-      - run: sudo env "PATH=$PATH" "HOME=$HOME" make acceptance | tee acceptance.txt
+      # The `limits` claim needs 25 GB beside the builds, and GitHub promises 14.
+      - name: Free disk space
+        run: |
+          sudo rm -rf /usr/local/lib/android /usr/local/.ghcup /usr/share/dotnet /usr/share/swift /usr/local/julia* "$RUNNER_TOOL_CACHE"
+          docker image prune --all --force
+          free=$(df --block-size GB --output=avail /tmp | tr -dc 0-9)
+          ((free >= 35)) || { echo "::error::make acceptance needs 35 GB, and the runner has $free"; exit 1; }
+      - run: sudo env "PATH=$PATH" "HOME=$HOME" CARGO_INCREMENTAL=0 make acceptance | tee acceptance.txt
         # Fails if `make` does, not only if `tee` does.
         shell: bash
         timeout-minutes: 285
