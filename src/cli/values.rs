@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::api::ApiError;
 use super::local_files::local_path;
-use crate::composition::{Dialect, Json, Violation};
+use crate::composition::{Dialect, Json, Violation, WarningCode};
 
 /// Values of a template's variables.
 #[derive(Debug, Args)]
@@ -123,7 +123,7 @@ pub(super) fn blame(mut error: anyhow::Error, expanded: Option<&Expanded>) -> an
 pub(super) fn add_warnings(response: &mut Value, expanded: Option<&Expanded>) {
     if let (Some(Value::Array(warnings)), Some(expanded)) = (response.get_mut("warnings"), expanded)
     {
-        warnings.retain(|warning| warning["code"] != "placeholder_ignored");
+        warnings.retain(|warning| warning["code"] != WarningCode::PlaceholderIgnored.as_str());
         warnings.splice(
             ..0,
             expanded.warnings().iter().map(|warning| json!(warning)),

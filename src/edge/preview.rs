@@ -23,7 +23,9 @@ use super::extract::{JsonBody, Workspace};
 use super::openapi::FileBytes;
 use super::params::Params;
 use crate::composition::time::MediaTime;
-use crate::composition::{Composition, Json, Outline, Violation, ViolationCode, Warning};
+use crate::composition::{
+    Composition, Json, Outline, Violation, ViolationCode, Warning, WarningCode,
+};
 use crate::output::{Container, Holds};
 use crate::plan::{Probe, asset_of, assets_used, placeholders};
 use crate::template::{Expanded, Missing, Template, Values};
@@ -192,7 +194,7 @@ pub(super) async fn respond(
             if let Some(cost) = cost
                 && let Some(error) = strict_rejection(edge, &workspace, cost).await?
             {
-                let warning = Warning::new("", error.code().as_str(), error.reason());
+                let warning = Warning::of("", WarningCode::QuotaExceeded, error.reason());
                 findings.violations.push(warning.into());
             }
             return Ok(JsonResponse(JsonResult::DryRun(findings)).into_response());

@@ -8,6 +8,7 @@ mod irregular;
 
 use super::MediaError;
 use super::container::{Clock, Contents, Edit, Packet, Track, TrackKind};
+use framelane_model::composition::WarningCode;
 use framelane_model::timeline::{FrameTable, Notice};
 
 /// Pictures of a track that are decoded and shown.
@@ -201,11 +202,13 @@ pub fn present(
     if begins_between {
         let from = scale.nanos(scale.media(start.unwrap_or(first_shown)));
         let to = scale.nanos(scale.media(first_shown));
-        notices.push(Notice {
-            code: "source_starts_between_keyframes".into(),
-            message: "frames before the first keyframe cannot be decoded".into(),
-            span: Some((from.max(0), to.max(0))),
-        });
+        notices.push(
+            Notice::of(
+                WarningCode::SourceStartsBetweenKeyframes,
+                "frames before the first keyframe cannot be decoded",
+            )
+            .between(from.max(0), to.max(0)),
+        );
     }
     notices.extend(irregular::skipped(&placed.frames, &scale));
     let gaps = irregular::gaps(track, &shown, usual_step(track, &shown));

@@ -23,6 +23,7 @@ use super::{RenderError, icc};
 use animation::Course;
 use downscale::{MAX_SIDE, downscale, fitted};
 use framelane_media::{Frame, FrameSource, MediaError, container};
+use framelane_model::composition::WarningCode;
 use framelane_model::timeline::{FrameTable, Matrix, MediaInfo, Notice, VideoInfo, YuvColor};
 use framelane_types::file_kind;
 use svg::Svg;
@@ -134,10 +135,11 @@ fn described(
 /// A picture whose file has frames.
 fn animated(name: &str, course: &Course, max_pixels: u64) -> Result<MediaInfo, RenderError> {
     within(course.size, max_pixels)?;
-    let damaged = course.is_damaged.then(|| Notice {
-        code: "source_damaged".into(),
-        message: "the image is truncated; the available part is shown".into(),
-        span: None,
+    let damaged = course.is_damaged.then(|| {
+        Notice::of(
+            WarningCode::SourceDamaged,
+            "the image is truncated; the available part is shown",
+        )
     });
     let notices = damaged.into_iter().collect();
     let mut info = described(name, course.size, course.size, notices);
@@ -163,13 +165,12 @@ fn size_of(
 
 fn reduced(whole: (u32, u32), size: (u32, u32), max_pixels: u64) -> Notice {
     let [whole, size] = [whole, size].map(|(width, height)| format!("{width}×{height}"));
-    Notice {
-        code: "clamped".into(),
-        message: format!(
+    Notice::of(
+        WarningCode::Clamped,
+        format!(
             "image size {whole} exceeds the limit of {max_pixels} pixels or {MAX_SIDE} per side; downscaled to {size}"
         ),
-        span: None,
-    }
+    )
 }
 
 /// The first bytes of a file.

@@ -7,12 +7,10 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use super::carried::{self, Name};
-use crate::composition::Warning;
 use crate::composition::time::{FrameIndex, MediaTime};
+use crate::composition::{Warning, WarningCode};
 use crate::plan::Plan;
 
-/// Code of the warnings.
-pub(super) const CODE: &str = "source_damaged";
 /// Spans of one element; what is beyond is added to the last.
 const SPANS: usize = 8;
 /// Elements that are reported.
@@ -97,7 +95,8 @@ impl Damage {
             spans.iter().map(move |&(from, to)| {
                 let message =
                     "the source is damaged in this time range; the decodable part is used";
-                Warning::new(path_of(*element), CODE, message).between(seconds(from), seconds(to))
+                Warning::of(path_of(*element), WarningCode::SourceDamaged, message)
+                    .between(seconds(from), seconds(to))
             })
         });
         spans.collect()

@@ -4,12 +4,10 @@ use std::io;
 use std::path::Path;
 
 use super::carried::{self, Name};
-use crate::composition::Warning;
+use crate::composition::{Warning, WarningCode};
 use crate::media::StuckDuck;
 use crate::timeline::Timeline;
 
-/// The warning's code.
-pub(super) const CODE: &str = "duck_ineffective";
 const NAME: Name = *b"framelane ducked";
 /// Clips that are reported.
 const MAX_CLIPS: usize = 100;
@@ -46,12 +44,12 @@ pub(super) fn warnings(audio: &Path, timeline: &Timeline) -> io::Result<Vec<Warn
     let messages: Vec<(usize, String)> = serde_json::from_slice(&payload)?;
     let elements = timeline.heard_elements();
     let warning = |(clip, message): (usize, String)| {
-        Some(Warning::new(
+        Some(Warning::of(
             format!(
                 "{}.duck",
                 timeline.composition.path_of(*elements.get(clip)?)
             ),
-            CODE,
+            WarningCode::DuckIneffective,
             message,
         ))
     };

@@ -4,11 +4,9 @@ use std::io;
 use std::path::Path;
 
 use super::carried::{self, Name};
-use crate::composition::Warning;
+use crate::composition::{Warning, WarningCode};
 use crate::media::Loudness;
 
-/// The warning's code.
-pub(super) const CODE: &str = "loudness_not_reached";
 const NAME: Name = *b"framelane levels";
 /// In LU.
 const TOLERANCE: f64 = 0.5;
@@ -47,5 +45,11 @@ pub(super) fn warning(audio: Option<&Path>) -> io::Result<Option<Warning>> {
             Some("the output has no audio to normalise; add audio or remove loudness".to_owned())
         }
     };
-    Ok(message.map(|message| Warning::new("encoding.loudness", CODE, message)))
+    Ok(message.map(|message| {
+        Warning::of(
+            "encoding.loudness",
+            WarningCode::LoudnessNotReached,
+            message,
+        )
+    }))
 }

@@ -14,7 +14,7 @@ use super::smart_copy::{self, Search};
 use super::tools::{Font, Tools, text_warnings};
 use super::{faces, failure, speech};
 use crate::composition::time::MediaTime;
-use crate::composition::{Composition, Limits, SourceKind, TextStyle, Warning};
+use crate::composition::{Composition, Limits, SourceKind, TextStyle, Warning, WarningCode};
 use crate::media::{MediaInfo, VideoInfo};
 use crate::output::Holds;
 use crate::plan::{self, Boundaries, CutSettings, Findings, Placeholder, Plan, PlannedFont, Reuse};
@@ -131,7 +131,8 @@ pub(super) fn resolve(
     {
         let path = timeline.composition.path_of(*element);
         warnings.retain(|warning| {
-            !warning.path.starts_with(path) && warning.code != "transition_ignored"
+            !warning.path.starts_with(path)
+                && warning.code != WarningCode::TransitionIgnored.as_str()
         });
     }
     Budget(tools.settings().memory).check_stills(&timeline)?;

@@ -3,10 +3,10 @@
 use cluster::model::Failure;
 
 use super::child::Run;
+use super::failure;
 use super::prepare::Known;
 use super::tools::Tools;
-use super::{damage, failure};
-use crate::composition::{SourceKind, Warning};
+use crate::composition::{SourceKind, Warning, WarningCode};
 use crate::render::image::decode_image;
 
 /// Intact images that a worker remembers, because the rows of a batch share most of theirs.
@@ -34,7 +34,11 @@ pub(super) fn decode_images(
             .map_err(|error| failure::of_render(&error, Some(&source.path)))?;
         if still.is_damaged {
             let message = "the image is truncated or corrupt; replace the file";
-            warnings.push(Warning::new(&source.path, damage::CODE, message));
+            warnings.push(Warning::of(
+                &source.path,
+                WarningCode::SourceDamaged,
+                message,
+            ));
         } else {
             tools.intact_images.insert(digest);
         }

@@ -7,7 +7,7 @@ use cluster::model::{FrameIndex, FrameRange};
 
 use super::child::Run;
 use super::segment::encode_settings;
-use crate::composition::{ElementKind, Warning};
+use crate::composition::{ElementKind, Warning, WarningCode};
 use crate::media::bitstream::{self, Chroma, Coded};
 use crate::media::container::{self, Input, Packets};
 use crate::media::{Conformance, Frame, MediaEngine, MediaError, PictureReport, VideoInfo};
@@ -37,9 +37,9 @@ pub(super) struct Search<'a> {
 
 /// The warning of a render in which nothing is copied.
 pub(super) fn unused(reason: &str) -> Warning {
-    Warning::new(
+    Warning::of(
         "encoding.smart_copy",
-        "smart_copy_unused",
+        WarningCode::SmartCopyUnused,
         format!("no frames were copied: {reason}"),
     )
 }

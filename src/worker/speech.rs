@@ -13,6 +13,7 @@ use super::failure;
 use super::order::{FetchedSource, Made};
 use super::prepare::Known;
 use super::tools::Tools;
+use crate::composition::WarningCode;
 use crate::media::{MediaEngine, speech};
 use crate::timeline::Source;
 
@@ -135,8 +136,14 @@ pub(super) fn instead_of_plan(
     let (file, mut warnings) = (out.join("transcript.json"), known.warnings.clone());
     // Those about drawing the captions do not apply.
     warnings.retain(|warning| {
-        ["captions_empty", "speech_without_words", "script_mismatch"].contains(&&*warning.code)
-            || warning.path.ends_with(".word_boost")
+        matches!(
+            WarningCode::parse(&warning.code),
+            Some(
+                WarningCode::CaptionsEmpty
+                    | WarningCode::SpeechWithoutWords
+                    | WarningCode::ScriptMismatch
+            )
+        ) || warning.path.ends_with(".word_boost")
             || warning.path.ends_with(".script")
             || !warning.path.starts_with("elements[1]")
     });

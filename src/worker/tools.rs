@@ -16,7 +16,7 @@ use super::memory::Budget;
 use super::order::{self, Order};
 use super::settings::WorkerSettings;
 use super::{audio, faces, failure, finish, ingest, prepare, preview, segment};
-use crate::composition::{ElementKind, SourceKind, Warning};
+use crate::composition::{ElementKind, SourceKind, Warning, WarningCode};
 use crate::media::{CodecSelection, MediaEngine, MediaError, MediaInfo};
 use crate::render::text::{FontFiles, LARGEST_FONT, TextEngine, TextNotice};
 use crate::render::{Backend, Compositor, GpuTraffic, RenderError};
@@ -277,7 +277,7 @@ pub(super) fn text_warnings(
             let (field, code, message) = match notice {
                 TextNotice::FontSubstituted { wanted, used } => (
                     "font_family",
-                    "font_substituted",
+                    WarningCode::FontSubstituted,
                     format!(
                         "font family `{wanted}` is not installed; using {used}. Run `framelane \
                          fonts install` to download the standard families, add a font file with \
@@ -287,7 +287,7 @@ pub(super) fn text_warnings(
                 TextNotice::NotInFontUrl(_) if !incomplete.insert(element) => continue,
                 TextNotice::NotInFontUrl(character) => (
                     "font_url",
-                    "font_substituted",
+                    WarningCode::FontSubstituted,
                     format!(
                         "the font has no usable glyph for characters such as `{character}`; using \
                          a fallback font for them. Use a font file or subset that covers the text"
@@ -299,14 +299,14 @@ pub(super) fn text_warnings(
                     } else {
                         "font_family"
                     },
-                    "font_substituted",
+                    WarningCode::FontSubstituted,
                     "OpenType-SVG colour glyphs are unsupported; using plain outlines. Use the \
                      font's COLR version"
                         .to_owned(),
                 ),
                 TextNotice::MissingGlyph(character) => (
                     written,
-                    "missing_glyph",
+                    WarningCode::MissingGlyph,
                     format!("no font has a glyph for `{character}`; a placeholder box is drawn"),
                 ),
             };
@@ -320,7 +320,7 @@ pub(super) fn text_warnings(
                 };
                 // So is what is wrong with a font that many texts inherit.
                 if reported.insert((path.clone(), message.clone())) {
-                    warnings.push(Warning::new(path, code, message));
+                    warnings.push(Warning::of(path, code, message));
                 }
             }
         }

@@ -19,7 +19,7 @@ use super::read::BatchBody;
 use super::validate::Totals;
 use super::{Details, Input, Loaded};
 use crate::access::{Cost, strict_rejection, within_bytes, within_minutes};
-use crate::composition::{Json, Limits, Violation, ViolationCode, Warning, validate};
+use crate::composition::{Json, Limits, Violation, ViolationCode, Warning, WarningCode, validate};
 use crate::context::Edge;
 use crate::creation::{Creation, Prologue, conflict, created, replayed};
 use crate::error::{ApiError, Code, ErrorBody};
@@ -293,12 +293,12 @@ pub(crate) async fn create(
     let totals = Totals::of(&edge, &workspace, &loaded, numbers_duplicates).await?;
     let (violations, mut assets) = (totals.violations, totals.assets);
     warnings.extend(totals.warnings);
-    merge_unused_data(&mut warnings);
+    merge_unused_data(&mut warnings, &loaded.input.table, &totals.unused_data_rows);
     let rows = loaded.input.table.rows.len();
     let quota = exceeded_quota(&edge, &workspace, totals.seconds, totals.cost.total).await?;
     if is_dry {
         let others = quota
-            .map(|error| Warning::new("rows", error.code().as_str(), error.reason()))
+            .map(|error| Warning::of("rows", WarningCode::QuotaExceeded, error.reason()))
             .map(JudgedBody::error)
             .into_iter()
             .chain(warnings.into_iter().map(JudgedBody::from));

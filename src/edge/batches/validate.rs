@@ -10,7 +10,7 @@ use framelane_model::capability::Capability;
 use super::Loaded;
 use super::cost::BatchCost;
 use crate::admin::violation;
-use crate::composition::{Outline, Violation, ViolationCode, Warning, validate};
+use crate::composition::{Outline, Violation, ViolationCode, Warning, WarningCode, validate};
 use crate::context::Edge;
 use crate::error::ApiError;
 use crate::plan::assets_used;
@@ -30,6 +30,8 @@ pub(super) struct Totals {
     pub(super) violations: Vec<Violation>,
     /// Each warning once, with the first row that has it.
     pub(super) warnings: Vec<Warning>,
+    /// The index of that row for each `unused_data` warning, by its path.
+    pub(super) unused_data_rows: BTreeMap<String, usize>,
     pub(super) assets: BTreeSet<AssetId>,
     /// Seconds of output, as far as the requests determine them.
     pub(super) seconds: f64,
@@ -129,12 +131,7 @@ impl Totals {
             .map_err(|found| expanded.blame(found))?;
         edge.destination_prefix(workspace, &composition)
             .map_err(|found| expanded.blame(vec![found]))?;
-        let name = |index: usize| {
-            rows[index].csv.as_ref().map_or_else(
-                || format!("rows[{index}]"),
-                |(number, _)| format!("row {number}"),
-            )
-        };
+        let name = |index: usize| input.table.row_name(index);
         for mut warning in expanded.all_warnings(warnings) {
             if self.warnings.len() < MAX_FINDINGS
                 && self
@@ -142,6 +139,9 @@ impl Totals {
                     .iter()
                     .all(|known| (&known.code, &known.path) != (&warning.code, &warning.path))
             {
+                if warning.code == WarningCode::UnusedData.as_str() {
+                    self.unused_data_rows.insert(warning.path.clone(), index);
+                }
                 warning.message = format!("first in {}: {}", name(index), warning.message);
                 self.warnings.push(warning);
             }

@@ -13,7 +13,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::composition::Warning;
+use crate::composition::{Warning, WarningCode};
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
 use crate::plan::asset_of;
@@ -36,7 +36,7 @@ pub(super) fn unreadable(path: &str) -> Warning {
     let message = format!(
         "failed to read the stored {path}; it is missing or damaged, or the object store is unavailable"
     );
-    Warning::new(path, "storage_unavailable", message)
+    Warning::of(path, WarningCode::StorageUnavailable, message)
 }
 
 /// Adds the uploads and imports that any string in `value` names.

@@ -17,6 +17,7 @@ use super::packets::{Feeding, Part};
 use super::pictures::Decoded;
 use super::sounds;
 use super::stream::Stream;
+use framelane_model::composition::WarningCode;
 use framelane_model::timeline::Notice;
 
 /// Pictures that may be decoded until one comes out.
@@ -42,7 +43,7 @@ pub(super) fn probe(
             }
             // Of sound that can be heard the pictures may be missed.
             Err(MediaError::Unsupported(why) | MediaError::Invalid(why)) if !sounds.is_empty() => {
-                notices.push(whole("codec_unsupported", why.clone()));
+                notices.push(Notice::of(WarningCode::CodecUnsupported, why.clone()));
                 refusal = Some(why);
                 None
             }
@@ -83,30 +84,22 @@ pub(super) fn report(file: &Path, info: &MediaInfo, stall: Duration) -> Result<R
     Ok(Report::of(info).with_tracks(contents, info, color.as_ref()))
 }
 
-fn whole(code: &str, message: String) -> Notice {
-    Notice {
-        code: code.into(),
-        message,
-        span: None,
-    }
-}
-
 /// What the container's reader found wrong.
 fn findings(contents: &Contents) -> Vec<Notice> {
     contents
         .findings
         .iter()
         .map(|finding| match finding {
-            Finding::Truncated => whole(
-                "source_damaged",
-                "the file is truncated; the available part is used".into(),
+            Finding::Truncated => Notice::of(
+                WarningCode::SourceDamaged,
+                "the file is truncated; the available part is used",
             ),
-            Finding::Ignored(what) => whole("tracks_ignored", what.clone()),
-            Finding::Damaged { at, what } => Notice {
-                code: "source_damaged".into(),
-                message: format!("the file is damaged: {what}"),
-                span: Some((*at, *at)),
-            },
+            Finding::Ignored(what) => Notice::of(WarningCode::TracksIgnored, what.clone()),
+            Finding::Damaged { at, what } => Notice::of(
+                WarningCode::SourceDamaged,
+                format!("the file is damaged: {what}"),
+            )
+            .between(*at, *at),
         })
         .collect()
 }
@@ -124,7 +117,7 @@ fn sounds_of(opened: &Opened, notices: &mut Vec<Notice>) -> (Vec<AudioInfo>, Opt
             continue;
         };
         if let Some(why) = unreadable_sound(track) {
-            notices.push(whole("codec_unsupported", why.clone()));
+            notices.push(Notice::of(WarningCode::CodecUnsupported, why.clone()));
             refused.get_or_insert(why);
             continue;
         }
@@ -171,19 +164,13 @@ fn ignored(contents: &Contents, opened: &Opened, sounds: &[AudioInfo], into: &mu
         .count();
     if let (Some(used), 2..) = (opened.video, pictures) {
         let others = pictures - 1;
-        into.push(whole(
-            "tracks_ignored",
+        into.push(Notice::of(
+            WarningCode::TracksIgnored,
             format!("video track {used} is used, {others} more ignored"),
         ));
     }
     if sounds.len() > 1 {
-        into.push(whole(
-            "tracks_ignored",
-            format!(
-                "only one of {} audio tracks is used; select another with `audio_track`",
-                sounds.len()
-            ),
-        ));
+        into.push(Notice::unused_audio_tracks(sounds.len()));
     }
 }
 
@@ -216,8 +203,8 @@ fn video_info(
     within(first.width, first.height, max_pixels)?;
     let frame = development.frame(&first)?;
     if let Some(curve) = development.decision(&first).tone_mapped() {
-        notices.push(whole(
-            "tone_mapped",
+        notices.push(Notice::of(
+            WarningCode::ToneMapped,
             format!("HDR video ({curve}) is tone-mapped to SDR BT.709"),
         ));
     }

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use super::Scale;
 use crate::container::{Packet, Track};
+use framelane_model::composition::WarningCode;
 use framelane_model::timeline::Notice;
 
 /// A rate is constant when so many of a hundred distances are the usual one.
@@ -22,11 +23,13 @@ pub(super) fn skipped(frames: &[(i64, Option<u32>)], scale: &Scale) -> Option<No
     let mut same = frames.windows(2).filter(|pair| pair[0].0 == pair[1].0);
     let first = same.next()?[0].0;
     let count = same.count() + 1;
-    Some(Notice {
-        code: "frames_skipped".into(),
-        message: format!("frames with a duplicate timestamp are skipped: {count}"),
-        span: Some((scale.nanos(first), scale.nanos(first))),
-    })
+    Some(
+        Notice::of(
+            WarningCode::FramesSkipped,
+            format!("frames with a duplicate timestamp are skipped: {count}"),
+        )
+        .between(scale.nanos(first), scale.nanos(first)),
+    )
 }
 
 /// Gaps of a track: by the packet of the picture before each, the packet of the one behind it and
@@ -125,13 +128,13 @@ pub(super) fn held(gaps: &Gaps, frames: &[(i64, Option<u32>)], scale: &Scale) ->
             None => found.push((missing, time, next)),
         }
     }
-    let notice = |(missing, from, to)| Notice {
-        code: "frames_duplicated".into(),
-        message: match missing {
-            1 => "1 frame is missing; the previous frame is repeated".into(),
+    let notice = |(missing, from, to)| {
+        let message = match missing {
+            1 => "1 frame is missing; the previous frame is repeated".to_owned(),
             _ => format!("{missing} frames are missing; the previous frame is repeated"),
-        },
-        span: Some((scale.nanos(from), scale.nanos(to))),
+        };
+        Notice::of(WarningCode::FramesDuplicated, message)
+            .between(scale.nanos(from), scale.nanos(to))
     };
     found.into_iter().map(notice).collect()
 }

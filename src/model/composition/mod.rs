@@ -24,6 +24,7 @@ mod source_use;
 pub mod time;
 pub(crate) mod timing_order;
 mod values;
+mod warning_codes;
 
 pub use canonical::{body_digest, canonical_bytes};
 pub use capabilities::{Capabilities, FeatureList, capabilities};
@@ -78,3 +79,5 @@ pub use schema::{json_schema, probe_schema, request_schemas, transcribe_schema, 
 pub(crate) use source_use::SourceNeed;
 pub use source_use::{SourceKind, SourceUse};
 pub use values::{Length, Rgba, Size, TrackChoice};
+#[doc(hidden)]
+pub use warning_codes::{WarningCode, WarningSeverity};

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::WarningCode;
 use super::time::MediaTime;
 
 /// One violation of the contract, or one thing worth a warning.
@@ -75,15 +76,21 @@ impl Warning {
         }
     }
 
+    /// The same with a declared code, as all of this build's own warnings have.
+    #[doc(hidden)]
+    pub fn of(path: impl Into<String>, code: WarningCode, message: impl Into<String>) -> Self {
+        Self::new(path, code.as_str(), message)
+    }
+
     /// A warning about a span of the output. Its message starts with the times, for clients that show nothing else.
     pub(crate) fn during(
         path: &str,
-        code: &str,
+        code: WarningCode,
         span: (MediaTime, MediaTime),
         message: &str,
     ) -> Self {
         let [from, to] = [span.0, span.1].map(|time| (time.as_f64() * 1000.0).round() / 1000.0);
-        Self::new(path, code, format!("from {from} s to {to} s, {message}")).between(from, to)
+        Self::of(path, code, format!("from {from} s to {to} s, {message}")).between(from, to)
     }
 
     /// The same, about a part of the output, in seconds.

@@ -8,11 +8,10 @@ use super::blank_items::{is_blank_item, is_blank_or_false};
 use super::cells::{find, is_near, undecorated};
 use super::fields::violation;
 use super::row_slips::{FORMULA_ERROR, is_formula_error};
-use super::slips::SUSPICIOUS;
 use super::unused::Unused;
 use super::variables::{Kind, Variables};
 use super::{Row, Table, Template, Values, notation};
-use crate::composition::{Json, Violation, ViolationCode, Warning};
+use crate::composition::{Json, Violation, ViolationCode, Warning, WarningCode};
 
 /// Keys that are compared with the variables. Further ones pass through.
 const MAX_KEYS: usize = 1000;
@@ -97,9 +96,9 @@ fn formula_error(name: &str, rows: &[Row]) -> Option<Warning> {
     let index = rows
         .iter()
         .position(|row| row.values.get(name).is_some_and(has_error))?;
-    Some(Warning::new(
+    Some(Warning::of(
         format!("rows[{index}].{name}"),
-        SUSPICIOUS,
+        WarningCode::SuspiciousValue,
         format!("first in rows[{index}]: {FORMULA_ERROR}"),
     ))
 }

@@ -9,7 +9,7 @@ use super::budget::{Budget, ENTRY_BYTES, object_bytes};
 use super::fields::MAX_QUOTED;
 use super::origins::{Origin, Origins};
 use super::scope::MAX_REPEAT_LEVELS;
-use crate::composition::{Warning, clip_id_fields, item, member};
+use crate::composition::{Warning, WarningCode, clip_id_fields, item, member};
 
 /// Keys that mark objects during expansion: the template's path with the copy and the length of the ID as written,
 /// and a dropped element's stand-in.
@@ -213,9 +213,9 @@ impl Links {
             }) {
                 let message = "the copies have the same time and position; put the element in a box, repeat a scene around it, or \
                                take time or a position from the item or loop.index";
-                self.notes.warnings.push(Warning::new(
+                self.notes.warnings.push(Warning::of(
                     member(path, "repeat"),
-                    "copies_overlap",
+                    WarningCode::CopiesOverlap,
                     message,
                 ));
             }
@@ -363,9 +363,9 @@ impl Links {
             let message = format!(
                 "{field} names a repeated element, and follows only its first copy; put both into one repeated scene"
             );
-            self.notes.warnings.push(Warning::new(
+            self.notes.warnings.push(Warning::of(
                 member(path, field),
-                "first_copy_only",
+                WarningCode::FirstCopyOnly,
                 message,
             ));
             self.notes.warnings.dedup();

@@ -10,11 +10,11 @@ use super::notation::{self, Mark};
 use super::number_uses::{NumberUses, Unit};
 use super::placeholders::sole_placeholder;
 use super::record::Datum;
-use super::slips::{SUSPICIOUS, unindexed};
-use super::unused::{OTHER_CURRENCY, UNUSED};
+use super::slips::unindexed;
+use super::unused::OTHER_CURRENCY;
 use super::variables::{Kind, Variables};
 use super::{MAX_VIOLATIONS, Row, Template, Values, units};
-use crate::composition::{Warning, item, member};
+use crate::composition::{Warning, WarningCode, item, member};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Lint {
@@ -42,11 +42,11 @@ impl Lint {
             }
         };
         let code = if self == Self::OtherCurrency {
-            UNUSED
+            WarningCode::UnusedData
         } else {
-            SUSPICIOUS
+            WarningCode::SuspiciousValue
         };
-        Warning::new(path, code, message)
+        Warning::of(path, code, message)
     }
 }
 

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use super::cells::{Column, is_rejected_error};
 use super::notation::{self, Mark};
-use super::slips::{PADDED, SUSPICIOUS, unindexed};
+use super::slips::{PADDED, unindexed};
 use super::variables::Kind;
 use super::{MAX_VIOLATIONS, Template};
-use crate::composition::Warning;
+use crate::composition::{Warning, WarningCode};
 
 /// Formula errors beyond those that are rejected, without their `#` and punctuation. Some are hashtags too.
 const FORMULA_ERRORS: &str = "Н/Д ЗНАЧ ССЫЛКА ДЕЛ/0 ИМЯ ЧИСЛО ПУСТО N/B WAARDE VERW DEEL/0 NAAM GETAL VALORE RIF NOMBRE DIV/0 NÚM NUM \
@@ -157,9 +157,9 @@ impl Sheet<'_> {
                 } else {
                     String::new()
                 };
-                warnings.push(Warning::new(
+                warnings.push(Warning::of(
                     format!("rows[{index}]{field}"),
-                    SUSPICIOUS,
+                    WarningCode::SuspiciousValue,
                     format!("row {}{more}: {message}", self.rows[*index].0),
                 ));
             }

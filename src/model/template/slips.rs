@@ -7,10 +7,8 @@ use serde_json::Value;
 use super::notation::{self, Mark};
 use super::variables::{Kind, Variables, is_name};
 use super::{MAX_VIOLATIONS, Template, Values, expression};
-use crate::composition::{Warning, item, member};
+use crate::composition::{Warning, WarningCode, item, member};
 
-pub(super) const SUSPICIOUS: &str = "suspicious_value";
-pub(super) const LITERAL: &str = "placeholder_ignored";
 pub(super) const PADDED: &str = "the number is drawn without its leading or trailing zeros; to keep them, format it, as in {{ price|number(2) }}, or make the variable a text";
 /// The fields whose text is drawn.
 pub(super) const DRAWN: [&str; 3] = ["text", "prefix", "suffix"];
@@ -92,7 +90,11 @@ pub(super) fn literal_placeholders(
             ),
         };
         if is_found && warnings.len() < MAX_VIOLATIONS {
-            warnings.push(Warning::new(format!("{path}.{field}"), LITERAL, message));
+            warnings.push(Warning::of(
+                format!("{path}.{field}"),
+                WarningCode::PlaceholderIgnored,
+                message,
+            ));
         }
     }
     for list in ["elements", "spans"] {
@@ -171,7 +173,7 @@ impl Template {
                 _ => continue,
             };
             if warnings.len() < MAX_VIOLATIONS {
-                warnings.push(Warning::new(path(), SUSPICIOUS, message));
+                warnings.push(Warning::of(path(), WarningCode::SuspiciousValue, message));
             }
         }
     }

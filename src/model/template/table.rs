@@ -16,7 +16,7 @@ use super::unused::Unused;
 use super::variables::{Kind, Variables, is_word_character};
 use super::{MAX_VIOLATIONS, Template, Values};
 use crate::charset;
-use crate::composition::{Violation, ViolationCode, Warning, item};
+use crate::composition::{Violation, ViolationCode, Warning, WarningCode, item};
 
 /// Rows that may precede the header.
 const MAX_TITLE_ROWS: usize = 100;
@@ -220,6 +220,15 @@ impl Table {
         Ok((Self { columns, rows }, warnings))
     }
 
+    /// What messages call the row at `index`: `row 13` as in a spreadsheet, or `rows[11]` for JSON.
+    #[doc(hidden)]
+    pub fn row_name(&self, index: usize) -> String {
+        match self.rows.get(index).and_then(|row| row.csv.as_ref()) {
+            Some((number, _)) => format!("row {number}"),
+            None => item("rows", index),
+        }
+    }
+
     /// Whether a row's violation is about a value that no row has: a missing column, or a value for all rows. Later rows
     /// would only repeat it, so its message now says that.
     pub fn generalise(&self, violation: &mut Violation) -> bool {
@@ -413,9 +422,9 @@ fn decode(bytes: &[u8], charset: Option<&str>) -> Result<(String, Vec<Warning>),
         ));
     }
     let warning = |encoding| {
-        Warning::new(
+        Warning::of(
             "rows",
-            "charset_guessed",
+            WarningCode::CharsetGuessed,
             format!(
                 "the file is not UTF-8 and was read as {encoding}; set charset if that is wrong"
             ),

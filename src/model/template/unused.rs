@@ -7,10 +7,9 @@ use serde_json::Value;
 use super::cells::{Column, is_near, loose_target};
 use super::notation::{self, Mark};
 use super::variables::{Kind, Variable, Variables};
-use super::{Template, Values};
-use crate::composition::Warning;
+use super::{Table, Template, Values};
+use crate::composition::{Warning, WarningCode};
 
-pub(super) const UNUSED: &str = "unused_data";
 pub(super) const OTHER_CURRENCY: &str = "the number's currency or percent sign is dropped, and the template shows the amount in another currency";
 /// The last words of headers that identify or annotate a row.
 const BOOKKEEPING: &str = "id uuid key ref no nr row index sku handle email mail phone zip note notes comment comments \
@@ -222,29 +221,47 @@ impl<'a> Unused<'a> {
             );
         }
         message += "; if a column is meant for a variable, give it that variable's name";
-        Some(Warning::new("rows", UNUSED, message))
+        Some(Warning::of("rows", WarningCode::UnusedData, message))
     }
 }
 
-/// Replaces a batch's warnings about unused data with one.
-pub fn merge_unused_data(warnings: &mut Vec<Warning>) {
-    if warnings.iter().filter(|one| one.code == UNUSED).count() < 2 {
+/// Replaces a batch's warnings about unused data with one. Those at `rows` are about columns, and all others about a
+/// currency. `first_rows` has the index in `table` of the first row with such a warning, by a path like `values.price`.
+pub fn merge_unused_data(
+    warnings: &mut Vec<Warning>,
+    table: &Table,
+    first_rows: &BTreeMap<String, usize>,
+) {
+    let code = WarningCode::UnusedData.as_str();
+    if warnings.iter().filter(|one| one.code == code).count() < 2 {
         return;
     }
     let mut findings = Vec::new();
     let mut amounts = BTreeSet::new();
-    for warning in warnings.extract_if(.., |one| one.code == UNUSED) {
-        match warning.message.split_once(": ") {
-            Some((first_row, OTHER_CURRENCY)) if warning.path != "rows" => {
-                amounts.insert(format!("{} ({first_row})", warning.path));
-            }
-            _ => findings.push(warning.message),
+    for warning in warnings.extract_if(.., |one| one.code == code) {
+        let path = warning.path;
+        if path == "rows" {
+            findings.push(warning.message);
+        } else if let Some(index) = row_index(&path).or_else(|| first_rows.get(&path).copied()) {
+            amounts.insert(format!("{path} (first in {})", table.row_name(index)));
+        } else {
+            findings.push(format!("in {path}, {}", warning.message));
         }
     }
     if !amounts.is_empty() {
         findings.push(format!("in {}: {OTHER_CURRENCY}", listed(&amounts)));
     }
-    warnings.push(Warning::new("rows", UNUSED, findings.join("; also, ")));
+    warnings.push(Warning::of(
+        "rows",
+        WarningCode::UnusedData,
+        findings.join("; also, "),
+    ));
+}
+
+/// The index in a path like `rows[11].price`.
+fn row_index(path: &str) -> Option<usize> {
+    let (index, _) = path.strip_prefix("rows[")?.split_once(']')?;
+    index.parse().ok()
 }
 
 fn listed(names: &BTreeSet<String>) -> String {
@@ -307,4 +324,31 @@ fn is_location(cell: &str) -> bool {
                 .split(' ')
                 .any(|known| known.eq_ignore_ascii_case(extension))
         })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::template::Row;
+
+    #[test]
+    fn merging_does_not_depend_on_the_wording() {
+        let csv_row = Row {
+            csv: Some((7, Vec::new())),
+            ..Row::default()
+        };
+        let table = Table {
+            columns: Vec::new(),
+            rows: vec![csv_row, Row::default()],
+        };
+        let first_rows = BTreeMap::from([("values.was".to_owned(), 1)]);
+        let paths = ["rows", "rows[0].now", "values.was", "values.tax"];
+        let mut warnings =
+            Vec::from(paths.map(|path| Warning::of(path, WarningCode::UnusedData, "text")));
+        merge_unused_data(&mut warnings, &table, &first_rows);
+        let message = format!(
+            "text; also, in values.tax, text; also, in rows[0].now (first in row 7), values.was (first in rows[1]): {OTHER_CURRENCY}"
+        );
+        assert_eq!(warnings, [Warning::new("rows", "unused_data", message)]);
+    }
 }

@@ -6,7 +6,7 @@ use super::cuts::{Span, without};
 use super::drawn::{Edges, clipped, grown};
 use super::{Passage, Timeline, layout, motions};
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, ElementKind, Warning};
+use crate::composition::{Element, ElementKind, Warning, WarningCode};
 
 /// A visual element on the output.
 struct Placed<'a> {
@@ -74,7 +74,7 @@ fn reads_canvas(element: &Element) -> bool {
 }
 
 /// A warning for each run of `spans`, with its times in the message too.
-fn warn(element: &Element, code: &str, mut spans: Vec<Span>, message: &str) -> Vec<Warning> {
+fn warn(element: &Element, code: WarningCode, mut spans: Vec<Span>, message: &str) -> Vec<Warning> {
     /// More runs are added to the last.
     const MAX_RUNS: usize = 4;
     spans.sort_unstable();
@@ -219,9 +219,9 @@ impl Timeline {
                     "blend mode"
                 };
                 let code = if is_plain && !is_filter {
-                    "transition_blend_ignored"
+                    WarningCode::TransitionBlendIgnored
                 } else {
-                    "field_without_effect"
+                    WarningCode::FieldWithoutEffect
                 };
                 let message = format!(
                     "the {what} does not reach what is below {}, which is isolated {when}; move that into the scene, or this \
@@ -316,6 +316,11 @@ impl Timeline {
              one scene, and give the transition to that",
             subject.unwrap_or_default()
         );
-        warn(filter.element, "backdrop_uncovered", exposed, &message)
+        warn(
+            filter.element,
+            WarningCode::BackdropUncovered,
+            exposed,
+            &message,
+        )
     }
 }

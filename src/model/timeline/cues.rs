@@ -12,7 +12,8 @@ use super::words::letters;
 use super::{TextBlock, TextMeasure, Timeline, layout, paging};
 use crate::composition::time::MediaTime;
 use crate::composition::{
-    Element, ElementKind, Limits, MotionScope, SourceKind, Text, TextStyle, Warning, Word,
+    Element, ElementKind, Limits, MotionScope, SourceKind, Text, TextStyle, Warning, WarningCode,
+    Word,
 };
 
 /// Captions of a file that a text shows at once, one below the other.
@@ -214,13 +215,7 @@ impl Timeline {
                     .position(|used| used.is_of(url, SourceKind::Captions));
                 if let Some(source) = source.and_then(|source| self.sources.get(source)) {
                     cues.clone_from(&source.info.cues);
-                    warnings.extend(
-                        source
-                            .info
-                            .notices
-                            .iter()
-                            .map(|one| Warning::new(&path, &one.code, &one.message)),
-                    );
+                    warnings.extend(source.info.notices.iter().map(|one| one.warning(&path)));
                 }
             } else {
                 let (transcript, missing) =
@@ -238,9 +233,9 @@ impl Timeline {
                     .flat_map(|round| cues.iter().filter_map(|cue| round.cue(cue)))
                     .collect();
                 if is_pending {
-                    warnings.push(Warning::new(
+                    warnings.push(Warning::of(
                         &path,
-                        "transcript_pending",
+                        WarningCode::TranscriptPending,
                         "captions are omitted or provisional until a render or a task has transcribed this speech",
                     ));
                 } else if cues.is_empty() && !self.composition.is_unspoken(element) {
@@ -249,9 +244,9 @@ impl Timeline {
                     } else {
                         "no speech was found in"
                     };
-                    warnings.push(Warning::new(
+                    warnings.push(Warning::of(
                         &path,
-                        "captions_empty",
+                        WarningCode::CaptionsEmpty,
                         format!("{what} the part of the source that is played"),
                     ));
                 }
@@ -266,7 +261,11 @@ impl Timeline {
                     let message = format!(
                         "{outside} cue(s) start after the element ends; increase its duration"
                     );
-                    warnings.push(Warning::new(&path, "caption_outside_element", message));
+                    warnings.push(Warning::of(
+                        &path,
+                        WarningCode::CaptionOutsideElement,
+                        message,
+                    ));
                 }
                 begin - text.style.in_point
             };

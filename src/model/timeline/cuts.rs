@@ -10,7 +10,7 @@ use super::cues::millis;
 use super::mix::sample;
 use super::{FrameTable, MixClip, ResolveError, Timeline, span};
 use crate::composition::time::MediaTime;
-use crate::composition::{Clip, Element, SilenceRemoval, SourceRange, Warning};
+use crate::composition::{Clip, Element, SilenceRemoval, SourceRange, Warning, WarningCode};
 use crate::speech::{self, Speech};
 
 pub(super) type Span = (MediaTime, MediaTime);
@@ -215,7 +215,7 @@ impl Timeline {
         warnings: &mut Vec<Warning>,
     ) -> Option<Holes> {
         let mut warn = |field: &str, code, message: String| {
-            warnings.push(Warning::new(
+            warnings.push(Warning::of(
                 format!("{}.{field}", element.path()),
                 code,
                 message,
@@ -235,7 +235,7 @@ impl Timeline {
         if late > 0 {
             warn(
                 field,
-                "clamped",
+                WarningCode::Clamped,
                 format!(
                     "{late} range(s) start after the source ends at {source_end}, and are ignored; their times are seconds"
                 ),
@@ -262,7 +262,7 @@ impl Timeline {
             if without(&[self.trim(element)?], all.clone()).is_empty() {
                 warn(
                     "remove_silence",
-                    "no_speech",
+                    WarningCode::NoSpeech,
                     "no speech was found in the clip, so nothing is removed".to_owned(),
                 );
                 all.truncate(listed.len());

@@ -10,7 +10,7 @@ use shaders::catalogue::Blend;
 use super::slips::Known;
 use super::{Passage, Timeline};
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, ElementKind, Fill, Warning};
+use crate::composition::{Element, ElementKind, Fill, Warning, WarningCode};
 use crate::output::Holds;
 
 const MAX_WARNINGS: usize = 20;
@@ -216,7 +216,7 @@ impl<'a> Coverage<'a> {
         let span = (timeline.time_of(gap.start), timeline.time_of(gap.end));
         Some(Warning::during(
             elements[shot].path(),
-            "background_visible",
+            WarningCode::BackgroundVisible,
             span,
             message,
         ))

@@ -10,7 +10,7 @@ use super::mix::sample;
 use crate::composition::time::{FrameIndex, MediaTime};
 use crate::composition::{
     Counter, Element, ElementKind, Fill, KeyTime, Keyframe, PathData, Primitive, Rgba, Shape,
-    TrimKeyframe, Warning, Waveform,
+    TrimKeyframe, Warning, WarningCode, Waveform,
 };
 use crate::scene::{Decoration, Graphic, Layer, Stroke, TextOverrides, Wave};
 
@@ -120,7 +120,7 @@ impl Timeline {
                 "the count ends at {end}, but its last frame is at {last} and shows {shown:?}; lower length or \
                  start_time, or raise duration"
             );
-            Warning::new(format!("{}.counter", element.path()), "counter_unfinished", message)
+            Warning::of(format!("{}.counter", element.path()), WarningCode::CounterUnfinished, message)
         })
     }
 

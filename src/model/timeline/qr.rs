@@ -5,7 +5,7 @@ use super::slips::Known;
 use super::visibility::evenly;
 use crate::composition::generated_path::QR_MARGIN;
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, ElementKind, Fill, Rgba, Warning};
+use crate::composition::{Element, ElementKind, Fill, Rgba, Warning, WarningCode};
 use crate::scene::{Decoration, Homography, Layer};
 
 /// Frames at which a code is checked. One readable frame is enough, so that it may animate in and out.
@@ -40,7 +40,11 @@ fn warning(timeline: &Timeline, element: &Element) -> Option<Warning> {
         "the QR code may not scan: {}",
         faults.get(faults.len() / 2)?
     );
-    Some(Warning::new(element.path(), "qr_unscannable", message))
+    Some(Warning::of(
+        element.path(),
+        WarningCode::QrUnscannable,
+        message,
+    ))
 }
 
 /// Output pixels per pixel of the element's box, along the more compressed axis.

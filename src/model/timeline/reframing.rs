@@ -6,7 +6,7 @@ use super::evaluate::{content_area, part_of};
 use super::motions::KEN_BURNS_AMOUNT;
 use super::{Timeline, layout};
 use crate::composition::time::MediaTime;
-use crate::composition::{Composition, Element, Warning};
+use crate::composition::{Composition, Element, Warning, WarningCode};
 use crate::faces::camera::{Camera, View};
 use crate::faces::{INTERVAL, Sample, Section};
 use crate::output::Holds;
@@ -61,13 +61,13 @@ impl Timeline {
             let path = format!("{}.focus", element.path());
             if !unknown.is_empty() {
                 let message = "the crop is centred until a render has analysed the source";
-                warnings.push(Warning::new(path, "faces_pending", message));
+                warnings.push(Warning::of(path, WarningCode::FacesPending, message));
                 missing.extend(unknown);
             } else if let Some(camera) = self.camera(element, &shown, &samples) {
                 cameras.push((element.index, camera));
             } else if !shown.is_empty() {
                 let message = "no face was found in what its trim and crops leave, so the crop is centred; set focus to a point";
-                warnings.push(Warning::new(path, "no_faces", message));
+                warnings.push(Warning::of(path, WarningCode::NoFaces, message));
             }
         }
         self.cameras.extend(cameras);

@@ -6,7 +6,9 @@ use super::ramp::Ramp;
 use super::{ResolveError, Timeline, keyframes};
 use crate::composition::time::MediaTime;
 use crate::composition::timing_order::{Unknown, extending, scenes_of_followed, timing_order};
-use crate::composition::{Composition, Element, ElementKind, RelativeDuration, Warning};
+use crate::composition::{
+    Composition, Element, ElementKind, RelativeDuration, Warning, WarningCode,
+};
 
 /// As for times in a request. It keeps chains of factors from overflowing.
 const MAX_SECONDS: i128 = 1_000_000;
@@ -93,9 +95,9 @@ impl Timeline {
             };
             let value = value.snapped(self.composition.frame_rate);
             if value < min.snapped(self.composition.frame_rate) {
-                warnings.push(Warning::new(
+                warnings.push(Warning::of(
                     path,
-                    "clamped",
+                    WarningCode::Clamped,
                     format!("resolves to {value}; clamped to {min}"),
                 ));
             }
@@ -126,7 +128,11 @@ impl Timeline {
                     "the output"
                 };
                 let message = format!("element starts at {time}, but {what} ends at {end}");
-                warnings.push(Warning::new(element.path(), "element_after_end", message));
+                warnings.push(Warning::of(
+                    element.path(),
+                    WarningCode::ElementAfterEnd,
+                    message,
+                ));
             }
         }
         Ok(warnings)
@@ -179,9 +185,9 @@ impl Timeline {
             "the times do not ascend in an element of {}; those out of order are delayed",
             end - start
         );
-        Some(Warning::new(
+        Some(Warning::of(
             format!("{}.keyframes.{track}", element.path()),
-            "clamped",
+            WarningCode::Clamped,
             message,
         ))
     }

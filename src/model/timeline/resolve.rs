@@ -15,7 +15,7 @@ use super::{Groups, hold, looks};
 use crate::composition::time::MediaTime;
 use crate::composition::{
     Composition, Element, ElementKind, Limits, SourceKind, SourceUse, TextStyle, TrackChoice,
-    Warning,
+    Warning, WarningCode,
 };
 use crate::output::Holds;
 use crate::speech::Speech;
@@ -284,7 +284,7 @@ impl Timeline {
         self.frames = 1;
         (asked > last).then(|| {
             let message = format!("encoding.at ({at}) is past the end; the last frame is used");
-            Warning::new("encoding.at", "clamped", message)
+            Warning::of("encoding.at", WarningCode::Clamped, message)
         })
     }
 

@@ -3,7 +3,7 @@
 use super::cues::millis;
 use super::follow::Round;
 use super::{ResolveError, Timeline};
-use crate::composition::{Element, Text, Warning};
+use crate::composition::{Element, Text, Warning, WarningCode};
 use crate::speech::markup::{self, Reading, Script};
 use crate::speech::script::{self, Reader};
 use crate::speech::{Span, Speech, TimedWord, Timing, spoken_forms};
@@ -54,7 +54,12 @@ pub(super) fn apply(
         // A skipped sentence may take no time.
         if round.plays((millis(start - 1), millis(end + 1)), round.span()) {
             let span = (round.output(millis(start)), round.output(millis(end)));
-            warnings.push(Warning::during(&path, "script_mismatch", span, &message));
+            warnings.push(Warning::during(
+                &path,
+                WarningCode::ScriptMismatch,
+                span,
+                &message,
+            ));
         }
     }
     if warnings.len() > MAX_WARNINGS {
@@ -63,7 +68,7 @@ pub(super) fn apply(
     }
     if let Some(omitted) = markup::list(reading.marks.iter().filter(|mark| mark.has_words())) {
         let message = format!("labels and directions that were not heard are not shown: {omitted}");
-        warnings.push(Warning::new(path, "words_omitted", message));
+        warnings.push(Warning::of(path, WarningCode::WordsOmitted, message));
     }
     Ok(warnings)
 }
@@ -87,7 +92,7 @@ impl Timeline {
                 continue;
             };
             let mut warn = |field: &str, code, message: &str| {
-                warnings.push(Warning::new(
+                warnings.push(Warning::of(
                     format!("{}.{field}", element.path()),
                     code,
                     message,
@@ -98,16 +103,16 @@ impl Timeline {
                 texts.any(|(text, _)| text.followed() == element.common().id.as_deref());
             if result.timing == Timing::Pending {
                 let message = "the length and word times are estimated until a render or a task has synthesised this speech";
-                warn("speech", "speech_pending", message);
+                warn("speech", WarningCode::SpeechPending, message);
             } else if result.timing == Timing::Estimated && has_captions {
                 let message = "the provider gave no word times, so they are estimated; for exact ones, run `framelane models \
                     pull base` on the nodes that call it";
-                warn("speech.provider", "word_times_estimated", message);
+                warn("speech.provider", WarningCode::WordTimesEstimated, message);
             }
             for misreading in &result.misreadings {
                 warn(
                     "speech.text",
-                    "speech_mispronounced",
+                    WarningCode::SpeechMispronounced,
                     &misreading.to_string(),
                 );
             }
@@ -117,7 +122,7 @@ impl Timeline {
                 let message = format!(
                     "the provider's audio seems incomplete: {omission}; split or reword the text"
                 );
-                warn("speech.text", "speech_incomplete", &message);
+                warn("speech.text", WarningCode::SpeechIncomplete, &message);
             }
             let scene = self
                 .composition
@@ -127,25 +132,25 @@ impl Timeline {
                 && scene.is_some_and(|(start, end)| end - start <= self.time_of(1))
             {
                 let message = "nothing is spoken, so the scene lasts one frame; give it a duration, or leave it out with `if`";
-                warn("speech.text", "clamped", message);
+                warn("speech.text", WarningCode::Clamped, message);
             }
             if utterance.is_local()
                 && !utterance.markup
                 && SSML_TAGS.iter().any(|tag| utterance.text.contains(tag))
             {
                 let message = "SSML is read as text; set \"markup\": true, or remove its tags";
-                warn("speech.text", "speech_unreadable", message);
+                warn("speech.text", WarningCode::SpeechUnreadable, message);
             }
             if result.unread > 0 {
                 let message = format!(
                     "the voice cannot read {} word(s), and leaves them out; use pronunciations, or a voice of their language",
                     result.unread
                 );
-                warn("speech.text", "speech_unreadable", &message);
+                warn("speech.text", WarningCode::SpeechUnreadable, &message);
             } else if !utterance.has_words() && !utterance.text.trim().is_empty() {
                 warn(
                     "speech.text",
-                    "speech_unreadable",
+                    WarningCode::SpeechUnreadable,
                     "the text has no letter or digit to read, so nothing is spoken",
                 );
             }

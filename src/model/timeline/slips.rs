@@ -6,7 +6,9 @@ use kurbo::PathSeg;
 use super::Timeline;
 use super::motions::Moving;
 use crate::composition::time::MediaTime;
-use crate::composition::{Curve, CurveName, Element, ElementKind, Keyframes, Motion, Warning};
+use crate::composition::{
+    Curve, CurveName, Element, ElementKind, Keyframes, Motion, Warning, WarningCode,
+};
 use crate::output::Holds;
 
 /// Seconds by which `duration` may exceed a clip: container durations include audio padding.
@@ -111,7 +113,7 @@ impl Timeline {
         matches!(self.composition.element(id)?.kind, ElementKind::Image(_)).then(|| {
             let message =
                 format!("{id:?} is an image, which has no speech, source time or cuts to follow");
-            Warning::new(element.path(), "field_without_effect", message)
+            Warning::of(element.path(), WarningCode::FieldWithoutEffect, message)
         })
     }
 
@@ -126,7 +128,7 @@ impl Timeline {
                 "duration is {duration}, but the clip ends after {}; shorten duration, or set loop to repeat the clip{or_hold}",
                 end - start
             );
-            Warning::new(format!("{}.duration", element.path()), "duration_exceeds_source", message)
+            Warning::of(format!("{}.duration", element.path()), WarningCode::DurationExceedsSource, message)
                 .between(end.as_f64(), requested.as_f64())
         })
     }
@@ -140,9 +142,9 @@ impl Timeline {
             Some(self.scene_end(element).unwrap_or(end).min(end)).filter(|end| *end > start)?;
         let length = end - start;
         let warning = |field: &str, message| {
-            Warning::new(
+            Warning::of(
                 format!("{}.{field}", element.path()),
-                "field_without_effect",
+                WarningCode::FieldWithoutEffect,
                 message,
             )
         };
@@ -198,7 +200,7 @@ impl Timeline {
                     "the motion starts at {time} on the output timeline, but what it moves lasts from {start} to {end}; \
                      remove time, or use delay, which counts from the default start"
                 );
-                Warning::new(format!("{path}[{index}].time"), "field_without_effect", message)
+                Warning::of(format!("{path}[{index}].time"), WarningCode::FieldWithoutEffect, message)
             })
         };
         motions.iter().enumerate().filter_map(missed).collect()
@@ -244,7 +246,7 @@ impl Timeline {
                  stretched onto the box; use shape instead of path, or give both one aspect ratio, for example with \
                  \"height\": \"auto\""
             );
-            Warning::new(format!("{}.stroke_width", element.path()), "uneven_stroke", message)
+            Warning::of(format!("{}.stroke_width", element.path()), WarningCode::UnevenStroke, message)
         })
     }
 }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::FrameTable;
 use super::language::{self, Match};
 use super::subtitles::Cue;
-use crate::composition::TrackChoice;
+use crate::composition::{TrackChoice, Warning, WarningCode};
 
 /// A file that a timeline shows or plays.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -43,6 +43,42 @@ pub struct Notice {
     pub message: String,
     /// Nanoseconds of source time that it is about; `None`: all of it.
     pub span: Option<(i64, i64)>,
+}
+
+impl Notice {
+    /// A notice about the whole source.
+    #[doc(hidden)]
+    pub fn of(code: WarningCode, message: impl Into<String>) -> Self {
+        Self {
+            code: code.as_str().to_owned(),
+            message: message.into(),
+            span: None,
+        }
+    }
+
+    /// The same, about a part of the source, in nanoseconds.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn between(self, from: i64, to: i64) -> Self {
+        Self {
+            span: Some((from, to)),
+            ..self
+        }
+    }
+
+    /// The notice of a source with `count` audio tracks. It shares its code with other notices, and the stored format
+    /// has no field to tell them apart, so the timeline compares with this value.
+    #[doc(hidden)]
+    pub fn unused_audio_tracks(count: usize) -> Self {
+        let message =
+            format!("only one of {count} audio tracks is used; select another with `audio_track`");
+        Self::of(WarningCode::TracksIgnored, message)
+    }
+
+    /// The warning at `path`, without times. A code from another build passes through.
+    pub(super) fn warning(&self, path: &str) -> Warning {
+        Warning::new(path, &self.code, &self.message)
+    }
 }
 
 impl MediaInfo {

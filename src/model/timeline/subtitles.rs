@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{MediaInfo, Notice};
 use crate::charset;
+use crate::composition::WarningCode;
 
 /// Bytes of the largest file that is read.
 #[expect(clippy::cast_possible_truncation, reason = "a few MiB")]
@@ -113,13 +114,7 @@ pub fn probe(bytes: &[u8]) -> Result<MediaInfo, CaptionsError> {
     let mut cues = in_order(lines, &mut defects);
     mark_carried_lines(&mut cues);
     let mut notices = Vec::new();
-    let mut notice = |code: &str, message| {
-        notices.push(Notice {
-            code: code.to_owned(),
-            message,
-            span: None,
-        });
-    };
+    let mut notice = |code, message: String| notices.push(Notice::of(code, message));
     for (defect, (line, count)) in defects.0 {
         let more = if count > 1 {
             format!(" and {} more", count - 1)
@@ -127,13 +122,13 @@ pub fn probe(bytes: &[u8]) -> Result<MediaInfo, CaptionsError> {
             String::new()
         };
         notice(
-            "source_damaged",
+            WarningCode::SourceDamaged,
             format!("caption file, line {line}{more}: {defect}"),
         );
     }
     if let Some(name) = decoded.guessed {
         notice(
-            "format_assumed",
+            WarningCode::FormatAssumed,
             format!(
                 "the caption file is not UTF-8 and was read as {name}; if characters are wrong, save it as UTF-8"
             ),
@@ -152,13 +147,13 @@ pub fn probe(bytes: &[u8]) -> Result<MediaInfo, CaptionsError> {
     };
     if is_ass && (text.lines().any(|line| line.starts_with("Style:")) || has_tags()) {
         notice(
-            "styles_ignored",
+            WarningCode::StylesIgnored,
             "the styles, positions and drawings of ASS subtitles are ignored; set them on the element".to_owned(),
         );
     }
     if cues.is_empty() {
         notice(
-            "captions_empty",
+            WarningCode::CaptionsEmpty,
             "the caption file has no cues to show; check the file, or remove the element"
                 .to_owned(),
         );

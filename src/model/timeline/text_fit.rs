@@ -3,7 +3,7 @@
 use super::{TextBlock, TextMeasure, Timeline, keyframes, layout};
 use crate::composition::{
     Easing, Element, ElementKind, Length, Size, Text, TextFit, TextStyle, TextWrap, Warning,
-    WordStyle,
+    WarningCode, WordStyle,
 };
 
 /// Pixels to which a shrunk font size is searched.
@@ -94,7 +94,7 @@ impl Timeline {
                  \"overflow_wrap\": \"anywhere\"",
                 (100.0 * scale).floor()
             );
-            Warning::new(format!("{}.font_size", element.path()), "text_shrunk", message)
+            Warning::of(format!("{}.font_size", element.path()), WarningCode::TextShrunk, message)
         })
     }
 
@@ -157,9 +157,9 @@ impl Timeline {
             }
             if !fits {
                 let message = "the text does not fit its box at min_font_size; lower that, enlarge the box or shorten the text";
-                warnings.push(Warning::new(
+                warnings.push(Warning::of(
                     format!("{path}.min_font_size"),
-                    "text_overflow",
+                    WarningCode::TextOverflow,
                     message,
                 ));
             }

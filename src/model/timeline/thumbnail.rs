@@ -1,7 +1,7 @@
 //! The frame that `thumbnail_time` selects.
 
 use super::Timeline;
-use crate::composition::Warning;
+use crate::composition::{Warning, WarningCode};
 use crate::output::Holds;
 
 impl Timeline {
@@ -19,7 +19,7 @@ impl Timeline {
         (self.thumbnail_frame()? < time.frame_at(self.composition.frame_rate)).then(|| {
             let message =
                 format!("thumbnail_time ({time}) is past the end; the last frame is used");
-            Warning::new("thumbnail_time", "clamped", message)
+            Warning::of("thumbnail_time", WarningCode::Clamped, message)
         })
     }
 }

@@ -8,7 +8,9 @@ use super::cues::millis;
 use super::cuts::{Span, without};
 use super::{ResolveError, Source, Timeline, scripts};
 use crate::composition::time::MediaTime;
-use crate::composition::{Composition, Element, ElementKind, SourceNeed, Text, Warning};
+use crate::composition::{
+    Composition, Element, ElementKind, SourceNeed, Text, Warning, WarningCode,
+};
 use crate::speech::{Chunk, Speech, Timing, Transcript};
 
 /// Chunks with the index of their source.
@@ -90,9 +92,9 @@ pub(super) fn omitted_terms(element: &Element, text: &Text, speech: &[Speech]) -
         "word_boost exceeds the model's prompt, so its last {} terms are ignored; list the most important ones first",
         omitted.split(", ").count()
     );
-    Some(Warning::new(
+    Some(Warning::of(
         format!("{}.word_boost", element.path()),
-        "clamped",
+        WarningCode::Clamped,
         message,
     ))
 }
@@ -139,7 +141,7 @@ impl Timeline {
         Some(
             spans
                 .into_iter()
-                .map(|span| Warning::during(&path, "speech_without_words", span, message))
+                .map(|span| Warning::during(&path, WarningCode::SpeechWithoutWords, span, message))
                 .collect(),
         )
     }
@@ -215,7 +217,7 @@ impl Timeline {
             let path = format!("{}.speech.provider", round.element.path());
             let message =
                 "no word was recognised in the provider's audio, so the word times are estimated";
-            warnings.push(Warning::new(path, "word_times_estimated", message));
+            warnings.push(Warning::of(path, WarningCode::WordTimesEstimated, message));
         }
         if timing.is_none() && text.style.given_script().is_none() {
             warnings.extend(

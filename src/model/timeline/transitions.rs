@@ -14,7 +14,7 @@ use super::looks;
 use super::nesting::View;
 use super::stack::Placed;
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, Transition, Warning};
+use crate::composition::{Element, Transition, Warning, WarningCode};
 use crate::scene::{Change, Layer, Node, Rect};
 
 /// A part of the canvas that is all of it for the eye.
@@ -241,9 +241,9 @@ impl Timeline {
             if passages.iter().any(known) {
                 // What is named comes first, and holds against a change between all.
                 if pair.transition.from_id.is_some() {
-                    warnings.push(Warning::new(
+                    warnings.push(Warning::of(
                         path,
-                        "transition_ignored",
+                        WarningCode::TransitionIgnored,
                         "transition is ignored: another transition joins the same elements",
                     ));
                 }
@@ -256,9 +256,9 @@ impl Timeline {
                     to: pair.to.index,
                     frames,
                 }),
-                None => warnings.push(Warning::new(
+                None => warnings.push(Warning::of(
                     path,
-                    "transition_ignored",
+                    WarningCode::TransitionIgnored,
                     format!(
                         "transition is ignored: {} and {} are not adjacent, or it covers no output frame",
                         pair.from.path(), pair.to.path()
@@ -266,9 +266,9 @@ impl Timeline {
                 )),
             }
             if pair.transition.kind.is_rendered() && common_blend(pair.from, pair.to).is_none() {
-                warnings.push(Warning::new(
+                warnings.push(Warning::of(
                     self.composition.transition_path(list, pair.index),
-                    "transition_blend_ignored",
+                    WarningCode::TransitionBlendIgnored,
                     "the elements have different blend modes; both are ignored during the transition",
                 ));
             }
@@ -280,9 +280,9 @@ impl Timeline {
             warnings.extend(between_all.map(|(index, _)| {
                 let message =
                     "no two consecutive elements have the lowest z_index; set from_id and to_id";
-                Warning::new(
+                Warning::of(
                     self.composition.transition_path(list, index),
-                    "transition_ignored",
+                    WarningCode::TransitionIgnored,
                     message,
                 )
             }));
@@ -397,9 +397,9 @@ impl Timeline {
             } else {
                 "a mask; put it and its mask into a scene"
             };
-            Warning::new(
+            Warning::of(
                 self.composition.transition_path(list, index),
-                "transition_ignored",
+                WarningCode::TransitionIgnored,
                 format!("the transition skips {}, which has {reason}", shot.path()),
             )
         };
@@ -435,9 +435,9 @@ impl Timeline {
             from.path(),
             to.path()
         );
-        Some(Warning::new(
+        Some(Warning::of(
             self.composition.transition_path(list, index),
-            "transition_ignored",
+            WarningCode::TransitionIgnored,
             message,
         ))
     }

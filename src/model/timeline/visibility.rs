@@ -15,7 +15,9 @@ use super::drawn::{
 use super::slips::Known;
 use super::{Timeline, contrast, layout};
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, ElementKind, Fill, Length, Size, StackDirection, Warning};
+use crate::composition::{
+    Element, ElementKind, Fill, Length, Size, StackDirection, Warning, WarningCode,
+};
 use crate::scene::{Content, Decoration, Evaluated, Layer, Node};
 
 /// Evenly spaced frames at which an element that seems invisible is looked for, besides those at which anything starts,
@@ -81,7 +83,11 @@ impl Timeline {
                 let moves = self.composition.overrides(element) || !visual.motion.is_empty();
                 if self.is_cut_by_box(element) {
                     let message = self.box_overflow(element).filter(|_| known.bounds)?;
-                    return Some(Warning::new(element.path(), "text_overflow", message));
+                    return Some(Warning::of(
+                        element.path(),
+                        WarningCode::TextOverflow,
+                        message,
+                    ));
                 }
                 let fate = survey.fate(element);
                 if fate.is_some_and(|fate| fate != Fate::Visible) {
@@ -93,24 +99,27 @@ impl Timeline {
                     Some(Fate::OffCanvas) => {
                         let remedy = self.stack_remedy(element).unwrap_or("check x and y");
                         (
-                            "element_off_canvas",
+                            WarningCode::ElementOffCanvas,
                             format!(
                                 "element is entirely outside {}; {remedy}",
                                 self.frame_of(element)
                             ),
                         )
                     }
-                    Some(Fate::Hidden(cover)) if known.time => {
-                        ("element_hidden", self.hidden_behind(element, cover)?)
+                    Some(Fate::Hidden(cover)) if known.time => (
+                        WarningCode::ElementHidden,
+                        self.hidden_behind(element, cover)?,
+                    ),
+                    Some(Fate::Masked) if known.time => {
+                        (WarningCode::ElementHidden, OUTSIDE_MASK.to_owned())
                     }
-                    Some(Fate::Masked) if known.time => ("element_hidden", OUTSIDE_MASK.to_owned()),
                     _ if known.bounds => match self.text_overflow(element) {
-                        Some(message) => ("text_off_canvas", message),
-                        None => ("text_overflow", self.box_overflow(element)?),
+                        Some(message) => (WarningCode::TextOffCanvas, message),
+                        None => (WarningCode::TextOverflow, self.box_overflow(element)?),
                     },
                     _ => return None,
                 };
-                Some(Warning::new(element.path(), code, message))
+                Some(Warning::of(element.path(), code, message))
             });
         warnings.collect()
     }

@@ -2,7 +2,7 @@
 
 use super::Timeline;
 use crate::composition::time::MediaTime;
-use crate::composition::{Clip, Element, ElementKind, RelativeDuration, Warning};
+use crate::composition::{Clip, Element, ElementKind, RelativeDuration, Warning, WarningCode};
 
 /// The clips that one is compared with. Each comparison may visit 4,000 cuts.
 const MAX_COMPARED: usize = 4;
@@ -84,7 +84,7 @@ impl Timeline {
                     element.common().id.as_deref().unwrap_or("an id of this element")
                 ),
             };
-            Warning::new(element.path(), "audio_cut_off", message)
+            Warning::of(element.path(), WarningCode::AudioCutOff, message)
         })
     }
 
@@ -109,7 +109,11 @@ impl Timeline {
              follow with its id",
             other.path()
         );
-        Some(Warning::new(element.path(), "cuts_differ", message))
+        Some(Warning::of(
+            element.path(),
+            WarningCode::CutsDiffer,
+            message,
+        ))
     }
 
     /// Whether two clips are probably recordings of one event: the same footage, or a muted video and a voice of its length.

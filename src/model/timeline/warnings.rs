@@ -5,11 +5,9 @@ use super::frame_table::{FrameTable, HOLD_NANOS};
 use super::span::source_end;
 use super::{MediaInfo, Notice, Timeline};
 use crate::composition::time::MediaTime;
-use crate::composition::{Clip, Element, ElementKind, Warning};
+use crate::composition::{Clip, Element, ElementKind, Warning, WarningCode};
 use crate::output::Holds;
 
-/// Code of tracks that are not used.
-const TRACKS: &str = "tracks_ignored";
 /// Sound may begin so much later, or end so much earlier, than was asked for.
 const AUDIO_SLACK: i64 = HOLD_NANOS;
 
@@ -24,9 +22,9 @@ impl Timeline {
                 "{} has no audio track, so the waveform stays flat",
                 source.path()
             );
-            Warning::new(
+            Warning::of(
                 format!("{}.audio_source", element.path()),
-                "field_without_effect",
+                WarningCode::FieldWithoutEffect,
                 message,
             )
         })
@@ -40,9 +38,9 @@ impl Timeline {
         let written = (coding.side(width), coding.side(height));
         let shows = self.composition.output_format.facts().holds != Holds::Sound;
         if written != (width, height) && shows {
-            warnings.push(Warning::new(
+            warnings.push(Warning::of(
                 "",
-                "padded_to_even",
+                WarningCode::PaddedToEven,
                 format!(
                     "{width}x{height} is padded to even dimensions ({}x{}) by repeating the edge",
                     written.0, written.1
@@ -54,9 +52,9 @@ impl Timeline {
             let time = element.common().time;
             // With a length of the client's own, validation has reported this already.
             if self.composition.duration.is_none() && time >= duration {
-                warnings.push(Warning::new(
+                warnings.push(Warning::of(
                     path.clone(),
-                    "element_after_end",
+                    WarningCode::ElementAfterEnd,
                     format!("element starts at {time}, but the output ends at {duration}"),
                 ));
             }
@@ -67,7 +65,7 @@ impl Timeline {
             if let Some(lut) = lut.and_then(|source| self.sources.get(source)) {
                 let path = format!("{path}.lut_url");
                 let notices = lut.info.notices.iter();
-                warnings.extend(notices.map(|one| Warning::new(&path, &one.code, &one.message)));
+                warnings.extend(notices.map(|one| one.warning(&path)));
             }
             let Some((_, info)) = self.source_of(element.index) else {
                 continue;
@@ -79,11 +77,7 @@ impl Timeline {
                     warnings.extend(used.sound());
                     warnings.extend(info.notices.iter().filter_map(|one| used.notice(one)));
                 }
-                None => {
-                    let of_whole =
-                        |one: &Notice| Warning::new(path.clone(), &one.code, &one.message);
-                    warnings.extend(info.notices.iter().map(of_whole));
-                }
+                None => warnings.extend(info.notices.iter().map(|one| one.warning(&path))),
             }
         }
         if shows {
@@ -93,9 +87,7 @@ impl Timeline {
         let notices = background
             .into_iter()
             .flat_map(|source| &source.info.notices);
-        warnings.extend(
-            notices.map(|one| Warning::new("background_image_url", &one.code, &one.message)),
-        );
+        warnings.extend(notices.map(|one| one.warning("background_image_url")));
         warnings
     }
 }
@@ -168,15 +160,18 @@ impl<'a> Used<'a> {
     }
 
     /// A warning about a part of the source, where the element shows any of it.
-    fn between(&self, code: &str, message: String, from: i64, to: i64) -> Option<Warning> {
+    fn between(&self, code: WarningCode, message: String, from: i64, to: i64) -> Option<Warning> {
+        self.timed(Warning::of(self.path, code, message), from, to)
+    }
+
+    /// `warning` with the output times of a part of the source, if the element shows any of it.
+    fn timed(&self, warning: Warning, from: i64, to: i64) -> Option<Warning> {
         let (from, to) = (from.max(self.from), to.min(self.to));
         let is_chosen = self.timeline.is_chosen(
             self.element,
             (MediaTime::from_nanos(from), MediaTime::from_nanos(to)),
         );
-        (from <= to && is_chosen).then(|| {
-            Warning::new(self.path, code, message).between(self.output(from), self.output(to))
-        })
+        (from <= to && is_chosen).then(|| warning.between(self.output(from), self.output(to)))
     }
 
     /// Pictures that are asked for before the first or after the last.
@@ -214,7 +209,7 @@ impl<'a> Used<'a> {
                 "{field} is {wanted}, but the source ends at {}; the element is {gap} after that",
                 MediaTime::from_nanos(end)
             );
-            let code = "source_shorter_than_out_point";
+            let code = WarningCode::SourceShorterThanOutPoint;
             found.extend(self.between(code, message, end, nanos(wanted)));
         }
         if let Some(first) = table.and_then(FrameTable::first)
@@ -225,7 +220,7 @@ impl<'a> Used<'a> {
                 self.clip.in_point,
                 MediaTime::from_nanos(first)
             );
-            found.extend(self.between("source_starts_late", message, self.from, first));
+            found.extend(self.between(WarningCode::SourceStartsLate, message, self.from, first));
         }
         found
     }
@@ -256,9 +251,9 @@ impl<'a> Used<'a> {
                 "the audio is muted for {}, where speed changes or is outside 0.25 to 4; set muted to silence all of it",
                 self.length - audible
             );
-            found.push(Warning::new(
+            found.push(Warning::of(
                 format!("{}.{field}", self.path),
-                "audio_muted",
+                WarningCode::AudioMuted,
                 message,
             ));
             return found;
@@ -269,7 +264,7 @@ impl<'a> Used<'a> {
             .is_none_or(|clips| clips.is_empty())
         {
             let message = "element is shorter than one audio sample and is silent".into();
-            found.extend(self.between("audio_ends_early", message, self.from, self.to));
+            found.extend(self.between(WarningCode::AudioEndsEarly, message, self.from, self.to));
             return found;
         }
         if sound.start.saturating_sub(self.from) > AUDIO_SLACK {
@@ -277,7 +272,12 @@ impl<'a> Used<'a> {
                 "audio starts at {} in the source; the element is silent until then",
                 MediaTime::from_nanos(sound.start)
             );
-            found.extend(self.between("audio_starts_late", message, self.from, sound.start));
+            found.extend(self.between(
+                WarningCode::AudioStartsLate,
+                message,
+                self.from,
+                sound.start,
+            ));
         }
         // Of an audio element this is what `source_shorter_than_out_point` reports.
         if self.is_video() && self.to.saturating_sub(sound.end) > AUDIO_SLACK {
@@ -285,7 +285,7 @@ impl<'a> Used<'a> {
                 "audio ends at {} in the source; the element is silent after that",
                 MediaTime::from_nanos(sound.end)
             );
-            found.extend(self.between("audio_ends_early", message, sound.end, self.to));
+            found.extend(self.between(WarningCode::AudioEndsEarly, message, sound.end, self.to));
         }
         found
     }
@@ -293,17 +293,19 @@ impl<'a> Used<'a> {
     /// What was noticed about the source, where it concerns the part that is used.
     fn notice(&self, notice: &Notice) -> Option<Warning> {
         let is_of_pictures = matches!(
-            notice.code.as_str(),
-            "source_starts_between_keyframes"
-                | "frames_skipped"
-                | "frames_duplicated"
-                | "tone_mapped"
+            WarningCode::parse(&notice.code),
+            Some(
+                WarningCode::SourceStartsBetweenKeyframes
+                    | WarningCode::FramesSkipped
+                    | WarningCode::FramesDuplicated
+                    | WarningCode::ToneMapped
+            )
         );
         if is_of_pictures && !self.is_video() {
             return None;
         }
         // No notice where the client chose a track or the element is silent.
-        let is_of_sound = notice.code == TRACKS && notice.message.contains("`audio_track`");
+        let is_of_sound = *notice == Notice::unused_audio_tracks(self.info.sounds.len());
         if is_of_sound && (self.clip.audio_track.is_some() || self.element.gain() <= 0.0) {
             return None;
         }
@@ -318,9 +320,9 @@ impl<'a> Used<'a> {
                 } else {
                     from
                 };
-                self.between(&notice.code, notice.message.clone(), from, to)
+                self.timed(notice.warning(self.path), from, to)
             }
-            None => Some(Warning::new(self.path, &notice.code, &notice.message)),
+            None => Some(notice.warning(self.path)),
         }
     }
 }

@@ -8,6 +8,7 @@ use std::io::Read as _;
 use std::path::Path;
 use std::sync::LazyLock;
 
+use framelane_model::composition::WarningCode;
 use framelane_model::timeline::{MediaInfo, Notice};
 use image::{DynamicImage, RgbaImage};
 use libheif_rs::{
@@ -70,20 +71,14 @@ pub(super) fn probe(file: &Path, max_pixels: u64) -> Result<MediaInfo, RenderErr
     let whole = (handle.width(), handle.height());
     let size = fitted(whole, max_pixels);
     let mut notices = Vec::from_iter((size != whole).then(|| reduced(whole, size, max_pixels)));
-    let mut warn = |code: &str, message: &str| {
-        notices.push(Notice {
-            code: code.into(),
-            message: message.into(),
-            span: None,
-        });
-    };
+    let mut warn = |code, message: &str| notices.push(Notice::of(code, message));
     let is_sequence = matches!(
         super::head(file).get(8..12),
         Some(b"avis" | b"msf1" | b"hevc")
     );
     if is_sequence || context.number_of_top_level_images() > 1 {
         warn(
-            "frames_skipped",
+            WarningCode::FramesSkipped,
             "the file has several images; only the primary one is shown",
         );
     }
@@ -98,7 +93,7 @@ pub(super) fn probe(file: &Path, max_pixels: u64) -> Result<MediaInfo, RenderErr
         )
     ) {
         warn(
-            "tracks_ignored",
+            WarningCode::TracksIgnored,
             "the image's HDR transfer function is ignored, so it looks flat; export it as SDR",
         );
     }

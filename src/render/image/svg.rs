@@ -29,6 +29,7 @@ use crate::text::TextEngine;
 use context::Context;
 use framelane_media::Frame;
 use framelane_model::charset;
+use framelane_model::composition::WarningCode;
 use framelane_model::timeline::Notice;
 use framelane_types::file_kind;
 
@@ -144,7 +145,7 @@ fn decode(bytes: &[u8], context: &Context<'_>) -> Result<String, RenderError> {
         && decoded.text.contains("<text")
     {
         context.warn(
-            "source_damaged",
+            WarningCode::SourceDamaged,
             "the SVG is not valid UTF-8, so its text may be misread; save it as UTF-8",
         );
     }

@@ -1,5 +1,6 @@
 //! The `.cube` format, in the Adobe and Resolve dialects.
 
+use framelane_model::composition::WarningCode;
 use framelane_model::timeline::Notice;
 use shaders::programs::table::Table;
 
@@ -37,7 +38,7 @@ pub(super) fn parse(text: &str, notices: &mut Vec<Notice>) -> Result<Table, Rend
         cube.read_line(line)
             .map_err(|why| refused(format!("line {number} {why}")))?;
         if cube.has_unknown_keyword && !is_reported {
-            notices.push(notice("format_assumed", format!("unknown LUT keywords are ignored, first on line {number}; check the colours, or export a standard .cube file")));
+            notices.push(Notice::of(WarningCode::FormatAssumed, format!("unknown LUT keywords are ignored, first on line {number}; check the colours, or export a standard .cube file")));
         }
     }
     cube.into_table(notices)
@@ -135,7 +136,7 @@ impl Cube {
         }
         let values = colors.as_flattened();
         if values.iter().filter(|value| **value > 1.5).count() * 2 >= values.len() {
-            notices.push(notice("clamped", "half or more of the LUT's values are far above 1 and are clipped; export it with an output range of 0 to 1".to_owned()));
+            notices.push(Notice::of(WarningCode::Clamped, "half or more of the LUT's values are far above 1 and are clipped; export it with an output range of 0 to 1"));
         }
         let side = if is_cube { self.size_3d } else { self.size_1d };
         Ok(Table {
@@ -187,14 +188,6 @@ fn scale_code_values(entries: &mut [[f32; 3]], notices: &mut Vec<Notice>) {
     };
     normalise(entries, [[0.0; 3], [peak; 3]]);
     if max < peak {
-        notices.push(notice("format_assumed", format!("the LUT's values reach {max} and were read as 0 to {peak}; if the colours are wrong, export it with values of 0 to 1")));
-    }
-}
-
-fn notice(code: &str, message: String) -> Notice {
-    Notice {
-        code: code.to_owned(),
-        message,
-        span: None,
+        notices.push(Notice::of(WarningCode::FormatAssumed, format!("the LUT's values reach {max} and were read as 0 to {peak}; if the colours are wrong, export it with values of 0 to 1")));
     }
 }

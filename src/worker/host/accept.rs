@@ -7,10 +7,10 @@ use std::path::Path;
 use cluster::model::{Failure, PlanFacts};
 use serde::de::DeserializeOwned;
 
-use crate::composition::{SourceKind, Warning};
+use crate::composition::{SourceKind, Warning, WarningCode};
+use crate::failure;
 use crate::order::{FetchedSource, PrepareOrder};
 use crate::plan::{self, Findings, Plan};
-use crate::{damage, ducking, failure, loudness};
 
 /// Largest file of a worker that is read into memory.
 const LARGEST: u64 = plan::MAX_BYTES as u64;
@@ -50,8 +50,14 @@ pub(super) fn late_warnings(warnings: &[Warning]) -> Result<(), Failure> {
     let longest = |warning: &Warning| warning.path.len().max(warning.message.len());
     let is_possible = warnings.len() <= LATE_WARNINGS
         && warnings.iter().all(|warning| {
-            [damage::CODE, ducking::CODE, loudness::CODE].contains(&warning.code.as_str())
-                && longest(warning) <= 200
+            matches!(
+                WarningCode::parse(&warning.code),
+                Some(
+                    WarningCode::SourceDamaged
+                        | WarningCode::DuckIneffective
+                        | WarningCode::LoudnessNotReached
+                )
+            ) && longest(warning) <= 200
         });
     if is_possible {
         Ok(())

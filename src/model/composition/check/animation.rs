@@ -4,10 +4,10 @@ use serde_json::Value;
 use shaders::catalogue::{MOTIONS, PRESETS, Preset};
 
 use super::element_rules::motion_allows;
-use crate::composition::ViolationCode;
 use crate::composition::contract::{CompositionGiven, ElementGiven, Elements, MotionGiven};
 use crate::composition::fields::report::{Report, element_at, member};
 use crate::composition::fields::suggest::nearest;
+use crate::composition::{ViolationCode, WarningCode};
 
 /// Also replaces a `preset` that names a motion by that `type`.
 pub(super) fn check(composition: &mut CompositionGiven, request: &Value, report: &mut Report<'_>) {
@@ -49,7 +49,7 @@ pub(super) fn check(composition: &mut CompositionGiven, request: &Value, report:
             {
                 report.warning(
                     &path,
-                    "field_without_effect",
+                    WarningCode::FieldWithoutEffect,
                     format!(
                         "{} does not work on a group; put it on the members",
                         kind.name

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use serde_json::Value;
 
 use crate::composition::fields::report::Report;
-use crate::composition::{Element, ElementKind, Keyframe, Rgba};
+use crate::composition::{Element, ElementKind, Keyframe, Rgba, WarningCode};
 
 /// `fields` is the element as it was sent.
 pub(super) fn check(element: &Element, fields: &Value, path: &str, report: &mut Report<'_>) {
@@ -21,7 +21,11 @@ pub(super) fn check(element: &Element, fields: &Value, path: &str, report: &mut 
             let message = format!(
                 "starts at {start} s, but the element lasts {duration}; times count from the element's start"
             );
-            report.warning(&format!("{path}.{field}"), "field_without_effect", message);
+            report.warning(
+                &format!("{path}.{field}"),
+                WarningCode::FieldWithoutEffect,
+                message,
+            );
         }
     }
     let counter = &fields["counter"];
@@ -35,14 +39,18 @@ pub(super) fn check(element: &Element, fields: &Value, path: &str, report: &mut 
             "{field} is {}, but is shown rounded to an integer; set decimals",
             counter[field]
         );
-        report.warning(&format!("{path}.counter.{field}"), "value_rounded", message);
+        report.warning(
+            &format!("{path}.counter.{field}"),
+            WarningCode::ValueRounded,
+            message,
+        );
     }
     for field in ["thousands_separator", "decimal_separator"] {
         if counter["localized"] == true && !counter[field].is_null() {
             let message = format!("{field} has no effect with localized; remove one");
             report.warning(
                 &format!("{path}.counter.{field}"),
-                "field_without_effect",
+                WarningCode::FieldWithoutEffect,
                 message,
             );
         }
@@ -62,7 +70,11 @@ pub(super) fn check(element: &Element, fields: &Value, path: &str, report: &mut 
         if smallest(one) + smallest(other) >= 1.0 {
             let message =
                 format!("{one} and {other} always sum to 1 or more, so nothing is visible");
-            report.warning(&format!("{path}.keyframes"), "element_hidden", message);
+            report.warning(
+                &format!("{path}.keyframes"),
+                WarningCode::ElementHidden,
+                message,
+            );
         }
     }
 }

@@ -6,7 +6,7 @@ use crate::composition::contract::{CompositionGiven, ElementGiven};
 use crate::composition::fields::object::Object as _;
 use crate::composition::fields::report::{Report, element_at, member};
 use crate::composition::flex::{FlexItem, Overflow};
-use crate::composition::{Composition, ElementKind, ViolationCode};
+use crate::composition::{Composition, ElementKind, ViolationCode, WarningCode};
 
 /// Rejects child fields outside a box, and warns of those that an absolute child ignores.
 pub(super) fn child_fields(
@@ -34,7 +34,7 @@ pub(super) fn child_fields(
         let path = member(element.path(), name);
         if !applies && is_in_box {
             let message = format!("{name} has no effect with \"position\": \"absolute\"");
-            report.warning(&path, "field_without_effect", message);
+            report.warning(&path, WarningCode::FieldWithoutEffect, message);
         } else if !applies {
             let message = format!(
                 "{name} requires the element to be in a box; outside one, use x, y, width and height"
@@ -51,7 +51,7 @@ fn ignored_overflow(composition: &Composition, report: &mut Report<'_>) {
             let message = "overflow has no effect with clip, mask_shape, zoom or a Ken Burns motion, which crop the box";
             report.warning(
                 &member(element.path(), "overflow"),
-                "field_without_effect",
+                WarningCode::FieldWithoutEffect,
                 message,
             );
         }

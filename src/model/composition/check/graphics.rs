@@ -3,7 +3,7 @@
 use kurbo::Shape as _;
 
 use crate::composition::fields::report::{Report, item, member};
-use crate::composition::{Composition, ElementKind, Shape, Text, ViolationCode};
+use crate::composition::{Composition, ElementKind, Shape, Text, ViolationCode, WarningCode};
 
 const MIN_VIEW_SIDE: f64 = 0.01;
 /// The distance of a path from its view box's origin, in view boxes.
@@ -82,6 +82,6 @@ fn words(text: &Text, path: &str, report: &mut Report<'_>) {
             "{:?} was not found, so it and later words are not styled; list words in text order",
             missing.word
         );
-        report.warning(&item(path, matched), "words_differ", message);
+        report.warning(&item(path, matched), WarningCode::WordsDiffer, message);
     }
 }

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::composition::fields::report::Report;
-use crate::composition::{Element, ElementKind, ViolationCode};
+use crate::composition::{Element, ElementKind, ViolationCode, WarningCode};
 use crate::speech::markup::{self, Mark, Script};
 
 /// The seconds of all pauses of a local voice's text, whose audio is held in memory.
@@ -42,7 +42,7 @@ pub(super) fn warn(element: &Element, fields: &Value, report: &mut Report<'_>) {
         let marks = utterance.reading().marks;
         if let Some(words) = markup::list(marks.iter().filter(is_omitted)) {
             let message = format!("labels and directions are neither spoken nor shown: {words}");
-            report.warning(&path, "words_omitted", message);
+            report.warning(&path, WarningCode::WordsOmitted, message);
         }
         let unsupported = marks
             .iter()
@@ -53,7 +53,7 @@ pub(super) fn warn(element: &Element, fields: &Value, report: &mut Report<'_>) {
             let message = format!(
                 "a local voice ignores these tags, so write their content in words or use <sub>: {tags}"
             );
-            report.warning(&path, "markup_ignored", message);
+            report.warning(&path, WarningCode::MarkupIgnored, message);
         }
     } else if let ElementKind::Text(text) = &element.kind
         && let Some(script) = text.style.given_script()
@@ -70,6 +70,6 @@ pub(super) fn warn(element: &Element, fields: &Value, report: &mut Report<'_>) {
 fn warn_if_literal(text: &str, fields: &Value, path: &str, report: &mut Report<'_>) {
     if fields["markup"].is_null() && Script::parse(text).has_markup() {
         let message = "Markdown, tags, labels or directions are taken as text; set \"markup\": true to parse them, or false to keep them";
-        report.warning(path, "markup_ignored", message);
+        report.warning(path, WarningCode::MarkupIgnored, message);
     }
 }

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::composition::fields::report::{Report, element_at};
-use crate::composition::{Element, ElementKind};
+use crate::composition::{Element, ElementKind, WarningCode};
 
 /// Why `element` cannot follow `target`.
 pub(super) fn unsuitable(element: &Element, target: &Element) -> Option<&'static str> {
@@ -42,7 +42,7 @@ pub(super) fn warn(element: &Element, fields: &Value, report: &mut Report<'_>) {
             let path = format!("{}.{name}", element.path());
             report.warning(
                 &path,
-                "field_without_effect",
+                WarningCode::FieldWithoutEffect,
                 format!("{name} has no effect {reason}"),
             );
         }

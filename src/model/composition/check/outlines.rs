@@ -7,7 +7,7 @@ use crate::composition::fields::object::Kind as _;
 use crate::composition::fields::report::{Report, element_at, item, member};
 use crate::composition::generated_path::{GeneratedPath, polyline, qr_code};
 use crate::composition::path_data::MAX_COORDINATE;
-use crate::composition::{Composition, ElementKind, Fill, Rgba, Shape, ViolationCode};
+use crate::composition::{Composition, ElementKind, Fill, Rgba, Shape, ViolationCode, WarningCode};
 
 /// Bytes in all QR codes of a composition, which validation encodes.
 const MAX_TOTAL_QR_BYTES: usize = 20_000;
@@ -111,6 +111,10 @@ pub(super) fn stray_points(shape: &Shape, bleed: f64, path: &str, report: &mut R
     let is_inside = |edge: &f64| (-bleed..=1.0 + bleed).contains(edge);
     if !shape.visual.clip && !shape.path.bounds.iter().all(is_inside) {
         let message = "the points reach outside view_box, and so outside the element's box; enlarge or remove view_box, or set clip";
-        report.warning(&member(path, "points"), "path_outside_view_box", message);
+        report.warning(
+            &member(path, "points"),
+            WarningCode::PathOutsideViewBox,
+            message,
+        );
     }
 }

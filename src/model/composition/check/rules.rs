@@ -13,7 +13,7 @@ use crate::composition::contract::{
 use crate::composition::fields::names::Named;
 use crate::composition::fields::report::{Report, element_at, item, member};
 use crate::composition::time::{FrameIndex, MediaTime};
-use crate::composition::{Clip, Dialect};
+use crate::composition::{Clip, Dialect, WarningCode};
 use crate::output::{Container, Holds, VideoCodec};
 
 /// Players take a shorter delay between the pictures of a GIF for a long one.
@@ -235,7 +235,7 @@ fn thumbnail(composition: &CompositionGiven, report: &mut Report<'_>) {
             "thumbnail_time has no effect with output_format {}; remove it",
             container.name()
         );
-        report.warning("thumbnail_time", "field_without_effect", message);
+        report.warning("thumbnail_time", WarningCode::FieldWithoutEffect, message);
     }
 }
 

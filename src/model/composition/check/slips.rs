@@ -6,7 +6,7 @@ use crate::composition::fields::report::{Report, element_at, item, member};
 use crate::composition::{
     BackgroundStyle, Composition, Element, ElementKind, Fit, Group, Length, Letterbox,
     OverflowWrap, Shape, Size, StackDirection, Text, TextFit, TextStyle, TextWrap, Visual,
-    WordStyle,
+    WarningCode, WordStyle,
 };
 use crate::output::{Container, Holds};
 
@@ -33,7 +33,7 @@ pub(super) fn check(composition: &Composition, json: &Value, report: &mut Report
     if composition.background().a < u8::MAX && !has_alpha && format.facts().holds != Holds::Sound {
         let message = "the background is transparent, but the output has no alpha channel and shows black there; set \
                        alpha to true with output_format webm or mov, or use png";
-        report.warning("background_color", "alpha_dropped", message);
+        report.warning("background_color", WarningCode::AlphaDropped, message);
     }
     for (index, group) in composition.groups.iter().enumerate() {
         pixels_for_fractions(group, composition, &item("groups", index), report);
@@ -71,7 +71,11 @@ pub(super) fn check(composition: &Composition, json: &Value, report: &mut Report
                 continue;
             }
             let message = format!("{field} has no effect without {companion}");
-            report.warning(&format!("{path}.{field}"), "field_without_effect", message);
+            report.warning(
+                &format!("{path}.{field}"),
+                WarningCode::FieldWithoutEffect,
+                message,
+            );
         }
     }
 }
@@ -94,7 +98,7 @@ fn fractions(fields: &Value, path: &str, report: &mut Report<'_>) {
             let message = format!(
                 "{field} is in percent, so {value} is {value}%; did you mean {percent:.0}?"
             );
-            report.warning(&member(path, field), "suspicious_unit", message);
+            report.warning(&member(path, field), WarningCode::SuspiciousUnit, message);
         }
     }
     for field in LENGTHS {
@@ -103,7 +107,7 @@ fn fractions(fields: &Value, path: &str, report: &mut Report<'_>) {
             let message = format!(
                 "{field} is in pixels, so {value} is {value} px; did you mean \"{percent:.0}%\"?"
             );
-            report.warning(&member(path, field), "suspicious_unit", message);
+            report.warning(&member(path, field), WarningCode::SuspiciousUnit, message);
         }
     }
 }
@@ -156,7 +160,11 @@ fn pixels_for_fractions(
             let message = format!(
                 "{field} is a fraction of the canvas, so {value} is {pixels:.0} px; for {value} px, use {fraction:.3}"
             );
-            report.warning(&format!("{path}.{field}"), "suspicious_unit", message);
+            report.warning(
+                &format!("{path}.{field}"),
+                WarningCode::SuspiciousUnit,
+                message,
+            );
         }
     }
 }
@@ -171,7 +179,7 @@ fn pixels_for_em(style: &TextStyle, path: &str, report: &mut Report<'_>) {
             let message = format!(
                 "{field} is in em, so {value} is {pixels:.0} px; for {value} px, use {em:.3}"
             );
-            report.warning(&member(path, field), "suspicious_unit", message);
+            report.warning(&member(path, field), WarningCode::SuspiciousUnit, message);
         }
     }
 }
@@ -246,7 +254,11 @@ fn outside_view_box(shape: &Shape, path: &str, report: &mut Report<'_>) {
             "the path reaches outside view_box {:?}, and so outside the element's box; a view_box of {fitting:?} holds it",
             shape.view()
         );
-        report.warning(&member(path, "path"), "path_outside_view_box", message);
+        report.warning(
+            &member(path, "path"),
+            WarningCode::PathOutsideViewBox,
+            message,
+        );
     }
 }
 

@@ -3,7 +3,7 @@
 use shaders::catalogue::{Blend, MaskMode};
 
 use crate::composition::fields::report::{Report, member};
-use crate::composition::{Composition, Element, ViolationCode};
+use crate::composition::{Composition, Element, ViolationCode, WarningCode};
 
 /// Marks each mask with the first element that names it.
 pub(super) fn link(composition: &mut Composition) {
@@ -66,7 +66,7 @@ pub(super) fn warn(element: &Element, report: &mut Report<'_>) {
     let mut ignored = |field: &str, message: &str| {
         report.warning(
             &member(element.path(), field),
-            "field_without_effect",
+            WarningCode::FieldWithoutEffect,
             message,
         );
     };

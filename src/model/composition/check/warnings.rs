@@ -5,14 +5,14 @@ use shaders::catalogue::{PRESETS, Preset};
 use crate::composition::fields::report::{Report, member};
 use crate::composition::fields::suggest::nearest;
 use crate::composition::time::MediaTime;
-use crate::composition::{Composition, Element, ElementKind, Word};
+use crate::composition::{Composition, Element, ElementKind, WarningCode, Word};
 
 /// Warns about a composition without violations.
 pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
     let elements = &composition.elements;
     if !elements.iter().any(Element::is_visible) {
         let message = "no element is visible; the output contains only the background";
-        report.warning("", "no_visible_element", message);
+        report.warning("", WarningCode::NoVisibleElement, message);
     }
     for element in elements.iter().filter(|element| element.is_visible()) {
         let path = element.path();
@@ -22,7 +22,7 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
             .filter(|end| time >= *end && element.common().parent.is_none())
         {
             let message = format!("element starts at {time}, but the output ends at {end}");
-            report.warning(path, "element_after_end", message);
+            report.warning(path, WarningCode::ElementAfterEnd, message);
         }
         words(element, path, report);
         preset(element, path, report);
@@ -45,7 +45,7 @@ fn words(element: &Element, path: &str, report: &mut Report<'_>) {
     let path = member(path, "word_animation");
     if !text.style.caption().is_own_text {
         let message = "word_animation.words do not match text; the words are drawn instead";
-        report.warning(&path, "words_differ", message);
+        report.warning(&path, WarningCode::WordsDiffer, message);
     }
     if element.followed().is_some() {
         return;
@@ -64,7 +64,7 @@ fn words(element: &Element, path: &str, report: &mut Report<'_>) {
     let outside = animation.words.iter().filter(is_outside).count();
     if outside > 0 {
         let message = format!("{outside} word(s) fall outside the element; word times {base}");
-        report.warning(&path, "caption_outside_element", message);
+        report.warning(&path, WarningCode::CaptionOutsideElement, message);
     }
 }
 
@@ -104,7 +104,7 @@ fn uncut_captions(composition: &Composition, captions: &Element, report: &mut Re
         );
         report.warning(
             &member(captions.path(), "captions_url"),
-            "cuts_differ",
+            WarningCode::CutsDiffer,
             message,
         );
     }
@@ -132,7 +132,7 @@ fn preset(element: &Element, path: &str, report: &mut Report<'_>) {
         )
     };
     let path = member(path, "animation_preset");
-    report.warning(&path, "unknown_animation_preset", message);
+    report.warning(&path, WarningCode::UnknownAnimationPreset, message);
 }
 
 #[cfg(test)]
@@ -148,7 +148,22 @@ mod tests {
         late["duration"] = json!(5);
         let mut stack = text(json!({"id": "a"}));
         stack["groups"] = json!([{"id": "g", "member_ids": ["a"], "layout": {"gap": 8}}]);
+        let spoken = |word: &str, start: u32| {
+            let words = json!([{"text": word, "start": start, "end": start + 1}]);
+            text(json!({"word_animation": {"style": "box", "words": words}}))
+        };
         let cases = [
+            (spoken("y", 0), "elements[0].word_animation", "words_differ"),
+            (
+                text(json!({"words": [{"word": "y", "style": {"color": "red"}}]})),
+                "elements[0].words[0]",
+                "words_differ",
+            ),
+            (
+                spoken("x", 2),
+                "elements[0].word_animation",
+                "caption_outside_element",
+            ),
             (json!({}), "", "no_visible_element"),
             (text(json!({"visible": false})), "", "no_visible_element"),
             (late, "elements[0]", "element_after_end"),

@@ -15,7 +15,8 @@ use super::report::{Report, item, member};
 use super::schema::{object_schema, reference};
 use crate::composition::time::MediaTime;
 use crate::composition::{
-    Curve, CurveName, Focus, KeyTime, Keyframe, RelativeDuration, RelativeEnd, Share, ViolationCode,
+    Curve, CurveName, Focus, KeyTime, Keyframe, RelativeDuration, RelativeEnd, Share,
+    ViolationCode, WarningCode,
 };
 
 /// Keyframes per composition.
@@ -126,7 +127,7 @@ impl<K: Kind> Kind for Ascending<K> {
         if let Some(index) = unused_easing(value.as_array()?) {
             report.warning(
                 &member(&item(path, index), "easing"),
-                "field_without_effect",
+                WarningCode::FieldWithoutEffect,
                 "easing has no effect on a property's first keyframe, because it applies from the previous keyframe; \
                  move each easing to the keyframe that ends its movement",
             );

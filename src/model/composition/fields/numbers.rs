@@ -5,6 +5,7 @@ use serde_json::{Map, Value, json};
 use super::misfit::{Misfit, keep};
 use super::object::{Described, Kind};
 use super::report::Report;
+use crate::composition::WarningCode;
 use crate::composition::time::MediaTime;
 
 /// Seconds that any time in a composition may be at most. Far beyond every limit on the
@@ -234,7 +235,7 @@ impl Kind for Clamped {
         let within = number.clamp(min, max) + 0.0;
         if number < min || number > max {
             let message = format!("{number} is out of range ({min} to {max}); clamped to {within}");
-            report.warning(path, "clamped", message);
+            report.warning(path, WarningCode::Clamped, message);
         }
         Some(within)
     }

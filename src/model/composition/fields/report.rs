@@ -1,6 +1,6 @@
 //! What validation has found so far.
 
-use crate::composition::{Limits, Violation, ViolationCode, Warning};
+use crate::composition::{Limits, Violation, ViolationCode, Warning, WarningCode};
 
 /// Violations beyond this many are not looked for: no client reads them, and a body of a few
 /// megabytes could otherwise cost a second of work and an answer of hundreds of megabytes.
@@ -75,8 +75,8 @@ impl<'a> Report<'a> {
         }
     }
 
-    pub(crate) fn warning(&mut self, path: &str, code: &str, message: impl Into<String>) {
-        self.warnings.push(Warning::new(path, code, message));
+    pub(crate) fn warning(&mut self, path: &str, code: WarningCode, message: impl Into<String>) {
+        self.warnings.push(Warning::of(path, code, message));
     }
 }
 

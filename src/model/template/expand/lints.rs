@@ -1,19 +1,17 @@
 //! Warnings about expressions that are valid, but do not do what they do in other template languages.
 
 use super::Expansion;
-use crate::composition::Warning;
+use crate::composition::{Warning, WarningCode};
 use crate::template::expression::Expression;
 use crate::template::{MAX_VIOLATIONS, format};
-
-const SUSPICIOUS_EXPRESSION: &str = "suspicious_expression";
 
 impl Expansion<'_> {
     fn warn(&mut self, path: &str, message: &str) {
         let is_same = |warning: &Warning| warning.path == path && warning.message == message;
         if self.warnings.len() < MAX_VIOLATIONS && !self.warnings.iter().any(is_same) {
-            self.warnings.push(Warning::new(
+            self.warnings.push(Warning::of(
                 path.to_owned(),
-                SUSPICIOUS_EXPRESSION,
+                WarningCode::SuspiciousExpression,
                 message,
             ));
         }

@@ -21,7 +21,7 @@ use super::placeholder::STAND_IN_DIGEST;
 use super::slips::Known;
 use super::visibility::text_edges;
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, ElementKind, Rgba, Size, TextStyle, Warning};
+use crate::composition::{Element, ElementKind, Rgba, Size, TextStyle, Warning, WarningCode};
 use crate::scene::{Evaluated, Homography};
 
 /// The lowest contrast ratio without a warning.
@@ -178,7 +178,7 @@ fn warning(path: &str, finding: &Finding) -> Warning {
         ColorRange::of(finding.color),
         finding.background,
     );
-    Warning::new(path, "low_contrast", message)
+    Warning::of(path, WarningCode::LowContrast, message)
 }
 
 /// The frames in which an element may be anywhere, because its size or end depends on a source that is not probed.

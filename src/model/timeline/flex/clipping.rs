@@ -1,7 +1,7 @@
 //! The warning about an isolated box that cuts off a resting child, although nothing asked it to clip.
 
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, ElementKind, Motion, Primitive, Warning};
+use crate::composition::{Element, ElementKind, Motion, Primitive, Warning, WarningCode};
 use crate::scene::Homography;
 use crate::timeline::drawn::{self, Edges, both, clipped, grown, intersection};
 use crate::timeline::evaluate::content_area;
@@ -75,7 +75,7 @@ impl Survey<'_> {
                  it; set \"overflow\": \"visible\", or \"clip\": true if that is intended",
                 timeline.composition.path_of(child)
             );
-            Warning::new(element.path(), "box_clipped", message)
+            Warning::of(element.path(), WarningCode::BoxClipped, message)
         })
     }
 

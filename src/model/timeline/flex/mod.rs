@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use super::slips::Known;
 use super::{TextMeasure, Timeline, text_fit};
-use crate::composition::{Element, ElementKind, Length, Size, Visual, Warning};
+use crate::composition::{Element, ElementKind, Length, Size, Visual, Warning, WarningCode};
 use reflow::Reflow;
 use tree::{Placed, Tree};
 
@@ -138,7 +138,7 @@ impl Timeline {
             };
             warnings.insert(
                 subject.index,
-                Warning::new(subject.path(), "box_overflow", message),
+                Warning::of(subject.path(), WarningCode::BoxOverflow, message),
             );
         }
         for index in self
@@ -150,7 +150,11 @@ impl Timeline {
             let message = "its box gives the element no width or no height; set a size, a minimum size or flex_grow";
             warnings.insert(
                 *index,
-                Warning::new(self.composition.path_of(*index), "element_hidden", message),
+                Warning::of(
+                    self.composition.path_of(*index),
+                    WarningCode::ElementHidden,
+                    message,
+                ),
             );
         }
         warnings.into_values().collect()

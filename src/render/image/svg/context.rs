@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
+use framelane_model::composition::WarningCode;
 use framelane_model::timeline::Notice;
 
 use crate::RenderError;
@@ -39,20 +40,16 @@ impl<'a> Context<'a> {
         )))
     }
 
-    pub(super) fn warn(&self, code: &str, message: &str) {
+    pub(super) fn warn(&self, code: WarningCode, message: &str) {
         let mut notices = self.notices.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut same = notices.iter().filter(|notice| notice.code == code);
+        let mut same = notices.iter().filter(|notice| notice.code == code.as_str());
         if same.clone().count() < MAX_NOTICES && same.all(|notice| notice.message != message) {
-            notices.push(Notice {
-                code: code.into(),
-                message: message.into(),
-                span: None,
-            });
+            notices.push(Notice::of(code, message));
         }
     }
 
     pub(super) fn ignored(&self, message: &str) {
-        self.warn("tracks_ignored", message);
+        self.warn(WarningCode::TracksIgnored, message);
     }
 
     pub(super) fn external(&self) {
@@ -61,7 +58,7 @@ impl<'a> Context<'a> {
 
     pub(super) fn animated(&self) {
         self.warn(
-            "frames_skipped",
+            WarningCode::FramesSkipped,
             "the SVG's animation is not played; convert it to APNG, WebP or video",
         );
     }

@@ -1,5 +1,6 @@
 //! Font selection for `<text>` in SVG images: the same families and fallbacks as for text elements.
 
+use framelane_model::composition::WarningCode;
 use resvg::usvg::{Font, FontData, FontFamily, FontKey, FontResolver, FontStyle};
 
 use super::{DEFAULT_FAMILY, FamilyId, Fonts};
@@ -7,7 +8,10 @@ use crate::text::TextEngine;
 
 impl TextEngine {
     /// A resolver that calls `warn` with the code and message of each substitution.
-    pub(crate) fn svg_fonts(&self, warn: impl Fn(&str, &str) + Send + Sync) -> impl FontResolver {
+    pub(crate) fn svg_fonts(
+        &self,
+        warn: impl Fn(WarningCode, &str) + Send + Sync,
+    ) -> impl FontResolver {
         Resolver { engine: self, warn }
     }
 }
@@ -39,7 +43,7 @@ fn face(fonts: &mut Fonts, family: FamilyId, font: &Font) -> Option<FontKey> {
     Some(FontKey(cut.font.0 as u64))
 }
 
-impl<W: Fn(&str, &str) + Send + Sync> FontResolver for Resolver<'_, W> {
+impl<W: Fn(WarningCode, &str) + Send + Sync> FontResolver for Resolver<'_, W> {
     fn select_font(&self, font: &Font) -> Option<FontKey> {
         let fonts = &mut self.engine.state().fonts;
         let found = font.families().iter().find_map(|name| find(fonts, name));
@@ -53,7 +57,7 @@ impl<W: Fn(&str, &str) + Send + Sync> FontResolver for Resolver<'_, W> {
                 wanted.to_string().trim_matches('"'),
                 fonts.name(family)
             );
-            (self.warn)("font_substituted", &message);
+            (self.warn)(WarningCode::FontSubstituted, &message);
         }
         face(fonts, family, font)
     }
@@ -66,7 +70,7 @@ impl<W: Fn(&str, &str) + Send + Sync> FontResolver for Resolver<'_, W> {
         if family.is_none() {
             let message =
                 format!("no font has a glyph for `{text}` in the SVG; convert the text to paths");
-            (self.warn)("missing_glyph", &message);
+            (self.warn)(WarningCode::MissingGlyph, &message);
         }
         // `usvg` sets the whole run in a fallback font that covers it.
         if character.is_alphanumeric() {
@@ -74,7 +78,7 @@ impl<W: Fn(&str, &str) + Send + Sync> FontResolver for Resolver<'_, W> {
                 "the SVG's font lacks letters of its text; using {}. Convert the text to paths",
                 fonts.name(family?)
             );
-            (self.warn)("font_substituted", &message);
+            (self.warn)(WarningCode::FontSubstituted, &message);
         }
         face(fonts, family?, font)
     }

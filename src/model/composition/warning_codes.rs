@@ -1,0 +1,293 @@
+//! Every warning's code, severity, cause and remedy. `UPDATE_DOCS=1 cargo test --workspace --lib pages` writes them to
+//! `docs/errors.md`, and the severities to the playground.
+
+#[cfg(test)]
+mod tests;
+
+/// How a warning counts in a batch's proofs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum WarningSeverity {
+    /// The output may not be what was intended.
+    Warning,
+    /// Only the preview is affected.
+    Note,
+}
+
+impl WarningSeverity {
+    /// The severity of a received code. An unknown one, as from a newer server, is a warning.
+    pub fn of(code: &str) -> Self {
+        WarningCode::parse(code).map_or(Self::Warning, WarningCode::severity)
+    }
+}
+
+macro_rules! warning_codes {
+    ($($heading:literal {
+        $($name:ident = $code:literal, $severity:ident, cause: $cause:literal, remedy: $remedy:literal;)+
+    })+) => {
+        /// A warning that this build can produce. Stored and transmitted codes are strings, so unknown ones pass through.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        #[non_exhaustive]
+        pub enum WarningCode {
+            $($(#[doc = concat!("`", $code, "`")] $name,)+)+
+        }
+
+        impl WarningCode {
+            /// The code in the API.
+            pub const fn as_str(self) -> &'static str {
+                match self {
+                    $($(Self::$name => $code,)+)+
+                }
+            }
+
+            /// `None`: this build does not declare `code`.
+            pub fn parse(code: &str) -> Option<Self> {
+                match code {
+                    $($($code => Some(Self::$name),)+)+
+                    _ => None,
+                }
+            }
+
+            fn severity(self) -> WarningSeverity {
+                const SEVERITIES: &[WarningSeverity] = &[$($(WarningSeverity::$severity,)+)+];
+                SEVERITIES[self as usize]
+            }
+        }
+
+        /// The headings in `docs/errors.md`, each with its rows.
+        #[cfg(test)]
+        const SECTIONS: &[(&str, &[tests::Row])] = &[
+            $(($heading, &[$(tests::Row { code: $code, cause: $cause, remedy: $remedy },)+]),)+
+        ];
+    };
+}
+
+warning_codes! {
+    "Composition" {
+        Clamped = "clamped", Warning,
+            cause: "A value was clamped to its range, `encoding.at`, `thumbnail_time` or a range of `keep` or `remove` is past the end, or an oversized JPEG was decoded at reduced size",
+            remedy: "Use a value in range, or a smaller image";
+        CharsetGuessed = "charset_guessed", Warning,
+            cause: "A batch's CSV is not Unicode, and was read in a guessed encoding",
+            remedy: "Set `charset`, or save it as UTF-8";
+        SuspiciousValue = "suspicious_value", Warning,
+            cause: "A required text or list is empty, a number is drawn without its zeros, or a [cell or row](batches.md#csv) looks wrong; it is used as given",
+            remedy: "Correct the data, or the variable's type or default";
+        UnusedData = "unused_data", Warning,
+            cause: "No variable reads a [column that seems meant for one](batches.md#unused-data), or a number is shown in another currency than its own",
+            remedy: "Rename the column, or correct the currency";
+        PlaceholderIgnored = "placeholder_ignored", Warning,
+            cause: "`{name}`, a Jinja statement, or `{{name}}` without `variables`, is drawn as it is",
+            remedy: "Use double braces, and declare the variable";
+        SuspiciousExpression = "suspicious_expression", Warning,
+            cause: "`{{- n }}` negates its value, or `plural` has a form that the locale never uses",
+            remedy: "Remove the minus, or test the number with `if`";
+        CopiesOverlap = "copies_overlap", Warning,
+            cause: "The copies of a repeated element all have the same time and position",
+            remedy: "Put them in a box, or repeat a scene";
+        FirstCopyOnly = "first_copy_only", Warning,
+            cause: "Captions, a waveform, `follow` or `mask` name a repeated element, and get its first copy",
+            remedy: "Put both into the repeated scene";
+        NoVisibleElement = "no_visible_element", Warning,
+            cause: "The output is only the background",
+            remedy: "Add or unhide an element";
+        ElementAfterEnd = "element_after_end", Warning,
+            cause: "The element starts after its scene or the output ends",
+            remedy: "Lower its `time`, or raise `duration`";
+        ElementOffCanvas = "element_off_canvas", Warning,
+            cause: "The element is outside the canvas in every frame",
+            remedy: "Check its position, anchor and units, and the layout of its group";
+        ElementHidden = "element_hidden", Warning,
+            cause: "Opaque video, images or rectangles cover the element for its whole duration, it never overlaps its [mask](elements/masks.md), or its crop keyframes leave nothing",
+            remedy: "Raise its `z_index`; see the [stacking order](elements/README.md#stacking-order)";
+        BackgroundVisible = "background_visible", Warning,
+            cause: "Full-frame footage or scenes end, and leave the default background with at most their overlays and captions",
+            remedy: "Lengthen the element or close the gap; set `background_color` if it is intended";
+        BackdropUncovered = "backdrop_uncovered", Warning,
+            cause: "A transition or a held frame shows what a [backdrop filter](elements/shape.md#backdrop-filters) hides",
+            remedy: "Put the shape and the footage into one scene";
+        TextOffCanvas = "text_off_canvas", Warning,
+            cause: "Text at rest, or its background, crosses an edge of the canvas",
+            remedy: "Reduce `font_size`, wrap it or move it";
+        DurationExceedsSource = "duration_exceeds_source", Warning,
+            cause: "The clip ends more than 0.25 s before its `duration`",
+            remedy: "Shorten `duration`, or set `loop` or `hold`";
+        AudioCutOff = "audio_cut_off", Warning,
+            cause: "A scene, or the output's last visual element, ends before a voice-over does. Audio counts as a voice-over if it has `speech`, or if others duck under it. In a scene, or while a visual element lasts until `\"end\"`, so does audio with neither a fade-out nor a low `volume`",
+            remedy: "Remove the scene's `duration`, or set the composition's `duration` to `{\"until\": ID}`";
+        AudioMuted = "audio_muted", Warning,
+            cause: "Audio is muted where `speed` changes or is outside 0.25 to 4",
+            remedy: "Set `muted`, or add the audio as an element of its own";
+        CutsDiffer = "cuts_differ", Warning,
+            cause: "Clips that start together are [cut](elements/video.md#cuts) differently, or a caption file is over a cut clip",
+            remedy: "Set `follow`";
+        NoSpeech = "no_speech", Warning,
+            cause: "`remove_silence` found no speech in the clip, so nothing is removed",
+            remedy: "Check `audio_track` and the trim, or use `remove`";
+        DuckIneffective = "duck_ineffective", Warning,
+            cause: "The element never [ducks](elements/audio.md#ducking), or ducks in pauses too",
+            remedy: "Set the `threshold` that the message suggests";
+        PathOutsideViewBox = "path_outside_view_box", Warning,
+            cause: "A shape's path or points exceed its `view_box` by over a tenth",
+            remedy: "Copy the `viewBox` of the SVG. For points, enlarge `view_box` or set `clip`";
+        UnevenStroke = "uneven_stroke", Warning,
+            cause: "A stretched `view_box` makes a stroke wider in one direction",
+            remedy: "Use `shape`, or give the box and `view_box` one aspect ratio";
+        QrUnscannable = "qr_unscannable", Warning,
+            cause: "A [QR code](elements/shape.md#qr-codes) is too light or too small, or its corners are cut off",
+            remedy: "Use a dark `fill`, enlarge it or shorten its text, or reduce `border_radius`";
+        SuspiciousUnit = "suspicious_unit", Warning,
+            cause: "A factor in a percent field (`opacity: 0.8`), a fraction in a pixel field (`x: 0.5`), or pixels in an em or fraction field (`stroke_width: 3`, `gap: 8`); the value is used as given",
+            remedy: "Use the value that the message suggests";
+        FieldWithoutEffect = "field_without_effect", Warning,
+            cause: "A stroke, border, shadow or text background field lacks a field that it depends on (as `border_color` needs `border_width`), a motion or a keyframe is outside its element's time, a first keyframe has an `easing`, a `localized` counter has its own separator, or keyframes, a backdrop filter, a blend mode or a waveform have no input",
+            remedy: "Change the field that the message names";
+        LoudnessNotReached = "loudness_not_reached", Warning,
+            cause: "The audio cannot reach [`encoding.loudness`](outputs.md#loudness)",
+            remedy: "Check the audio, lower the target, or raise `audio_bitrate`";
+        BoxClipped = "box_clipped", Warning,
+            cause: "An [isolated box](elements/box.md#overflow) cuts off a resting child or its shadow",
+            remedy: "Set `\"overflow\": \"visible\"`, or `clip` if the cut is intended";
+        BoxOverflow = "box_overflow", Warning,
+            cause: "A child exceeds its [box](elements/box.md), or a box its container",
+            remedy: "Enlarge the box, let the children wrap or shrink, or set `clip`";
+        TextOverflow = "text_overflow", Warning,
+            cause: "The text is larger than its box; with `text_fit`, at `min_font_size`",
+            remedy: "Set `text_fit` or lower that size, enlarge the box or shorten the text";
+        TextShrunk = "text_shrunk", Warning,
+            cause: "`text_fit` reduces a text or a caption to less than half its `font_size`",
+            remedy: "Enlarge the box, shorten the text, set `overflow_wrap` or lower `font_size`";
+        LowContrast = "low_contrast", Warning,
+            cause: "Text at rest without an outline or shadow has a [contrast](elements/text.md#contrast) below 2:1 with a known background",
+            remedy: "Change either colour, for example with the `contrast_color` filter, or add an outline or a shadow";
+        AlphaDropped = "alpha_dropped", Warning,
+            cause: "`background_color` is transparent, but the output has no alpha channel",
+            remedy: "Set `alpha` with `webm` or `mov`, or use `png`";
+        SmartCopyUnused = "smart_copy_unused", Warning,
+            cause: "No GOP qualifies for [smart copy](outputs.md#smart-copy), so every frame is encoded",
+            remedy: "Follow the message, or remove `smart_copy`";
+        PaddedToEven = "padded_to_even", Warning,
+            cause: "An odd side was [padded](outputs.md#formats-and-codecs)",
+            remedy: "Use even dimensions";
+        TransitionIgnored = "transition_ignored", Warning,
+            cause: "The elements neither touch nor overlap, already have a transition, there is no pair to apply it to, it has no IDs and so joins only the scenes of a list that also has clips, or one has a `mask` or `backdrop_blur`",
+            remedy: "Fix the timing, `from_id` and `to_id`, or put the element into a scene with its mask or footage";
+        TransitionBlendIgnored = "transition_blend_ignored", Warning,
+            cause: "A blend mode does not apply during a transition: the two elements have different modes, or the element's scene is isolated from the footage below",
+            remedy: "Use the same mode, or move the footage into the scene";
+    }
+
+    "Text" {
+        FontSubstituted = "font_substituted", Warning,
+            cause: "A text's or SVG's family is not installed, or `font_url` lacks letters; a fallback is used",
+            remedy: "`framelane fonts install`, [add the font](operations/fonts.md), or use `font_url`";
+        MissingGlyph = "missing_glyph", Warning,
+            cause: "No font has a character; it is drawn as □",
+            remedy: "Use a font that covers it";
+        UnknownAnimationPreset = "unknown_animation_preset", Warning,
+            cause: "The preset is unknown, or `word_animation` overrides it",
+            remedy: "Use a name from the [catalogue](elements/catalogue.md), or remove it";
+        WordsDiffer = "words_differ", Warning,
+            cause: "The words of `word_animation` differ from `text` and are shown instead, or one of `words` is not in `text`",
+            remedy: "Make them match";
+        CounterUnfinished = "counter_unfinished", Warning,
+            cause: "The element or the output ends before the counter's `length`",
+            remedy: "Shorten or remove `length`";
+        ValueRounded = "value_rounded", Warning,
+            cause: "A counter's `to_value` has decimals, but `decimals` is not set",
+            remedy: "Set `decimals`";
+        StylesIgnored = "styles_ignored", Warning,
+            cause: "The styles and positions of an ASS file are not used",
+            remedy: "Style the text element";
+        CaptionsEmpty = "captions_empty", Warning,
+            cause: "The caption file has no cues, or the transcribed clip no speech; the element shows nothing",
+            remedy: "Check the file, or remove the element";
+        MarkupIgnored = "markup_ignored", Warning,
+            cause: "`speech` or `script` has [markup](voices.md#markup), which is taken as text, or a local voice ignores a `<say-as>`",
+            remedy: "Set `markup` to `true`, or to `false` if that is intended; replace the `<say-as>` with words";
+        WordsOmitted = "words_omitted", Warning,
+            cause: "With `markup`, the labels and directions that the message quotes are left out",
+            remedy: "If one is ordinary text, put it in backticks";
+        SpeechWithoutWords = "speech_without_words", Warning,
+            cause: "Speech was detected, but the model recognised no words in it",
+            remedy: "Set `language`, use a larger model, or [correct the transcript](speech.md#correcting-a-transcript)";
+        ScriptMismatch = "script_mismatch", Warning,
+            cause: "The speech differs widely from `script`",
+            remedy: "Correct the [script](speech.md#captions-from-a-script)";
+        SpeechUnreadable = "speech_unreadable", Warning,
+            cause: "The [voice](voices.md) cannot read some words, or SSML",
+            remedy: "Use `pronunciations`, or a voice of their language";
+        WordTimesEstimated = "word_times_estimated", Warning,
+            cause: "A provider gave no word times, and its node could not transcribe the audio",
+            remedy: "Pull a [Whisper model](models.md) there";
+        NoFaces = "no_faces", Warning,
+            cause: "`\"focus\": \"face\"` found no face, so the crop is centred",
+            remedy: "Check the trim and `crop_*`, or set a point";
+        FacesPending = "faces_pending", Note,
+            cause: "A preview centres a source whose [faces](faces.md) are not analysed yet",
+            remedy: "Render once";
+        SpeechPending = "speech_pending", Note,
+            cause: "A preview estimates the length of speech that is not synthesised yet",
+            remedy: "Render once, or run a task with the same options";
+        SpeechIncomplete = "speech_incomplete", Warning,
+            cause: "A provider's audio [lacks a part of the text](voices.md#incomplete-speech)",
+            remedy: "Split or reword the text";
+        SpeechMispronounced = "speech_mispronounced", Warning,
+            cause: "A local voice's [phonemes](voices.md#phonemes) are probably wrong",
+            remedy: "Follow the message";
+        TranscriptPending = "transcript_pending", Note,
+            cause: "A preview omits captions whose [speech](speech.md) is not transcribed yet",
+            remedy: "Render once, or run a transcription task with the same options";
+        CaptionOutsideElement = "caption_outside_element", Warning,
+            cause: "Words or cues fall outside the element's time range",
+            remedy: "Adjust their times, or the element's `time` and `duration`";
+    }
+
+    "Sources" {
+        SourceShorterThanOutPoint = "source_shorter_than_out_point", Warning,
+            cause: "The source ends before `out_point` or `freeze_at`; the rest is transparent or silent",
+            remedy: "Lower `out_point`";
+        SourceStartsLate = "source_starts_late", Warning,
+            cause: "The first frame is after `in_point`; transparent until then",
+            remedy: "Raise `in_point`";
+        SourceStartsBetweenKeyframes = "source_starts_between_keyframes", Warning,
+            cause: "The file starts mid-GOP; frames before the first keyframe cannot be decoded",
+            remedy: "Raise `in_point`, or cut the file at a keyframe";
+        AudioStartsLate = "audio_starts_late", Warning,
+            cause: "The audio track does not cover the start of the range used; the gap is silent",
+            remedy: "Trim the element if that matters";
+        AudioEndsEarly = "audio_ends_early", Warning,
+            cause: "The audio track does not cover the end of the range used; the gap is silent",
+            remedy: "Trim the element if that matters";
+        SourceDamaged = "source_damaged", Warning,
+            cause: "The file is truncated or corrupt; the decodable part is used",
+            remedy: "Check the output; replace the file";
+        FormatAssumed = "format_assumed", Warning,
+            cause: "A caption file's encoding or a LUT's value range was guessed, or an unknown LUT keyword was ignored",
+            remedy: "Save captions as UTF-8; export a standard `.cube` with values of 0 to 1";
+        FramesDuplicated = "frames_duplicated", Warning,
+            cause: "A constant frame rate source has gaps; the previous frame is held",
+            remedy: "Export the source again";
+        FramesSkipped = "frames_skipped", Warning,
+            cause: "Frames share a PTS, or an animated image (AVIF, HEIC, SVG) is shown as a still",
+            remedy: "Re-encode; use APNG, GIF, WebP or video for animation";
+        CodecUnsupported = "codec_unsupported", Warning,
+            cause: "One track cannot be decoded; the others are used",
+            remedy: "Transcode to a [supported codec](inputs.md)";
+        TracksIgnored = "tracks_ignored", Warning,
+            cause: "The file has unused tracks, or part of an image is [unsupported](inputs.md#images)",
+            remedy: "Select with `audio_track`; export the image as PNG";
+        ToneMapped = "tone_mapped", Warning,
+            cause: "HDR (PQ or HLG) was tone-mapped to SDR BT.709",
+            remedy: "None, or supply your own SDR grade";
+    }
+
+    "Server" {
+        QuotaExceeded = "quota_exceeded", Warning,
+            cause: "A preview's dry run finds that the render would cross a strict quota. A batch's dry run reports an exceeded quota as an error",
+            remedy: "Wait for usage to expire, or raise the [quota](operations/quotas.md#workspace-quotas)";
+        StorageUnavailable = "storage_unavailable", Warning,
+            cause: "A batch's stored `metadata` cannot be read. A listed project reports an unreadable `render_request` as an error",
+            remedy: "Check the [storage](operations/storage.md)";
+    }
+}
