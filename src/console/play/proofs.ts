@@ -1,6 +1,7 @@
 /** Requests a proof of each row of a batch. */
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { type BatchDryRun, type DryRun, type PreviewImage, type SendOptions, asApiError, request } from "../shared/api";
+import { WARNING_SEVERITIES } from "../shared/warnings";
 import type { Composition } from "./composition";
 import { imageOf } from "./preview";
 import { type Finding, type Proof, ranked } from "./ranking";
@@ -39,7 +40,7 @@ async function draw(input: BatchInput, row: Proof, signal: AbortSignal): Promise
     const preview = await request<PreviewImage>("POST", "v1/preview", body, { ...RETRY, accept: ACCEPT, signal });
     const findings = preview.warnings.map((warning): Finding => ({
       ...warning,
-      severity: warning.code.endsWith("_pending") ? "note" : "warning",
+      severity: WARNING_SEVERITIES.get(warning.code) ?? "warning",
     }));
     const { layout } = preview;
     const video = layout ? { width: layout.width, height: layout.height, duration: layout.duration } : undefined;

@@ -22,6 +22,7 @@ use super::input::Input;
 use super::uploads::{Uploads, upload};
 use crate::cli::api::{Api, ApiError, describe};
 use crate::cli::progress;
+use crate::composition::WarningSeverity;
 
 const PAGE: &str = "index.html";
 const ACCEPT: &str = "application/json, image/jpeg;matte=checkerboard;q=0.5";
@@ -74,7 +75,7 @@ impl Proof {
     fn severity_of(&self, problem: &Problem) -> Severity {
         if self.duration.is_none() {
             Severity::Failure
-        } else if problem.code.ends_with("_pending") {
+        } else if WarningSeverity::of(&problem.code) == WarningSeverity::Note {
             Severity::Note
         } else {
             Severity::Warning
