@@ -173,6 +173,7 @@ async fn warnings_arrive_with_their_message() -> Result<()> {
             .and_then(|message| message.split(':').next());
         assert_eq!(found, expected, "{voice}: {warnings}");
         assert!(expected.is_none() || warnings[0]["path"] == "elements[1].duck");
+        assert!(expected.is_none() || warnings[0]["code"] == "duck_ineffective");
     }
 
     let body = json!({"width": 64, "height": 64, "at": 0, "elements": [
@@ -200,5 +201,40 @@ async fn warnings_arrive_with_their_message() -> Result<()> {
     let codes: Vec<_> = warnings.iter().map(|warning| &warning["code"]).collect();
     assert_eq!(codes, ["suspicious_unit", "font_substituted"]);
     assert!(warnings[1]["message"].to_string().contains("Absent"));
+    Ok(())
+}
+
+#[tokio::test]
+async fn hdr_video_is_reported_as_tone_mapped() -> Result<()> {
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    let origin = bench.origin().await?;
+    let node = node().slots(1).start().await?;
+    let api = node.api()?;
+    for (transfer, expected) in [
+        ("smpte2084", true),
+        ("arib-std-b67", true),
+        ("bt709", false),
+    ] {
+        let name = format!("{transfer}.mp4");
+        let file = bench.file(&name);
+        let arguments = format!(
+            "-f lavfi -i color=gray:s=64x64:d=0.2 -pix_fmt yuv420p10le -c:v libx264 \
+             -x264-params colorprim=bt2020:colormatrix=bt2020nc:transfer={transfer}"
+        );
+        ffmpeg(&Vec::from_iter(arguments.split(' ')), &[], &file);
+        let streams = String::from_utf8(output_of("ffprobe", &["-show_streams"], &file))?;
+        assert!(
+            streams.contains(&format!("color_transfer={transfer}")),
+            "{streams}"
+        );
+        let composition = json!({"width": 64, "height": 64, "elements": [
+            {"type": "video", "source_url": origin.url(&name)},
+        ]});
+        let rendered = bench.rendered(&api, &composition).await?;
+        let warnings = chaos::api::list(&rendered.render["warnings"]);
+        let is_reported = warnings.iter().any(|one| one["code"] == "tone_mapped");
+        assert_eq!(is_reported, expected, "{transfer}: {warnings:?}");
+    }
     Ok(())
 }

@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 
 use super::scene_tests::{block, clip, media, scene, with};
 use super::testing::{picture, sound, try_resolve};
-use super::{Timeline, subtitles};
-use crate::composition::{Json, Limits, SourceKind, Warning, validate};
+use super::{MediaInfo, Notice, Timeline, subtitles};
+use crate::composition::{Json, Limits, SourceKind, Warning, WarningCode, validate};
 
 /// Videos and audio last 20 s.
 fn resolved(body: &Value) -> (Timeline, Vec<Warning>) {
@@ -428,5 +428,57 @@ fn a_transition_reports_the_masked_or_frosted_shot_that_it_skips() {
             expected.is_none_or(|part| warnings[0].message.contains(part)),
             "{warnings:?}"
         );
+    }
+}
+
+#[test]
+fn cues_after_the_end_of_their_element_are_reported() {
+    let captions = subtitles::probe(b"WEBVTT\n\n00:02.000 --> 00:03.000\nA\n").unwrap();
+    for (duration, expected) in [(2, true), (3, false)] {
+        let text = json!({"type": "text", "captions_url": "http://a/a.vtt", "duration": duration});
+        let codes = source_codes(&text, &captions);
+        let is_reported = codes.iter().any(|code| code == "caption_outside_element");
+        assert_eq!(is_reported, expected, "{text}: {codes:?}");
+    }
+}
+
+/// The warning codes of a composition whose only element has this source.
+fn source_codes(element: &Value, source: &MediaInfo) -> Vec<String> {
+    let body = json!({"elements": [element]});
+    let (_, warnings) = try_resolve(&body, vec![source.clone()]).unwrap();
+    warnings.into_iter().map(|warning| warning.code).collect()
+}
+
+#[test]
+fn late_audio_is_reported_unless_the_gap_is_trimmed() {
+    let mut source = clip();
+    source.sounds[0].start = 2_000_000_000;
+    let whole = media("video", json!({}));
+    assert_eq!(source_codes(&whole, &source), ["audio_starts_late"]);
+    assert!(source_codes(&shot(0.0), &source).is_empty());
+}
+
+#[test]
+fn muting_drops_only_the_notice_about_audio_tracks() {
+    let mut source = clip();
+    source.sounds.extend(clip().sounds);
+    source.notices = vec![Notice::unused_audio_tracks(2)];
+    let muted = media("video", json!({"muted": true}));
+    assert_eq!(source_codes(&shot(0.0), &source), ["tracks_ignored"]);
+    assert!(source_codes(&muted, &source).is_empty());
+    source.notices = vec![Notice::of(WarningCode::TracksIgnored, "not `audio_track`")];
+    assert_eq!(source_codes(&muted, &source), ["tracks_ignored"]);
+}
+
+#[test]
+fn an_unknown_code_of_a_source_passes_through() {
+    for span in [None, Some((0, 6_000_000_000))] {
+        let mut source = clip();
+        source.notices.push(Notice {
+            code: "from_a_newer_build".to_owned(),
+            message: String::new(),
+            span,
+        });
+        assert_eq!(source_codes(&shot(0.0), &source), ["from_a_newer_build"]);
     }
 }
