@@ -203,6 +203,44 @@ async fn run_script(bench: &Bench, script: &str) -> Result<()> {
 }
 
 #[tokio::test]
+async fn the_readme_runs_when_pasted_in_a_checkout() -> Result<()> {
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    std::os::unix::fs::symlink(Path::new(ROOT).join("docs"), bench.file("docs"))?;
+    let page = std::fs::read_to_string(Path::new(ROOT).join("README.md"))?;
+    let hello = blocks(&page).into_iter().find(|(info, _)| *info == "json");
+    std::fs::write(bench.file("hello.json"), hello.context("no JSON block")?.1)?;
+
+    let address = format!("127.0.0.1:{}", chaos::node::free_port().await?);
+    let mut script = String::new();
+    // Code spans and fenced blocks both follow an odd number of backticks.
+    let code = page.split('`').skip(1).step_by(2).flat_map(str::lines);
+    for command in code.filter(|line| line.starts_with("framelane ")) {
+        script += &match command.split_once("http://localhost:8080") {
+            Some((serve, path)) => format!(
+                "(FRAMELANE__EDGE__LISTEN={address} exec {serve}\n) &\n\
+                 until curl -sfLo page.html http://{address}{path}; do kill -0 $!; sleep 0.1; done\n"
+            ),
+            None => format!("{command}\n"),
+        };
+    }
+    run_script(bench, &script).await?;
+
+    ensure!(std::fs::read_to_string(bench.file("page.html"))?.contains("<script"));
+    let mut videos = files(&bench.file("videos"), "mp4")?;
+    ensure!(videos.len() == 2, "{videos:?}");
+    videos.push(bench.file("hello.mp4"));
+    for video in videos {
+        let duration = probe::seconds(&probe::probe(&video).await?["format"]["duration"])?;
+        ensure!(
+            (duration - 5.0).abs() < 0.01,
+            "{video:?} lasts {duration} s"
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn getting_started_runs_when_pasted() -> Result<()> {
     let turn = shared_turn().await?;
     std::fs::copy(
