@@ -9,6 +9,8 @@ use anyhow::{Context as _, Result, bail, ensure};
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
 
+use crate::fixture::Fixture;
+
 use crate::measure::sound::{RATE, click, narrow};
 
 /// Width of the made pictures.
@@ -90,7 +92,7 @@ pub async fn numbered(to: &Path, timing: Timing, frames: u16) -> Result<()> {
         let filter = "settb=1/1000,setpts='N*33+mod(N*17,25)'";
         arguments.extend(["-vf", filter, "-enc_time_base", "1:1000"].map(str::to_owned));
     }
-    arguments.extend(["-vsync", "passthrough"].map(str::to_owned));
+    arguments.extend(["-fps_mode", "passthrough"].map(str::to_owned));
     arguments.extend(h264(250));
     feed(arguments, to, (0..frames).map(numbered_luma)).await
 }
@@ -238,10 +240,10 @@ async fn feed(
     to: &Path,
     pictures: impl Iterator<Item = Vec<u8>>,
 ) -> Result<()> {
-    let mut child = Command::new("ffmpeg")
+    let fixture = Fixture::new(arguments.into_iter().chain([to.display().to_string()]))?;
+    let mut child = Command::new(&fixture.program)
         .args(["-v", "error", "-y"])
-        .args(&arguments)
-        .arg(to)
+        .args(&fixture.arguments)
         .stdin(Stdio::piped())
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
@@ -264,7 +266,7 @@ async fn feed(
             String::from_utf8_lossy(&finished.stderr).trim()
         );
     }
-    Ok(())
+    fixture.verify()
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use crate::measure::run;
+use crate::fixture;
 use crate::origin::Origin;
 
 /// The minimal example of the contract, its source at `clip`.
@@ -101,8 +101,7 @@ pub async fn partly_copied(
     let options = format!(
         "-s {width}x{height} -r 30 -g 15 -preset veryfast -ac 2 -colorspace bt709 -color_range tv"
     );
-    run(
-        "ffmpeg",
+    fixture::write(
         ["-v", "error", "-y", "-i", &clip]
             .into_iter()
             .chain(options.split(' '))

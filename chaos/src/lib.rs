@@ -39,6 +39,8 @@ mod digest;
 pub mod event_stream;
 pub mod experiment;
 pub mod fake_clock;
+#[doc(hidden)]
+pub mod fixture;
 pub mod history;
 pub mod latencies;
 pub mod lossy_disk;

@@ -2,7 +2,9 @@
 
 import shutil
 import subprocess
+from collections.abc import Sequence
 from functools import partial
+from itertools import pairwise
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -13,6 +15,13 @@ HLG = (
     "-c:v libx265 -preset ultrafast -crf 22 -x265-params keyint=60:scenecut=0:log-level=error -tag:v hvc1 "
     "-colorspace bt2020nc -color_primaries bt2020 -color_trc arib-std-b67"
 )
+# A tag's names as an output option, in the `setparams` filter and in ffprobe's output.
+COLOR_TAGS = [
+    ("-colorspace", "colorspace", "color_space"),
+    ("-color_range", "range", "color_range"),
+    ("-color_primaries", "color_primaries", "color_primaries"),
+    ("-color_trc", "color_trc", "color_transfer"),
+]
 GRAIN = "noise=c0s=3:c0f=t"
 # File name: filter and encoder options.
 CLIPS = {
@@ -48,10 +57,39 @@ def copy_originals(directory: Path) -> None:
         shutil.copyfile(ROOT / path, directory / Path(path).name)
 
 
-def encode(directory: Path, arguments: str, name: str) -> None:
-    unfinished = f"partial-{name}"
-    subprocess.run(["ffmpeg", "-v", "error", "-y", *arguments.split(), unfinished], cwd=directory, check=True)
-    (directory / unfinished).rename(directory / name)
+def probe(file: Path) -> list[str]:
+    """The streams' properties, as lines of `name=value`."""
+    return subprocess.check_output(["ffprobe", "-v", "error", "-show_streams", file], text=True).splitlines()
+
+
+def encode(directory: Path, arguments: str, name: str, properties: Sequence[str] = ()) -> None:
+    """Writes a file, and checks that it has the colour tags of `arguments`, and `properties`."""
+    words = arguments.split()
+    options = dict(pairwise(words))
+    tags = [(parameter, field, options[option]) for option, parameter, field in COLOR_TAGS if option in options]
+    if tags:
+        # Since 7.1, ffmpeg ignores two of these options, and converts to the other two, unless the frames agree.
+        tagging = "setparams=" + ":".join(f"{parameter}={value}" for parameter, _, value in tags)
+        if "-vf" in words:
+            words[words.index("-vf") + 1] += f",{tagging}"
+        else:
+            words += ["-vf", tagging]
+    unfinished = directory / f"partial-{name}"
+    subprocess.run(["ffmpeg", "-v", "error", "-y", *words, unfinished.name], cwd=directory, check=True)
+    expected = {f"{field}={value}" for _, field, value in tags}.union(properties)
+    if expected and (missing := expected.difference(probe(unfinished))):
+        raise SystemExit(f"ffmpeg wrote {name} without {sorted(missing)}")
+    unfinished.rename(directory / name)
+
+
+def rotate(directory: Path, source: str, name: str) -> None:
+    """Copies a clip with a display matrix of 90 degrees."""
+    # ffmpeg 5.1 lacks the option, and 6.1 ignores the metadata.
+    if "-display_rotation" in subprocess.check_output(["ffmpeg", "-hide_banner", "-h", "long"], text=True):
+        arguments = f"-display_rotation 90 -i {source} -c copy"
+    else:
+        arguments = f"-i {source} -c copy -metadata:s:v rotate=90"
+    encode(directory, arguments, name, ["rotation=90"])
 
 
 def footage(directory: Path, seconds: int) -> str:
@@ -80,4 +118,7 @@ def derive(directory: Path) -> None:
         print(f"deriving {name}", flush=True)
         # Retimed, not resampled: repeated frames would be cheap.
         ffmpeg(f"-stream_loop 1 -i bigbuckbunny.mp4 -vf setpts=N/30/TB,{filters} -r 30 -t 6 -ac 2 {options}", "new.mp4")
-        ffmpeg("-i new.mp4 -c copy" + (" -metadata:s:v rotate=90" if name == "phone.mp4" else ""), name)
+        if name == "phone.mp4":
+            rotate(directory, "new.mp4", name)
+        else:
+            ffmpeg("-i new.mp4 -c copy", name)

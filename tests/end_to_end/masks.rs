@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use anyhow::Result;
+use chaos::fixture;
 use chaos::measure::run;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
@@ -22,7 +23,7 @@ async fn write_clip(file: &Path, background: &str, square: &str) -> Result<()> {
          -filter_complex overlay=40-w/2:'24-h/2+48*mod(floor(2*t+0.01),2)' \
          -c:v libx264 -g 5 -sc_threshold 0 -pix_fmt yuv420p -colorspace bt709 -color_range tv"
     );
-    run("ffmpeg", arguments.split_whitespace().chain(file.to_str())).await?;
+    fixture::write(arguments.split_whitespace().chain(file.to_str())).await?;
     Ok(())
 }
 

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use chaos::claim::Bench;
+use chaos::fixture;
 use chaos::measure::pictures::mean_distance;
 use chaos::measure::probe::{packets, stream_digests};
 use chaos::measure::{run, sound};
@@ -24,12 +25,10 @@ async fn command(line: &str) -> Result<Vec<u8>> {
 pub(super) async fn source(bench: &Bench, name: &str, options: &str) -> Result<()> {
     let inputs = "-f lavfi -i testsrc2=320x180:30:4,hue=h=n*40 -f lavfi -i anoisesrc=d=4:a=0.2:c=brown:r=48000";
     let file = bench.file(name);
-    command(&format!(
-        "ffmpeg -v error -y {inputs} -ac 2 -aac_pns 0 -c:v libx264 -g 20 -sc_threshold 0 {BT709} {options} {}",
-        file.display()
-    ))
-    .await
-    .map(drop)
+    let arguments = format!(
+        "-v error -y {inputs} -ac 2 -aac_pns 0 -c:v libx264 -g 20 -sc_threshold 0 {BT709} {options}"
+    );
+    fixture::write(arguments.split_whitespace().chain(file.to_str())).await
 }
 
 async fn decoded(file: &Path, input_options: &str) -> Result<Vec<Vec<u8>>> {

@@ -2,14 +2,13 @@
 //! flat colours, clicks.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use framelane::composition::time::MediaTime;
 use framelane::media::{Frame, MediaEngine, MediaInfo, PixelFormat};
 use framelane::timeline::Matrix;
 
 use crate::media::engine;
-use crate::support::clips::{number_of, numbered_clip};
+use crate::support::clips::{ffmpeg, number_of, numbered_clip};
 
 /// Keyframes each 60 frames and nowhere else.
 const EVERY_SECOND_SECOND: &[&str] = &[
@@ -20,12 +19,8 @@ const EVERY_SECOND_SECOND: &[&str] = &[
 ];
 
 pub(super) fn run(arguments: &[&str]) {
-    let status = Command::new("ffmpeg")
-        .args(["-v", "error", "-y"])
-        .args(arguments)
-        .status()
-        .expect("ffmpeg is installed");
-    assert!(status.success(), "ffmpeg {arguments:?}");
+    let (file, options) = arguments.split_last().unwrap();
+    ffmpeg(options, &[], Path::new(file));
 }
 
 /// `from` made into `to` by `ffmpeg`; what stands before `-i` comes first.

@@ -7,7 +7,7 @@ use framelane::timeline::{Matrix, YuvColor};
 
 use crate::media::engine;
 use crate::support::clips::{
-    HEIGHT, WIDTH, ffmpeg, number_of, numbered, numbered_clip, sound_clip, vfr_clip,
+    HEIGHT, WIDTH, ffmpeg, number_of, numbered, numbered_clip, output_of, sound_clip, vfr_clip,
 };
 
 const FRAMES: u64 = 75;
@@ -235,11 +235,16 @@ fn rotation_and_stretching_are_known_and_pictures_come_upright() {
     let plain = numbered_clip(dir.path(), "plain.mp4", "30", 12, &[]);
     let turned = dir.path().join("turned.mp4");
     let path = plain.to_str().unwrap();
-    ffmpeg(
-        &["-i", path, "-c", "copy", "-metadata:s:v:0", "rotate=270"],
-        &[],
-        &turned,
-    );
+    // ffmpeg 5.1 lacks the option, and 6.1 ignores the metadata.
+    let help = String::from_utf8(output_of("ffmpeg", &["-h"], Path::new("long"))).unwrap();
+    let arguments = if help.contains("-display_rotation") {
+        ["-display_rotation", "270", "-i", path, "-c", "copy"]
+    } else {
+        ["-i", path, "-c", "copy", "-metadata:s:v:0", "rotate=270"]
+    };
+    ffmpeg(&arguments, &[], &turned);
+    let streams = String::from_utf8(output_of("ffprobe", &["-show_streams"], &turned)).unwrap();
+    assert!(streams.contains("rotation=-90"), "the fixture: {streams}");
     let (_, video) = probed(&turned);
     assert_eq!((video.rotation, video.plain), (90, false));
     assert_eq!(

@@ -10,6 +10,8 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use chaos::fixture::Fixture;
+
 /// Blocks of a number code, most significant bit first.
 pub(crate) const CODE_BITS: u32 = 16;
 /// Side of a block in pixels.
@@ -49,10 +51,10 @@ pub(crate) fn number_of(luma: &[u8], stride: usize, scale: usize) -> u64 {
 
 /// Runs `ffmpeg` over raw input and writes `out`.
 pub(crate) fn ffmpeg(arguments: &[&str], input: &[u8], out: &Path) {
-    let mut child = Command::new("ffmpeg")
+    let fixture = Fixture::new(arguments.iter().copied().chain(out.to_str())).unwrap();
+    let mut child = Command::new(&fixture.program)
         .args(["-v", "error", "-y"])
-        .args(arguments)
-        .arg(out)
+        .args(&fixture.arguments)
         .stdin(Stdio::piped())
         .spawn()
         .expect("ffmpeg is installed");
@@ -61,6 +63,7 @@ pub(crate) fn ffmpeg(arguments: &[&str], input: &[u8], out: &Path) {
     let _ = stdin.write_all(input);
     drop(stdin);
     assert!(child.wait().unwrap().success(), "ffmpeg {arguments:?}");
+    fixture.verify().unwrap();
 }
 
 /// What a tool prints.
@@ -102,7 +105,7 @@ pub(crate) fn numbered_clip(
 /// A numbered clip of variable rate: frame n is shown from 1/30 s × (n + n/5), so that every
 /// fifth step is double.
 pub(crate) fn vfr_clip(dir: &Path, name: &str, frames: u64) -> PathBuf {
-    let filter = ["-vf", "setpts=(N+floor(N/5))/30/TB", "-vsync", "vfr"];
+    let filter = ["-vf", "setpts=(N+floor(N/5))/30/TB", "-fps_mode", "vfr"];
     numbered_clip(dir, name, "30", frames, &filter)
 }
 
@@ -233,7 +236,7 @@ pub(crate) fn decoded_numbers(file: &Path) -> Vec<u64> {
             "error",
             "-i",
             path,
-            "-vsync",
+            "-fps_mode",
             "passthrough",
             "-f",
             "rawvideo",

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 
 use super::{Bench, Figure, Figures, RENDER_LIMIT, Scale};
 use crate::compositions::plain;
+use crate::fixture;
 use crate::measure::run;
 use crate::mutate::{Layout, mutate, mutate_container, mutate_payload};
 use crate::node::Node;
@@ -238,7 +239,7 @@ async fn make(bench: &Bench) -> Result<Vec<Good>> {
         let file = bench.file(name);
         let to = file.display().to_string();
         let arguments = MADE_OF.split_whitespace().chain(how.split(' '));
-        run("ffmpeg", arguments.chain([to.as_str()])).await?;
+        fixture::write(arguments.chain([to.as_str()])).await?;
         anyhow::Ok(Good {
             name,
             kind,

@@ -11,6 +11,7 @@ use super::tables::{
     Coding, DROPPED, Edit, GROUP, HOLD, LATE, Muxer, Order, PIECES, Rate, Start, TRIM,
 };
 use super::{Recording, Stock, truth};
+use crate::fixture;
 use crate::measure::run;
 
 type Arguments = Vec<String>;
@@ -64,7 +65,7 @@ async fn copied(from: &Path, before: &[String], arguments: &[&str], to: &Path) -
     all.extend(arguments.iter().map(|&word| word.to_owned()));
     all.extend(words("-strict -2"));
     all.push(target);
-    run("ffmpeg", all).await?;
+    fixture::write(all).await?;
     tokio::fs::remove_file(from).await?;
     Ok(())
 }
@@ -116,7 +117,7 @@ async fn encode(film: &Film, muxer: &str, stock: &Stock, to: &Path) -> Result<()
     }
     all.extend(words(muxer));
     all.push(to.display().to_string());
-    run("ffmpeg", all).await.with_context(|| film.name())?;
+    fixture::write(all).await.with_context(|| film.name())?;
     Ok(())
 }
 
@@ -154,7 +155,7 @@ fn pictures(film: &Film) -> Arguments {
              format={format}"
         ),
     };
-    let mut all = words("-vsync passthrough");
+    let mut all = words("-fps_mode passthrough");
     if film.rate == Rate::Variable {
         filter.push_str(",settb=1/1000,setpts='N*33+mod(N*17,25)'");
         all.extend(words("-enc_time_base 1:1000"));
@@ -282,7 +283,9 @@ pub(super) async fn recording(recording: &Recording, stock: &Stock, dir: &Path) 
     all.extend(sound(recording.layout.0, recording.sample_rate));
     all.extend(words(recording.kind.arguments));
     all.push(to.display().to_string());
-    run("ffmpeg", all).await.with_context(|| recording.name())?;
+    fixture::write(all)
+        .await
+        .with_context(|| recording.name())?;
     if matches!(recording.kind.name, "flac-id3" | "adts-id3") {
         let file = tokio::fs::read(&to).await?;
         tokio::fs::write(&to, [&id3()[..], &file].concat()).await?;

@@ -59,7 +59,7 @@ async fn each(
     let mut child = Command::new("ffmpeg")
         .args(["-v", "error", "-i"])
         .arg(file)
-        .args(["-map", "0:v:0", "-vf", &crop, "-vsync", "passthrough"])
+        .args(["-map", "0:v:0", "-vf", &crop, "-fps_mode", "passthrough"])
         .args(["-f", "rawvideo", "-pix_fmt", format, "-"])
         .stdin(Stdio::null())
         .stdout(Stdio::piped())

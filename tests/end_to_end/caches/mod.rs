@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, bail, ensure};
 use chaos::client::{Client, Sent};
 use chaos::cluster::Cluster;
-use chaos::measure::run;
+use chaos::fixture;
 use chaos::node::{Node, NodeOptions};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
@@ -80,7 +80,7 @@ async fn media(file: &Path, seed: u32, options: &str) -> Result<Vec<u8>> {
         "-v error -y -f lavfi -i testsrc2=160x90:10:4,hue=h={seed}0,noise=alls=30:allf=t \
          -f lavfi -i anoisesrc=d=4:a=0.2:seed={seed} -g 5 {options}"
     );
-    run("ffmpeg", arguments.split_whitespace().chain(file.to_str())).await?;
+    fixture::write(arguments.split_whitespace().chain(file.to_str())).await?;
     Ok(std::fs::read(file)?)
 }
 
@@ -151,8 +151,7 @@ async fn tasks(client: &Client, id: &str, kind: &str) -> Result<Vec<Value>> {
 }
 
 async fn ffmpeg(arguments: &str, out: &Path) -> Result<()> {
-    run(
-        "ffmpeg",
+    fixture::write(
         ["-v", "error", "-y"]
             .into_iter()
             .chain(arguments.split_whitespace())
