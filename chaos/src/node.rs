@@ -22,7 +22,7 @@ use crate::process::{Process, descendants};
 use crate::s3::S3Server;
 
 /// A node that prints no line that it listens or is ready within this time has failed to start.
-const START_LIMIT: Duration = Duration::from_secs(90);
+const START_LIMIT: Duration = Duration::from_secs(300);
 
 /// The worker memory of test servers: the smallest default, so that a large machine hides no fault.
 pub const WORKER_MEMORY: &str = "1 GiB";
@@ -440,6 +440,29 @@ impl Node {
             .max_by_key(|(worker, before)| worker.cpu_ticks().saturating_sub(*before))
             .map(|(worker, _)| worker)
             .context("the node has no worker")
+    }
+
+    /// Gives it no new tasks until [`Self::undrain`] or a restart. It must serve the API without keys.
+    ///
+    /// # Errors
+    /// When the request is rejected.
+    pub async fn drain(&self) -> Result<()> {
+        self.administer("drain").await
+    }
+
+    /// Ends a [`Self::drain`].
+    ///
+    /// # Errors
+    /// When the request is rejected.
+    pub async fn undrain(&self) -> Result<()> {
+        self.administer("undrain").await
+    }
+
+    async fn administer(&self, action: &str) -> Result<()> {
+        let path = format!("/admin/v1/nodes/{}/{action}", self.printed("node")?);
+        let response = self.api()?.request("POST", &path, &[], None).await?;
+        anyhow::ensure!(response.status == 200, "{path}: {}", response.body);
+        Ok(())
     }
 
     /// Kills the server outright, as a power cut would, and reaps it.

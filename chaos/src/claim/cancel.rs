@@ -11,6 +11,8 @@ use crate::node::Node;
 
 /// By then every trace of the work is gone.
 const LIMIT: Duration = Duration::from_secs(2);
+/// The CPU time that workers may use after a cancel at small scale, in ticks of 10 ms. Other load does not add to it.
+const CPU_TICKS: u64 = 1_200;
 
 /// Cancels a long render in the middle of its segments.
 ///
@@ -41,7 +43,7 @@ pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
         answer.body["status"]
     );
     let limit = scale.time_limit(LIMIT);
-    let idle_after = idle(&node, asked, limit).await?;
+    let idle_after = idle(&node, asked, scale).await?;
     let left = loop {
         let left = scratch_files(&node)?;
         if left.is_empty() || asked.elapsed() > limit {
@@ -71,7 +73,9 @@ pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
 }
 
 /// How long after `asked` no worker works any more.
-async fn idle(node: &Node, asked: Instant, limit: Duration) -> Result<Duration> {
+async fn idle(node: &Node, asked: Instant, scale: Scale) -> Result<Duration> {
+    let limit = scale.time_limit(LIMIT);
+    let mut ticks = 0;
     let window = Duration::from_millis(200);
     loop {
         let begun = asked.elapsed();
@@ -83,6 +87,11 @@ async fn idle(node: &Node, asked: Instant, limit: Duration) -> Result<Duration> 
         if after <= before + 1 {
             return Ok(begun);
         }
+        ticks += after - before;
+        ensure!(
+            scale == Scale::Full || ticks <= CPU_TICKS,
+            "workers have used {ticks} CPU ticks since the cancel"
+        );
         ensure!(
             asked.elapsed() <= limit,
             "a worker still works after {limit:?}"

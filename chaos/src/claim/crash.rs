@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use serde_json::Value;
 
 use super::{Bench, Figure, Figures, RENDER_LIMIT, Scale};
@@ -14,6 +14,8 @@ use crate::node::Node;
 use crate::process::descendants;
 
 const MARKS: [f64; 3] = [0.1, 0.5, 0.9];
+/// Renders that may complete before their kill, for each mark.
+const TRIES: usize = 10;
 /// Work goes on this soon after the listening line.
 const RESUME_LIMIT: Duration = Duration::from_secs(3);
 /// Nothing of a killed server is alive after this.
@@ -65,13 +67,31 @@ pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
     Ok(figures)
 }
 
-/// Waits for the mark by progress, or by the time an undisturbed render needs to get there.
+/// Submits renders until one is seen in progress at the mark, and returns its ID.
+async fn render_to(api: &Api, trial: &Trial, mark: f64) -> Result<String> {
+    for _ in 0..TRIES {
+        let id = api.submit(&trial.composition).await?;
+        let render = reach(api, &id, trial, mark).await?;
+        if !is_terminal(&render) {
+            return Ok(id);
+        }
+        ensure!(
+            render["status"] == "completed",
+            "it ended before {mark}: {render}"
+        );
+    }
+    bail!("{TRIES} renders completed before they were seen at {mark}")
+}
+
+/// Waits for the mark by progress, or by the time an undisturbed render needs to get there, or for the render's end.
 async fn reach(api: &Api, id: &str, trial: &Trial, mark: f64) -> Result<Value> {
     let begun = Instant::now();
     let due = trial.undisturbed.mul_f64(mark);
     loop {
         let render = api.render(id).await?;
-        ensure!(!is_terminal(&render), "it ended before {mark}: {render}");
+        if is_terminal(&render) {
+            return Ok(render);
+        }
         let progress = render["progress"].as_f64().unwrap_or(0.0);
         if progress >= mark || (begun.elapsed() >= due && render["status"] == "processing") {
             return Ok(render);
@@ -86,8 +106,7 @@ async fn reach(api: &Api, id: &str, trial: &Trial, mark: f64) -> Result<Value> {
 
 async fn kill_worker(bench: &Bench, node: &Node, trial: &Trial, mark: f64) -> Result<Figure> {
     let api = node.api()?;
-    let id = api.submit(&trial.composition).await?;
-    reach(&api, &id, trial, mark).await?;
+    let id = render_to(&api, trial, mark).await?;
     let committed = api.job(&id).await?.done_segments();
     node.busiest_worker().await?.kill()?;
     let made = bench.collected(&api, &id).await?;
@@ -105,9 +124,23 @@ async fn kill_worker(bench: &Bench, node: &Node, trial: &Trial, mark: f64) -> Re
 }
 
 async fn kill_server(bench: &Bench, node: &mut Node, trial: &Trial, mark: f64) -> Result<Figure> {
+    for _ in 0..TRIES {
+        if let Some(figure) = try_kill_server(bench, node, trial, mark).await? {
+            return Ok(figure);
+        }
+    }
+    bail!("{TRIES} renders had no segments after the kill at {mark}")
+}
+
+/// `None`: the render completed just before the kill.
+async fn try_kill_server(
+    bench: &Bench,
+    node: &mut Node,
+    trial: &Trial,
+    mark: f64,
+) -> Result<Option<Figure>> {
     let api = node.api()?;
-    let id = api.submit(&trial.composition).await?;
-    reach(&api, &id, trial, mark).await?;
+    let id = render_to(&api, trial, mark).await?;
     let before = api.job(&id).await?;
     let committed = before.done_segments();
     let family = descendants(node.process()?.pid);
@@ -127,9 +160,18 @@ async fn kill_server(bench: &Bench, node: &mut Node, trial: &Trial, mark: f64) -
     let resumed = resumed(&api, &id, &before, node.listening_since()?, limit).await?;
     let made = bench.collected(&api, &id).await?;
     ensure!(made.render["id"] == id.as_str(), "another id");
-    ensure_kept(&committed, &api.job(&id).await?.done_segments())?;
+    ensure!(
+        !node.log().contains("lease_expired"),
+        "the render waited for a lease to expire"
+    );
     ensure_same(trial, &stream_digests(&made.file).await?)?;
-    Ok(Figure::new(
+    let done = api.job(&id).await?.done_segments();
+    // A server lists no tasks of a render that ended before its start.
+    if done.is_empty() {
+        return Ok(None);
+    }
+    ensure_kept(&committed, &done)?;
+    Ok(Some(Figure::new(
         format!("server killed at {:.0} %", mark * 100.0),
         format!(
             "completed, streams equal; {} segments kept, work again after {} ms, no process after {} ms",
@@ -137,7 +179,7 @@ async fn kill_server(bench: &Bench, node: &mut Node, trial: &Trial, mark: f64) -
             resumed.as_millis(),
             orphaned.as_millis()
         ),
-    ))
+    )))
 }
 
 /// How long after the listening line an attempt runs that did not run before, or more is done.

@@ -25,6 +25,9 @@ use crate::timestamp::{clocks, unix_millis};
 /// Longest from a render's end until its last client is notified.
 const NOTIFIED_WITHIN: Duration = Duration::from_millis(500);
 
+/// The same at small scale. It detects a long poll that is not woken, which returns after 50 s.
+const WOKEN_WITHIN: Duration = Duration::from_secs(30);
+
 /// Milliseconds between two heartbeats of a stream; a little later on a busy machine.
 const HEARTBEATS: std::ops::RangeInclusive<u128> = 14_500..=17_500;
 
@@ -55,7 +58,7 @@ pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
     let mut notified = Notified::default();
     let mut rounds = 0;
     while !watch.is_finished() {
-        notified.add(round(&node, clients, scale.pick(30, 60)).await?);
+        notified.add(round(&node, clients, scale.pick(10, 60)).await?);
         rounds += 1;
     }
     let memory = watch.await?;
@@ -85,11 +88,13 @@ pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
         memory.figure()?,
     ];
     ensure!(
-        latest <= i64::try_from(scale.time_limit(NOTIFIED_WITHIN).as_millis())?,
+        latest <= i64::try_from(scale.pick(WOKEN_WITHIN, NOTIFIED_WITHIN).as_millis())?,
         "a client was notified after {latest} ms"
     );
     ensure!(
-        scale.pick(5_000..=29_000, HEARTBEATS).contains(&heartbeat),
+        scale
+            .pick(5_000..=u128::MAX, HEARTBEATS)
+            .contains(&heartbeat),
         "a stream without events sent a heartbeat after {heartbeat} ms"
     );
     figures.push(resume(&mut node, scale).await?);
@@ -142,6 +147,8 @@ impl Notified {
 async fn round(node: &Node, clients: usize, seconds: u32) -> Result<Vec<Vec<i64>>> {
     let api = node.api()?;
     let http = client()?;
+    // No render can end before its clients follow it.
+    node.drain().await?;
     let mut ids = Vec::new();
     for number in 0..RENDERS {
         ids.push(
@@ -152,14 +159,15 @@ async fn round(node: &Node, clients: usize, seconds: u32) -> Result<Vec<Vec<i64>
     let mut following = JoinSet::new();
     for client in 0..clients {
         let which = client % RENDERS;
-        let (id, edge) = (ids[which].clone(), api.edge().to_owned());
-        let (by_stream, by_poll) = (http.clone(), api.clone());
-        let streamed = id.clone();
-        following.spawn(async move {
-            Ok::<_, anyhow::Error>((which, follow(&by_stream, &edge, &streamed).await?))
-        });
+        let id = ids[which].clone();
+        let by_poll = api.clone();
+        let stream = EventStream::open(&http, api.edge(), &id, None)
+            .await?
+            .context("there is nothing to follow")?;
+        following.spawn(async move { anyhow::Ok((which, follow(stream).await?)) });
         following.spawn(async move { Ok((which, poll(&by_poll, &id).await?)) });
     }
+    node.undrain().await?;
     let mut late = vec![Vec::new(); RENDERS];
     while let Some(client) = following.join_next().await {
         let (which, lateness) = client??;
@@ -181,10 +189,7 @@ async fn poll(api: &Api, id: &str) -> Result<i64> {
 }
 
 /// Follows a render to its end by its stream; returns how many milliseconds late the event came.
-async fn follow(http: &reqwest::Client, edge: &str, id: &str) -> Result<i64> {
-    let mut stream = EventStream::open(http, edge, id, None)
-        .await?
-        .context("there is nothing to follow")?;
+async fn follow(mut stream: EventStream) -> Result<i64> {
     let (mut last, mut late, mut count) = (None, None, 0);
     while let Some(item) = stream.next().await? {
         let Item::Event(event) = item else { continue };

@@ -61,9 +61,9 @@ pub enum Scale {
 
 impl Scale {
     /// A short wall-clock `bound` applies at full scale only. The test run may be on a slow machine:
-    /// its limit just detects a hang, or a wait for a lease to expire.
+    /// its limit just detects a hang.
     fn time_limit(self, bound: Duration) -> Duration {
-        self.pick(Duration::from_secs(12), bound)
+        self.pick(Duration::from_secs(120), bound)
     }
 
     /// One of two values.

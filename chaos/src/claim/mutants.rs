@@ -123,17 +123,29 @@ pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
         (Changed::Any, scale.pick(GOOD.len(), 500)),
     ];
     for (changed, count) in kinds {
-        figures.extend(tried(bench, &goods, changed, count).await?);
+        figures.extend(tried(bench, scale, &goods, changed, count).await?);
     }
     Ok(figures)
 }
 
 /// Renders `count` mutants of one way on a node of their own.
-async fn tried(bench: &Bench, goods: &[Good], changed: Changed, count: usize) -> Result<Figures> {
+async fn tried(
+    bench: &Bench,
+    scale: Scale,
+    goods: &[Good],
+    changed: Changed,
+    count: usize,
+) -> Result<Figures> {
     let origin = bench.origin().await?;
+    // A container may cost no worker, so a slow machine must not be taken for a stall.
+    let stall = if changed == Changed::Container {
+        scale.time_limit(STALL)
+    } else {
+        STALL
+    };
     let node = bench
         .node()
-        .with("RENDER__STALL_TIMEOUT", &format!("{}s", STALL.as_secs()))
+        .with("RENDER__STALL_TIMEOUT", &format!("{}s", stall.as_secs()))
         .start()
         .await?;
     let (api, server) = (node.api()?, node.process()?);
@@ -184,7 +196,7 @@ async fn tried(bench: &Bench, goods: &[Good], changed: Changed, count: usize) ->
     let after = api.submit(&plain("after them")).await?;
     api.completed(&after, RENDER_LIMIT).await?;
     ensure!(server.is_alive(), "the server ended: {}", node.log_tail());
-    no_scratch(&node).await?;
+    no_scratch(&node, scale).await?;
     let lost = lost_to.len();
     // The readers of containers are memory-safe, so that their bytes can harm no worker.
     ensure!(
@@ -267,8 +279,8 @@ async fn layout(file: &str) -> Result<Layout> {
 }
 
 /// Nothing of them stays behind.
-async fn no_scratch(node: &Node) -> Result<()> {
-    let deadline = Instant::now() + Duration::from_secs(5);
+async fn no_scratch(node: &Node, scale: Scale) -> Result<()> {
+    let deadline = Instant::now() + scale.time_limit(Duration::from_secs(5));
     loop {
         let left = super::cancel::scratch_files(node)?;
         if left.is_empty() {

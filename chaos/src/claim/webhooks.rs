@@ -101,9 +101,16 @@ async fn killed(bench: &Bench, wanted: usize) -> Result<Figures> {
     let mut happened: BTreeSet<(String, &'static str)> = BTreeSet::new();
     let (mut kills, mut undelivered) = (0, 0);
     let deadline = Instant::now() + CHANGES_LIMIT;
-    while happened.len() < wanted {
-        ensure!(Instant::now() < deadline, "the changes do not get on");
+    while happened.len() < wanted || undelivered == 0 {
+        ensure!(
+            Instant::now() < deadline,
+            "timed out after {} changes, of which {undelivered} were undelivered at a kill",
+            happened.len()
+        );
         let api = node.api()?;
+        // Each start makes progress, however slow the machine is.
+        let at_least = happened.len() + 1;
+        changes(&api, &mut happened, at_least).await?;
         let life = Duration::from_millis(random.random_range(20..200));
         // What was answered has happened; what the kill cuts off may have.
         if let Ok(ended) = tokio::time::timeout(life, changes(&api, &mut happened, wanted)).await {
@@ -114,10 +121,6 @@ async fn killed(bench: &Bench, wanted: usize) -> Result<Figures> {
         undelivered += missing(&happened, &receiver.got());
         node.start_again().await?;
     }
-    ensure!(
-        undelivered > 0,
-        "no kill came between a change and its delivery"
-    );
     let received = until(|| Some(receiver.got()).filter(|got| missing(&happened, got) == 0)).await;
     let Some(received) = received else {
         let lost = missing(&happened, &receiver.got());

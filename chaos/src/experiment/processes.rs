@@ -7,7 +7,7 @@ use futures::future::{try_join, try_join_all};
 
 use super::busy_cluster::BusyCluster;
 use super::kind::Effect;
-use super::load::Work;
+use super::load::{RENDER_LIMIT, Work};
 use crate::api::{is_terminal, list};
 use crate::client::Client;
 use crate::cluster::raft;
@@ -28,7 +28,6 @@ const NEW_SECRET: &str = "between us from now on";
 /// How long a process works before the next one is replaced.
 const BESIDE: Duration = Duration::from_secs(3);
 const STOP_LIMIT: Duration = Duration::from_secs(30);
-const RENDER_LIMIT: Duration = Duration::from_secs(120);
 
 /// Restarts every process with SIGTERM: no request is left without an answer, and no attempt at a task
 /// counts as failed.
