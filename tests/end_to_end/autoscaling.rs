@@ -7,7 +7,7 @@ use chaos::compositions::{plain, plain_for};
 use chaos::node::{Node, NodeOptions};
 use serde_json::{Value, json};
 
-use super::observe::{TIMEOUT, metric, wait_until};
+use super::observe::{TIMEOUT, metric, until_finished, wait_until};
 use crate::support::server::{Turn, node, shared_turn, without_installed_fonts};
 
 /// Starts a coordinator with the edge role, and no render node.
@@ -160,11 +160,7 @@ async fn a_transcription_without_a_node_fails_with_the_advice_of_a_rejection() -
     let origin = turn.bench.origin().await?;
     let request = json!({"source_url": origin.url("speech.opus")});
     let id = client.make("/v1/tasks/transcribe", &request).await?;
-    let task = client
-        .api()
-        .get(&format!("/v1/tasks/{id}?wait=50"))
-        .await?
-        .body;
+    let task = until_finished(client.api(), &format!("/v1/tasks/{id}")).await?;
     let advice = "framelane models pull base";
     ensure!(task["error"].to_string().contains(advice), "{task}");
     assert_eq!(metric(&server, "slots_wanted").await?, 0);

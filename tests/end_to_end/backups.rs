@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::process::Command;
 
-use super::observe::wait_until;
+use super::observe::{until_finished, wait_until};
 use crate::support::server::{node, shared_turn};
 
 async fn unpack(bench: &Bench) -> Result<TempDir> {
@@ -89,7 +89,7 @@ async fn assert_whole(server: &Node) -> Result<()> {
         }
     }
     let path = &paths(server, "batches").await?[0];
-    let batch = call(server, "GET", &format!("{path}?wait=60"), None).await?;
+    let batch = until_finished(&server.api()?, path).await?;
     assert_eq!(batch["rows"]["completed"], 3, "{batch}");
     assert_eq!(batch["metadata"]["order"], "7");
     let rows = call(server, "GET", &format!("{path}/rows"), None).await?;

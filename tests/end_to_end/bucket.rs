@@ -1,17 +1,14 @@
 //! A node whose objects live in a bucket.
 
-use std::time::Duration;
-
 use anyhow::{Context as _, Result, ensure};
 use chaos::client::Client;
 use chaos::compositions::plain;
 use chaos::s3::{Operation, S3Server, Trouble};
 use serde_json::json;
 
+use super::observe::{TIMEOUT, until_finished};
 use crate::support::server::{node, shared_turn};
 use crate::support::zip::Archive;
-
-const LIMIT: Duration = Duration::from_secs(120);
 
 #[tokio::test]
 async fn a_render_lives_in_a_bucket_and_outlives_its_server() -> Result<()> {
@@ -22,7 +19,7 @@ async fn a_render_lives_in_a_bucket_and_outlives_its_server() -> Result<()> {
     let mut composition = plain("bucket");
     composition["output_filename"] = "greeting".into();
     let id = node.api()?.submit(&composition).await?;
-    node.api()?.completed(&id, LIMIT).await?;
+    node.api()?.completed(&id, TIMEOUT).await?;
     node.kill().await?;
     node.start_again().await?;
     let target = turn.bench.file("bucket.mp4");
@@ -37,7 +34,7 @@ async fn a_render_lives_in_a_bucket_and_outlives_its_server() -> Result<()> {
     ensure!(!refused.header("retry-after").is_empty(), "no Retry-After");
     ensure!(server.end_outage() > 0, "nothing was put");
     let later = node.api()?.submit(&composition).await?;
-    node.api()?.completed(&later, LIMIT).await?;
+    node.api()?.completed(&later, TIMEOUT).await?;
 
     let joined = std::fs::read_dir(objects.join("join"))?;
     let joined: Vec<_> = joined
@@ -71,7 +68,7 @@ async fn the_url_of_a_batch_in_a_bucket_outlives_its_server() -> Result<()> {
     });
     let batch = json!({"render_request": template, "rows": [{"name": "Zoé"}, {"name": "Иван"}]});
     let path = format!("/v1/batches/{}", client.make("/v1/batches", &batch).await?);
-    client.call("GET", &format!("{path}?wait=60"), None).await?;
+    until_finished(client.api(), &path).await?;
     let link = client
         .call("GET", &format!("{path}/download?redirect=false"), None)
         .await?;
@@ -83,7 +80,7 @@ async fn the_url_of_a_batch_in_a_bucket_outlives_its_server() -> Result<()> {
     let url = format!("{}/files/{file}", node.api()?.edge());
     let http = reqwest::Client::builder()
         .no_proxy()
-        .timeout(LIMIT)
+        .timeout(TIMEOUT)
         .build()?;
     let response = http.get(url).send().await?.error_for_status()?;
     let archive = Archive::from_bytes(&response.bytes().await?)?;

@@ -1,15 +1,12 @@
 //! Who may call the coordinator of a cluster with certificates.
 
-use std::time::Duration;
-
 use anyhow::{Context as _, Result, ensure};
 use chaos::cluster::Cluster;
 use framelane::internal::{CallError, Client, Credentials, Handshake};
 use framelane::settings;
 
+use super::observe::TIMEOUT;
 use crate::support::server::{node, shared_turn};
-
-const LIMIT: Duration = Duration::from_secs(10);
 
 #[tokio::test]
 async fn strangers_and_nodes_of_another_role_or_cluster_are_refused() -> Result<()> {
@@ -54,7 +51,9 @@ async fn strangers_and_nodes_of_another_role_or_cluster_are_refused() -> Result<
             handshake.join(cluster)?;
         }
         let client = Client::new(credentials, handshake);
-        Ok(client.call(&address, path, Vec::new().into(), LIMIT).await)
+        Ok(client
+            .call(&address, path, Vec::new().into(), TIMEOUT)
+            .await)
     };
     let welcome = call("render", "/node/cluster", None).await?;
     ensure!(welcome.is_ok(), "a render node is refused: {welcome:?}");

@@ -11,6 +11,7 @@ use rustix::process::Signal;
 use tokio::net::TcpListener;
 use tokio::process::Command;
 
+use super::observe::{TIMEOUT, time_limit};
 use crate::support::server::{node, shared_turn};
 
 fn framelane() -> Command {
@@ -172,12 +173,12 @@ async fn serve_stops_on_sigterm_while_it_starts() -> Result<()> {
         .env("AWS_ACCESS_KEY_ID", "key")
         .env("AWS_SECRET_ACCESS_KEY", "secret")
         .spawn()?;
-    let connected = tokio::time::timeout(Duration::from_secs(60), store.accept()).await;
+    let connected = tokio::time::timeout(TIMEOUT, store.accept()).await;
     let _connection = connected.context("the server does not look at its store")??;
     let process = server.id().and_then(Process::of);
     let process = process.context("the server has ended")?;
     process.signal(Signal::TERM)?;
-    let ended = tokio::time::timeout(Duration::from_secs(20), server.wait()).await;
+    let ended = tokio::time::timeout(time_limit(Duration::from_secs(20)), server.wait()).await;
     let status = ended.context("the server goes on with its start")??;
     ensure!(status.success(), "the server stopped with {status}");
     Ok(())
@@ -189,7 +190,7 @@ async fn serve_stops_on_sigterm_and_leaves_no_process() -> Result<()> {
     let mut node = node().start().await?;
     let family = chaos::process::descendants(node.process()?.pid);
     ensure!(!family.is_empty(), "it has no worker");
-    node.stop(Duration::from_secs(10)).await?;
+    node.stop(time_limit(Duration::from_secs(10))).await?;
     ensure!(
         !family.iter().any(|process| process.is_alive()),
         "a worker stays"

@@ -12,9 +12,8 @@ use chaos::node::NodeOptions;
 use futures::future::try_join_all;
 use serde_json::Value;
 
+use super::observe::{TIMEOUT, time_limit};
 use crate::support::server::{node, turn};
-
-const LIMIT: Duration = Duration::from_secs(60);
 
 /// From the death of a leader to the next accepted write.
 const SUCCESSION: Duration = Duration::from_secs(10);
@@ -28,7 +27,7 @@ async fn ready(api: &Api, count: usize) -> Result<()> {
         if shown.filter(|node| node["state"] == "ready").count() == count {
             return Ok(());
         }
-        ensure!(begun.elapsed() < LIMIT, "{nodes}");
+        ensure!(begun.elapsed() < TIMEOUT, "{nodes}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -43,7 +42,7 @@ async fn processes(api: &Api, count: usize) -> Result<()> {
         if (shown.len(), schedulers) == (count, 1) {
             return Ok(());
         }
-        ensure!(begun.elapsed() < LIMIT, "{cluster:#}");
+        ensure!(begun.elapsed() < TIMEOUT, "{cluster:#}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -60,7 +59,7 @@ async fn accepted(api: &Api, key: &str, composition: &Value) -> Result<Answer> {
         ensure!(is_passing, "{}: {}", answer.status, answer.body);
         ensure!(!answer.header("retry-after").is_empty(), "no Retry-After");
         ensure!(
-            begun.elapsed() < SUCCESSION,
+            begun.elapsed() < time_limit(SUCCESSION),
             "nothing is accepted: {}",
             answer.body
         );
@@ -69,6 +68,7 @@ async fn accepted(api: &Api, key: &str, composition: &Value) -> Result<Answer> {
 
 #[tokio::test]
 async fn three_servers_are_one_and_go_on_without_their_leader() -> Result<()> {
+    // Alone: an unplanned election would reject the requests that are not retried.
     let turn = turn().await?;
     let store = tempfile::tempdir()?;
     let common = node()
@@ -106,7 +106,7 @@ async fn three_servers_are_one_and_go_on_without_their_leader() -> Result<()> {
         for other in asked() {
             other.api()?.render(&id).await?;
         }
-        api.completed(&id, LIMIT).await?;
+        api.completed(&id, TIMEOUT).await?;
         let path = format!("/v1/renders/{id}/download?redirect=false");
         let link = api.get(&path).await?.body["url"].clone();
         let link = link.as_str().and_then(|link| link.strip_prefix(api.edge()));
@@ -133,12 +133,12 @@ async fn three_servers_are_one_and_go_on_without_their_leader() -> Result<()> {
     let lost = leader(&servers, &Client::open(edge.api()?)).await?;
     let (other, edge_api) = (other(&servers, lost)?, edge.api()?);
     let id = edge_api.submit(&long).await?;
-    other.progressed(&id, 0.2, LIMIT).await?;
+    other.progressed(&id, 0.2, TIMEOUT).await?;
     servers[lost].kill().await?;
     let begun = Instant::now();
     let next = accepted(&edge_api, "two", &short).await?.id()?;
     ensure!(
-        begun.elapsed() < SUCCESSION,
+        begun.elapsed() < time_limit(SUCCESSION),
         "it took {:?}",
         begun.elapsed()
     );
@@ -147,7 +147,7 @@ async fn three_servers_are_one_and_go_on_without_their_leader() -> Result<()> {
         tokio::fs::read(&made.file).await? == undisturbed,
         "another film"
     );
-    other.completed(&next, LIMIT).await?;
+    other.completed(&next, TIMEOUT).await?;
 
     servers[lost].start_again().await?;
     let back = servers[lost].api()?;
@@ -157,9 +157,9 @@ async fn three_servers_are_one_and_go_on_without_their_leader() -> Result<()> {
     // A new cluster goes on from a backup, with the same files.
     let backup = turn.bench.file("backup").display().to_string();
     options[lost].call(&["cluster", "backup", &backup]).await?;
-    edge.stop(LIMIT).await?;
+    edge.stop(TIMEOUT).await?;
     for mut server in servers {
-        server.stop(LIMIT).await?;
+        server.stop(TIMEOUT).await?;
     }
     let home = tempfile::tempdir()?;
     let data_dir = home.path().join("data").display().to_string();
@@ -170,8 +170,8 @@ async fn three_servers_are_one_and_go_on_without_their_leader() -> Result<()> {
     ensure!(accepted(&api, "two", &short).await?.id()? == next);
     let made = turn.bench.collected(&api, &id).await?;
     ensure!(tokio::fs::read(&made.file).await? == undisturbed);
-    api.completed(&api.submit(&short).await?, LIMIT).await?;
-    alone.stop(LIMIT).await?;
+    api.completed(&api.submit(&short).await?, TIMEOUT).await?;
+    alone.stop(TIMEOUT).await?;
 
     // The store is that of the new cluster now.
     let home = tempfile::tempdir()?;

@@ -12,11 +12,9 @@ use chaos::small_disk::{Mounted, SmallDisk};
 use cluster::disk_space::DiskSpace;
 use serde_json::{Value, json};
 
-use crate::support::server::turn;
+use super::observe::TIMEOUT;
+use crate::support::server::{cli, shared_turn};
 use crate::support::skip;
-
-/// A render of a short text takes a second or two on an idle machine.
-const LIMIT: Duration = Duration::from_secs(60);
 
 /// Sends uploads of 2 MiB until one is refused, and gives how many arrived and the refusal.
 async fn upload_until_refused(api: &Api) -> Result<(usize, String)> {
@@ -45,7 +43,7 @@ async fn upload_until_refused(api: &Api) -> Result<(usize, String)> {
 
 #[tokio::test]
 async fn a_disk_that_fills_up_ends_nothing_and_work_goes_on_once_there_is_space() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     let disk = match SmallDisk::mount(&turn.bench.file("disk"), "64m")? {
         Mounted::Disk(disk) => disk,
         Mounted::Forbidden(reason) => {
@@ -67,7 +65,7 @@ async fn a_disk_that_fills_up_ends_nothing_and_work_goes_on_once_there_is_space(
     ensure!(refusal == "storage_full", "uploads end with {refusal}");
     ensure!(arrived >= 4, "only {arrived} uploads arrived");
     let id = api.submit(&plain("beside uploads")).await?;
-    api.completed(&id, LIMIT).await?;
+    api.completed(&id, TIMEOUT).await?;
 
     let fill = disk.fill()?;
     until_refused(&api).await?;
@@ -101,10 +99,10 @@ async fn a_disk_that_fills_up_ends_nothing_and_work_goes_on_once_there_is_space(
             break answer.id()?;
         }
         ensure!(answer.error_code() == "storage_full", "{}", answer.body);
-        ensure!(begun.elapsed() < LIMIT, "it stays full");
+        ensure!(begun.elapsed() < TIMEOUT, "it stays full");
         tokio::time::sleep(Duration::from_millis(100)).await;
     };
-    api.completed(&id, LIMIT).await?;
+    api.completed(&id, TIMEOUT).await?;
     Ok(())
 }
 
@@ -125,14 +123,14 @@ async fn until_refused(api: &Api) -> Result<()> {
             return Ok(());
         }
         ensure!(answer.status == 202, "{}", answer.body);
-        ensure!(begun.elapsed() < LIMIT, "a full disk takes everything");
+        ensure!(begun.elapsed() < TIMEOUT, "a full disk takes everything");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
 
 #[tokio::test]
 async fn on_a_short_disk_only_who_keeps_much_of_it_is_refused() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     let disk = match SmallDisk::mount(&turn.bench.file("disk"), "64m")? {
         Mounted::Disk(disk) => disk,
         Mounted::Forbidden(reason) => {
@@ -145,7 +143,7 @@ async fn on_a_short_disk_only_who_keeps_much_of_it_is_refused() -> Result<()> {
     let node = server.start().await?;
     let keys = Keys::new(&node.api()?).await?;
     let (keeping, other) = (keys.client("keeping").await?, keys.client("other").await?);
-    other.rendered(&plain("first"), LIMIT).await?;
+    other.rendered(&plain("first"), TIMEOUT).await?;
     let sent = keeping.upload("video/mp4", vec![7; 4 << 20]).await?;
     ensure!(matches!(sent, Sent::Arrived(_)), "{sent:?}");
 
@@ -157,10 +155,10 @@ async fn on_a_short_disk_only_who_keeps_much_of_it_is_refused() -> Result<()> {
     // The server looks at the disk from time to time.
     let begun = Instant::now();
     while let Sent::Arrived(_) = keeping.upload("video/mp4", vec![7; 1]).await? {
-        ensure!(begun.elapsed() < LIMIT, "the disk is not short");
+        ensure!(begun.elapsed() < TIMEOUT, "the disk is not short");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
-    keeping.rendered(&plain("not its own"), LIMIT).await?;
+    keeping.rendered(&plain("not its own"), TIMEOUT).await?;
 
     std::fs::remove_file(unrecorded)?;
     let begun = Instant::now();
@@ -168,7 +166,7 @@ async fn on_a_short_disk_only_who_keeps_much_of_it_is_refused() -> Result<()> {
         keeping.upload("video/mp4", vec![7; 1]).await?,
         Sent::Arrived(_)
     ) {
-        ensure!(begun.elapsed() < LIMIT, "the disk stays short");
+        ensure!(begun.elapsed() < TIMEOUT, "the disk stays short");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     // Down to the mark itself: a render is judged by what is free, not by what it will take.
@@ -178,15 +176,15 @@ async fn on_a_short_disk_only_who_keeps_much_of_it_is_refused() -> Result<()> {
     let its_own = plain("its own");
     let refused = keeping.call("POST", "/v1/renders", Some(&its_own)).await?;
     ensure!(refused.error_code() == "storage_full", "{}", refused.body);
-    other.rendered(&plain("beside uploads"), LIMIT).await?;
+    other.rendered(&plain("beside uploads"), TIMEOUT).await?;
     Ok(())
 }
 
 #[tokio::test]
 async fn a_standard_error_that_takes_nothing_ends_nothing() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     let full = std::fs::OpenOptions::new().write(true).open("/dev/full")?;
-    let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_framelane"));
+    let mut command = tokio::process::Command::from(cli());
     command
         .args(["serve", "--listen", "127.0.0.1:0", "--data-dir"])
         .arg(turn.bench.file("data"))
@@ -197,12 +195,12 @@ async fn a_standard_error_that_takes_nothing_ends_nothing() -> Result<()> {
     let mut child = command.spawn()?;
     let stdout = child.stdout.take().context("no stdout")?;
     let mut lines = tokio::io::AsyncBufReadExt::lines(tokio::io::BufReader::new(stdout));
-    let line = tokio::time::timeout(LIMIT, lines.next_line()).await??;
+    let line = tokio::time::timeout(TIMEOUT, lines.next_line()).await??;
     let line: Value = serde_json::from_str(&line.context("it ended before it listened")?)?;
     let edge = line["edge"].as_str().context("no address")?;
     let api = Api::new(edge, edge)?;
     let id = api.submit(&plain("unheard")).await?;
-    api.completed(&id, LIMIT).await?;
+    api.completed(&id, TIMEOUT).await?;
     ensure!(child.try_wait()?.is_none(), "the server ended");
 
     // Neither can a command that has something to complain of.

@@ -8,9 +8,8 @@ use chaos::clips::{Timing, numbered};
 use chaos::origin::Trouble;
 use serde_json::{Value, json};
 
+use super::observe::TIMEOUT;
 use crate::support::server::{node, shared_turn};
-
-const LIMIT: std::time::Duration = std::time::Duration::from_secs(180);
 
 /// An element whose source is at `url`, second in a composition so that its path shows it.
 fn composition(kind: &str, url: &str) -> Value {
@@ -115,7 +114,7 @@ async fn a_bad_source_fails_its_render_naming_code_and_element() -> Result<()> {
     }
     let mut wrong = Vec::new();
     for ((kind, url, code), id) in cases.iter().zip(ids) {
-        let render = api.terminal(&id, LIMIT).await?;
+        let render = api.terminal(&id, TIMEOUT).await?;
         let error = &render["error"];
         let named = error.to_string().contains("elements[1]");
         if render["status"] != "failed" || error["code"] != *code || !named {
@@ -140,7 +139,7 @@ async fn a_source_that_recovers_or_moved_is_fetched_all_the_same() -> Result<()>
     let api = node.api()?;
     for name in ["flaky.mp4", "moved.mp4"] {
         let id = api.submit(&composition("video", &origin.url(name))).await?;
-        api.completed(&id, LIMIT).await.context(name)?;
+        api.completed(&id, TIMEOUT).await.context(name)?;
     }
     ensure!(origin.requests("flaky.mp4") >= 2, "it was not tried again");
     Ok(())
@@ -159,7 +158,7 @@ async fn loopback_is_out_of_reach_unless_the_operator_allows_it() -> Result<()> 
     let id = api
         .submit(&composition("video", &origin.url("good.mp4")))
         .await?;
-    let render = api.terminal(&id, LIMIT).await?;
+    let render = api.terminal(&id, TIMEOUT).await?;
     ensure!(render["error"]["code"] == "source_forbidden", "{render}");
     ensure!(origin.requests("good.mp4") == 0, "it was asked for");
     Ok(())
@@ -175,7 +174,7 @@ async fn a_corrupt_stream_never_takes_the_node_down() -> Result<()> {
     let torn = api
         .submit(&composition("video", &origin.url("torn.mp4")))
         .await?;
-    let render = api.terminal(&torn, LIMIT).await?;
+    let render = api.terminal(&torn, TIMEOUT).await?;
     // Decoders conceal what they can: either end is honest, an endless retry is not.
     ensure!(
         render["status"] == "completed" || render["error"]["code"] == "invalid_source",
@@ -184,7 +183,7 @@ async fn a_corrupt_stream_never_takes_the_node_down() -> Result<()> {
     let good = api
         .submit(&composition("video", &origin.url("good.mp4")))
         .await?;
-    api.completed(&good, LIMIT).await?;
+    api.completed(&good, TIMEOUT).await?;
     Ok(())
 }
 
@@ -196,7 +195,7 @@ async fn an_unknown_font_family_renders_in_inter_with_a_warning() -> Result<()> 
     let mut composition = chaos::compositions::plain("substituted");
     composition["elements"][0]["font_family"] = json!("No Such Family");
     let id = api.submit(&composition).await?;
-    let render = api.completed(&id, LIMIT).await?;
+    let render = api.completed(&id, TIMEOUT).await?;
     let warned = render["warnings"].to_string().contains("font_substituted");
     ensure!(warned, "no warning in {}", render["warnings"]);
     Ok(())

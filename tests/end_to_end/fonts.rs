@@ -1,14 +1,13 @@
 //! Fonts of the operator, and those that compositions bring along.
 
 use std::path::Path;
-use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
+use super::observe::TIMEOUT;
 use crate::support::server::{node, shared_turn};
 
-const LIMIT: Duration = Duration::from_secs(180);
 const FONT: &[u8] = include_bytes!("../fonts/bebas-neue.woff2");
 const OWN: &[u8] = include_bytes!("../fonts/quicksand-variable.woff2");
 
@@ -49,20 +48,20 @@ async fn families_of_the_operator_and_of_clients_are_drawn() -> Result<()> {
         json!({"font_url": upload["source_url"]}),
     ] {
         let id = api.submit(&title(&fields)).await?;
-        let render = api.completed(&id, LIMIT).await?;
+        let render = api.completed(&id, TIMEOUT).await?;
         ensure!(render["warnings"] == json!([]), "{fields}: {render}");
     }
     let id = api
         .submit(&title(&json!({"font_family": "Nowhere Sans"})))
         .await?;
-    let warnings = api.completed(&id, LIMIT).await?["warnings"].to_string();
+    let warnings = api.completed(&id, TIMEOUT).await?["warnings"].to_string();
     ensure!(
         warnings.contains("font_substituted") && warnings.contains("framelane fonts add"),
         "{warnings}"
     );
     let broken = json!({"font_url": origin.url("cut.woff2")});
     let id = api.submit(&title(&broken)).await?;
-    let error = api.terminal(&id, LIMIT).await?["error"].clone();
+    let error = api.terminal(&id, TIMEOUT).await?["error"].clone();
     let words = error["message"].as_str().unwrap_or_default();
     ensure!(
         error["code"] == "font_unavailable" && words.contains("elements[0].font_url"),

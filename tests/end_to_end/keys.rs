@@ -3,16 +3,14 @@
 
 use std::path::Path;
 use std::process::{Output, Stdio};
-use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 
+use super::observe::TIMEOUT;
 use crate::support::server::{node, shared_turn};
-
-const LIMIT: Duration = Duration::from_secs(60);
 
 fn framelane(args: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_framelane"));
@@ -26,7 +24,7 @@ async fn called(args: &[&str], admin_key: Option<&str>) -> Result<Output> {
     if let Some(key) = admin_key {
         command.env("FRAMELANE_ADMIN_KEY", key);
     }
-    let output = tokio::time::timeout(LIMIT, command.output()).await;
+    let output = tokio::time::timeout(TIMEOUT, command.output()).await;
     output
         .context("it does not end")?
         .context("it does not run")
@@ -44,7 +42,7 @@ async fn printed(args: &[&str], admin_key: Option<&str>) -> Result<String> {
 }
 
 async fn status(url: &str, key: Option<&str>) -> Result<u16> {
-    let mut request = reqwest::Client::new().get(url).timeout(LIMIT);
+    let mut request = reqwest::Client::new().get(url).timeout(TIMEOUT);
     if let Some(key) = key {
         request = request.bearer_auth(key);
     }
@@ -130,7 +128,7 @@ async fn public(data_dir: &str) -> Result<(Child, String)> {
         .spawn()?;
     let stdout = child.stdout.take().context("no standard output")?;
     let mut lines = BufReader::new(stdout).lines();
-    let line = tokio::time::timeout(LIMIT, lines.next_line()).await??;
+    let line = tokio::time::timeout(TIMEOUT, lines.next_line()).await??;
     let line: Value = serde_json::from_str(&line.context("it ended before it listened")?)?;
     let base = line["edge"].as_str().context("no address")?.to_owned();
     Ok((child, base))

@@ -1,11 +1,37 @@
 //! Reads metrics and waits for conditions.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
+use chaos::api::Api;
 use chaos::node::Node;
+use serde_json::Value;
 
-pub(super) const TIMEOUT: Duration = Duration::from_secs(120);
+/// The timeout against hangs. It is below a speech provider's default of 5 minutes, which would end a hung call.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(240);
+
+/// `bound` if `FRAMELANE_TIME_BOUNDS` is set, as in `make acceptance`, and otherwise [`TIMEOUT`].
+pub(super) fn time_limit(bound: Duration) -> Duration {
+    if std::env::var_os("FRAMELANE_TIME_BOUNDS").is_some() {
+        bound
+    } else {
+        TIMEOUT
+    }
+}
+
+/// The task or batch at `path`, once it has finished.
+pub(super) async fn until_finished(api: &Api, path: &str) -> Result<Value> {
+    let start = Instant::now();
+    loop {
+        let response = api.get(&format!("{path}?wait=25")).await?;
+        let body = response.body;
+        ensure!(response.status == 200, "{path}: {body}");
+        if !body["finished_at"].is_null() {
+            return Ok(body);
+        }
+        ensure!(start.elapsed() < TIMEOUT, "{path} has not finished: {body}");
+    }
+}
 
 /// The value of a series, without its `framelane_` prefix; 0 before its first sample.
 pub(super) async fn metric(node: &Node, series: &str) -> Result<u64> {

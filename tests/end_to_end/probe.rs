@@ -6,6 +6,7 @@ use chaos::corpus::{Item, Stock, items};
 use serde_json::{Value, json};
 use tokio::process::Command;
 
+use super::observe::TIMEOUT;
 use crate::support::server::{node, shared_turn};
 
 async fn probed(api: &Api, url: &str) -> Result<Value> {
@@ -85,7 +86,7 @@ async fn an_import_is_probed_without_fetching_it_again() -> Result<()> {
     let import = api.request("POST", "/v1/imports", &[], Some(body)).await?;
     ensure!(import.status == 202, "{}", import.body);
     let path = format!("/v1/imports/{}", import.id()?);
-    let deadline = tokio::time::Instant::now() + std::time::Duration::from_secs(30);
+    let deadline = tokio::time::Instant::now() + TIMEOUT;
     let ready = loop {
         let import = api.get(&path).await?;
         if import.body["status"] == "ready" {

@@ -15,9 +15,8 @@ use chaos::origin::Trouble;
 use chaos::s3::S3Server;
 use serde_json::{Value, json};
 
-use crate::support::server::{node, turn};
-
-const LIMIT: Duration = Duration::from_secs(60);
+use super::observe::{TIMEOUT, metric, time_limit, wait_until};
+use crate::support::server::{node, shared_turn};
 
 /// Far less than the 20 s after which work of a node that is gone is given to others.
 const AT_ONCE: Duration = Duration::from_secs(10);
@@ -44,7 +43,7 @@ async fn nodes(api: &Api) -> Result<Vec<Value>> {
     nodes.with_context(|| format!("{}: {}", answer.status, answer.body))
 }
 
-/// The nodes that have had a segment of a render that is under way.
+/// The nodes that have had a segment of a render.
 async fn renderers(api: &Api, id: &str) -> Result<BTreeSet<u64>> {
     let job = api.job(id).await?.0;
     let tasks = job["tasks"].as_array().into_iter().flatten();
@@ -56,7 +55,7 @@ async fn renderers(api: &Api, id: &str) -> Result<BTreeSet<u64>> {
 
 #[tokio::test]
 async fn renders_go_on_over_the_loss_of_a_render_node_and_of_the_coordinator() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     numbered(&turn.bench.file("clip.mp4"), Timing::Constant(30, 1), 480).await?;
     let origin = turn.bench.origin().await?;
     let composition = excerpt(&origin.url("clip.mp4"), 0.0, 480, &Rate(30));
@@ -86,14 +85,13 @@ async fn renders_go_on_over_the_loss_of_a_render_node_and_of_the_coordinator() -
 
     // Undisturbed.
     let id = api.submit(&composition).await?;
-    api.progressed(&id, MIDWAY, LIMIT).await?;
-    ensure!(renderers(&api, &id).await? == ids, "one of them was idle");
     let undisturbed = turn.bench.collected(&api, &id).await?;
+    ensure!(renderers(&api, &id).await? == ids, "one of them was idle");
     let undisturbed = tokio::fs::read(&undisturbed.file).await?;
 
     // A node is killed, and started again as its service manager would.
     let id = api.submit(&composition).await?;
-    api.progressed(&id, MIDWAY, LIMIT).await?;
+    api.progressed(&id, MIDWAY, TIMEOUT).await?;
     lost.kill().await?;
     lost.start_again().await?;
     ensure!(
@@ -106,7 +104,7 @@ async fn renders_go_on_over_the_loss_of_a_render_node_and_of_the_coordinator() -
 
     // The coordinator is killed: the nodes keep what they work on.
     let id = api.submit(&composition).await?;
-    api.progressed(&id, MIDWAY, LIMIT).await?;
+    api.progressed(&id, MIDWAY, TIMEOUT).await?;
     coordinator.kill().await?;
     coordinator.start_again().await?;
     let api = coordinator.api()?;
@@ -119,16 +117,21 @@ async fn renders_go_on_over_the_loss_of_a_render_node_and_of_the_coordinator() -
 
     // A node is stopped: it leaves nothing that others would have to wait for.
     let id = api.submit(&composition).await?;
-    api.progressed(&id, MIDWAY, LIMIT).await?;
-    lost.stop(LIMIT).await?;
-    api.completed(&id, AT_ONCE).await?;
-    coordinator.stop(LIMIT).await?;
+    api.progressed(&id, MIDWAY, TIMEOUT).await?;
+    let expiries = metric(&coordinator, "lease_expiries_total").await?;
+    lost.stop(TIMEOUT).await?;
+    api.completed(&id, time_limit(AT_ONCE)).await?;
+    ensure!(
+        metric(&coordinator, "lease_expiries_total").await? == expiries,
+        "the stopped node left a lease to expire"
+    );
+    coordinator.stop(TIMEOUT).await?;
     Ok(())
 }
 
 #[tokio::test]
 async fn a_render_node_shares_a_bucket_with_its_coordinator() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     numbered(&turn.bench.file("clip.mp4"), Timing::Constant(30, 1), 30).await?;
     let origin = turn.bench.origin().await?;
     let directory = tempfile::tempdir()?;
@@ -144,7 +147,7 @@ async fn a_render_node_shares_a_bucket_with_its_coordinator() -> Result<()> {
 
 #[tokio::test]
 async fn servers_that_do_not_render_have_previews_drawn_by_a_render_node() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     let options = in_directory(&turn.bench.file("objects"));
     let cluster = Cluster::new(1, &options).await?;
     let coordinator = cluster.servers().pop().context("no server")?;
@@ -185,8 +188,12 @@ async fn servers_that_do_not_render_have_previews_drawn_by_a_render_node() -> Re
     let slow_preview = || api.request("POST", "/v1/preview", &[], Some(slow.to_string()));
     let waiting = futures::future::join_all((0..8).map(|_| slow_preview()));
     let drawn = async {
+        wait_until("the slow source is requested", async || {
+            Ok(origin.requests("slow.png") > 0)
+        })
+        .await?;
         tokio::time::sleep(Duration::from_secs(1)).await;
-        tokio::time::timeout(AT_ONCE, preview(edge.api()?))
+        tokio::time::timeout(time_limit(AT_ONCE), preview(edge.api()?))
             .await
             .context("a preview waited for another's source")?
     };
@@ -200,7 +207,7 @@ async fn servers_that_do_not_render_have_previews_drawn_by_a_render_node() -> Re
 
 #[tokio::test]
 async fn a_render_node_with_another_store_says_so_and_ends() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     let (coordinator, render_node) = roles(&in_directory(&turn.bench.file("one"))).await?;
     let _coordinator = coordinator.start().await?;
     let other = turn.bench.file("other");

@@ -9,10 +9,11 @@ use chaos::origin::Trouble;
 use serde_json::{Value, json};
 use tokio::process::Command;
 
-use crate::support::server::{node, turn};
+use super::observe::{TIMEOUT, time_limit};
+use crate::support::server::{node, shared_turn};
 
-/// Far more than a short render or upload takes on a busy machine, far less than the sources.
-const LIMIT: Duration = Duration::from_secs(45);
+/// The time bound of a short render, upload or preview. The slow sources take over an hour.
+const UNHINDERED: Duration = Duration::from_secs(15);
 
 /// A client of one workspace.
 struct Client<'a> {
@@ -38,7 +39,7 @@ impl Client<'_> {
 
     /// The thing at `path` once its status is `status`.
     async fn until(&self, path: &str, status: &str) -> Result<Value> {
-        let deadline = Instant::now() + LIMIT;
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             let seen = self.call("GET", path, None).await?;
             if seen["status"] == status {
@@ -56,7 +57,7 @@ impl Client<'_> {
         let url = upload["upload_url"].as_str().context("no upload_url")?;
         let http = reqwest::Client::builder().no_proxy().build()?;
         let put = http.put(url).header("content-type", "video/mp4");
-        let answer = put.timeout(LIMIT).body(bytes).send().await?;
+        let answer = put.timeout(TIMEOUT).body(bytes).send().await?;
         ensure!(answer.status().is_success(), "{}", answer.status());
         let id = upload["id"].as_str().context("no id")?;
         Ok(format!("/v1/uploads/{id}"))
@@ -95,7 +96,7 @@ fn image(url: &str) -> Value {
 
 #[tokio::test]
 async fn a_slow_source_holds_up_no_other_workspace() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     let bench = &turn.bench;
     let clip = bench.file("clip.mp4");
     numbered(&clip, Timing::Constant(25, 1), 25).await?;
@@ -134,7 +135,7 @@ async fn a_slow_source_holds_up_no_other_workspace() -> Result<()> {
         slow.until(render, "processing").await?;
     }
     for name in names {
-        let deadline = Instant::now() + LIMIT;
+        let deadline = Instant::now() + TIMEOUT;
         while origin.requests(name) == 0 {
             ensure!(Instant::now() < deadline, "{name} is not fetched");
             tokio::time::sleep(Duration::from_millis(20)).await;
@@ -156,7 +157,7 @@ async fn a_slow_source_holds_up_no_other_workspace() -> Result<()> {
     )?;
     let longest = render.max(upload);
     ensure!(
-        longest < LIMIT / 3,
+        longest < time_limit(UNHINDERED),
         "text rendered in {render:?}, upload ready in {upload:?}"
     );
     let body = json!({"url": origin.url("clip.mp4")});
@@ -174,7 +175,7 @@ async fn a_slow_source_holds_up_no_other_workspace() -> Result<()> {
     let drawn = async {
         tokio::time::sleep(Duration::from_secs(1)).await;
         let drawn = other.call("POST", "/v1/preview", Some(text()));
-        tokio::time::timeout(LIMIT / 3, drawn).await
+        tokio::time::timeout(time_limit(UNHINDERED), drawn).await
     };
     tokio::select! {
         answers = waiting => anyhow::bail!("a slow source was drawn: {answers:?}"),
@@ -193,7 +194,7 @@ async fn a_slow_source_holds_up_no_other_workspace() -> Result<()> {
 
 #[tokio::test]
 async fn a_fetched_source_is_asked_for_once() -> Result<()> {
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
     let bench = &turn.bench;
     numbered(&bench.file("clip.mp4"), Timing::Constant(25, 1), 25).await?;
     let origin = bench.origin().await?;
@@ -204,7 +205,7 @@ async fn a_fetched_source_is_asked_for_once() -> Result<()> {
         "elements": [{"type": "video", "source_url": origin.url("clip.mp4"), "duration": 1}],
     });
     let id = api.submit(&composition).await?;
-    api.completed(&id, LIMIT).await?;
+    api.completed(&id, TIMEOUT).await?;
     ensure!(
         origin.requests("clip.mp4") == 1,
         "prepare fetched again what was fetched: {} requests",

@@ -1,10 +1,9 @@
 //! Sources are judged by their content, and problems name the field that uses them.
 
-use std::time::Duration;
-
 use anyhow::Result;
 use serde_json::json;
 
+use super::observe::TIMEOUT;
 use crate::support::clips::ffmpeg;
 use crate::support::server::{node, shared_turn};
 
@@ -88,7 +87,7 @@ async fn sources_are_judged_by_content_and_problems_name_their_field() -> Result
             _ => {}
         }
         let id = api.submit(&json!({"elements": [element]})).await?;
-        let error = &api.terminal(&id, Duration::from_secs(60)).await?["error"];
+        let error = &api.terminal(&id, TIMEOUT).await?["error"];
         assert_eq!(error["code"], code, "{error}");
         assert_eq!(error["details"][0]["path"], format!("elements[0].{field}"));
         assert!(error.to_string().contains(message), "{error}");

@@ -1,7 +1,6 @@
 //! Templates, projects and batches on real servers, and `framelane batch`.
 
 use std::fs;
-use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use chaos::client::Client;
@@ -10,9 +9,9 @@ use futures::future::try_join_all;
 use serde_json::{Value, json};
 use tokio::process::Command;
 
+use super::observe::TIMEOUT;
 use crate::support::server::{node, shared_turn};
 
-const LIMIT: Duration = Duration::from_secs(120);
 const PHOTO: &[u8] = include_bytes!("../../docs/examples/media/photo-3.jpg");
 
 fn composition(name: &str, photo: &str) -> Value {
@@ -30,7 +29,9 @@ fn template(photo: &str) -> Value {
 }
 
 async fn sha256(client: &Client, path: &str, body: &Value) -> Result<String> {
-    let render = client.ended(&client.make(path, body).await?, LIMIT).await?;
+    let render = client
+        .ended(&client.make(path, body).await?, TIMEOUT)
+        .await?;
     Ok(render["output"]["sha256"]
         .as_str()
         .context(render.clone())?
@@ -95,7 +96,7 @@ async fn the_cli_renders_a_batch_and_then_only_changed_rows() -> Result<()> {
             .current_dir(turn.bench.scratch())
             .env("FRAMELANE_URL", node.api()?.edge())
             .kill_on_drop(true);
-        let done = tokio::time::timeout(LIMIT, command.output()).await??;
+        let done = tokio::time::timeout(TIMEOUT, command.output()).await??;
         Ok((done.status.success(), String::from_utf8(done.stderr)?))
     };
     for (rows, is_success, message) in [

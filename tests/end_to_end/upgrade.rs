@@ -12,9 +12,8 @@ use chaos::node::{Node, NodeOptions};
 use serde_json::Value;
 use tokio::process::Command;
 
+use super::observe::TIMEOUT;
 use crate::support::server::shared_turn;
-
-const LIMIT: Duration = Duration::from_secs(60);
 
 /// Kills every worker, so that what comes is rendered by new ones, and has something rendered.
 async fn render_with_new_workers(node: &Node, word: &str) -> Result<()> {
@@ -25,7 +24,7 @@ async fn render_with_new_workers(node: &Node, word: &str) -> Result<()> {
     }
     let api = node.api()?;
     let id = api.submit(&plain(word)).await?;
-    api.completed(&id, LIMIT).await.with_context(|| {
+    api.completed(&id, TIMEOUT).await.with_context(|| {
         let log = node.log_tail();
         format!("{word}: it did not render; the log ends: {log}")
     })?;
@@ -43,7 +42,7 @@ async fn facts(program: &Path) -> Result<Value> {
         .args(["worker", "--fingerprint"])
         .kill_on_drop(true)
         .output();
-    let answer = tokio::time::timeout(LIMIT, call).await??;
+    let answer = tokio::time::timeout(TIMEOUT, call).await??;
     let words = String::from_utf8_lossy(&answer.stderr);
     ensure!(answer.status.success(), "{}: {words}", answer.status);
     Ok(serde_json::from_slice(&answer.stdout)?)
@@ -102,10 +101,10 @@ async fn a_library_that_is_replaced_is_noted_until_the_server_is_restarted() -> 
     tokio::fs::rename(&new, &copy).await?;
     let begun = Instant::now();
     while !notes(&node).await?.to_string().contains("libx264.so") {
-        ensure!(begun.elapsed() < LIMIT, "it is not noted");
+        ensure!(begun.elapsed() < TIMEOUT, "it is not noted");
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
-    node.stop(LIMIT).await?;
+    node.stop(TIMEOUT).await?;
     node.start_again().await?;
     ensure!(notes(&node).await?.is_null(), "it is still noted");
     Ok(())

@@ -24,6 +24,7 @@ use serde_json::Value;
 use tokio::process::Command;
 use tokio::sync::OnceCell;
 
+use super::observe::until_finished;
 use crate::support::server::node;
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
@@ -95,13 +96,7 @@ async fn transcribed(api: &Api, body: &Value) -> Result<Value> {
 }
 
 async fn finished(api: &Api, id: &str) -> Result<Value> {
-    for _ in 0..8 {
-        let task = api.get(&format!("/v1/tasks/{id}?wait=25")).await?.body;
-        if !task["finished_at"].is_null() {
-            return Ok(task);
-        }
-    }
-    anyhow::bail!("{id} has not finished")
+    until_finished(api, &format!("/v1/tasks/{id}")).await
 }
 
 async fn result(api: &Api, task: &Value) -> Result<Value> {
