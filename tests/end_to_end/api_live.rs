@@ -1,14 +1,11 @@
 //! The HTTP API of a running node: answers, headers, errors, lists, downloads.
 
-use std::time::Duration;
-
 use anyhow::{Result, ensure};
 use chaos::compositions::plain;
 use serde_json::{Value, json};
 
+use super::observe::TIMEOUT;
 use crate::support::server::{node, shared_turn};
-
-const LIMIT: Duration = Duration::from_secs(120);
 
 #[tokio::test]
 async fn every_error_has_the_envelope_and_the_request_id() -> Result<()> {
@@ -130,6 +127,7 @@ async fn a_render_can_be_followed_listed_and_downloaded() -> Result<()> {
     let mut composition = plain("followed");
     composition["metadata"] = json!({"order": "7"});
     composition["output_filename"] = json!("greeting");
+    node.drain().await?;
     let accepted = api.post(&composition).await?;
     ensure!(accepted.status == 202, "{}", accepted.body);
     ensure!(accepted.body["status"] == "queued", "{}", accepted.body);
@@ -142,7 +140,8 @@ async fn a_render_can_be_followed_listed_and_downloaded() -> Result<()> {
     let early = api.get(&format!("/v1/renders/{id}/download")).await?;
     ensure!(early.error_code() == "invalid_state", "{}", early.body);
 
-    let render = api.completed(&id, LIMIT).await?;
+    node.undrain().await?;
+    let render = api.completed(&id, TIMEOUT).await?;
     ensure!(
         render["progress"] == json!(1.0) || render["progress"] == json!(1),
         "{render}"

@@ -1,7 +1,7 @@
 //! Links of a running server over restarts: keys that are replaced, files that are let go.
 
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use chaos::api::Api;
@@ -9,9 +9,8 @@ use chaos::compositions::plain;
 use chaos::node::Node;
 use tokio::process::Command;
 
+use super::observe::TIMEOUT;
 use crate::support::server::{node, shared_turn};
-
-const LIMIT: Duration = Duration::from_secs(120);
 
 /// What a client asks for that has the first bytes already.
 const PART: &str = "bytes=100-";
@@ -23,7 +22,7 @@ async fn links_outlive_a_restart_and_a_rotation_and_end_when_their_key_is_forgot
     let mut node = node().start().await?;
     let api = node.api()?;
     let id = api.submit(&plain("rotated")).await?;
-    api.completed(&id, LIMIT).await?;
+    api.completed(&id, TIMEOUT).await?;
     let link = link(&api, &id).await?;
     let whole = fetched(&node, &link, &[]).await?;
     ensure!(whole.0 == 200 && whole.1.len() > 200, "{}", whole.0);
@@ -32,7 +31,7 @@ async fn links_outlive_a_restart_and_a_rotation_and_end_when_their_key_is_forgot
         (Some(&[][..]), 200),
         (Some(&["--forget"][..]), 403),
     ] {
-        node.stop(LIMIT).await?;
+        node.stop(TIMEOUT).await?;
         if let Some(arguments) = arguments {
             rotate(&node.data_dir(), arguments).await?;
         }
@@ -56,28 +55,33 @@ async fn links_outlive_a_restart_and_a_rotation_and_end_when_their_key_is_forgot
 #[tokio::test]
 async fn a_file_beyond_its_time_is_removed_and_its_render_stays() -> Result<()> {
     let _turn = shared_turn().await?;
-    let options = node().with("RETENTION__ARTIFACTS", &"4s");
+    let retention = Duration::from_secs(4);
+    let options = node().with("RETENTION__ARTIFACTS", &format!("{}s", retention.as_secs()));
     let mut node = options.start().await?;
     let api = node.api()?;
-    let id = api.submit(&plain("let go")).await?;
-    api.completed(&id, LIMIT).await?;
-    let link = link(&api, &id).await?;
-    ensure!(
-        fetched(&node, &link, &[]).await?.0 == 200,
-        "it is not there"
-    );
-    ensure!(files(&node, &id)?, "the store has no file of it");
-    tokio::time::sleep(Duration::from_secs(4)).await;
+    let start = Instant::now();
+    let (id, link) = loop {
+        let submitted = Instant::now();
+        let id = api.submit(&plain("let go")).await?;
+        api.completed(&id, TIMEOUT).await?;
+        match served_link(&node, &id).await {
+            Ok(link) => break (id, link),
+            // On a slow machine, the file may have expired already.
+            Err(_) if submitted.elapsed() >= retention && start.elapsed() < TIMEOUT => {}
+            Err(error) => return Err(error),
+        }
+    };
+    tokio::time::sleep(retention).await;
     // Gone for clients at its time; from the store when the next round comes, as at a start.
     ensure!(
         fetched(&node, &link, &[]).await?.0 == 410,
         "it is still served"
     );
-    node.stop(LIMIT).await?;
+    node.stop(TIMEOUT).await?;
     node.start_again().await?;
-    let begun = std::time::Instant::now();
+    let begun = Instant::now();
     while files(&node, &id)? {
-        ensure!(begun.elapsed() < LIMIT, "the store still has it");
+        ensure!(begun.elapsed() < TIMEOUT, "the store still has it");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     let api = node.api()?;
@@ -94,6 +98,14 @@ async fn a_file_beyond_its_time_is_removed_and_its_render_stays() -> Result<()> 
         "{render}"
     );
     Ok(())
+}
+
+/// A fresh link to a file that must be stored and served.
+async fn served_link(node: &Node, id: &str) -> Result<String> {
+    let link = link(&node.api()?, id).await?;
+    ensure!(fetched(node, &link, &[]).await?.0 == 200, "it is not there");
+    ensure!(files(node, id)?, "the store has no file of it");
+    Ok(link)
 }
 
 /// The path and query of a fresh link.
@@ -118,7 +130,7 @@ async fn fetched(
     for (name, value) in headers {
         request = request.header(*name, *value);
     }
-    let answer = request.timeout(LIMIT).send().await?;
+    let answer = request.timeout(TIMEOUT).send().await?;
     Ok((answer.status().as_u16(), answer.bytes().await?.to_vec()))
 }
 

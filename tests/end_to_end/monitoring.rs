@@ -168,8 +168,18 @@ async fn renders_attempts_and_worker_deaths_are_logged_and_counted() -> Result<(
         if server.log().contains("worker died") {
             return Ok(true);
         }
-        server.busiest_worker().await?.kill()?;
-        tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+        let before = worker_deaths(&server).await?;
+        // An idle worker that was killed may have no successor yet.
+        if let Ok(worker) = server.busiest_worker().await {
+            worker.kill()?;
+            let counted = wait_until("the death is counted", async || {
+                Ok(worker_deaths(&server).await? > before)
+            });
+            // The death of a worker without a slot is never counted.
+            tokio::time::timeout(TIMEOUT / 8, counted)
+                .await
+                .unwrap_or(Ok(()))?;
+        }
         Ok(false)
     })
     .await?;
@@ -220,6 +230,12 @@ async fn renders_attempts_and_worker_deaths_are_logged_and_counted() -> Result<(
         );
     }
     Ok(())
+}
+
+async fn worker_deaths(server: &Node) -> Result<u64> {
+    let busy = metric(server, r#"worker_deaths_total{cause="task"}"#).await?;
+    let idle = metric(server, r#"worker_deaths_total{cause="idle"}"#).await?;
+    Ok(busy + idle)
 }
 
 fn metric_names(text: &str) -> impl Iterator<Item = &str> {

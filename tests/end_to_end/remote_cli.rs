@@ -2,7 +2,6 @@
 
 use std::path::Path;
 use std::process::Stdio;
-use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use chaos::compositions::plain_for;
@@ -14,9 +13,8 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 use tokio::time::timeout;
 
+use super::observe::TIMEOUT;
 use crate::support::server::{node, shared_turn};
-
-const LIMIT: Duration = Duration::from_secs(180);
 
 fn framelane(arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_framelane"));
@@ -34,7 +32,7 @@ fn render(server: &str, composition: &Value, output: &Path) -> Result<Command> {
 
 /// The stderr of a command that must fail.
 async fn failure(mut command: Command) -> Result<String> {
-    let done = timeout(LIMIT, command.output()).await??;
+    let done = timeout(TIMEOUT, command.output()).await??;
     ensure!(done.status.code() == Some(1), "{done:?}");
     Ok(String::from_utf8(done.stderr)?)
 }
@@ -44,7 +42,7 @@ async fn submitted(mut command: Command) -> Result<(Child, String)> {
     let mut child = command.stderr(Stdio::piped()).spawn()?;
     let mut line = String::new();
     let mut stderr = BufReader::new(child.stderr.as_mut().context("no stderr")?);
-    timeout(LIMIT, stderr.read_line(&mut line)).await??;
+    timeout(TIMEOUT, stderr.read_line(&mut line)).await??;
     let id = line
         .trim()
         .strip_prefix("submitted ")
@@ -117,7 +115,7 @@ async fn ctrl_c_cancels_the_render() -> Result<()> {
         .and_then(Process::of)
         .context("exited")?
         .signal(Signal::INT)?;
-    assert_eq!(timeout(LIMIT, child.wait()).await??.code(), Some(1));
+    assert_eq!(timeout(TIMEOUT, child.wait()).await??.code(), Some(1));
     assert_eq!(api.render(&id).await?["status"], "cancelled");
     assert!(!output.try_exists()?);
     Ok(())
@@ -128,15 +126,13 @@ async fn a_render_survives_a_server_restart() -> Result<()> {
     let turn = shared_turn().await?;
     let mut node = node().port(chaos::node::free_port().await?).start().await?;
     let output = turn.bench.file("out.mp4");
-    let (child, _) = submitted(render(
-        node.api()?.edge(),
-        &plain_for("again", 20),
-        &output,
-    )?)
-    .await?;
+    // The render cannot finish before the restart, which ends the drain.
+    node.drain().await?;
+    let (child, _) =
+        submitted(render(node.api()?.edge(), &plain_for("again", 2), &output)?).await?;
     node.kill().await?;
     node.start_again().await?;
-    let done = timeout(LIMIT, child.wait_with_output()).await??;
+    let done = timeout(TIMEOUT, child.wait_with_output()).await??;
     ensure!(done.status.success() && output.try_exists()?, "{done:?}");
     ensure!(
         String::from_utf8_lossy(&done.stderr).contains("retrying"),

@@ -3,23 +3,31 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
+use chaos::api::is_terminal;
 use chaos::client::Client;
 use chaos::compositions::{plain, plain_for};
 use chaos::node::Node;
 use chaos::origin::Trouble;
 use serde_json::{Value, json};
 
+use super::observe::TIMEOUT;
 use crate::support::server::{node, shared_turn};
 
-const LIMIT: Duration = Duration::from_secs(30);
-
-/// Waits until a job waits for this reason, and compares what the command line shows.
-async fn waits(node: &Node, id: &str, reason: &str) -> Result<()> {
+/// Submits a render, waits until it waits for this reason, and compares what the command line shows. Returns its ID.
+async fn waits(node: &Node, composition: &Value, reason: &str) -> Result<String> {
     let (api, begun) = (node.api()?, Instant::now());
+    let mut id = api.submit(composition).await?;
     loop {
         let path = format!("/admin/v1/jobs/{id}");
         let before = api.get(&path).await?.body;
-        let show = ["jobs", "show", id, "--json", "--server", api.edge()];
+        let show = [
+            "jobs",
+            "show",
+            id.as_str(),
+            "--json",
+            "--server",
+            api.edge(),
+        ];
         let shown: Value = serde_json::from_str(&node.call(&show).await?)?;
         let after = api.get(&path).await?.body;
         // It may have changed meanwhile.
@@ -28,9 +36,13 @@ async fn waits(node: &Node, id: &str, reason: &str) -> Result<()> {
             "{shown}"
         );
         if shown["waiting_reason"] == reason {
-            return Ok(());
+            return Ok(id);
         }
-        ensure!(begun.elapsed() < LIMIT, "not {reason}: {shown}");
+        ensure!(begun.elapsed() < TIMEOUT, "not {reason}: {shown}");
+        // A short wait, such as a retry delay, can pass between two polls.
+        if is_terminal(&shown) {
+            id = api.submit(composition).await?;
+        }
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
@@ -52,31 +64,23 @@ async fn operators_see_why_a_render_waits() -> Result<()> {
     let all = node().slots(1).segment_frames(600).start().await?;
     let api = all.api()?;
     let source = Client::open(api.clone()).pending_source().await?;
-    let id = api.submit(&with_image(&source)).await?;
-    waits(&all, &id, "upload_pending").await?;
-    let id = api.submit(&with_image(&origin.url("later.png"))).await?;
-    waits(&all, &id, "retry_delay").await?;
-    let long = api.submit(&plain_for("long", 60)).await?;
-    api.progressed(&long, 0.01, LIMIT).await?;
-    let id = api.submit(&plain("behind it")).await?;
-    waits(&all, &id, "no_slot").await?;
+    waits(&all, &with_image(&source), "upload_pending").await?;
+    waits(&all, &with_image(&origin.url("later.png")), "retry_delay").await?;
+    let long = api.submit(&plain_for("long", 3000)).await?;
+    api.progressed(&long, 0.0001, TIMEOUT).await?;
+    let id = waits(&all, &plain("behind it"), "no_slot").await?;
     api.cancel(&long).await?;
-    api.completed(&id, LIMIT).await?;
-    let own = all.printed("node")?;
-    let drained = format!("/admin/v1/nodes/{own}/drain");
-    let drained = api.request("POST", &drained, &[], None).await?;
-    ensure!(drained.status == 200, "{}", drained.body);
-    let id = api.submit(&plain("nowhere")).await?;
-    waits(&all, &id, "nodes_drained").await?;
+    api.completed(&id, TIMEOUT).await?;
+    all.drain().await?;
+    waits(&all, &plain("nowhere"), "nodes_drained").await?;
     drop(all);
 
     let one_each = node().slots(2).with("LIMITS__CONCURRENT_PER_WORKSPACE", &1);
     let one_each = one_each.start().await?;
     let api = one_each.api()?;
-    let long = api.submit(&plain_for("long", 60)).await?;
-    api.progressed(&long, 0.01, LIMIT).await?;
-    let id = api.submit(&plain("second")).await?;
-    waits(&one_each, &id, "quota").await?;
+    let long = api.submit(&plain_for("long", 3000)).await?;
+    api.progressed(&long, 0.0001, TIMEOUT).await?;
+    waits(&one_each, &plain("second"), "quota").await?;
     drop(one_each);
 
     let without_nodes = node()
@@ -86,6 +90,6 @@ async fn operators_see_why_a_render_waits() -> Result<()> {
         .start()
         .await
         .context("a server that does not render")?;
-    let id = without_nodes.api()?.submit(&plain("nobody")).await?;
-    waits(&without_nodes, &id, "no_node").await
+    waits(&without_nodes, &plain("nobody"), "no_node").await?;
+    Ok(())
 }

@@ -1,6 +1,7 @@
 //! Which node draws a preview or a font, and in which order.
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
+use chaos::api::list;
 use chaos::client::{Client, Keys};
 use chaos::compositions::plain;
 use chaos::node::{Node, NodeOptions};
@@ -50,6 +51,17 @@ async fn check_fairness(server: &Node, renderer: &Node) -> Result<()> {
             (429, "queue_full")
         );
     }
+    // A busy machine only adds to a count, so one good measurement suffices.
+    for _ in 0..3 {
+        if median_wait(&other, renderer).await? <= 2 {
+            return Ok(());
+        }
+    }
+    bail!("previews wait for more than two frames")
+}
+
+/// The contact sheet frames that are drawn during a preview of `other`.
+async fn median_wait(other: &Client, renderer: &Node) -> Result<u64> {
     let mut waits = Vec::new();
     for _ in 0..5 {
         let idle = metric(renderer, FRAMES).await?;
@@ -58,14 +70,13 @@ async fn check_fairness(server: &Node, renderer: &Node) -> Result<()> {
         })
         .await?;
         let before = metric(renderer, FRAMES).await?;
-        preview(&other, &plain("Other"), 0.0).await?;
+        preview(other, &plain("Other"), 0.0).await?;
         waits.push(metric(renderer, FRAMES).await? - before - 1);
     }
     println!("contact sheet frames drawn during each preview: {waits:?}");
     // The median: a count also includes frames drawn while this process was not scheduled.
     waits.sort_unstable();
-    ensure!(waits[waits.len() / 2] <= 2, "{waits:?}");
-    Ok(())
+    Ok(waits[waits.len() / 2])
 }
 
 #[tokio::test]
@@ -129,6 +140,17 @@ async fn a_font_on_one_of_two_nodes_is_drawn_or_warned_about() -> Result<()> {
     assert_eq!(drawn.warnings, json!([]));
 
     let _without = without.start().await?;
+    wait_until("the new node has announced its fonts", async || {
+        let nodes = keys
+            .admin()
+            .call("GET", "/admin/v1/nodes", None)
+            .await?
+            .body;
+        Ok(list(&nodes["data"])
+            .iter()
+            .any(|node| node["missing_fonts"][0] == "Quicksand"))
+    })
+    .await?;
     // A workspace each, so that none reuses another's segments.
     let in_workspace =
         async |number| render(&keys.client(&format!("workspace-{number}")).await?, &title).await;
@@ -150,7 +172,6 @@ async fn a_font_on_one_of_two_nodes_is_drawn_or_warned_about() -> Result<()> {
     });
     println!("of 24 renders, {with_font} have the font and {warned} the warning");
     assert_eq!(with_font + warned, 24, "{outputs:?}");
-    // The first few may be placed before the new node has announced its fonts.
     ensure!(with_font >= 20);
     Ok(())
 }

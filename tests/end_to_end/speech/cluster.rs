@@ -10,9 +10,12 @@ use chaos::cluster::Cluster;
 use chaos::node::NodeOptions;
 use serde_json::json;
 
-use super::super::observe::wait_until;
+use super::super::observe::{until_finished, wait_until};
 use super::{ffmpeg, finished, post, result};
 use crate::support::server::{node, shared_turn};
+
+/// A script that runs until it is killed or its node has exited.
+const HANG: &str = "while [ -d /proc/$PPID ]; do sleep 1; done";
 
 /// Options with an engine that runs `script` for each chunk, and then hears "a".
 fn with_engine(
@@ -81,7 +84,7 @@ async fn chunks_go_to_nodes_with_a_model_and_survive_their_loss() -> Result<()> 
         bench,
         cluster.render_node().slots(2),
         "hangs",
-        &format!("touch {}/$$; exec sleep 100", started.display()),
+        &format!("touch {}/$$; {HANG}", started.display()),
     )?
     .start()
     .await?;
@@ -190,7 +193,7 @@ async fn a_batch_waits_while_the_node_with_the_model_is_away() -> Result<()> {
     let origin = turn.bench.origin().await?;
     ffmpeg(&turn.bench, "-i tests/media/speech.opus -t 2", "a.wav").await?;
     let without = node().slots(1).with("SPEECH__MODEL", &"off");
-    let hanging = with_engine(&turn.bench, without.clone(), "hangs", "exec sleep 20")?;
+    let hanging = with_engine(&turn.bench, without.clone(), "hangs", HANG)?;
     let mut server = hanging.start().await?;
     let body = json!({"rows": [{}, {}, {}], "render_request": {"width": 64, "height": 36, "frame_rate": 5, "elements": [
         {"type": "audio", "id": "a", "source_url": origin.url("a.wav")},
@@ -226,7 +229,7 @@ async fn a_batch_waits_while_the_node_with_the_model_is_away() -> Result<()> {
     server.kill().await?;
     server.reconfigure(with_engine(&turn.bench, without, "works", "true")?);
     server.start_again().await?;
-    let finished = server.api()?.get(&format!("{batch}?wait=60")).await?.body;
+    let finished = until_finished(&server.api()?, &batch).await?;
     assert_eq!(finished["rows"]["completed"], 2, "{finished}");
     Ok(())
 }

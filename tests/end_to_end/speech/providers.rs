@@ -35,11 +35,7 @@ struct Mock {
 
 impl Mock {
     /// Starts it, and returns `options` with a provider of each kind.
-    async fn start(
-        bench: &Bench,
-        mut options: NodeOptions,
-        timeout: &str,
-    ) -> Result<(Arc<Self>, NodeOptions)> {
+    async fn start(bench: &Bench, mut options: NodeOptions) -> Result<(Arc<Self>, NodeOptions)> {
         let end = reference()[WORDS].1;
         ffmpeg(
             bench,
@@ -65,10 +61,13 @@ impl Mock {
             .into_future(),
         );
         let mut config = String::new();
-        for (name, kind, workspaces) in [
-            (KINDS[0], KINDS[0], ""),
-            (KINDS[1], KINDS[1], ""),
-            ("private", KINDS[0], "'other'"),
+        for (name, kind, workspaces, timeout) in [
+            (KINDS[0], KINDS[0], "", "5m"),
+            (KINDS[1], KINDS[1], "", "5m"),
+            ("private", KINDS[0], "'other'", "5m"),
+            // Only for calls that never get a response.
+            ("impatient_openai", KINDS[0], "", "1s"),
+            ("impatient_elevenlabs", KINDS[1], "", "1s"),
         ] {
             config += &format!(
                 "[speech.providers.{name}]\nkind = '{kind}'\nurl = '{url}'\nmodel = 'm'\nvoice = 'v'\n\
@@ -184,8 +183,7 @@ async fn respond(
 #[tokio::test]
 async fn failures_are_named_without_the_key() -> Result<()> {
     let turn = shared_turn().await?;
-    let (mock, options) =
-        Mock::start(&turn.bench, node().with("SPEECH__MODEL", &"off"), "5s").await?;
+    let (mock, options) = Mock::start(&turn.bench, node().with("SPEECH__MODEL", &"off")).await?;
     let server = options.start().await?;
     let api = &server.api()?;
     let cases = [
@@ -204,7 +202,9 @@ async fn failures_are_named_without_the_key() -> Result<()> {
     ];
     let tasks = KINDS.into_iter().flat_map(|kind| {
         cases.map(|(text, expected)| async move {
-            let task = spoken(api, &json!({"text": text, "provider": kind}))
+            let prefix = if text == "slow" { "impatient_" } else { "" };
+            let provider = format!("{prefix}{kind}");
+            let task = spoken(api, &json!({"text": text, "provider": provider}))
                 .await?
                 .to_string();
             assert!(
@@ -246,7 +246,7 @@ async fn a_text_is_paid_for_once_and_its_words_are_timed() -> Result<()> {
     let options = node()
         .segment_cache(1 << 30)
         .with("QUOTA__PROVIDER_CHARACTERS", &80);
-    let (mock, options) = Mock::start(&turn.bench, with_model(options).await?, "1m").await?;
+    let (mock, options) = Mock::start(&turn.bench, with_model(options).await?).await?;
     let server = options.start().await?;
     let api = server.api()?;
     let speech = json!({"text": "Main St. now", "pronunciations": {"St.": "Street"}, "provider": "elevenlabs", "voice": "../a?b"});
@@ -319,7 +319,7 @@ async fn a_text_is_paid_for_once_and_its_words_are_timed() -> Result<()> {
 #[tokio::test]
 async fn a_restart_does_not_pay_again_even_without_a_cache() -> Result<()> {
     let turn = shared_turn().await?;
-    let (mock, options) = Mock::start(&turn.bench, node(), "1m").await?;
+    let (mock, options) = Mock::start(&turn.bench, node()).await?;
     let mut server = options.start().await?;
     let api = server.api()?;
     let elements = ["paid", "stalled"]
