@@ -45,7 +45,9 @@ class Frames:
     def encode(self, rate_control: str, boundaries: list[int], output: Path) -> Run:
         """Encodes on one thread. The CPU time excludes starting ffmpeg and reading the frames."""
         keyframes = peers.any_of([f"eq(n,{index})" for index in boundaries])
+        # Y4M has no matrix, so ffmpeg 7.1 would convert untagged frames to BT.709.
         options = (
+            "-vf setparams=colorspace=bt709:range=tv "
             f"-c:v libx264 -threads 1 -preset veryfast {rate_control} {BT709} "
             f"-g {peers.longest_gop(boundaries)} -force_key_frames expr:{keyframes}"
         )
