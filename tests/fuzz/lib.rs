@@ -1,11 +1,13 @@
 //! Parsers of bytes that others made, against arbitrary ones: they end, and never panic.
 //!
-//! As tests they run what was found before (`__fuzz__/tests__TARGET/corpus`) and a second of random
-//! changes. `make fuzz` searches with libFuzzer, guided by coverage.
+//! As tests they run what was found before (`__fuzz__/tests__TARGET/corpus`) and seeded
+//! inputs. `make fuzz` searches with libFuzzer, guided by coverage.
 #![forbid(unsafe_code)]
 
 mod expressions;
 mod scripts;
+#[cfg(test)]
+mod seeded;
 
 use std::sync::LazyLock;
 
@@ -372,7 +374,10 @@ mod tests {
         ($($name:ident: $run:path;)*) => {$(
             #[test]
             fn $name() {
+                seeded::check(stringify!($name), $run);
+                // Only the corpus: bolero's own random inputs cannot be seeded.
                 bolero::check!()
+                    .with_iterations(0)
                     .with_max_len(MOST)
                     .for_each(|bytes: &[u8]| $run(bytes));
             }

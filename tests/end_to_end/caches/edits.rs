@@ -203,7 +203,7 @@ impl Pair {
                 && !named.any(|field| editor.edit(base, field, &mut rng).is_some())
         });
         ensure!(missed.is_empty(), "no valid edit of {missed:?}");
-        let seed = variable("FRAMELANE_SEED", usize::from(rand::random::<u16>()))?;
+        let seed = variable("FRAMELANE_SEED", 1)?;
         println!("FRAMELANE_SEED={seed} repeats these edits");
         let mut rng = StdRng::seed_from_u64(seed as u64);
         fields.shuffle(&mut rng);
