@@ -9,11 +9,12 @@ use chaos::client::Client;
 use chaos::cluster::{Cluster, leader, other, raft};
 use chaos::compositions::{plain, plain_for};
 use chaos::node::NodeOptions;
+use cluster::coordinator::Timing;
 use futures::future::try_join_all;
 use serde_json::Value;
 
 use super::observe::{TIMEOUT, time_limit};
-use crate::support::server::{node, turn};
+use crate::support::server::{node, shared_turn};
 
 /// From the death of a leader to the next accepted write.
 const SUCCESSION: Duration = Duration::from_secs(10);
@@ -68,13 +69,18 @@ async fn accepted(api: &Api, key: &str, composition: &Value) -> Result<Answer> {
 
 #[tokio::test]
 async fn three_servers_are_one_and_go_on_without_their_leader() -> Result<()> {
-    // Alone: an unplanned election would reject the requests that are not retried.
-    let turn = turn().await?;
+    let turn = shared_turn().await?;
+    // The default only with time bounds: an unplanned election would reject the requests that are not retried.
+    let heartbeat = time_limit(Timing::MIN_HEARTBEAT).min(Timing::MAX_HEARTBEAT);
     let store = tempfile::tempdir()?;
     let common = node()
         .with(
             "STORAGE__URL",
             &format!("file://{}", store.path().display()),
+        )
+        .with(
+            "CLUSTER__HEARTBEAT_INTERVAL",
+            &format!("{}ms", heartbeat.as_millis()),
         )
         .segment_frames(30)
         .slots(1);

@@ -344,7 +344,7 @@ async fn the_api_page_runs_and_shows_real_responses() -> Result<()> {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(60), delivered)
+    tokio::time::timeout(super::observe::TIMEOUT, delivered)
         .await
         .with_context(|| format!("no webhook like {shown} arrived"))
 }

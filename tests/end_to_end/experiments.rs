@@ -10,7 +10,7 @@ use crate::support::server::turn;
 const SEED: u64 = 1;
 
 async fn once(experiment: Experiment) -> Result<()> {
-    // Alone: the render nodes run at `nice` 10, so other tests would starve them.
+    // Alone: its seven servers need the memory of several shares.
     let turn = turn().await?;
     // Logs of a failure are kept beside it.
     let runs = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("{experiment}.jsonl"));

@@ -1,5 +1,5 @@
-//! A place to try claims on the binary this test run built. Claims that measure time or memory
-//! have the machine to themselves; the others share it, as many as its cores and memory allow.
+//! A place to try claims on the binary this test run built. The largest claims run without
+//! other claims; the others share the machine, as many as its cores and memory allow.
 
 use std::ffi::OsString;
 use std::process::Command;

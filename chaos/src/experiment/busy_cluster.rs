@@ -53,6 +53,15 @@ pub enum Intensity {
 }
 
 impl Intensity {
+    /// What starts a render node. In a full run, it yields the CPU to the coordinators and the clients. A small run
+    /// shares its machine with other work, which would then starve it.
+    pub(super) fn render_node_launcher(self) -> [&'static str; 3] {
+        match self {
+            Self::Full => ["nice", "-n", "10"],
+            Self::Low => ["nice", "-n", "0"],
+        }
+    }
+
     /// Submits a second, and the length of the video in seconds.
     fn work(self) -> (u32, u32) {
         match self {
@@ -104,6 +113,7 @@ impl BusyCluster {
         bench: &Bench,
         intensity: Intensity,
         surroundings: Surroundings,
+        render_node_launcher: &[&str],
     ) -> Result<Self> {
         let clip = bench.file("long.mp4");
         if !clip.try_exists()? {
@@ -127,7 +137,7 @@ impl BusyCluster {
         let origin = Origin::start_at(here, bench.scratch()).await?;
         let receiver = Receiver::start_at(here).await?;
         let render_nodes = site.render_nodes.iter();
-        let render_nodes = render_nodes.map(|one| one.clone().launched_by(&["nice", "-n", "10"]));
+        let render_nodes = render_nodes.map(|one| one.clone().launched_by(render_node_launcher));
         let render_nodes: Vec<_> = render_nodes.collect();
         let (coordinators, edges, render_nodes) = try_join3(
             try_join_all(site.coordinators.iter().map(NodeOptions::start)),

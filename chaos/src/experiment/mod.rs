@@ -61,6 +61,7 @@ pub async fn run(
         Intensity::Full => experiment.bounds(),
         Intensity::Low => Vec::new(),
     };
+    let launcher = intensity.render_node_launcher();
     let intensity = experiment.intensity(intensity);
     let mut results = Results::open(results, experiment, intensity, seed, bench)?;
     results.ensure_none_failed()?;
@@ -76,7 +77,7 @@ pub async fn run(
         }
         let count = experiment.runs_per_cluster().min(runs - results.held());
         let surroundings = experiment.surroundings();
-        let mut busy = BusyCluster::start(bench, intensity, surroundings).await?;
+        let mut busy = BusyCluster::start(bench, intensity, surroundings, &launcher).await?;
         let tried = try_runs(experiment, &mut busy, &results, seed, count).await;
         let mut problem = tried.problem;
         match busy.judge().await {

@@ -60,7 +60,7 @@ pub(super) async fn run(bench: &Bench, intensity: Intensity, results: &mut Resul
         )
         .with("SPEECH__MODEL", &"off")
         .segment_cache(CACHE_BYTES)
-        .launched_by(&["nice", "-n", "10"]);
+        .launched_by(&intensity.render_node_launcher());
     let mut nodes = try_join_all([options.start(), options.start()]).await?;
     let keys = Keys::new(&servers[0].api()?).await?;
     let client = keys.client("films").await?;
