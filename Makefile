@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: image-test speech deb clients docs pictures golden-diff help setup setup-test demo cluster test test-long test-arm64 test-rust test-browser test-schema lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
+.PHONY: image-test speech deb clients docs pictures golden-diff help setup setup-test demo cluster quick test test-long long-tests test-time-bounds test-arm64 test-rust test-browser test-schema lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
 
 # Every release build selects the whole workspace, so that all resolve the same features and share their artifacts.
 # The build cache's clippy-driver is for test builds: it turns MIR optimisations off.
@@ -61,7 +61,12 @@ cluster: ## run a local cluster with S3 and show failover (KEEP=1: leave it runn
 clean-demo: ## remove demo.mp4
 	@rm -f demo.mp4
 
-TEST := FRAMELANE_REQUIRE_GPU=1 FRAMELANE_REQUIRE_YTDLP=1 cargo test --workspace --locked --no-fail-fast
+REQUIRE := FRAMELANE_REQUIRE_GPU=1 FRAMELANE_REQUIRE_YTDLP=1
+TEST_FAIL_FAST := $(REQUIRE) cargo test --workspace --locked
+TEST := $(TEST_FAIL_FAST) --no-fail-fast
+
+quick: setup-test ## the unit tests of the crates that differ from upstream (BASE=commit)
+	@$(REQUIRE) .ci/seeded $@ 1 .ci/quick
 
 test-rust:
 	$(TEST) -- --skip end_to_end:: $(SKIP:%=--skip %)
@@ -72,19 +77,28 @@ test-browser:
 test-schema:
 	.ci/schema-check $(TARGET)/debug/framelane 10
 
+# The tests that have a time bound if FRAMELANE_TIME_BOUNDS is set.
+test-time-bounds:
+	FRAMELANE_TIME_BOUNDS=1 $(TEST) --tests -- --test-threads=1 \
+	three_form_one_cluster a_replica_has_what_was_committed \
+	end_to_end::{coordinators,render_nodes,slow_sources}:: end_to_end::command_line::serve_stops
+
 # These targets run in the build cache, so that CI and every checkout on this machine reuse each other's builds.
 ifneq ($(CURDIR),$(BUILD_CACHE_COPY))
 lint test test-long: setup-test
 	@.ci/cached $(MAKE) --no-print-directory $@ $(if $(FACES),FACES=$(abspath $(FACES)))
 else
 test: $(CONSOLE_TOOLS) ## everything: units, properties, goldens, media, end to end and in a browser (ONLY="name …", SKIP="name …")
-	@.ci/test env $(TEST)
+	@.ci/seeded $@ 1 .ci/test env $(TEST_FAIL_FAST)
 
-test-long: ## the large forms of the simulation, the corpus and the property tests, and real faces (FACES=directory)
+test-long: ## the large forms of the simulation, the corpus and the property tests, with a new seed, and real faces (FACES=directory)
+	@.ci/seeded $@ $$SRANDOM $(MAKE) --no-print-directory long-tests
+
+long-tests:
+	@# This also builds framelane-speech, which the speech tests start: `--test main` alone does not.
+	$(MAKE) --no-print-directory -j1 test-rust test-schema
 	$(MAKE) --no-print-directory simulation SEEDS=1000
 	$(MAKE) --no-print-directory acceptance CLAIMS=corpus
-	@# `--test main` alone does not build framelane-speech, which the speech tests start.
-	$(TEST) --no-run
 	FRAMELANE_CASES=500 $(TEST) --test main -- random:: media::splicing::
 	FRAMELANE_CASES=300 $(TEST) --test template_memory
 	$(TEST) --test main -- --ignored api::batch_archives::
@@ -102,6 +116,7 @@ lint: $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, tsc, ESLint, layers, file
 	.ci/sizes
 	.ci/links
 	.ci/mutants --check
+	.ci/quick --check
 	.ci/lint-python
 	npm --prefix src/console run lint
 	.ci/clippy
@@ -142,6 +157,7 @@ acceptance: setup-test ## check the acceptance claims at full size (CLAIMS="cras
 	@"$(BIN)/acceptance" --binary "$(BIN)/framelane" \
 	$(if $(FORMER),--former $(FORMER)) $(if $(FACES),--faces $(FACES)) $(or $(CLAIMS),all)
 	$(if $(CLAIMS),,cargo test --workspace --locked --lib --test catalogue -- --ignored)
+	$(if $(CLAIMS),,$(MAKE) --no-print-directory test-time-bounds)
 	$(if $(CLAIMS),,FULL=1 .ci/schema-check "$(BIN)/framelane")
 
 docs: ## build the manual as a site in target/docs (MODELS=directory, REPOSITORY=URL)

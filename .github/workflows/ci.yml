@@ -57,6 +57,8 @@ jobs:
             build-1.95-${{ matrix.system }}-${{ hashFiles('Cargo.lock') }}-
             build-1.95-${{ matrix.system }}-
       - run: .ci/run
+        env:
+          FRAMELANE_SEED: ${{ github.event_name == 'schedule' && github.run_id || 1 }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
