@@ -68,11 +68,7 @@ pub fn find_click(samples: &[f32], expected: f64) -> Result<f64> {
     let last = samples.len().checked_sub(click.len() + 1);
     let to = (middle + reach).min(last.context("the sound is too short")?);
     let scores: Vec<f64> = (from..=to)
-        .map(|at| {
-            let heard = &samples[at..at + click.len()];
-            let pairs = heard.iter().zip(&click);
-            pairs.map(|(a, b)| f64::from(*a) * f64::from(*b)).sum()
-        })
+        .map(|at| dot_product(&samples[at..at + click.len()], &click))
         .collect();
     let (peak, score) = scores
         .iter()
@@ -83,6 +79,17 @@ pub fn find_click(samples: &[f32], expected: f64) -> Result<f64> {
     let own: f64 = click.iter().map(|s| f64::from(*s) * f64::from(*s)).sum();
     ensure!(score > 0.3 * own, "no click near {expected} s");
     Ok(position(from + peak) / f64::from(RATE))
+}
+
+/// Slice patterns instead of iterators, which are several times slower in the tests' unoptimised build.
+fn dot_product(mut left: &[f32], mut right: &[f32]) -> f64 {
+    let mut sum = 0.0;
+    while let ([a, left_rest @ ..], [b, right_rest @ ..]) = (left, right) {
+        sum += *a as f64 * *b as f64;
+        left = left_rest;
+        right = right_rest;
+    }
+    sum
 }
 
 /// How far a steady tone of `hertz` strays from its own phase anywhere, in samples: a dropped
