@@ -1,6 +1,7 @@
 //! HEIC, and the AVIF images that the media engine cannot read, decoded by libheif.
 
 mod gain_map;
+mod pixels;
 
 use std::fmt::Display;
 use std::fs::File;
@@ -11,10 +12,7 @@ use std::sync::LazyLock;
 use framelane_model::composition::WarningCode;
 use framelane_model::timeline::{MediaInfo, Notice};
 use image::{DynamicImage, RgbaImage};
-use libheif_rs::{
-    ColorPrimaries, ColorSpace, HeifContext, ImageHandle, LibHeif, RgbChroma,
-    TransferCharacteristics,
-};
+use libheif_rs::{ColorPrimaries, HeifContext, ImageHandle, LibHeif, TransferCharacteristics};
 use moxcms::ColorProfile;
 
 use super::downscale::fitted;
@@ -52,9 +50,7 @@ fn read(file: &Path) -> Result<Vec<u8>, RenderError> {
 fn open(bytes: &[u8], max_pixels: u64) -> Result<(HeifContext<'_>, ImageHandle), RenderError> {
     LazyLock::force(&LIBRARY);
     let context = HeifContext::read_from_bytes(bytes);
-    let mut context = context.map_err(|error| invalid(error.message))?;
-    // A task has one slot.
-    context.set_max_decoding_threads(0);
+    let context = context.map_err(|error| invalid(error.message))?;
     let handle = context
         .primary_image_handle()
         .map_err(|error| invalid(error.message))?;
@@ -104,7 +100,7 @@ pub(super) fn probe(file: &Path, max_pixels: u64) -> Result<MediaInfo, RenderErr
 pub(super) fn decode(file: &Path, max_pixels: u64) -> Result<RgbaImage, RenderError> {
     let bytes = read(file)?;
     let (_context, handle) = open(&bytes, max_pixels)?;
-    let mut image = pixels(&handle)?;
+    let mut image = pixels::decode(&bytes, handle.width(), handle.height())?;
     if handle.is_premultiplied_alpha() {
         for pixel in image.pixels_mut() {
             let alpha = u16::from(pixel[3]).max(1);
@@ -118,27 +114,6 @@ pub(super) fn decode(file: &Path, max_pixels: u64) -> Result<RgbaImage, RenderEr
         Some(profile) => icc::to_srgb(DynamicImage::from(image), &profile, None).into_rgba8(),
         None => image,
     })
-}
-
-fn pixels(handle: &ImageHandle) -> Result<RgbaImage, RenderError> {
-    // Never pass options: libheif-rs 0.20 frees them before libheif reads them.
-    let image = LIBRARY.decode(handle, ColorSpace::Rgb(RgbChroma::Rgba), None);
-    let image = image.map_err(|error| invalid(error.message))?;
-    let (width, height) = (handle.width(), handle.height());
-    let mismatch = || {
-        invalid(format!(
-            "its pixels do not match its declared size of {width}×{height}"
-        ))
-    };
-    let plane = image.planes().interleaved;
-    let plane = plane
-        .filter(|plane| (plane.width, plane.height) == (width, height))
-        .ok_or_else(mismatch)?;
-    let rows = plane.data.chunks(plane.stride.max(1));
-    let rows: Vec<_> = rows
-        .filter_map(|row| row.get(..width as usize * 4))
-        .collect();
-    RgbaImage::from_raw(width, height, rows.concat()).ok_or_else(mismatch)
 }
 
 /// The ICC profile, or one for the primaries of the `nclx` box.
