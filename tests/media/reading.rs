@@ -391,9 +391,26 @@ fn sound_is_measured_without_codec_delay() {
 
 #[test]
 fn a_seek_into_intra_refresh_with_b_frames_gives_the_frames_of_a_full_decode() {
+    seeks_equal_a_full_decode("-x264-params intra-refresh=1:keyint=30:bframes=3", 3);
+}
+
+#[test]
+fn a_seek_into_an_open_gop_gives_the_frames_of_a_full_decode() {
+    for encoder in [
+        "-x264-params open-gop=1:keyint=14:b-adapt=0:ref=16",
+        "-x264-params open-gop=1:keyint=5:interlaced=1",
+        "-c:v libx265 -preset ultrafast -x265-params log-level=error:open-gop=1:keyint=14:ref=4",
+        "-c:v mpeg2video -g 14 -bf 2",
+    ] {
+        seeks_equal_a_full_decode(encoder, 11);
+    }
+}
+
+/// Seeks to every `step`th frame of a clip with these encoder options.
+fn seeks_equal_a_full_decode(encoder: &str, step: usize) {
     let dir = tempfile::tempdir().unwrap();
-    let file = dir.path().join("refresh.mp4");
-    let arguments = "-f lavfi -i testsrc2=s=320x180:r=30:d=8 -pix_fmt yuv420p -x264-params intra-refresh=1:keyint=30:bframes=3";
+    let file = dir.path().join("clip.mp4");
+    let arguments = format!("-f lavfi -i testsrc2=s=320x180:r=30:d=8 -pix_fmt yuv420p {encoder}");
     ffmpeg(&Vec::from_iter(arguments.split(' ')), &[], &file);
     let engine = engine();
     let video = engine.probe(&file).unwrap().video.unwrap();
@@ -414,7 +431,8 @@ fn a_seek_into_intra_refresh_with_b_frames_gives_the_frames_of_a_full_decode() {
         })
     };
     assert_eq!(
-        Vec::from_iter((30..238).step_by(3).filter(is_wrong)),
-        [0; 0]
+        Vec::from_iter((30..238).step_by(step).filter(is_wrong)),
+        [0; 0],
+        "{encoder}"
     );
 }

@@ -2,7 +2,7 @@
 //! and give the picture without a flag. Its log goes through `GStreamer`'s, on the thread that
 //! decodes, and names no decoder; who decodes there is noted before each packet.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -35,6 +35,8 @@ const DAMAGE: [&str; 17] = [
     "cabac_max_bin",
     "outside the valid range",
 ];
+/// What gst-libav logs when it drops an intact packet.
+const DROPPED_PACKET: &str = "Couldn't get codec frame";
 /// Ranks that are kept of one decoder.
 const MOST: usize = 100_000;
 
@@ -49,6 +51,16 @@ pub(super) struct DecodeErrors {
 thread_local! {
     /// The decoder that is given a packet on this thread.
     static DECODING: RefCell<Option<Arc<DecodeErrors>>> = const { RefCell::new(None) };
+    static HAS_DROPPED_PACKET: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Whether a decoder on this thread has dropped an intact packet since the last call.
+///
+/// H.264 that starts at a recovery point has a gap in `frame_num`, which libavcodec fills with placeholder frames. When
+/// it frees one, gst-libav forgets the current packet, so the keyframe is lost and its whole GOP is corrupt. Each
+/// attempt closes a part of the gap.
+pub(super) fn take_dropped_packet() -> bool {
+    HAS_DROPPED_PACKET.take()
 }
 
 /// Decoders that decode on threads of their own.
@@ -119,8 +131,10 @@ fn listen() {
         if from != category || level > gst::DebugLevel::Info {
             return;
         }
-        if message.get().is_some_and(|text| is_damage(&text)) {
-            note();
+        match message.get() {
+            Some(text) if is_damage(&text) => note(),
+            Some(text) if text.contains(DROPPED_PACKET) => HAS_DROPPED_PACKET.set(true),
+            _ => {}
         }
     });
 }

@@ -14,6 +14,8 @@ use super::coded::PacketForm;
 /// Times that decoders see: the rank of a packet's presentation time, in these nanoseconds, so
 /// that nothing downstream corrects times that repeat or jitter.
 const STEP: u64 = 40_000_000;
+/// How often the first packet is fed again: once for each of H.264's reference frames.
+const MAX_RETRIES: u32 = 16;
 
 /// A file taken apart, and what of it is fed.
 #[derive(Debug, Clone)]
@@ -88,6 +90,8 @@ struct Cursor {
     next: usize,
     description: Option<u16>,
     bytes: Vec<u8>,
+    /// How often the decoder has dropped the first packet.
+    retries: u32,
 }
 
 /// An `appsrc` with `caps` that hands out the packets of `feeding`.
@@ -110,12 +114,14 @@ pub(super) fn source(
         next: feeding.from,
         description: None,
         bytes: Vec::new(),
+        retries: 0,
         feeding,
     });
     let failed = Arc::clone(fault);
     let callbacks = gst_app::AppSrcCallbacks::builder()
         .need_data(move |source, _| {
             let mut cursor = cursor.lock().unwrap_or_else(PoisonError::into_inner);
+            cursor.rewind_if_dropped();
             match cursor.buffer() {
                 // A refused buffer means that the pipeline is being taken down.
                 Ok(Some(buffer)) => {
@@ -142,6 +148,18 @@ pub(super) fn source(
 }
 
 impl Cursor {
+    /// Returns to the first packet if the decoder has dropped it. The source asks for a packet on the thread that has
+    /// just decoded the previous one.
+    fn rewind_if_dropped(&mut self) {
+        if super::errors::take_dropped_packet()
+            && self.next == self.feeding.from + 1
+            && self.retries < MAX_RETRIES
+        {
+            self.retries += 1;
+            self.next = self.feeding.from;
+        }
+    }
+
     /// The next packet that has bytes.
     fn buffer(&mut self) -> Result<Option<gst::Buffer>, MediaError> {
         loop {

@@ -51,12 +51,13 @@ impl Pictures {
         is_open: bool,
         stall: Duration,
     ) -> Result<Self, MediaError> {
-        let threads = match (feeding.until, is_open) {
-            (Some(_), _) => THREADS,
-            // Slots are what fills the machine. The library's H.264 decoder loses the picture that opens a group when
-            // it begins there with one thread; with two it does not.
-            (None, true) => 2,
-            (None, false) => 1,
+        // Newer decoders drop frames after a start at an open GOP, and frame threads report that too late for a retry.
+        let can_use_threads = !is_open || gst::version() < (1, 23, 0, 0);
+        // Slots are what fills the machine.
+        let threads = if feeding.until.is_some() && can_use_threads {
+            THREADS
+        } else {
+            1
         };
         let decoder = decoder(description, threads)?;
         Self::start(file, feeding, description, &decoder, None, stall)
