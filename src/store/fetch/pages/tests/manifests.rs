@@ -46,7 +46,10 @@ async fn audio_is_not_dropped_without_ffmpeg() {
     let Some(tool) = real() else { return };
     let directory = tempfile::tempdir().unwrap();
     let program = tool.program.display();
-    let lines = format!("exec '{program}' --ffmpeg-location missing \"$@\"");
+    // yt-dlp 2025.04 takes any --ffmpeg-location for a working ffmpeg.
+    std::os::unix::fs::symlink("/bin/false", directory.path().join("ffmpeg")).unwrap();
+    let shadow = directory.path().display();
+    let lines = format!("PATH='{shadow}':$PATH exec '{program}' \"$@\"");
     let tool = script(directory.path(), &lines).await;
     let error = embed(&tool, &limits(), "/both.mpd").await.unwrap_err();
     assert_eq!(error.code(), "import_unsupported", "{error}");
