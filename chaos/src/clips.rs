@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
 
-use crate::fixture::Fixture;
+use crate::fixture::{Fixture, frame_durations};
 
 use crate::measure::sound::{RATE, click, narrow};
 
@@ -91,6 +91,7 @@ pub async fn numbered(to: &Path, timing: Timing, frames: u16) -> Result<()> {
     if timing == Timing::Variable {
         let filter = "settb=1/1000,setpts='N*33+mod(N*17,25)'";
         arguments.extend(["-vf", filter, "-enc_time_base", "1:1000"].map(str::to_owned));
+        arguments.extend(["-bsf:v".to_owned(), frame_durations(1.0 / 30.0)]);
     }
     arguments.extend(["-fps_mode", "passthrough"].map(str::to_owned));
     arguments.extend(h264(250));

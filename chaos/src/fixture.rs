@@ -22,22 +22,65 @@ const COLOR_TAGS: [(&str, &str, &str); 4] = [
 /// Encoders and filters that distributions' builds have, and that others, such as conda-forge's, may lack.
 const OPTIONAL: [&str; 4] = ["libtheora", "libvorbis", "libwebp", "zscale"];
 
-/// Each ffmpeg on `PATH`, with the names of its encoders and filters.
-static BUILDS: LazyLock<Vec<(PathBuf, HashSet<String>)>> = LazyLock::new(|| {
+/// A bitstream filter for video that `setpts` has retimed. In ffmpeg 7.1, such frames have no duration, so that an MP4's
+/// edit list ends before the last one.
+pub(crate) fn frame_durations(seconds: f64) -> String {
+    format!("setts=pts=PTS:dts=DTS:duration='if(DURATION,DURATION,{seconds}/TB)'")
+}
+
+/// Each ffmpeg on `PATH`.
+static BUILDS: LazyLock<Vec<Build>> = LazyLock::new(|| {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let builds = std::env::split_paths(&path).filter_map(|directory| {
-        let program = directory.join("ffmpeg");
-        let mut names = HashSet::new();
-        for list in ["-encoders", "-filters"] {
-            let output = Command::new(&program).arg(list).output().ok()?;
-            for line in String::from_utf8_lossy(&output.stdout).lines() {
-                names.extend(line.split_whitespace().nth(1).map(str::to_owned));
-            }
-        }
-        Some((program, names))
-    });
-    builds.collect()
+    std::env::split_paths(&path)
+        .filter_map(|directory| Build::probe(directory.join("ffmpeg")))
+        .collect()
 });
+
+struct Build {
+    program: PathBuf,
+    /// The names of its encoders and filters.
+    components: HashSet<String>,
+    /// The major version of its libavformat.
+    libavformat: u32,
+}
+
+impl Build {
+    fn probe(program: PathBuf) -> Option<Self> {
+        let print = |option: &str| {
+            let output = Command::new(&program).arg(option).output().ok()?;
+            String::from_utf8(output.stdout).ok()
+        };
+        let versions = print("-version")?;
+        let (_, version) = versions.split_once("\nlibavformat")?;
+        let lists = print("-encoders")? + &print("-filters")?;
+        let names = lists
+            .lines()
+            .filter_map(|line| line.split_whitespace().nth(1));
+        Some(Self {
+            program,
+            components: names.map(str::to_owned).collect(),
+            libavformat: version.split('.').next()?.trim().parse().ok()?,
+        })
+    }
+
+    /// The first build that has the optional components in `arguments`.
+    fn select(arguments: &[impl AsRef<str>]) -> Result<&'static Self> {
+        let needed: Vec<&str> = OPTIONAL
+            .into_iter()
+            .filter(|name| arguments.iter().any(|word| word.as_ref().contains(name)))
+            .collect();
+        BUILDS
+            .iter()
+            .find(|build| needed.iter().all(|name| build.components.contains(*name)))
+            .with_context(|| format!("found no ffmpeg with {needed:?} on PATH; run .ci/setup test"))
+    }
+}
+
+/// Whether the ffmpeg for these encoder options writes Matroska's `CodecDelay` as RFC 9559 defines it. 5.1 writes it
+/// only for Opus, and leaves it out of the timestamps.
+pub(crate) fn declares_codec_delay(encoders: &[&str]) -> bool {
+    Build::select(encoders).is_ok_and(|build| build.libavformat >= 60)
+}
 
 /// An ffmpeg command that writes one file, its last argument.
 #[derive(Debug)]
@@ -74,7 +117,9 @@ impl Fixture {
         }
         if !parameters.is_empty() {
             let filter = format!("setparams={}", parameters.join(":"));
-            if let Some(filters) = last_value(&mut arguments, "-vf") {
+            let is_complex = arguments.iter().any(|word| word == "-filter_complex");
+            let option = if is_complex { "-filter_complex" } else { "-vf" };
+            if let Some(filters) = last_value(&mut arguments, option) {
                 *filters = format!("{filters},{filter}");
             } else {
                 let file = arguments.len() - 1;
@@ -82,7 +127,7 @@ impl Fixture {
             }
         }
         Ok(Self {
-            program: program_for(&arguments)?,
+            program: Build::select(&arguments)?.program.display().to_string(),
             arguments,
             tags,
         })
@@ -127,21 +172,6 @@ pub async fn write(arguments: impl IntoIterator<Item: AsRef<OsStr>>) -> Result<(
 fn last_value<'a>(arguments: &'a mut [String], option: &str) -> Option<&'a mut String> {
     let index = arguments.iter().rposition(|word| word == option)?;
     arguments.get_mut(index + 1)
-}
-
-fn program_for(arguments: &[String]) -> Result<String> {
-    let needed: Vec<&str> = OPTIONAL
-        .into_iter()
-        .filter(|name| arguments.iter().any(|word| word.contains(name)))
-        .collect();
-    if needed.is_empty() {
-        return Ok("ffmpeg".to_owned());
-    }
-    let (program, _) = BUILDS
-        .iter()
-        .find(|(_, names)| needed.iter().all(|name| names.contains(*name)))
-        .with_context(|| format!("no ffmpeg on PATH has {needed:?}; run .ci/setup test"))?;
-    Ok(program.display().to_string())
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ use super::Recording;
 use super::canvas::{CLICKS, SECONDS};
 use super::films::Film;
 use super::tables::{DROPPED, Edit, GROUP, HOLD, LATE, MIDDLE, PIECES, Part, Rate, Start, TRIM};
+use crate::fixture::declares_codec_delay;
 
 /// Times closer than this to a picture's begin may show it or the one before: containers round to
 /// milliseconds, and one more is the product's own tolerance.
@@ -148,6 +149,12 @@ pub fn count(rate: Rate) -> u16 {
     }
 }
 
+/// Whether the file is Matroska with a correct `CodecDelay`.
+fn has_codec_delay(film: &Film) -> bool {
+    matches!(film.container.name, "mkv" | "mkvmerge")
+        && declares_codec_delay(&[film.codec.arguments, film.sound.1])
+}
+
 /// Seconds of the coder's delay in front of the sound that nothing in the file declares.
 fn undeclared(film: &Film) -> f64 {
     let samples = match (film.container.name, film.sound.0) {
@@ -157,7 +164,7 @@ fn undeclared(film: &Film) -> f64 {
         // mkvmerge counts Vorbis' first packet half as long as it is, and keeps Opus' delay in times
         // from which the writer before it has taken it.
         ("mkvmerge", "vorbis") if film.start == Start::SoundLate => -64,
-        ("mkvmerge", "opus") if film.start == Start::SoundLate => -312,
+        ("mkvmerge", "opus") if film.start == Start::SoundLate && !has_codec_delay(film) => -312,
         _ => 0,
     };
     f64::from(samples) / f64::from(film.sample_rate)
@@ -231,7 +238,7 @@ fn shift(film: &Film) -> f64 {
         "ts" | "m2ts" | "ps" | "mkv" | "mkvmerge"
     );
     let samples = match film.sound.0 {
-        _ if is_known || !moves => 0,
+        _ if is_known || !moves || has_codec_delay(film) => 0,
         "aac" => 1024,
         "mp3" => 1105,
         "mp2" => 481,
@@ -273,7 +280,10 @@ fn warnings(film: &Film, shown: &[(f64, f64, u16)]) -> Vec<&'static str> {
 
 /// What must be heard of a file of sound alone.
 pub fn of_recording(recording: &Recording) -> Truth {
-    let undeclared = f64::from(recording.kind.undeclared) / f64::from(recording.sample_rate);
+    let kind = &recording.kind;
+    let is_declared = kind.extension == "mka" && declares_codec_delay(&[kind.arguments]);
+    let samples = if is_declared { 0 } else { kind.undeclared };
+    let undeclared = f64::from(samples) / f64::from(recording.sample_rate);
     Truth {
         part: (recording.part == Part::Middle).then_some(MIDDLE),
         pictures: None,

@@ -109,8 +109,20 @@ async fn encode(film: &Film, muxer: &str, stock: &Stock, to: &Path) -> Result<()
     if film.has_sound() {
         all.extend(sound(film.layout, film.sample_rate));
     }
+    let mut bitstream_filters = Vec::new();
+    if film.rate == Rate::Variable || film.start == Start::PicturesLate {
+        bitstream_filters.push(fixture::frame_durations(match film.rate {
+            Rate::Constant(numerator, denominator, _) => {
+                f64::from(denominator) / f64::from(numerator)
+            }
+            Rate::Variable => 1.0 / 30.0,
+        }));
+    }
     if film.start == Start::BetweenKeyframes {
-        all.extend(["-bsf:v".to_owned(), format!("noise=drop='lt(n,{DROPPED})'")]);
+        bitstream_filters.push(format!("noise=drop='lt(n,{DROPPED})'"));
+    }
+    if !bitstream_filters.is_empty() {
+        all.extend(["-bsf:v".to_owned(), bitstream_filters.join(",")]);
     }
     if film.start == Start::Offset {
         all.extend(words("-output_ts_offset 10"));
@@ -158,7 +170,7 @@ fn pictures(film: &Film) -> Arguments {
     let mut all = words("-fps_mode passthrough");
     if film.rate == Rate::Variable {
         filter.push_str(",settb=1/1000,setpts='N*33+mod(N*17,25)'");
-        all.extend(words("-enc_time_base 1:1000"));
+        all.extend(words("-enc_time_base:v 1:1000"));
     }
     if film.start == Start::PicturesLate {
         filter.push_str(&format!(",setpts='PTS+round({}/TB)'", film.pictures_late()));
