@@ -5,10 +5,20 @@ use std::path::Path;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 
-const RANDOM_INPUTS: usize = 20_000;
 /// The longest random input, as in bolero's generator.
 const RANDOM_BYTES: usize = 64;
 const EDITED_INPUTS: usize = 50;
+
+/// The number of random inputs, which takes each target a second or two.
+fn random_inputs(target: &str) -> usize {
+    match target {
+        "expressions" => 400,
+        "rows" | "scripts" => 2_000,
+        "apng" | "captions" | "gif" | "heif" | "pictures" | "svg" | "webp" => 7_000,
+        "requests" => 150_000,
+        _ => 25_000,
+    }
+}
 
 /// Runs a target on its seeded inputs, and saves the first one that panics.
 pub(crate) fn check(target: &str, run: fn(&[u8])) {
@@ -28,7 +38,7 @@ pub(crate) fn check(target: &str, run: fn(&[u8])) {
     };
 
     // Slices of one buffer, because an unoptimised generator is slower than the parsers.
-    let mut noise = vec![0; RANDOM_INPUTS + RANDOM_BYTES - 1];
+    let mut noise = vec![0; random_inputs(target) + RANDOM_BYTES - 1];
     rng.fill(&mut noise[..]);
     for window in noise.windows(RANDOM_BYTES) {
         check(&window[..rng.random_range(0..=RANDOM_BYTES)]);
