@@ -43,6 +43,13 @@ impl Splicer {
             let mut splicer = splicer.lock().unwrap_or_else(PoisonError::into_inner);
             match &mut info.data {
                 Some(gst::PadProbeData::Buffer(buffer)) => splicer.packet(buffer.make_mut()),
+                // Segments share their codec data, but the demuxer guesses each one's frame rate. For new caps, the muxer
+                // of GStreamer 1.26 would add a sample description.
+                Some(gst::PadProbeData::Event(event))
+                    if event.type_() == gst::EventType::Caps && splicer.packet > 0 =>
+                {
+                    return gst::PadProbeReturn::Handled;
+                }
                 Some(gst::PadProbeData::Event(event)) => splicer.event(event),
                 _ => {}
             }
