@@ -12,7 +12,7 @@ use crate::sound::loudness::{BLOCK, Gain, Level, Millibels, integrated};
 use crate::{Loudness, MixPlan};
 
 /// The limiter's highest ceiling, by the number of a chunk's encodes that overshot. Its length limits the encodes.
-const CEILINGS: [Millibels; 6] = [-200, -200, -250, -300, -400, -600];
+const CEILINGS: [Millibels; 7] = [-200, -200, -250, -300, -350, -400, -600];
 const CEILING_STEP: Millibels = 50;
 /// Make-up gain that a ceiling below the highest may cost. More would flatten the audio just to save an encode.
 const MAX_HEADROOM_COST: Millibels = 100;
@@ -187,7 +187,7 @@ impl<'a> Normalizer<'a> {
             if cut > 0 {
                 *self.gain.cuts.entry(block).or_default() += cut;
             }
-            // Priming delays the file, so the peak may belong to the previous block.
+            // Priming may delay the file, so the peak may belong to the previous block.
             if block > 0 && cut > previous_cut {
                 *self.gain.cuts.entry(block - 1).or_default() += cut - previous_cut;
             }

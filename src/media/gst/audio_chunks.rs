@@ -10,7 +10,7 @@ use framelane_model::plan::MixChunk;
 
 use super::audio_decode::AudioReader;
 use super::mixer::Mixer;
-use super::moov::{Intended, Priming};
+use super::moov::{Intended, Priming, framing};
 use super::sound_writer::SoundWriter;
 use super::{GstEngine, copy};
 use crate::MediaError;
@@ -212,7 +212,15 @@ pub(super) fn encode_from(
     }
     let mut reader = AudioReader::open(out, 0, 0, stall)?;
     let mut meter = Meter::new()?;
-    let mut preroll = vec![[0.0; 2]; count(encode.range.start - encoded.start)];
+    // Short audio is measured without its priming, as a player decodes it: one block that crosses the gate changes its
+    // loudness by tenths of a unit. One of several chunks is measured by the packets that the output takes from it.
+    let is_whole = encode.range.start == 0 && encode.is_last;
+    let skipped = if is_whole {
+        framing(encode.codec).1
+    } else {
+        encode.range.start - encoded.start
+    };
+    let mut preroll = vec![[0.0; 2]; count(skipped)];
     reader.read(&mut preroll)?;
     if let Some(last) = preroll.rchunks(count(BLOCK)).next() {
         meter.measure(last)?;

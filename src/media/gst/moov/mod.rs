@@ -17,8 +17,8 @@ use mp4_atom::{Atom, Co64, Decode, Encode, Ftyp, Moov, Stbl, Stco, StszSamples, 
 use super::super::MediaError;
 use framelane_model::composition::time::FrameRate;
 use framelane_model::output::{Container, SoundCodec};
-pub(super) use times::reorder_delay;
 use times::retime;
+pub(super) use times::{framing, reorder_delay};
 
 /// Samples of sound a second in everything we write.
 pub(super) use framelane_model::output::SAMPLE_RATE as SOUND_RATE;
@@ -85,9 +85,9 @@ pub(super) fn priming(path: &Path, samples: u64) -> Result<Priming, MediaError> 
     let mut file = BufReader::new(File::open(path)?);
     let layout = layout(&mut file, 0)?;
     let total = read_index(&mut file, &layout)?.moov.mvhd.duration;
-    Ok(Priming::Hidden(total.saturating_sub(
-        samples + times::framing(SoundCodec::Aac).1,
-    )))
+    Ok(Priming::Hidden(
+        total.saturating_sub(samples + framing(SoundCodec::Aac).1),
+    ))
 }
 
 /// Copies `from` to `to` with an exact index in front, and returns what the picture track holds.

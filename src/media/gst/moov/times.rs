@@ -11,7 +11,7 @@ use framelane_model::composition::time::FrameRate;
 use framelane_model::output::SoundCodec;
 
 /// Samples in a packet, and those that a decoder gives before the first sound.
-pub(super) const fn framing(codec: SoundCodec) -> (u64, u64) {
+pub(in crate::gst) const fn framing(codec: SoundCodec) -> (u64, u64) {
     match codec {
         SoundCodec::Aac => (1024, 1024),
         SoundCodec::Opus => (960, 312),
