@@ -406,6 +406,22 @@ fn a_seek_into_an_open_gop_gives_the_frames_of_a_full_decode() {
     }
 }
 
+#[test]
+fn a_seek_finds_the_parameter_sets_of_an_earlier_keyframe() {
+    let dir = tempfile::tempdir().unwrap();
+    let open_gop = ["-x264-params", "open-gop=1:keyint=16:scenecut=0:b-adapt=0"];
+    let clip = numbered_clip(dir.path(), "a.mp4", "30", 60, &open_gop);
+    let remuxed = dir.path().join("a.ts");
+    ffmpeg(&["-i", clip.to_str().unwrap(), "-c", "copy"], &[], &remuxed);
+    let (_, video) = probed(&remuxed);
+    for index in [16, 31, 50] {
+        let mut reader = engine().open(&remuxed, &video, index).unwrap();
+        let frame = reader.frame(index).unwrap();
+        let luma = &frame.planes[0];
+        assert_eq!(number_of(&luma.data, luma.stride, 1), index);
+    }
+}
+
 /// Seeks to every `step`th frame of a clip with these encoder options.
 fn seeks_equal_a_full_decode(encoder: &str, step: usize) {
     let dir = tempfile::tempdir().unwrap();

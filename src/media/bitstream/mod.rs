@@ -146,6 +146,25 @@ pub fn is_disposable(codec: &Codec, config: &[u8], packet: &[u8]) -> bool {
     }
 }
 
+/// The parameter sets in a packet of an Annex B stream, with start codes. `None` if it has no SPS.
+#[cfg(feature = "gst")]
+pub(crate) fn inband_parameter_sets(codec: &Codec, packet: &[u8]) -> Option<Vec<u8>> {
+    let mut sets = Vec::new();
+    let mut has_sps = false;
+    for unit in nal::units(nal::Form::StartCodes, packet) {
+        let header = unit.first().copied().unwrap_or(0);
+        match (codec, header & 0x1f, (header >> 1) & 0x3f) {
+            (Codec::H264ByteStream, 7, _) | (Codec::H265ByteStream, _, 33) => has_sps = true,
+            // PPS, and H.265's VPS.
+            (Codec::H264ByteStream, 8, _) | (Codec::H265ByteStream, _, 32 | 34) => {}
+            _ => continue,
+        }
+        sets.extend_from_slice(&[0, 0, 0, 1]);
+        sets.extend_from_slice(unit);
+    }
+    has_sps.then_some(sets)
+}
+
 /// The `av1C` record (AV1 in ISOBMFF §2.3) of a stream of 8-bit 4:2:0 that begins with `packet`.
 #[must_use]
 pub fn av1_record(packet: &[u8]) -> Option<Vec<u8>> {

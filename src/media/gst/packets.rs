@@ -211,8 +211,35 @@ impl Cursor {
                     continue;
                 }
             }
+            if self.description.is_none() {
+                self.prepend_parameter_sets(track, index)?;
+            }
             return Ok(Some(self.wrapped(track, packet, index)));
         }
+    }
+
+    /// Gives the first packet of an Annex B stream the latest parameter sets, if it has none. A remux to MPEG-TS
+    /// repeats them only at IDR frames, and an open GOP starts at another keyframe.
+    fn prepend_parameter_sets(&mut self, track: &Track, index: usize) -> Result<(), MediaError> {
+        let codec = track
+            .description(index)
+            .map(|description| &description.codec);
+        let Some(codec @ (Codec::H264ByteStream | Codec::H265ByteStream)) = codec else {
+            return Ok(());
+        };
+        if bitstream::inband_parameter_sets(codec, &self.bytes).is_some() {
+            return Ok(());
+        }
+        let earlier = track.packets.iter().take(index).rev();
+        let mut bytes = Vec::new();
+        for keyframe in earlier.filter(|packet| packet.flags.is_sync) {
+            self.packets.read(track, keyframe, &mut bytes)?;
+            if let Some(sets) = bitstream::inband_parameter_sets(codec, &bytes) {
+                self.bytes.splice(..0, sets);
+                break;
+            }
+        }
+        Ok(())
     }
 
     fn wrapped(&mut self, track: &Track, packet: &Packet, index: usize) -> gst::Buffer {
