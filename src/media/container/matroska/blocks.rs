@@ -105,7 +105,14 @@ impl Blocks {
             .zip(self.sounds)
             .map(|(mut entry, sound)| {
                 if entry.track.kind == TrackKind::Audio {
-                    entry.track.lead = samples(&entry.track, entry.codec_delay);
+                    // ffmpeg 8 declares Vorbis' first packet as the delay, but that packet yields no samples to cut.
+                    let track = &entry.track;
+                    let is_vorbis = track
+                        .description(0)
+                        .is_some_and(|one| one.codec == Codec::Vorbis);
+                    let first = track.packets.first().filter(|_| is_vorbis);
+                    let empty = first.map_or(0, |packet| u64::from(packet.duration));
+                    entry.track.lead = samples(track, entry.codec_delay.saturating_sub(empty));
                 }
                 if let Some(sound) = sound {
                     lengths::count(&mut entry.track, &sound.laced, tick);
