@@ -88,13 +88,15 @@ fn an_animation_that_lacks_its_end_keeps_its_last_picture() {
         let arguments: Vec<&str> = arguments.split_whitespace().collect();
         ffmpeg(&arguments, &frames, &file);
         let bytes = std::fs::read(&file).unwrap();
-        std::fs::write(&file, &bytes[..bytes.len() - 40]).unwrap();
-        let info = probe_image(&file, 1000).unwrap();
-        assert_eq!(info.notices[0].code, "source_damaged", "{name}");
-        let last = info.video.unwrap().frames.len() - 1;
-        let mut pictures = Animation::open(&file, 1000, 0).unwrap();
-        for number in 0..=last + 3 {
-            pictures.picture(number).unwrap();
+        for missing in [25, 40] {
+            std::fs::write(&file, &bytes[..bytes.len() - missing]).unwrap();
+            let info = probe_image(&file, 1000).unwrap();
+            assert_eq!(info.notices[0].code, "source_damaged", "{name}");
+            let last = info.video.unwrap().frames.len() - 1;
+            let mut pictures = Animation::open(&file, 1000, 0).unwrap();
+            for number in 0..=last + 3 {
+                pictures.picture(number).unwrap();
+            }
         }
     }
 }

@@ -43,7 +43,8 @@ pub(super) fn course(file: &Path, max_pixels: u64) -> Result<Option<Course>, Ren
     }
     Ok((declared > 1).then(|| Course {
         size: apng.size(),
-        is_damaged: lengths.len() < declared,
+        // The file may also end within the last frame's data.
+        is_damaged: lengths.len() < declared || apng.reader.finish().is_err(),
         lengths,
     }))
 }
