@@ -17,7 +17,7 @@ fn colours_and_alpha_of_both_depths_come_back() {
     ] {
         let file = dir.path().join(name);
         let filter = format!(
-            "[0]split[a][b];[a]format={color}[color];[b]alphaextract,format={alpha}[alpha]"
+            "[0]split[a][b];[a]format={color}[color];[b]alphaextract,format={alpha},setparams=colorspace=unknown[alpha]"
         );
         let raw = "-f rawvideo -pix_fmt rgba -s 32x32 -i - -filter_complex";
         let coded = "-map [color] -map [alpha] -frames:v 1 -c:v libaom-av1 -still-picture 1 -crf 5";

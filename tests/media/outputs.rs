@@ -174,8 +174,12 @@ fn every_codec_and_container_keeps_every_frame_at_its_time() {
         }
         let stream = probed(&file, "stream=codec_name,nb_read_frames,color_space");
         let lines: Vec<&str> = stream.lines().collect();
-        // The encoder of AV1 leaves the colours out of the stream, and the tool reads them there; the container has them.
-        let color = if codec == Av1 { "unknown" } else { "bt709" };
+        // The AV1 encoder leaves the colours out of the bitstream. Only newer ffprobes then report the container's.
+        let color = if codec == Av1 && lines[0].contains("unknown") {
+            "unknown"
+        } else {
+            "bt709"
+        };
         assert_eq!(lines[0], format!("{name},{color},{FRAMES}"), "{case}");
         assert_eq!(lines.len(), 2, "{case}: {stream}");
         let times = probed(&file, "packet=pts_time,stream_index");

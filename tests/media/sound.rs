@@ -157,7 +157,18 @@ fn clicks_of_every_way_of_writing_sound_stay_within_a_millisecond() {
         ("s32.mov", &["-c:a", "pcm_s32be"]),
         ("ima.mov", &["-c:a", "adpcm_ima_qt"]),
         ("alac.m4a", &["-c:a", "alac"]),
-        ("flac.mp4", &["-c:a", "flac", "-strict", "-2"]),
+        // With `-strict -2`, ffmpeg 6 would write 32 bits, which Debian 12 cannot decode.
+        (
+            "flac.mp4",
+            &[
+                "-c:a",
+                "flac",
+                "-strict",
+                "-2",
+                "-bits_per_raw_sample",
+                "24",
+            ],
+        ),
         ("opus.mp4", &["-c:a", "libopus"]),
         ("mp3.mp4", &["-c:a", "libmp3lame"]),
         ("flac.ogg", &["-c:a", "flac"]),

@@ -151,7 +151,7 @@ pub fn count(rate: Rate) -> u16 {
 
 /// Whether the file is Matroska with a correct `CodecDelay`.
 fn has_codec_delay(film: &Film) -> bool {
-    matches!(film.container.name, "mkv" | "mkvmerge")
+    matches!(film.container.name, "mkv" | "mkvmerge" | "webm")
         && declares_codec_delay(&[film.codec.arguments, film.sound.1])
 }
 
@@ -161,10 +161,12 @@ fn undeclared(film: &Film) -> f64 {
         ("avi", "mp3") => 1105,
         ("avi" | "gst-ts", "mp2") => 481,
         ("avi", "ac3") => 256,
+        // ffmpeg rounds up both the first packet's 293.5 ms and the delay's 6.5 ms, and writes 301.
+        (_, "opus") if film.start == Start::SoundLate && has_codec_delay(film) => 48,
         // mkvmerge counts Vorbis' first packet half as long as it is, and keeps Opus' delay in times
         // from which the writer before it has taken it.
         ("mkvmerge", "vorbis") if film.start == Start::SoundLate => -64,
-        ("mkvmerge", "opus") if film.start == Start::SoundLate && !has_codec_delay(film) => -312,
+        ("mkvmerge", "opus") if film.start == Start::SoundLate => -312,
         _ => 0,
     };
     f64::from(samples) / f64::from(film.sample_rate)
