@@ -50,7 +50,7 @@ jobs:
         with:
           path: |
             ~/.cache/framelane-build
-            ~/.cargo/registry
+            ${{ matrix.container && '/usr/local/cargo' || '~/.cargo' }}/registry
             ~/.local/share/framelane/fonts
           key: build-1.95-${{ matrix.system }}-${{ hashFiles('Cargo.lock') }}-${{ github.sha }}
           restore-keys: |
