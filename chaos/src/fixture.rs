@@ -23,9 +23,10 @@ const COLOR_TAGS: [(&str, &str, &str); 4] = [
 const OPTIONAL: [&str; 4] = ["libtheora", "libvorbis", "libwebp", "zscale"];
 
 /// A bitstream filter for video that `setpts` has retimed. In ffmpeg 7.1, such frames have no duration, so that an MP4's
-/// edit list ends before the last one.
-pub(crate) fn frame_durations(seconds: f64) -> String {
-    format!("setts=pts=PTS:dts=DTS:duration='if(DURATION,DURATION,{seconds}/TB)'")
+/// edit list ends before the last one. 5.1 needs none, and its filter would use the wrong time base.
+pub(crate) fn frame_durations(encoders: &[&str], seconds: f64) -> Option<String> {
+    let filter = format!("setts=pts=PTS:dts=DTS:duration='if(DURATION,DURATION,{seconds}/TB)'");
+    (Build::select(encoders).ok()?.libavformat >= 60).then_some(filter)
 }
 
 /// Each ffmpeg on `PATH`.

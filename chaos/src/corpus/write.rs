@@ -111,12 +111,12 @@ async fn encode(film: &Film, muxer: &str, stock: &Stock, to: &Path) -> Result<()
     }
     let mut bitstream_filters = Vec::new();
     if film.rate == Rate::Variable || film.start == Start::PicturesLate {
-        bitstream_filters.push(fixture::frame_durations(match film.rate {
-            Rate::Constant(numerator, denominator, _) => {
-                f64::from(denominator) / f64::from(numerator)
-            }
+        let seconds = match film.rate {
+            Rate::Constant(numerator, denominator, _) => f64::from(denominator) / f64::from(numerator),
             Rate::Variable => 1.0 / 30.0,
-        }));
+        };
+        let encoders = [film.codec.arguments, film.sound.1];
+        bitstream_filters.extend(fixture::frame_durations(&encoders, seconds));
     }
     if film.start == Start::BetweenKeyframes {
         bitstream_filters.push(format!("noise=drop='lt(n,{DROPPED})'"));
