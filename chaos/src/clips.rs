@@ -91,7 +91,9 @@ pub async fn numbered(to: &Path, timing: Timing, frames: u16) -> Result<()> {
     if timing == Timing::Variable {
         let filter = "settb=1/1000,setpts='N*33+mod(N*17,25)'";
         arguments.extend(["-vf", filter, "-enc_time_base", "1:1000"].map(str::to_owned));
-        if let Some(filter) = frame_durations(&[], 1.0 / 30.0) { arguments.extend(["-bsf:v".to_owned(), filter]); }
+        if let Some(filter) = frame_durations(&[], 1.0 / 30.0) {
+            arguments.extend(["-bsf:v".to_owned(), filter]);
+        }
     }
     arguments.extend(["-fps_mode", "passthrough"].map(str::to_owned));
     arguments.extend(h264(250));

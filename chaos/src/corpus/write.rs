@@ -112,7 +112,9 @@ async fn encode(film: &Film, muxer: &str, stock: &Stock, to: &Path) -> Result<()
     let mut bitstream_filters = Vec::new();
     if film.rate == Rate::Variable || film.start == Start::PicturesLate {
         let seconds = match film.rate {
-            Rate::Constant(numerator, denominator, _) => f64::from(denominator) / f64::from(numerator),
+            Rate::Constant(numerator, denominator, _) => {
+                f64::from(denominator) / f64::from(numerator)
+            }
             Rate::Variable => 1.0 / 30.0,
         };
         let encoders = [film.codec.arguments, film.sound.1];
