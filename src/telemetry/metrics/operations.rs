@@ -1,4 +1,4 @@
-//! Metrics of renders, tasks, workers and the Raft group.
+//! Metrics of renders, tasks, workers, background loops and the Raft group.
 
 use std::time::Duration;
 
@@ -21,6 +21,22 @@ const MEMBER_UP: &str = "framelane_raft_member_up";
 const MEMBER_LAG: &str = "framelane_raft_member_lag_entries";
 const QUORUM: &str = "framelane_raft_quorum";
 const TOLERANCE: &str = "framelane_raft_failure_tolerance";
+const LOOP_FAILURES: &str = "framelane_loop_failures_total";
+
+/// The background loops over stored items.
+const LOOPS: [&str; 11] = [
+    "retention",
+    "deletions",
+    "eviction",
+    "relief",
+    "orphans",
+    "uploads",
+    "event_bodies",
+    "resealing",
+    "batch_feed",
+    "deliveries",
+    "node_cache",
+];
 
 /// Failure codes come from workers, so any other is counted as `other`.
 const FAILURE_CODES: [&str; 12] = [
@@ -79,6 +95,13 @@ pub(super) fn register() {
         TOLERANCE,
         "Further coordinator failures that keep the quorum"
     );
+    describe_counter!(
+        LOOP_FAILURES,
+        "Items that a background loop failed to process, by loop"
+    );
+    for name in LOOPS {
+        counter!(LOOP_FAILURES, "loop" => name).increment(0);
+    }
     let failures = FAILURE_CODES.map(|code| ("failed", code));
     for (status, code) in failures
         .into_iter()
@@ -127,6 +150,12 @@ pub fn attempt_ended(kind: &str, outcome: &'static str) {
 
 pub fn task_duration(kind: &str, duration: Duration) {
     histogram!(TASK_SECONDS, "kind" => kind.to_owned()).record(duration);
+}
+
+/// An item of the background loop `name` failed or timed out.
+pub fn loop_item_failed(name: &'static str) {
+    debug_assert!(LOOPS.contains(&name), "{name} is not in LOOPS");
+    counter!(LOOP_FAILURES, "loop" => name).increment(1);
 }
 
 pub fn lease_expired() {
