@@ -154,7 +154,7 @@ impl Provider {
         let mut own_errors = 0;
         let mut is_alone = true;
         loop {
-            let permit = self.throttle.acquire().await;
+            let permit = self.throttle.acquire(self.voice(request)).await;
             if !billing.charge(super::tasks::usage(request)) {
                 drop(permit);
                 // The node is handing the task back, and drops this future.
@@ -210,6 +210,10 @@ impl Provider {
         }
     }
 
+    fn voice<'a>(&'a self, request: &'a SynthesisRequest) -> &'a str {
+        request.voice.as_deref().unwrap_or(&self.settings.voice)
+    }
+
     /// Whether it has ever responded to a node, so that a failed connection is an outage rather than a wrong URL.
     async fn has_responded(&self, store: &dyn ObjectStore) -> bool {
         let marker = keys::provider_responded(self.digest());
@@ -232,11 +236,7 @@ impl Provider {
         store: &dyn ObjectStore,
         request: &SynthesisRequest,
     ) -> Result<Recording, CallError> {
-        let voice = request
-            .voice
-            .as_ref()
-            .unwrap_or(&self.settings.voice)
-            .clone();
+        let voice = self.voice(request).to_owned();
         let (path, body) = self.settings.request(&voice, request);
         let sent = self
             .client
