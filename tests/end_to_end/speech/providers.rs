@@ -153,6 +153,10 @@ async fn respond(
             let error = json!({"detail": {"code": "paid_plan_required"}});
             return (StatusCode::PAYMENT_REQUIRED, Json(error)).into_response();
         }
+        "exhausted" => {
+            let error = json!({"type": "insufficient_quota", "code": "credit_balance_exhausted"});
+            return (StatusCode::TOO_MANY_REQUESTS, Json(json!({"error": error}))).into_response();
+        }
         "gateway" => {
             let message = "OpenAIException - You exceeded your current quota";
             let error = json!({"error": {"code": "429", "message": message}});
@@ -191,6 +195,7 @@ async fn failures_are_named_without_the_key() -> Result<()> {
         ("busy", "\"status\":\"completed\""),
         ("throttled", "retry in 3600 s"),
         ("unpaid", "(paid_plan_required); check the account"),
+        ("exhausted", "(credit_balance_exhausted); check the account"),
         ("gateway", "check the account"),
         ("mute", "is silent"),
         ("moved", "redirects are not followed"),

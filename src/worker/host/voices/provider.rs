@@ -25,12 +25,26 @@ pub(super) const MAX_RESPONSE: usize = 64 << 20;
 const MAX_OWN_ERRORS: u32 = 2;
 /// How long a text is repeated that gets a 500 while no other call shows whether the provider is down.
 const LONE_ERROR_TIMEOUT: Duration = Duration::from_secs(60);
-/// Error codes of an account without credit, which may come with 401, 402 or 429.
-const NO_CREDIT: [&str; 3] = [
+/// Error codes and types of an account without credit, which may come with 400, 401, 402 or 429.
+const NO_CREDIT: &[&str] = &[
+    // OpenAI.
     "insufficient_quota",
+    "credit_balance_exhausted",
+    "billing_hard_limit_reached",
+    "billing_not_active",
+    "organization_spend_limit_exceeded",
+    "organization_usage_limit_exceeded",
+    "project_spend_limit_exceeded",
+    // ElevenLabs.
     "quota_exceeded",
     "insufficient_credits",
+    "payment_issue",
+    "payment_required",
+    // LiteLLM.
+    "budget_exceeded",
 ];
+/// Parts of the messages for such an account. A gateway may drop the code.
+const NO_CREDIT_MESSAGES: [&str; 2] = ["exceeded your current quota", "no credits remaining"];
 
 /// A configured service.
 pub struct Provider {
@@ -287,18 +301,7 @@ impl Provider {
         let retry_after = retry_after(response.headers()).unwrap_or_default();
         let body: Value = serde_json::from_slice(&bounded(response).await.unwrap_or_default())
             .unwrap_or_default();
-        let codes = [
-            &body["error"]["code"],
-            &body["detail"]["status"],
-            &body["detail"]["code"],
-        ];
-        let mut codes = codes.into_iter().filter_map(Value::as_str);
-        // A gateway such as LiteLLM keeps only the upstream message. Google uses the same sentence for a rate limit.
-        let message = body["error"]["message"].as_str().unwrap_or_default();
-        let lacks_credit = codes.clone().any(|code| NO_CREDIT.contains(&code))
-            || message.contains("OpenAIException")
-                && message.contains("exceeded your current quota");
-        let code = codes.find(|code| {
+        let code = error_codes(&body).find(|code| {
             code.len() <= 40
                 && code
                     .bytes()
@@ -316,7 +319,7 @@ impl Provider {
             retry_after,
         };
         match status {
-            _ if lacks_credit => permanent("check the account's credit"),
+            _ if lacks_credit(&body) => permanent("check the account's credit"),
             StatusCode::PAYMENT_REQUIRED => permanent("check the account's credit and plan"),
             StatusCode::TOO_MANY_REQUESTS => refused(Refusal::RateLimited),
             StatusCode::INTERNAL_SERVER_ERROR => refused(Refusal::Internal),
@@ -330,6 +333,29 @@ impl Provider {
             _ => permanent("check the voice and the text, and its url and model"),
         }
     }
+}
+
+/// The codes and types in an error response of either protocol, the most specific first.
+fn error_codes(body: &Value) -> impl Iterator<Item = &str> {
+    let fields = [
+        &body["error"]["code"],
+        &body["detail"]["status"],
+        &body["detail"]["code"],
+        &body["error"]["type"],
+        &body["detail"]["type"],
+    ];
+    fields.into_iter().filter_map(Value::as_str)
+}
+
+fn lacks_credit(body: &Value) -> bool {
+    let message = body["error"]["message"].as_str().unwrap_or_default();
+    // LiteLLM names the upstream service. Google uses OpenAI's sentence for a rate limit.
+    let is_from_openai = message.contains("OpenAIException");
+    error_codes(body).any(|code| NO_CREDIT.contains(&code))
+        || is_from_openai
+            && NO_CREDIT_MESSAGES
+                .iter()
+                .any(|part| message.contains(*part))
 }
 
 fn of_network(error: &reqwest::Error) -> CallError {
@@ -365,5 +391,37 @@ fn retry_after(headers: &HeaderMap) -> Option<Duration> {
             .ok()?
             .duration_since(SystemTime::now())
             .ok(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn missing_credit_is_told_from_a_rate_limit() {
+        for body in [
+            json!({"error": {"type": "insufficient_quota", "code": "credit_balance_exhausted"}}),
+            json!({"error": {"type": "insufficient_quota", "code": null}}),
+            json!({"error": {"code": "billing_not_active"}}),
+            json!({"error": {"type": "budget_exceeded", "code": "429"}}),
+            json!({"error": {"message": "OpenAIException - You have no credits remaining."}}),
+            json!({"detail": {"status": "quota_exceeded"}}),
+            json!({"detail": {"type": "payment_required"}}),
+        ] {
+            assert!(lacks_credit(&body), "{body}");
+        }
+        for body in [
+            json!({"error": {"type": "requests", "code": "rate_limit_exceeded"}}),
+            json!({"error": {"code": 429, "message": "You exceeded your current quota"}}),
+            json!({"error": {"message": "OpenAIException - Rate limit reached"}}),
+            json!({"detail": {"status": "too_many_concurrent_requests"}}),
+            json!({"detail": "Too Many Requests"}),
+            Value::Null,
+        ] {
+            assert!(!lacks_credit(&body), "{body}");
+        }
     }
 }
