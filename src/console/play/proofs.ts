@@ -12,6 +12,8 @@ const CONCURRENT_PREVIEWS = 2;
 /** This many failed requests in succession stop the proofs. */
 const MAX_REQUEST_FAILURES = 4;
 const REQUEST_FAILED = "request_failed";
+/** Errors whose details are about a row's values or sources. `framelane batch --proof` has the same list. */
+const ROW_ERRORS = ["validation_failed", "not_found", "invalid_state"];
 /** Every update ranks all rows. */
 const UPDATE_MS = 300;
 const RETRY: SendOptions = { retryOn: ["rate_limited", "queue_full"] };
@@ -46,8 +48,9 @@ async function draw(input: BatchInput, row: Proof, signal: AbortSignal): Promise
     const video = layout ? { width: layout.width, height: layout.height, duration: layout.duration } : undefined;
     return { ...row, findings, image: imageOf(preview), video };
   } catch (error) {
-    const { status, details, message } = asApiError(error);
-    const isRejected = [404, 422].includes(status) && details.length > 0;
+    const { code, details, message } = asApiError(error);
+    // An older server rejects the field `proof`, whatever the row has.
+    const isRejected = ROW_ERRORS.includes(code) && details.length > 0 && details.every(({ path }) => path !== "proof");
     const problems = isRejected ? details : [{ code: REQUEST_FAILED, message }];
     return { ...row, findings: problems.map((problem) => ({ ...problem, severity: "failure" })) };
   }

@@ -16,6 +16,7 @@ export class ApiError extends Error {
     message: string,
     readonly status = 0,
     readonly details: Problem[] = [],
+    readonly code = "",
   ) {
     super(message);
   }
@@ -81,6 +82,7 @@ export async function send(
     error?.message ?? `The server responded with ${response.status}.`,
     response.status,
     error?.details,
+    error?.code,
   );
 }
 

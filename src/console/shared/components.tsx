@@ -15,7 +15,7 @@ export function Alert({ error }: { error?: ApiError | Problem | null }): JSX.Ele
   if (!error) return null;
   return (
     <div class="notice bad" role="alert">
-      {"code" in error && <code>{error.code} </code>}
+      {!(error instanceof Error) && <code>{error.code} </code>}
       {error.message}
       <Problems problems={error.details?.filter((detail) => detail.message !== error.message) ?? []} />
     </div>

@@ -141,7 +141,7 @@ test("repeated warnings are grouped in the editor and in a render", async ({ pag
 });
 
 test.describe(() => {
-  test.use({ provoked: /status of (422|429|503)/ });
+  test.use({ provoked: /status of (404|409|422|429|502|503)/ });
   const rejection = (status, code, details) => ({ status, json: { error: { code, message: code, details } } });
 
   test("the grid shows 100 rows, the worst first, and groups their problems", async ({ page, request }) => {
@@ -166,6 +166,22 @@ test.describe(() => {
     await page.getByText("4 rows", { exact: true }).click();
     await expect(page.getByText("y rows 11-13, 17")).toBeVisible();
     await expect(page.locator("#injected")).toHaveCount(0);
+  });
+
+  test("the same errors stop the proofs as in the CLI", async ({ page }) => {
+    const cases = JSON.parse(readFileSync("../../tests/fixtures/proof_errors.json", "utf8"));
+    let response;
+    await watchProofs(page, () => response);
+    await page.goto("/play");
+    await replace(page, TEMPLATE);
+    for (const { name, status, error, row_fails_with } of cases) {
+      response = { status, json: { error } };
+      await dropRows(page, ["name", ...names(5)].join("\n"));
+      await expect(grid(page), name).toContainText(row_fails_with ? "5 of 5 rows, 5 failed" : "4 of 5 rows, 4 failed");
+      await expect(grid(page), name).toContainText(row_fails_with ?? "request_failed");
+      await expect(button(page, "Retry proofs"), name).toHaveCount(row_fails_with ? 0 : 1);
+      await button(page, "Close").click();
+    }
   });
 
   test("proofs wait on 429, stop in an outage, and resume", async ({ page }) => {

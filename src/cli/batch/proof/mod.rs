@@ -271,3 +271,19 @@ fn rejected(index: usize, error: anyhow::Error) -> anyhow::Result<Proof> {
         problems,
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_same_errors_stop_the_proofs_as_in_the_playground() {
+        let cases = include_str!("../../../../tests/fixtures/proof_errors.json");
+        for case in serde_json::from_str::<Vec<Value>>(cases).unwrap() {
+            let error = ApiError(json!({"error": case["error"]}));
+            let proof = rejected(0, error.into()).ok();
+            let code = proof.as_ref().map(|proof| proof.problems[0].code.as_str());
+            assert_eq!(code, case["row_fails_with"].as_str(), "{case}");
+        }
+    }
+}
