@@ -141,6 +141,38 @@ async fn strict_minutes_apply_where_the_duration_is_known() {
 }
 
 #[tokio::test]
+async fn relative_times_count_on_every_route() {
+    for (offset, status) in [(58, 202_u16), (59, 402), (3600, 402)] {
+        let render = json!({"elements": [
+            {"type": "text", "text": "a", "duration": 1, "id": "e0"},
+            {"type": "text", "text": "b", "duration": 1, "time": {"after": "e0", "offset": offset}},
+        ]});
+        let batch = json!({"render_request": render, "rows": [{}]});
+        for (route, body) in [("/v1/renders", &render), ("/v1/batches", &batch)] {
+            let world = World::with(|config| {
+                strict(config);
+                config.quota.render_minutes = 1;
+            });
+            let mut dry_run = render.clone();
+            dry_run["dry_run"] = true.into();
+            let findings = world.post("/v1/preview", &dry_run).await.json().to_string();
+            assert_eq!(findings.contains("quota_exceeded"), status == 402);
+            let response = world.post(route, body).await;
+            assert_eq!(response.status, status, "{body}: {response:?}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn images_use_no_minutes_in_the_queue_or_in_a_batch() {
+    let world = World::with(|config| config.quota.render_minutes = 1);
+    let image = json!({"duration": 90, "output_format": "png"});
+    assert_has(&world.post("/v1/renders", &image).await, 202, "queued");
+    world.submit().await;
+    create(&world, &json!({"render_request": image, "rows": [{}]})).await;
+}
+
+#[tokio::test]
 async fn a_batch_with_shared_text_is_accepted_only_if_it_can_finish() {
     let world = World::with(strict);
     let with_intro = |lengths: &[usize]| {

@@ -1,7 +1,6 @@
 //! What a request needs of its workspace's 30-day quotas.
 
 use crate::composition::Outline;
-use crate::output::Holds;
 
 /// Usage, as far as a request determines it.
 #[derive(Debug, Clone, Copy, Default)]
@@ -20,13 +19,8 @@ impl Cost {
         reason = "the cast saturates, and a duration is not negative"
     )]
     pub(crate) fn of(outline: &Outline) -> Self {
-        let millis = match outline.output_format.facts().holds {
-            // One frame, however long the timeline is.
-            Holds::Still => 0,
-            Holds::Film | Holds::Sound => (outline.planned_seconds * 1000.0) as u64,
-        };
         Self {
-            millis,
+            millis: (outline.planned_seconds * 1000.0) as u64,
             provider_characters: outline.provider_characters,
         }
     }

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use super::check::{for_timing, read_composition};
 use super::contract::{CompositionGiven, ElementGiven};
-use super::fields::object::{Part as _, read};
-use super::fields::report::{Report, element_at};
+use super::fields::object::Part as _;
+use super::fields::report::Report;
 use super::time::{FrameRate, MediaTime};
 use super::{Composition, Limits, Utterance};
-use crate::output::Container;
+use crate::output::{Container, Holds};
 
 /// An accepted composition in short.
 #[derive(Debug, Clone, PartialEq)]
@@ -20,7 +21,7 @@ pub struct Outline {
     pub height: u32,
     /// Length of the output, where the request gives it.
     pub duration: Option<MediaTime>,
-    /// Seconds of output as far as the request alone determines them; 0 where its sources decide.
+    /// Seconds of output as far as the request alone determines them; 0 where its sources decide, and for an image.
     pub planned_seconds: f64,
     /// Output rate.
     pub frame_rate: FrameRate,
@@ -37,31 +38,37 @@ pub struct Outline {
 }
 
 impl Outline {
-    /// The outline of a request that was accepted, maybe by another build: what this one does not
-    /// understand of it is left out. `None` if it is no composition at all.
-    pub fn of(request: &Value) -> Option<Self> {
+    /// [`Self::of`], for which the timeline derives the duration of a composition that states none.
+    pub(crate) fn read(
+        request: &Value,
+        derive_duration: fn(Composition) -> Option<MediaTime>,
+    ) -> Option<Self> {
         let limits = Limits::none();
-        let given = read::<Composition>(request, "", &mut Report::new(&limits))?;
-        let planned_seconds = given
-            .duration
-            .map_or_else(|| latest_end(&given, request, None), MediaTime::as_f64);
-        let provider_characters = provider_characters(&given);
-        let destination = given.destination.and_then(|destination| {
+        let mut given = read_composition(request, &mut Report::new(&limits))?;
+        let destination = given.destination.take().and_then(|destination| {
             let s3 = destination.s3?;
             Some((s3.bucket?, s3.key?))
         });
-        Some(Self {
+        let mut outline = Self {
             width: given.width?,
             height: given.height?,
             duration: given.duration,
-            planned_seconds,
+            planned_seconds: 0.0,
             frame_rate: given.frame_rate?,
             output_format: given.output_format?,
-            element_count: given.elements.map_or(0, |elements| elements.len()),
-            metadata: given.metadata.unwrap_or_default(),
+            element_count: given.elements.as_ref().map_or(0, Vec::len),
+            metadata: given.metadata.clone().unwrap_or_default(),
             destination,
-            provider_characters,
-        })
+            provider_characters: provider_characters(&given),
+        };
+        if outline.output_format.facts().holds != Holds::Still {
+            let derived = || derive_duration(for_timing(given, request)?);
+            outline.planned_seconds = outline
+                .duration
+                .or_else(derived)
+                .map_or(0.0, MediaTime::as_f64);
+        }
+        Some(outline)
     }
 }
 
@@ -79,44 +86,6 @@ fn provider_characters(composition: &CompositionGiven) -> u64 {
             });
     let remote = utterances.filter(|utterance| !utterance.is_local());
     remote.map(|utterance| utterance.characters() as u64).sum()
-}
-
-/// When the last of a scene's or the top level's elements with an end of their own ends, in seconds.
-fn latest_end(composition: &CompositionGiven, request: &Value, parent: Option<usize>) -> f64 {
-    let (mut latest, mut scenes_end) = (0.0_f64, 0.0);
-    for (index, element) in composition.elements.iter().flatten() {
-        let common = element.common();
-        if common.parent != parent || common.visible != Some(true) {
-            continue;
-        }
-        let has_children = matches!(element, ElementGiven::Scene(_));
-        let is_scene = has_children && !element.is_box() && !is_mask(composition, element);
-        let length = common.duration.map(MediaTime::as_f64).or_else(|| {
-            if has_children {
-                return Some(latest_end(composition, request, Some(*index)));
-            }
-            element.trimmed_seconds()
-        });
-        let follows = is_scene && element_at(request, element.path())["time"].is_null();
-        let start = if follows {
-            scenes_end
-        } else {
-            common.time.map_or(0.0, MediaTime::as_f64)
-        };
-        let end = length.map_or(0.0, |length| start + length);
-        if is_scene {
-            scenes_end = end;
-        }
-        latest = latest.max(end);
-    }
-    latest
-}
-
-fn is_mask(composition: &CompositionGiven, element: &ElementGiven) -> bool {
-    let id = &element.common().id;
-    let elements = composition.elements.iter().flatten();
-    let mut visuals = elements.filter_map(|(_, other)| other.visual());
-    id.is_some() && visuals.any(|visual| visual.mask == *id)
 }
 
 #[cfg(test)]
@@ -138,7 +107,7 @@ mod tests {
             (short.output_format, short.element_count),
             (Container::Mp4, 0)
         );
-        assert_eq!((short.duration, short.planned_seconds), (None, 0.0));
+        assert_eq!((short.duration, short.planned_seconds), (None, 10.0));
     }
 
     #[test]
@@ -160,6 +129,9 @@ mod tests {
         let newer = json!({"hologram": true, "width": 640, "height": 360, "metadata": {"a": "b"}});
         assert_eq!(outline(&newer).width, 640);
         assert_eq!(outline(&newer).metadata.len(), 1);
+        let text = json!({"type": "text", "text": "a", "duration": 3, "hologram": true});
+        let newer = json!({"elements": [{"type": "hologram"}, text]});
+        assert_eq!(outline(&newer).planned_seconds, 3.0);
         assert_eq!(Outline::of(&json!([])), None);
     }
 }

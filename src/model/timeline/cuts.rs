@@ -72,6 +72,18 @@ pub struct Removed {
 }
 
 impl Cuts {
+    /// One piece, which plays all of `trim`.
+    pub(super) fn whole(trim: Span) -> Self {
+        let (start, end) = trim;
+        Self {
+            pieces: vec![(start, start)],
+            end,
+            trim,
+            chosen: vec![trim],
+            allowed: vec![trim],
+        }
+    }
+
     /// Each piece's start in cut time, and its source time.
     fn played(&self) -> impl Iterator<Item = (MediaTime, Span)> {
         let ends = self

@@ -35,6 +35,7 @@ mod offset_path;
 mod outline_tests;
 mod paging;
 pub(crate) mod placeholder;
+mod planned;
 mod presets;
 mod qr;
 mod ramp;

@@ -136,42 +136,7 @@ impl Timeline {
         measure: &dyn TextMeasure,
         limits: &Limits,
     ) -> Result<Resolved, ResolveError> {
-        let uses = composition.source_urls();
-        let source = |(url, kind): (&str, SourceKind)| {
-            let is_it = |used: &SourceUse| used.is_of(url, kind);
-            uses.iter().position(is_it)
-        };
-        let elements = composition.elements.iter();
-        let element_sources = elements
-            .clone()
-            .map(|element| element.kind.source().and_then(source))
-            .collect();
-        let table = |element: &Element| source((element.table_url()?, SourceKind::Table));
-        let tables = elements.map(table).collect();
-        let background = composition.background_image_url.as_deref();
-        let background = background.and_then(|url| source((url, SourceKind::Image)));
-        let mut timeline = Self {
-            composition: composition.snapped(),
-            sources,
-            frames: 1,
-            first: 0,
-            last: 0,
-            element_sources,
-            tables,
-            background,
-            texts: Vec::new(),
-            captions: Vec::new(),
-            passages: Vec::new(),
-            crossfades: Vec::new(),
-            groups: Groups::default(),
-            outlines: Default::default(),
-            ramps: BTreeMap::new(),
-            cuts: BTreeMap::new(),
-            holds: BTreeMap::new(),
-            boxes: Default::default(),
-            cameras: BTreeMap::new(),
-            text_scales: BTreeMap::new(),
-        };
+        let mut timeline = Self::new(composition, sources);
         for index in 0..timeline.composition.elements.len() {
             if timeline
                 .source_of(index)
@@ -248,6 +213,46 @@ impl Timeline {
             warnings.extend(timeline.keep_one());
         }
         Ok((timeline, warnings))
+    }
+
+    /// A timeline on which no pass has run.
+    pub(super) fn new(composition: Composition, sources: Vec<Source>) -> Self {
+        let uses = composition.source_urls();
+        let source = |(url, kind): (&str, SourceKind)| {
+            let is_it = |used: &SourceUse| used.is_of(url, kind);
+            uses.iter().position(is_it)
+        };
+        let elements = composition.elements.iter();
+        let element_sources = elements
+            .clone()
+            .map(|element| element.kind.source().and_then(source))
+            .collect();
+        let table = |element: &Element| source((element.table_url()?, SourceKind::Table));
+        let tables = elements.map(table).collect();
+        let background = composition.background_image_url.as_deref();
+        let background = background.and_then(|url| source((url, SourceKind::Image)));
+        Self {
+            composition: composition.snapped(),
+            sources,
+            frames: 1,
+            first: 0,
+            last: 0,
+            element_sources,
+            tables,
+            background,
+            texts: Vec::new(),
+            captions: Vec::new(),
+            passages: Vec::new(),
+            crossfades: Vec::new(),
+            groups: Groups::default(),
+            outlines: Default::default(),
+            ramps: BTreeMap::new(),
+            cuts: BTreeMap::new(),
+            holds: BTreeMap::new(),
+            boxes: Default::default(),
+            cameras: BTreeMap::new(),
+            text_scales: BTreeMap::new(),
+        }
     }
 
     /// Sets the number of frames, and returns the output's duration.

@@ -43,8 +43,6 @@ pub fn validate(
     limits: &Limits,
 ) -> Result<(Composition, Vec<Warning>), Vec<Violation>> {
     let mut report = Report::new(limits);
-    let side = |name: &str| json.value()[name].as_f64();
-    report.canvas = side("width").zip(side("height")).unwrap_or(report.canvas);
     let given = read_composition(json.value(), &mut report);
     let Some(mut given) = given else {
         return Err(report.violations);
@@ -73,8 +71,20 @@ pub fn validate(
     Ok((composition, report.warnings))
 }
 
+/// The composition of an accepted `request`, with the defaults that decide its times. It is not checked again, because
+/// another build may have accepted it.
+pub(super) fn for_timing(mut given: CompositionGiven, request: &Value) -> Option<Composition> {
+    animation::check(&mut given, request, &mut Report::new(&Limits::none()));
+    let mut composition = Composition::build(given)?;
+    track_mattes::link(&mut composition);
+    defaults::apply(&mut composition, request);
+    Some(composition)
+}
+
 /// Reads the composition's fields. Of `$schema`, only the type is checked.
-fn read_composition(body: &Value, report: &mut Report<'_>) -> Option<CompositionGiven> {
+pub(super) fn read_composition(body: &Value, report: &mut Report<'_>) -> Option<CompositionGiven> {
+    let side = |name: &str| body[name].as_f64();
+    report.canvas = side("width").zip(side("height")).unwrap_or(report.canvas);
     let schema = &body[SCHEMA_FIELD];
     if !matches!(schema, Value::Null | Value::String(_)) {
         let message = format!("must be a string, not {}", type_name(schema));
