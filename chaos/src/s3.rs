@@ -106,6 +106,8 @@ struct Shared {
     outage: Option<Outage>,
     /// Part of the paths whose writes get 429.
     throttled: Option<String>,
+    /// Operations that get 403, each with a part of the keys.
+    denied: Vec<(Operation, String)>,
     requires_checksums: bool,
     /// Method, path and query of every request.
     requests: Vec<String>,
@@ -216,6 +218,18 @@ impl S3Server {
     /// Responds with 429 to every write whose path contains `part`, as R2 does for a contended key.
     pub fn throttle_writes(&self, part: &str) {
         lock(&self.shared).throttled = Some(part.to_owned());
+    }
+
+    /// Responds with 403 to `operation` on keys that contain `part`. A bulk delete with such a key fails as a whole.
+    pub fn deny(&self, operation: Operation, part: &str) {
+        lock(&self.shared).denied.push((operation, part.to_owned()));
+    }
+
+    /// Ends [`S3Server::deny`] for `part`.
+    pub fn allow(&self, part: &str) {
+        lock(&self.shared)
+            .denied
+            .retain(|(_, denied)| denied != part);
     }
 
     /// Rejects objects and parts without a SHA-256 checksum, like a bucket with Object Lock.
@@ -354,6 +368,9 @@ async fn answer(
         Some(Trouble::Stalls) => return std::future::pending().await,
         _ => {}
     }
+    let Some(request) = unless_denied(&shared, request).await? else {
+        return refusal(403, "<Error><Code>AccessDenied</Code></Error>".to_owned());
+    };
     let (is_get, path) = (request.method() == "GET", request.uri().path().to_owned());
     let file = lock(&shared).directory.join(path.trim_start_matches('/'));
     let hold = lock(&shared)
@@ -370,7 +387,7 @@ async fn answer(
     }
     let is_long_put = request.method() == "PUT" && path.len() > LONG_PATH;
     let answer = service
-        .call(request.map(s3s::Body::from))
+        .call(request)
         .await
         .map_err(|error| format!("{error:?}"))?;
     if is_long_put && answer.status() == 500 {
@@ -396,6 +413,27 @@ async fn answer(
         Some(Trouble::CutsBody) => Ok(answer.map(cut)),
         _ => Ok(answer.map(http_body_util::BodyExt::boxed_unsync)),
     }
+}
+
+async fn unless_denied(
+    shared: &Mutex<Shared>,
+    request: Request<Incoming>,
+) -> Result<Option<Request<s3s::Body>>, hyper::Error> {
+    let (head, body) = request.into_parts();
+    let operation = Operation::of(head.method.as_str(), head.uri.query().unwrap_or_default());
+    let mut keys = head.uri.path().to_owned();
+    let body = if operation == Some(Operation::Delete) {
+        let xml = http_body_util::BodyExt::collect(body).await?.to_bytes();
+        keys.push_str(&String::from_utf8_lossy(&xml));
+        s3s::Body::from(xml)
+    } else {
+        s3s::Body::from(body)
+    };
+    let is_denied = lock(shared)
+        .denied
+        .iter()
+        .any(|(denied, part)| Some(*denied) == operation && keys.contains(part));
+    Ok((!is_denied).then(|| Request::from_parts(head, body)))
 }
 
 async fn paused(
