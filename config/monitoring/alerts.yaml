@@ -102,3 +102,22 @@ groups:
         annotations:
           summary: "Object store requests fail"
           description: "Check the bucket, its credentials, and free disk space."
+
+      - alert: FramelaneDeletionOverdue
+        expr: max by (job, kind) (framelane_deletion_overdue_seconds) > 600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A deletion ({{ $labels.kind }}) is overdue by {{ $value | humanizeDuration }}"
+          description: "The leader's log names the item. Check the bucket's policy and object locks."
+
+      - alert: FramelaneLoopFailing
+        # Deliveries fail whenever a client's receiver is down. Orphans are retried hourly.
+        expr: sum by (job, loop) (increase(framelane_loop_failures_total{loop!="deliveries"}[70m])) > 0
+        for: 2h
+        labels:
+          severity: warning
+        annotations:
+          summary: "The {{ $labels.loop }} loop keeps failing on some items"
+          description: "The log of the leader, or of the render node for node_cache, names them."

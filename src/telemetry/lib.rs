@@ -43,8 +43,8 @@ pub enum TelemetryError {
 /// [`TelemetryError`] for a filter that cannot be read, or when logging was started before.
 pub fn start_logging(format: LogFormat, filter: &str) -> Result<(), TelemetryError> {
     // openraft logs every failed heartbeat. Changes of a member's state and fatal errors have log lines of their own.
-    // rmcp logs every request.
-    let quiet = ["openraft", "rmcp"]
+    // rmcp logs every request, and object_store every retry.
+    let quiet = ["openraft", "rmcp", "object_store"]
         .map(|name| {
             if filter.contains(name) {
                 String::new()

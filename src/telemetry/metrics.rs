@@ -299,6 +299,9 @@ pub fn webhook(status: Option<u16>) {
         None => "unanswered",
     };
     counter!(WEBHOOKS, "outcome" => outcome).increment(1);
+    if outcome != "delivered" {
+        operations::loop_item_failed("deliveries");
+    }
 }
 
 /// How many webhooks are still to be taken.

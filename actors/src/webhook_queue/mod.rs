@@ -145,6 +145,10 @@ impl Actor for WebhookQueueActor {
             WebhookQueueMsg::Sent(delivery, began, answered) => {
                 let now = state.args.clock.ran();
                 state.tried += 1;
+                // Not a warning: the receivers are the clients', who have the delivery log.
+                if let Some(cause) = &answered.error {
+                    tracing::debug!(delivery = %delivery.id, cause, "webhook delivery failed");
+                }
                 state.core.sent(
                     &delivery,
                     began,

@@ -22,6 +22,7 @@ const MEMBER_LAG: &str = "framelane_raft_member_lag_entries";
 const QUORUM: &str = "framelane_raft_quorum";
 const TOLERANCE: &str = "framelane_raft_failure_tolerance";
 const LOOP_FAILURES: &str = "framelane_loop_failures_total";
+const DELETION_OVERDUE: &str = "framelane_deletion_overdue_seconds";
 
 /// The background loops over stored items.
 const LOOPS: [&str; 11] = [
@@ -99,6 +100,14 @@ pub(super) fn register() {
         LOOP_FAILURES,
         "Items that a background loop failed to process, by loop"
     );
+    describe_gauge!(
+        DELETION_OVERDUE,
+        Unit::Seconds,
+        "Age of the oldest overdue deletion, by kind"
+    );
+    for kind in ["working_files", "outputs", "purges"] {
+        deletion_overdue(kind, Duration::ZERO);
+    }
     for name in LOOPS {
         counter!(LOOP_FAILURES, "loop" => name).increment(0);
     }
@@ -156,6 +165,11 @@ pub fn task_duration(kind: &str, duration: Duration) {
 pub fn loop_item_failed(name: &'static str) {
     debug_assert!(LOOPS.contains(&name), "{name} is not in LOOPS");
     counter!(LOOP_FAILURES, "loop" => name).increment(1);
+}
+
+/// The age is rounded up, so that only a leader without an overdue deletion reports 0.
+pub fn deletion_overdue(kind: &'static str, age: Duration) {
+    gauge!(DELETION_OVERDUE, "kind" => kind).set(age.as_secs_f64().ceil());
 }
 
 pub fn lease_expired() {
