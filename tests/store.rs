@@ -45,6 +45,7 @@ contract! {
     clauses::listing_shows_what_begins_with_the_prefix,
     clauses::touching_makes_it_used_now,
     clauses::a_prefix_is_deleted_whole_and_alone,
+    clauses::many_objects_are_deleted_together,
     clauses::a_key_may_be_as_long_as_those_of_cached_transcripts,
     clauses::a_file_is_stored,
     clauses::a_range_stops_at_the_end,

@@ -11,6 +11,7 @@ use futures::TryStreamExt as _;
 use serde::{Deserialize, Serialize};
 
 use crate::landing::blocking;
+use crate::sweep::Sweep;
 use crate::{ObjectStore, StoreError, keys};
 
 const MIN_BLOCK: u64 = 64 << 10;
@@ -167,8 +168,8 @@ impl BlockIndex {
 /// Deletes the indexes whose sources are gone. An index is stored after its source, and listed before it.
 ///
 /// # Errors
-/// When the store fails.
-pub async fn delete_orphans(store: &dyn ObjectStore) -> Result<(), StoreError> {
+/// When a listing fails.
+pub async fn delete_orphans(sweep: &Sweep, store: &dyn ObjectStore) -> Result<(), StoreError> {
     let indexes = store.list(keys::BLOCKS).await?;
     if indexes.is_empty() {
         return Ok(());
@@ -179,21 +180,14 @@ pub async fn delete_orphans(store: &dyn ObjectStore) -> Result<(), StoreError> {
         .into_iter()
         .map(|source| source.key)
         .collect();
-    let indexed = || {
-        indexes
-            .iter()
-            .filter_map(|index| Some((&index.key, keys::indexed_source(&index.key)?)))
-    };
-    let (live, orphans): (Vec<_>, Vec<_>) =
-        indexed().partition(|(_, (_, source))| sources.contains(source));
-    let live: HashSet<Digest> = live.into_iter().map(|(_, (content, _))| content).collect();
-    for (key, (content, _)) in orphans {
-        if live.contains(&content) {
-            store.delete(key).await?;
-        } else {
-            store.delete_prefix(&keys::block_indexes(content)).await?;
-        }
-    }
+    let orphans: Vec<_> = indexes
+        .into_iter()
+        .map(|index| index.key)
+        .filter(|key| {
+            keys::indexed_source(key).is_some_and(|(_, source)| !sources.contains(&source))
+        })
+        .collect();
+    sweep.delete(store, orphans).await;
     Ok(())
 }
 
@@ -225,8 +219,9 @@ mod tests {
     async fn an_index_has_format_1_and_lasts_as_long_as_its_source() {
         let directory = tempfile::tempdir().unwrap();
         let store = LocalStore::open(directory.path()).unwrap();
+        let sweep = Sweep::new("eviction");
         let (source, _) = stored(&store, FILE).await;
-        delete_orphans(&store).await.unwrap();
+        delete_orphans(&sweep, &store).await.unwrap();
         assert_eq!(
             store
                 .get(&keys::block_index(&source))
@@ -236,7 +231,7 @@ mod tests {
             INDEX
         );
         store.delete(&source.key).await.unwrap();
-        delete_orphans(&store).await.unwrap();
+        delete_orphans(&sweep, &store).await.unwrap();
         assert_eq!(store.list(keys::BLOCKS).await.unwrap(), []);
     }
 

@@ -23,6 +23,8 @@ pub mod source_cache;
 #[doc(hidden)]
 pub mod speech_cache;
 #[doc(hidden)]
+pub mod sweep;
+#[doc(hidden)]
 pub mod traffic;
 #[doc(hidden)]
 pub mod unmarked_speech;
@@ -45,6 +47,9 @@ pub use moving::moving_file;
 pub use open::{Location, open, probe, probe_once};
 pub use parts::read_verified;
 pub use prompt::PromptStore;
+
+/// Of one [`ObjectStore::delete_all`], in a store without bulk requests.
+const CONCURRENT_DELETES: usize = 8;
 
 /// Bytes as they come.
 pub type ByteStream = BoxStream<'static, Result<Bytes, StoreError>>;
@@ -129,6 +134,16 @@ pub trait ObjectStore: Send + Sync + 'static {
         to: &'a ObjectKey,
     ) -> BoxFuture<'a, Result<(), StoreError>>;
 
+    /// [`Self::copy`] for an object whose `size` the caller knows, which may save a request.
+    fn copy_sized<'a>(
+        &'a self,
+        from: &'a ObjectKey,
+        to: &'a ObjectKey,
+        _size: u64,
+    ) -> BoxFuture<'a, Result<(), StoreError>> {
+        self.copy(from, to)
+    }
+
     /// What an object is, with the digest of its bytes, where that takes no transfer of them.
     /// `None`: only reading the bytes would tell.
     ///
@@ -159,6 +174,21 @@ pub trait ObjectStore: Send + Sync + 'static {
     /// Removes an object; one that is not there is fine.
     fn delete<'a>(&'a self, key: &'a ObjectKey) -> BoxFuture<'a, Result<(), StoreError>>;
 
+    /// Removes objects in any order, in bulk where the store can. One that fails does not stop the others.
+    fn delete_all<'a>(&'a self, keys: &'a [ObjectKey]) -> BoxFuture<'a, Result<(), StoreError>> {
+        async move {
+            let mut result = Ok(());
+            for chunk in keys.chunks(CONCURRENT_DELETES) {
+                let deletes: Vec<_> = chunk.iter().map(|key| self.delete(key)).collect();
+                for deleted in futures::future::join_all(deletes).await {
+                    result = result.and(deleted);
+                }
+            }
+            result
+        }
+        .boxed()
+    }
+
     /// Every object whose key begins with `prefix` (which ends in `/`), in no order.
     fn list<'a>(&'a self, prefix: &'a str) -> BoxFuture<'a, Result<Vec<Listed>, StoreError>>;
 
@@ -166,7 +196,8 @@ pub trait ObjectStore: Send + Sync + 'static {
     /// order.
     fn children<'a>(&'a self, prefix: &'a str) -> BoxFuture<'a, Result<Vec<String>, StoreError>>;
 
-    /// Notes that an object is in use now, for those who remove what long was not.
+    /// Notes that an object is in use now, for those who remove what long was not. A store may ignore it
+    /// under [`keys::JOBS`], where objects expire with their job.
     fn touch<'a>(&'a self, key: &'a ObjectKey) -> BoxFuture<'a, Result<(), StoreError>>;
 
     /// Removes every object whose key begins with `prefix` (which ends in `/`).
@@ -174,7 +205,8 @@ pub trait ObjectStore: Send + Sync + 'static {
 }
 
 /// `store` without long retries.
-fn fail_fast(store: &dyn ObjectStore) -> &dyn ObjectStore {
+#[doc(hidden)]
+pub fn fail_fast(store: &dyn ObjectStore) -> &dyn ObjectStore {
     store.fail_fast().unwrap_or(store)
 }
 

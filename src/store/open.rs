@@ -91,8 +91,9 @@ async fn round_trip(
     }
     match left {
         Ok(left) => {
-            for probe in left.into_iter().take(MAX_DELETES) {
-                store.delete(&probe).await?;
+            let left = &left[..left.len().min(MAX_DELETES)];
+            if let Err(error) = within(deadline / 3, store.delete_all(left)).await {
+                tracing::warn!(?error, "failed to delete stale probe objects");
             }
         }
         // The next start looks again.

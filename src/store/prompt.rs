@@ -21,6 +21,9 @@ use super::{
 /// helps those who work in the background.
 const LIMIT: Duration = Duration::from_secs(10);
 
+/// The deletions that share one [`LIMIT`].
+const DELETES_PER_LIMIT: usize = 500;
+
 /// The longest that a store may take for one piece of a stream, or to finish after the last one.
 /// Without this limit, a network file system whose server is gone would hold the client for ever. It
 /// covers the wait for other large files that are being written, too.
@@ -158,6 +161,15 @@ impl ObjectStore for PromptStore {
         self.0.copy(from, to)
     }
 
+    fn copy_sized<'a>(
+        &'a self,
+        from: &'a ObjectKey,
+        to: &'a ObjectKey,
+        size: u64,
+    ) -> BoxFuture<'a, Result<(), StoreError>> {
+        self.0.copy_sized(from, to, size)
+    }
+
     fn object_ref<'a>(
         &'a self,
         key: &'a ObjectKey,
@@ -183,6 +195,17 @@ impl ObjectStore for PromptStore {
 
     fn delete<'a>(&'a self, key: &'a ObjectKey) -> BoxFuture<'a, Result<(), StoreError>> {
         in_time(fail_fast(&*self.0).delete(key))
+    }
+
+    /// Stops after a chunk that fails, because a client is waiting.
+    fn delete_all<'a>(&'a self, keys: &'a [ObjectKey]) -> BoxFuture<'a, Result<(), StoreError>> {
+        async move {
+            for chunk in keys.chunks(DELETES_PER_LIMIT) {
+                in_time(fail_fast(&*self.0).delete_all(chunk)).await?;
+            }
+            Ok(())
+        }
+        .boxed()
     }
 
     fn list<'a>(&'a self, prefix: &'a str) -> BoxFuture<'a, Result<Vec<Listed>, StoreError>> {

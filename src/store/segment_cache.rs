@@ -7,16 +7,17 @@
 use std::collections::BTreeMap;
 
 use framelane_types::{Digest, JobId, LogTime, ObjectKey, ObjectRef};
-use futures::{StreamExt as _, TryStreamExt as _};
 use serde::{Deserialize, Serialize};
 
-use crate::{ObjectStore, Purpose, StoreError, keys};
+use crate::sweep::Sweep;
+use crate::{Listed, ObjectStore, Purpose, StoreError, fail_fast, keys};
 
 /// Format of the index. Any other version is a miss.
 const VERSION: u32 = 1;
 /// The least that an entry counts for, which bounds the number of objects.
 const MIN_ENTRY_BYTES: u64 = 64 << 10;
-const CONCURRENT_DELETES: usize = 16;
+/// The entries that fill one bulk request to S3. An interrupted purge resumes after the last such chunk.
+const PURGE_CHUNK: usize = 250;
 
 #[derive(Debug, Serialize, Deserialize)]
 struct Index {
@@ -68,7 +69,11 @@ impl Entry<'_> {
                 }
                 Ok::<_, StoreError>(())
             };
-            futures::try_join!(self.record_use(store), store.copy(&data, &to), touch)?;
+            futures::try_join!(
+                self.record_use(store),
+                store.copy_sized(&data, &to, size),
+                touch
+            )?;
             Ok(Some(ObjectRef {
                 key: to,
                 sha256,
@@ -95,7 +100,7 @@ impl Entry<'_> {
         let [index_key, data] = keys::cached_segment(self.workspace, self.key);
         // First, so that a purge finds even a half-written entry.
         self.record_use(store).await?;
-        store.copy(&output.key, &data).await?;
+        store.copy_sized(&output.key, &data, output.size).await?;
         let index = Index {
             version: VERSION,
             key: self.key,
@@ -131,19 +136,32 @@ pub(crate) async fn record_use(
 /// # Errors
 /// When the store fails.
 pub async fn purge(store: &dyn ObjectStore, workspace: &str, job: JobId) -> Result<(), StoreError> {
-    let prefix = &keys::cache_uses(job);
     let objects = store.list(&keys::job_prefix(job)).await?;
-    futures::stream::iter(objects)
-        .map(Ok)
-        .try_for_each_concurrent(CONCURRENT_DELETES, |record| async move {
-            let Some(key) = record.key.0.strip_prefix(prefix) else {
-                return Ok(());
-            };
-            let [index, data] = keys::cached_segment(workspace, key);
-            futures::try_join!(store.delete(&index), store.delete(&data))?;
-            store.delete(&record.key).await
-        })
-        .await
+    purge_listed(store, workspace, job, &objects).await
+}
+
+/// The same with a listing of the job's `objects`.
+pub(crate) async fn purge_listed(
+    store: &dyn ObjectStore,
+    workspace: &str,
+    job: JobId,
+    objects: &[Listed],
+) -> Result<(), StoreError> {
+    let prefix = keys::cache_uses(job);
+    let markers: Vec<_> = objects
+        .iter()
+        .filter(|object| object.key.0.starts_with(&prefix))
+        .map(|object| object.key.clone())
+        .collect();
+    for chunk in markers.chunks(PURGE_CHUNK) {
+        let entries: Vec<_> = chunk
+            .iter()
+            .flat_map(|marker| keys::cached_segment(workspace, &marker.0[prefix.len()..]))
+            .collect();
+        store.delete_all(&entries).await?;
+        store.delete_all(chunk).await?;
+    }
+    Ok(())
 }
 
 /// Evicts entries, least recently used first, until the rest fit `max_bytes`, none was last used before `used_since` by
@@ -156,42 +174,82 @@ pub async fn trim(
     max_bytes: u64,
     used_since: LogTime,
 ) -> Result<u64, StoreError> {
-    let mut entries: BTreeMap<String, (LogTime, u64, Vec<ObjectKey>)> = BTreeMap::new();
+    let sweep = Sweep::new("eviction");
+    let remaining = trim_with(&sweep, store, max_bytes, used_since).await?;
+    sweep.into_result().map(|()| remaining)
+}
+
+/// An entry as it is listed.
+#[derive(Debug, Default)]
+struct Stored {
+    used_at: LogTime,
+    size: u64,
+    objects: Vec<ObjectKey>,
+}
+
+/// [`trim`] as a round of a loop. An entry that cannot be deleted displaces others only if the disk is short of space.
+///
+/// # Errors
+/// When the cache cannot be listed.
+#[doc(hidden)]
+pub async fn trim_with(
+    sweep: &Sweep,
+    store: &dyn ObjectStore,
+    max_bytes: u64,
+    used_since: LogTime,
+) -> Result<u64, StoreError> {
+    let mut entries: BTreeMap<String, Stored> = BTreeMap::new();
     for object in store.list(keys::SEGMENTS).await? {
         let stem = object
             .key
             .0
             .rsplit_once('.')
             .map_or(&*object.key.0, |(stem, _)| stem);
-        let (used_at, size, objects) =
-            entries
-                .entry(stem.to_owned())
-                .or_insert((LogTime(0), 0, Vec::new()));
-        *used_at = object.used_at.max(*used_at);
-        *size += object.size;
-        objects.push(object.key);
+        let entry = entries.entry(stem.to_owned()).or_default();
+        entry.used_at = entry.used_at.max(object.used_at);
+        entry.size += object.size;
+        entry.objects.push(object.key);
     }
-    let mut entries: Vec<_> = entries.into_values().collect();
-    entries.sort_unstable();
+    let mut names: Vec<String> = entries.keys().cloned().collect();
+    names.sort_by_cached_key(|name| entries[name].used_at);
     let mut counted: u64 = entries
-        .iter()
-        .map(|(_, size, _)| MIN_ENTRY_BYTES.max(*size))
+        .values()
+        .map(|entry| entry.size.max(MIN_ENTRY_BYTES))
         .sum();
-    let mut remaining = 0;
-    for (used_at, size, objects) in entries {
-        if counted <= max_bytes && used_at >= used_since && store.admit(Purpose::Source, 0).is_ok()
-        {
-            remaining += size;
+    let mut due = Vec::new();
+    let mut within_bounds = Vec::new();
+    for name in names {
+        let entry = &entries[&name];
+        if counted > max_bytes || entry.used_at < used_since {
+            counted -= entry.size.max(MIN_ENTRY_BYTES);
+            due.push(name);
         } else {
-            futures::future::try_join_all(objects.iter().map(|key| store.delete(key))).await?;
-            counted -= size.max(MIN_ENTRY_BYTES);
+            within_bounds.push(name);
         }
     }
-    Ok(remaining)
+    let entries = &entries;
+    let evict = |name: String| async move {
+        let entry = &entries[&name];
+        fail_fast(store)
+            .delete_all(&entry.objects)
+            .await
+            .map(|()| entry.size)
+    };
+    let mut evicted = sweep.each("evict", due, evict).await;
+    for name in within_bounds {
+        if store.admit(Purpose::Source, 0).is_ok() {
+            break;
+        }
+        evicted.extend(sweep.each("evict", vec![name], evict).await);
+    }
+    let total: u64 = entries.values().map(|entry| entry.size).sum();
+    Ok(total - evicted.values().sum::<u64>())
 }
 
 #[cfg(test)]
 mod tests {
+    use futures::StreamExt as _;
+
     use super::*;
     use crate::LocalStore;
 

@@ -22,6 +22,7 @@ use futures::future::{BoxFuture, WeakShared};
 use tokio::sync::Notify;
 
 use crate::landing::blocking;
+use crate::sweep::Sweep;
 use crate::{Marks, ObjectStore, Purpose, StoreError, hash_file, keys};
 
 /// The subdirectory of downloads in progress.
@@ -51,6 +52,7 @@ pub struct SourceCache {
     on_download: fn(u64),
     /// The content of [`keys::purges`] when every purged file had been deleted.
     purges_seen: Mutex<Option<Bytes>>,
+    sweep: Sweep,
 }
 
 #[derive(Debug, Default)]
@@ -140,6 +142,7 @@ impl SourceCache {
             added: Notify::new(),
             on_download,
             purges_seen: Mutex::default(),
+            sweep: Sweep::new("node_cache"),
         }))
     }
 
@@ -287,6 +290,9 @@ impl SourceCache {
 
     fn evict(&self, digest: Digest) -> bool {
         let path = self.path(digest);
+        if !self.sweep.is_due("evict", &path.display()) {
+            return false;
+        }
         // Freeing a large file's blocks is slow. Holding it open defers that until the lock is released.
         let file = File::open(&path);
         let mut index = self.index();
@@ -296,9 +302,14 @@ impl SourceCache {
         if is_linked || index.pins.contains_key(&digest) {
             return false;
         }
-        let is_gone = fs::remove_file(path)
-            .err()
-            .is_none_or(|error| error.kind() == io::ErrorKind::NotFound);
+        let removed = match fs::remove_file(&path) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(StoreError::Io(error)),
+            _ => Ok(()),
+        };
+        let is_gone = self
+            .sweep
+            .record("evict", &path.display(), removed)
+            .is_some();
         is_gone && index.files.remove(&digest).is_some()
     }
 

@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use framelane_types::{Digest, JobId};
-use futures::{StreamExt as _, TryStreamExt as _};
+use futures::StreamExt as _;
 
 pub use crate::lock::Lock;
 use crate::segment_cache::record_use;
@@ -113,16 +113,13 @@ impl Entries<'_> {
     /// # Errors
     /// When the store fails.
     pub async fn purge(&self) -> Result<(), StoreError> {
+        let mut objects = Vec::new();
         for version in 1..=VERSION {
-            let delete = |name: String| async move {
+            for name in self.names(version).await? {
                 let [key, _] = keys::cached_segment(self.workspace, self.key(version, &name));
-                self.store.delete(&key).await
-            };
-            futures::stream::iter(self.names(version).await?)
-                .map(Ok)
-                .try_for_each_concurrent(CONCURRENT, delete)
-                .await?;
+                objects.push(key);
+            }
         }
-        Ok(())
+        self.store.delete_all(&objects).await
     }
 }

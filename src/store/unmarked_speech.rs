@@ -39,12 +39,9 @@ pub async fn remove(
             unmarked.remove(&entry);
         }
     }
-    let count = unmarked.len();
-    stream::iter(unmarked)
-        .map(Ok)
-        .try_for_each_concurrent(CONCURRENT, |key| async move { store.delete(&key).await })
-        .await?;
-    Ok(count)
+    let unmarked = Vec::from_iter(unmarked);
+    store.delete_all(&unmarked).await?;
+    Ok(unmarked.len())
 }
 
 /// A lock holds no data, and has no marker.

@@ -79,6 +79,21 @@ pub(super) async fn a_prefix_is_deleted_whole_and_alone(bench: &Bench) {
     assert_eq!(store.head(&key("jobs/ab/3")).await.unwrap(), Some(9));
 }
 
+pub(super) async fn many_objects_are_deleted_together(bench: &Bench) {
+    let store = &bench.store;
+    // With their markers they exceed one request to S3. Most are missing.
+    let keys = Vec::from_iter((0..600).map(|number| key(&format!("sources/{number}"))));
+    for key in [&keys[0], &keys[1], &keys[599]] {
+        store.put(key.clone(), Bytes::from("x")).await.unwrap();
+    }
+    store.touch(&keys[599]).await.unwrap();
+    store.delete_all(&[]).await.unwrap();
+    store.delete_all(&keys[1..]).await.unwrap();
+    assert_eq!(store.list("sources/").await.unwrap().len(), 1);
+    assert_eq!(store.head(&keys[0]).await.unwrap(), Some(1));
+    assert_eq!(store.list("used/").await.unwrap(), []);
+}
+
 pub(super) async fn a_file_is_stored(bench: &Bench) {
     let file = bench.scratch.path().join("made");
     let made = bytes(100_000);
@@ -137,6 +152,12 @@ pub(super) async fn a_copy_outlives_its_source(bench: &Bench) {
     assert_eq!(std::fs::read(path).unwrap(), b"film");
     let missing = store.copy(&key("uploads/1"), &key("sources/2")).await;
     assert!(matches!(missing, Err(StoreError::NotFound(of)) if of.0 == "uploads/1"));
+    let sized = key("sources/3");
+    store
+        .copy_sized(&object.key, &sized, object.size)
+        .await
+        .unwrap();
+    assert_eq!(store.get(&sized).await.unwrap(), "film");
     assert_eq!(bench.unfinished(), [""; 0]);
 }
 

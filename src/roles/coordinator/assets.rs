@@ -11,13 +11,13 @@ use cluster::State;
 use cluster::command::{Command, Retention as Ages, Trim};
 use cluster::model::{Asset, AssetId, AssetKind, AssetStatus, DeliveryId, Level, LogTime};
 use cluster::state::ARRIVED_KEPT_MILLIS;
-use futures::stream::{self, StreamExt as _};
 use tokio_util::sync::CancellationToken;
 
 use super::event_bodies;
 use super::janitor::millis;
 use super::rounds::{Rounds, leads};
 use crate::settings::{Retention, Settings};
+use crate::store::sweep::Sweep;
 use crate::store::{ObjectStore, keys};
 
 /// Settled deliveries that the log of a workspace keeps, however young they are.
@@ -35,9 +35,6 @@ const TRIM_ROUNDS: u64 = 60;
 /// A request that was being sent when its upload was settled has ended by then.
 const GRACE_MILLIS: u64 = ARRIVED_KEPT_MILLIS;
 
-/// Uploads whose bytes are removed at one time.
-const REMOVED_AT_ONCE: usize = 16;
-
 /// Usage is kept for the longest period that can be asked for, and a little.
 const USAGE: Duration = Duration::from_secs(400 * 24 * 3600);
 
@@ -54,6 +51,8 @@ pub(super) struct AssetJanitor {
     done: BTreeSet<AssetId>,
     /// Whether it was looked up which uploads have bytes, when this process began to lead.
     has_listed: bool,
+    uploads: Sweep,
+    bodies: Sweep,
 }
 
 impl AssetJanitor {
@@ -72,6 +71,8 @@ impl AssetJanitor {
             cleaned: BTreeSet::new(),
             done: BTreeSet::new(),
             has_listed: false,
+            uploads: Sweep::new("uploads"),
+            bodies: Sweep::new("event_bodies"),
         }
     }
 
@@ -111,7 +112,7 @@ impl AssetJanitor {
             let listed = match self.store.children(keys::UPLOADS).await {
                 Ok(listed) => BTreeSet::from_iter(listed),
                 Err(error) => {
-                    tracing::warn!(%error, "failed to list uploads");
+                    self.uploads.report("list", &keys::UPLOADS, error);
                     return;
                 }
             };
@@ -124,19 +125,11 @@ impl AssetJanitor {
             });
             self.has_listed = true;
         }
-        let store = self.store.as_ref();
-        let removed: Vec<_> = stream::iter(due)
-            .map(|(id, ends_late)| async move {
-                let removed = store.delete_prefix(&keys::upload_prefix(id)).await;
-                (id, ends_late, removed)
-            })
-            .buffer_unordered(REMOVED_AT_ONCE)
-            .collect()
-            .await;
-        for (id, ends_late, removed) in removed {
-            match removed {
-                Ok(()) => self.note_cleaned(id, ends_late),
-                Err(error) => tracing::warn!(%id, %error, "failed to delete an upload's data"),
+        let prefixes: Vec<_> = due.iter().map(|(id, _)| keys::upload_prefix(*id)).collect();
+        let removed = self.uploads.delete_prefixes(&*self.store, prefixes).await;
+        for (id, ends_late) in due {
+            if removed.contains_key(&keys::upload_prefix(id)) {
+                self.note_cleaned(id, ends_late);
             }
         }
         let is_known = |id: &AssetId| state.assets.contains_key(id);
@@ -164,10 +157,7 @@ impl AssetJanitor {
         if has_old(state, &trim) {
             self.propose(Command::Retain(ages)).await;
         }
-        let (coordinator, store) = (self.coordinator.as_ref(), self.store.as_ref());
-        if let Err(error) = event_bodies::remove(bodies, coordinator, store).await {
-            tracing::warn!(%error, "failed to delete old event payloads");
-        }
+        event_bodies::remove(&self.bodies, bodies, &*self.coordinator, &*self.store).await;
     }
 
     /// Drops what the log of deliveries of a workspace has beyond its number.
@@ -182,10 +172,7 @@ impl AssetJanitor {
             .map(|delivery| keys::event_body(delivery.event.id))
             .collect();
         self.propose(Command::ForgetDeliveries(beyond)).await;
-        let (coordinator, store) = (self.coordinator.as_ref(), self.store.as_ref());
-        if let Err(error) = event_bodies::remove(bodies, coordinator, store).await {
-            tracing::warn!(%error, "failed to delete expired event payloads");
-        }
+        event_bodies::remove(&self.bodies, bodies, &*self.coordinator, &*self.store).await;
     }
 
     async fn propose(&self, command: Command) {

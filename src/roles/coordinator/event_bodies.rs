@@ -1,5 +1,5 @@
 //! Removes the stored bodies of events once no delivery refers to the event any more, or where
-//! the disk has no room for them. A body that is missed, by a stop between two steps, goes with
+//! the disk has no room for them. A body that is missed, by a stop or a failure, goes with
 //! the [orphans](super::orphans).
 
 use std::collections::BTreeSet;
@@ -7,12 +7,9 @@ use std::collections::BTreeSet;
 use actors::ports::Coordinator;
 use cluster::State;
 use cluster::model::{LogTime, ObjectKey, Subject};
-use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 
+use crate::store::sweep::Sweep;
 use crate::store::{ObjectStore, StoreError, keys};
-
-/// Bodies that are deleted at one time.
-const DELETED_AT_ONCE: usize = 16;
 
 /// The bodies of events with a delivery that was settled before `time`.
 pub(super) fn settled_before(state: &State, time: LogTime) -> BTreeSet<ObjectKey> {
@@ -25,16 +22,14 @@ pub(super) fn settled_before(state: &State, time: LogTime) -> BTreeSet<ObjectKey
 }
 
 /// Removes those of `bodies` that no delivery needs; gives how many.
-///
-/// # Errors
-/// When the store fails.
 pub(super) async fn remove(
+    sweep: &Sweep,
     bodies: BTreeSet<ObjectKey>,
     coordinator: &dyn Coordinator,
     store: &dyn ObjectStore,
-) -> Result<usize, StoreError> {
+) -> usize {
     if bodies.is_empty() {
-        return Ok(0);
+        return 0;
     }
     // Read after the bodies were found: one is only ever written for a delivery that is there.
     let state = coordinator.state();
@@ -44,17 +39,7 @@ pub(super) async fn remove(
         .map(|delivery| keys::event_body(delivery.event.id))
         .collect();
     let unneeded = bodies.difference(&needed).cloned().collect();
-    delete(unneeded, store).await
-}
-
-async fn delete(bodies: Vec<ObjectKey>, store: &dyn ObjectStore) -> Result<usize, StoreError> {
-    let count = bodies.len();
-    stream::iter(bodies)
-        .map(|body| async move { store.delete(&body).await })
-        .buffer_unordered(DELETED_AT_ONCE)
-        .try_collect::<()>()
-        .await?;
-    Ok(count)
+    sweep.delete(store, unneeded).await.len()
 }
 
 /// Removes the bodies of renders' events, which hold what clients sent along and are made again
@@ -62,8 +47,9 @@ async fn delete(bodies: Vec<ObjectKey>, store: &dyn ObjectStore) -> Result<usize
 /// kept for less time than its event is tried.
 ///
 /// # Errors
-/// When the store fails.
+/// When the bodies cannot be listed.
 pub(super) async fn remove_renewable(
+    sweep: &Sweep,
     state: &State,
     store: &dyn ObjectStore,
 ) -> Result<usize, StoreError> {
@@ -81,11 +67,8 @@ pub(super) async fn remove_renewable(
         .map(|delivery| keys::event_body(delivery.event.id))
         .collect();
     let kept = kept.into_iter().map(|listed| listed.key);
-    delete(
-        kept.filter(|body| renewable.contains(body)).collect(),
-        store,
-    )
-    .await
+    let bodies = kept.filter(|body| renewable.contains(body)).collect();
+    Ok(sweep.delete(store, bodies).await.len())
 }
 
 #[cfg(test)]
@@ -171,7 +154,8 @@ mod tests {
         state.deliveries.remove(&DeliveryId(3));
         let log = Still(Arc::new(state));
 
-        assert_eq!(remove(old, &log, &store).await.unwrap(), 1, "event 2");
+        let sweep = Sweep::new("event_bodies");
+        assert_eq!(remove(&sweep, old, &log, &store).await, 1, "event 2");
         let left = store.list(keys::EVENT_BODIES).await.unwrap();
         let mut left: Vec<_> = left.into_iter().map(|listed| listed.key).collect();
         left.sort();
@@ -220,9 +204,10 @@ mod tests {
             one.event.subject = subject;
             state.deliveries.insert(one.id, Arc::new(one));
         }
-        assert_eq!(remove_renewable(&state, &store).await.unwrap(), 1);
+        let sweep = Sweep::new("relief");
+        assert_eq!(remove_renewable(&sweep, &state, &store).await.unwrap(), 1);
         let gone = keys::event_body(EventId(1));
         assert_eq!(store.head(&gone).await.unwrap(), None);
-        assert_eq!(remove_renewable(&state, &store).await.unwrap(), 0);
+        assert_eq!(remove_renewable(&sweep, &state, &store).await.unwrap(), 0);
     }
 }

@@ -36,6 +36,7 @@ use self::speech_sweep::SpeechSweep;
 use super::orphans::{Barrier, Orphans};
 use super::rounds::{Rounds, leads};
 use crate::settings::Settings;
+use crate::store::sweep::Sweep;
 use crate::store::{ObjectStore, StoreError, keys};
 
 /// Between two rounds.
@@ -58,6 +59,7 @@ pub(super) struct Janitor {
     working_files: EndedRenders,
     finished_files: EndedRenders,
     speech: SpeechSweep,
+    sweep: Sweep,
     jobs: Duration,
 }
 
@@ -74,6 +76,7 @@ impl Janitor {
             store: Arc::clone(&store),
             barrier,
             age: retention.orphans,
+            deletions: Sweep::new("orphans"),
         };
         Self {
             coordinator,
@@ -83,13 +86,16 @@ impl Janitor {
             swept: None,
             working_files: EndedRenders::new(Files::Working, retention.attempt_files),
             finished_files: EndedRenders::new(Files::Finished, retention.artifacts),
-            speech: SpeechSweep::default(),
+            speech: SpeechSweep::new(),
+            sweep: Sweep::new("retention"),
             jobs: retention.jobs,
         }
     }
 
     async fn round(&mut self) -> Result<(), StoreError> {
         if !leads(&*self.coordinator) {
+            self.working_files.stand_by();
+            self.finished_files.stand_by();
             return Ok(());
         }
         let now = self.clock.log_time();
@@ -98,24 +104,25 @@ impl Janitor {
         let working = self.working_files.clean(&*self.store, &state, now).await;
         let finished = self.finished_files.clean(&*self.store, &state, now).await;
         // Before retention drops the records that show who has purged.
-        let speech = self.speech.run(&*self.store, &*self.coordinator).await;
-        let retained = self.retain().await;
-        let swept = self.sweep_orphans().await;
-        working.and(finished).and(speech).and(retained).and(swept)
+        self.speech.run(&*self.store, &*self.coordinator).await;
+        self.retain().await;
+        self.sweep_orphans().await;
+        working.and(finished)
     }
 
-    async fn sweep_orphans(&mut self) -> Result<(), StoreError> {
+    async fn sweep_orphans(&mut self) {
         let every = self.orphans.age.min(ORPHANS_EVERY);
         if self.swept.is_some_and(|at| at.elapsed() < every) {
-            return Ok(());
+            return;
         }
-        self.orphans.sweep().await?;
-        self.swept = Some(Instant::now());
-        Ok(())
+        match self.orphans.sweep().await {
+            Ok(_) => self.swept = Some(Instant::now()),
+            Err(error) => self.orphans.deletions.report("list", &"the store", error),
+        }
     }
 
     /// Drops old renders and idempotency rows.
-    async fn retain(&self) -> Result<(), StoreError> {
+    async fn retain(&self) {
         let now = self.clock.log_time();
         let state = self.coordinator.state();
         let jobs_before = before(now, self.jobs);
@@ -142,19 +149,20 @@ impl Janitor {
             .values()
             .any(|batch| batch.finished_at.is_some_and(|at| at < jobs_before));
         if !has_old_keys && !has_old_batches && expired.is_empty() {
-            return Ok(());
+            return;
         }
         if let Err(error) = self.coordinator.propose(retain).await {
             tracing::debug!(%error, "failed to commit the retention sweep");
-            return Ok(());
+            return;
         }
         let state = self.coordinator.state();
-        for job in expired {
-            if !state.jobs.contains_key(&job) {
-                self.store.delete_prefix(&keys::job_prefix(job)).await?;
-            }
-        }
-        Ok(())
+        let prefixes: Vec<String> = expired
+            .into_iter()
+            .filter(|job| !state.jobs.contains_key(job))
+            .map(keys::job_prefix)
+            .collect();
+        // Those that fail are retried as orphans.
+        self.sweep.delete_prefixes(&*self.store, prefixes).await;
     }
 }
 
@@ -163,7 +171,7 @@ pub(super) async fn run(mut janitor: Janitor, stop: CancellationToken) {
     let mut rounds = Rounds::new(ROUND, stop);
     while rounds.next().await {
         if let Err(error) = janitor.round().await {
-            tracing::warn!(%error, "cleanup failed");
+            janitor.sweep.report("read", &keys::cleaned("*"), error);
         }
     }
 }

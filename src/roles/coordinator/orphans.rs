@@ -17,6 +17,7 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use ulid::Ulid;
 
+use crate::store::sweep::Sweep;
 use crate::store::{ObjectStore, StoreError, keys};
 
 /// Reads applied state that holds everything committed before the call.
@@ -36,13 +37,14 @@ pub(super) struct Orphans {
     pub(super) barrier: Arc<dyn Barrier>,
     /// How old an id must be.
     pub(super) age: Duration,
+    pub(super) deletions: Sweep,
 }
 
 impl Orphans {
     /// One sweep; gives how many directories and bodies it removed.
     ///
     /// # Errors
-    /// When the store fails.
+    /// When a listing fails.
     pub(super) async fn sweep(&self) -> Result<usize, StoreError> {
         let jobs = self.store.children(keys::JOBS).await?;
         let uploads = self.store.children(keys::UPLOADS).await?;
@@ -68,19 +70,14 @@ impl Orphans {
             let is_orphan = is_before(id.ulid, before) && !state.assets.contains_key(&id);
             is_orphan.then(|| keys::upload_prefix(id))
         });
-        let mut removed = 0;
-        for prefix in jobs.chain(uploads) {
-            tracing::info!(prefix, "removed orphaned files");
-            self.store.delete_prefix(&prefix).await?;
-            removed += 1;
-        }
+        let prefixes: Vec<String> = jobs.chain(uploads).collect();
+        let mut objects = Vec::new();
         let deliveries = state.deliveries.values();
         let events: BTreeSet<EventId> = deliveries.map(|delivery| delivery.event.id).collect();
         let is_orphan = |event: EventId| is_before(event.0, before) && !events.contains(&event);
         for body in bodies {
             if keys::event_of(&body.key).is_some_and(is_orphan) {
-                self.store.delete(&body.key).await?;
-                removed += 1;
+                objects.push(body.key);
             }
         }
         let referenced: BTreeSet<_> = state
@@ -92,11 +89,15 @@ impl Orphans {
             if !referenced.contains(&object.key)
                 && keys::ulid_of(&object.key).is_some_and(|ulid| is_before(ulid, before))
             {
-                self.store.delete(&object.key).await?;
-                removed += 1;
+                objects.push(object.key);
             }
         }
-        Ok(removed)
+        let prefixes = self.deletions.delete_prefixes(&*self.store, prefixes).await;
+        for prefix in prefixes.keys() {
+            tracing::info!(prefix, "removed orphaned files");
+        }
+        let objects = self.deletions.delete(&*self.store, objects).await;
+        Ok(prefixes.len() + objects.len())
     }
 }
 
@@ -214,6 +215,7 @@ mod tests {
             store: store.clone(),
             barrier,
             age: Duration::from_millis(DAY),
+            deletions: Sweep::new("orphans"),
         };
         assert_eq!(sweep(Arc::new(NoLeader)).sweep().await.unwrap(), 0);
         let barrier = Late(Mutex::new(state), Some(late));

@@ -10,12 +10,12 @@ use std::time::Duration;
 use actors::ports::Coordinator;
 use cluster::State;
 use cluster::model::{Asset, AssetId, AssetKind, AssetStatus};
-use futures::stream::{self, StreamExt as _};
 use tokio_util::sync::CancellationToken;
 
 use super::rounds::{Rounds, leads};
-use crate::edge::notice_arrival;
-use crate::store::{ObjectStore, Presign, keys};
+use crate::edge::{ArrivalError, notice_arrival};
+use crate::store::sweep::Sweep;
+use crate::store::{ObjectStore, Presign, fail_fast, keys};
 
 /// Between two rounds.
 const ROUND: Duration = Duration::from_secs(1);
@@ -23,8 +23,8 @@ const ROUND: Duration = Duration::from_secs(1);
 /// Looks in one round. Half of them are for uploads that no render waits for.
 const LOOKS: usize = 64;
 
-/// Looks at one time.
-const AT_ONCE: usize = 16;
+/// The timeout of one check. It is short, because renders wait for the next round.
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An upload that no render waits for is looked for in every so many rounds.
 const IDLE_ROUNDS: u64 = 15;
@@ -39,15 +39,26 @@ struct PendingUploads {
 
 impl PendingUploads {
     /// One round: has those taken in that are there.
-    async fn notice(&mut self, coordinator: &dyn Coordinator, store: &dyn ObjectStore) {
-        let chosen = self.next(&coordinator.state());
-        stream::iter(chosen)
-            .for_each_concurrent(AT_ONCE, |asset| async move {
-                if let Err(error) = notice_arrival(store, coordinator, &asset).await {
-                    tracing::debug!(id = %asset.id(), %error, "failed to check a pending upload");
+    async fn notice(
+        &mut self,
+        sweep: &Sweep,
+        coordinator: &dyn Coordinator,
+        store: &dyn ObjectStore,
+    ) {
+        let state = coordinator.state();
+        let chosen: Vec<AssetId> = self.next(&state).iter().map(|asset| asset.id()).collect();
+        let assets = &state.assets;
+        let check = |id: AssetId| async move {
+            match notice_arrival(fail_fast(store), coordinator, &assets[&id]).await {
+                Ok(_) => {}
+                Err(ArrivalError::Store(error)) => return Err(error),
+                Err(ArrivalError::Propose(error)) => {
+                    tracing::debug!(%id, %error, "failed to commit an upload's arrival");
                 }
-            })
-            .await;
+            }
+            Ok(())
+        };
+        sweep.each("check", chosen, check).await;
     }
 
     /// Those to look for in the next round.
@@ -108,10 +119,11 @@ pub(super) async fn run(
         return;
     }
     let mut uploads = PendingUploads::default();
+    let sweep = Sweep::with_timeout("uploads", TIMEOUT);
     let mut rounds = Rounds::new(ROUND, stop);
     while rounds.next().await {
         if leads(&*coordinator) {
-            uploads.notice(&*coordinator, &*store).await;
+            uploads.notice(&sweep, &*coordinator, &*store).await;
         }
     }
 }

@@ -11,6 +11,7 @@ use cluster::model::Sealed;
 use tokio_util::sync::CancellationToken;
 
 use super::rounds::{Rounds, leads};
+use crate::telemetry::metrics::operations::loop_item_failed;
 use crate::webhook::{Sealer, stored_secrets};
 
 /// Between two rounds.
@@ -45,6 +46,7 @@ pub(crate) async fn run(
             continue;
         }
         if let Err(error) = coordinator.propose(command).await {
+            loop_item_failed("resealing");
             tracing::debug!(%error, "webhook secrets are not re-encrypted yet");
         }
     }

@@ -49,6 +49,8 @@ pub use pages::YtDlp;
 pub use progress::Progress;
 pub use sniff::{LOOK, Sniffed, sniff};
 pub use trim::Needs;
+#[doc(hidden)]
+pub use trim::Undeleted;
 
 use crate::source_cache::SourceCache;
 use crate::{Marks, ObjectStore, Purpose, StoreError};

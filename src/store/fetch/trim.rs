@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use framelane_types::{LogTime, ObjectKey};
 
 use super::Fetcher;
+use crate::sweep::Sweep;
 use crate::{StoreError, keys};
 
 /// The default of `retention.assets`.
@@ -31,6 +32,15 @@ impl Needs {
     }
 }
 
+/// The unwanted sources that are still stored.
+#[derive(Debug, Default)]
+pub struct Undeleted {
+    /// Those that may be needed.
+    pub in_use: BTreeSet<ObjectKey>,
+    /// Those whose deletion has to be retried.
+    pub failed: BTreeSet<ObjectKey>,
+}
+
 impl Fetcher {
     /// Has [`Fetcher::trim`] remove what was not used for `unused`, however much room there is.
     #[must_use]
@@ -48,7 +58,23 @@ impl Fetcher {
         unwanted: &BTreeSet<ObjectKey>,
         needs: impl FnOnce() -> Needs + Send,
     ) -> Result<BTreeSet<ObjectKey>, StoreError> {
-        let mut kept = BTreeSet::new();
+        let sweep = Sweep::new("deletions");
+        let kept = self.delete_with(&sweep, unwanted, needs).await?;
+        sweep.into_result().map(|()| kept.in_use)
+    }
+
+    /// [`Self::delete`] as a round of a loop.
+    ///
+    /// # Errors
+    /// When the sources cannot be listed.
+    #[doc(hidden)]
+    pub async fn delete_with(
+        &self,
+        sweep: &Sweep,
+        unwanted: &BTreeSet<ObjectKey>,
+        needs: impl FnOnce() -> Needs + Send,
+    ) -> Result<Undeleted, StoreError> {
+        let mut kept = Undeleted::default();
         if unwanted.is_empty() {
             return Ok(kept);
         }
@@ -56,6 +82,7 @@ impl Fetcher {
         let mut sources = self.store.list(keys::SOURCES).await?;
         sources.retain(|source| unwanted.contains(&source.key));
         let needs = needs();
+        let mut due = Vec::new();
         for source in sources {
             let is_used_here = self
                 .uses()
@@ -65,11 +92,16 @@ impl Fetcher {
                 || source.used_at >= needs.used_from
                 || needs.named.contains(&source.key)
             {
-                kept.insert(source.key);
+                kept.in_use.insert(source.key);
             } else {
-                self.store.delete(&source.key).await?;
+                due.push(source.key);
             }
         }
+        let deleted = sweep.delete(&*self.store, due.clone()).await;
+        kept.failed = due
+            .into_iter()
+            .filter(|key| !deleted.contains_key(key))
+            .collect();
         Ok(kept)
     }
 
@@ -84,6 +116,23 @@ impl Fetcher {
         max_bytes: u64,
         needs: impl FnOnce() -> Needs + Send,
     ) -> Result<(), StoreError> {
+        let sweep = Sweep::new("eviction");
+        self.trim_with(&sweep, max_bytes, needs).await?;
+        sweep.into_result()
+    }
+
+    /// [`Self::trim`] as a round of a loop. A source that cannot be deleted displaces others only if the disk is short
+    /// of space.
+    ///
+    /// # Errors
+    /// When the sources cannot be listed.
+    #[doc(hidden)]
+    pub async fn trim_with(
+        &self,
+        sweep: &Sweep,
+        max_bytes: u64,
+        needs: impl FnOnce() -> Needs + Send,
+    ) -> Result<(), StoreError> {
         let _alone = self.storing.lock().await;
         let needs = needs();
         let mut sources = self.store.list(keys::SOURCES).await?;
@@ -92,24 +141,29 @@ impl Fetcher {
         });
         sources.sort_by_key(|source| source.used_at);
         let total: u64 = sources.iter().map(|source| source.size).sum();
-        let shortage = self.marks.as_ref().map_or(0, |marks| marks.shortage());
-        let mut excess = total.saturating_sub(max_bytes).max(shortage);
+        let mut shortage = self.marks.as_ref().map_or(0, |marks| marks.shortage());
+        let mut excess = total.saturating_sub(max_bytes);
         // `used_from` is never later than the store's present time. The clock of this machine is
         // not compared with the store's.
         let unused = u64::try_from(self.kept_unused.as_millis()).unwrap_or(u64::MAX);
         let kept_from = needs.used_from.minus_millis(unused);
         self.uses().retain(|_, at| needs.is_recent(*at));
+        let mut due = Vec::new();
         for source in sources {
-            let may_stay = excess == 0 && source.used_at >= kept_from;
+            let may_stay = excess == 0 && shortage == 0 && source.used_at >= kept_from;
             if may_stay || source.used_at >= needs.used_from {
                 break;
             }
             if self.uses().contains_key(&source.key) {
                 continue;
             }
-            self.store.delete(&source.key).await?;
             excess = excess.saturating_sub(source.size);
+            if sweep.failures_of("delete", &source.key) == 0 {
+                shortage = shortage.saturating_sub(source.size);
+            }
+            due.push(source.key);
         }
+        sweep.delete(&*self.store, due).await;
         Ok(())
     }
 }

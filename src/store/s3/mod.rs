@@ -119,10 +119,13 @@ impl S3Store {
         }
     }
 
-    async fn copy_over(&self, from: &ObjectKey, to: &ObjectKey) -> Result<(), StoreError> {
+    async fn copy_over(
+        &self,
+        from: &ObjectKey,
+        to: &ObjectKey,
+        size: u64,
+    ) -> Result<(), StoreError> {
         let (source, target) = (self.bucket.path(from)?, self.bucket.path(to)?);
-        let size = self.head(from).await?;
-        let size = size.ok_or_else(|| StoreError::NotFound(from.clone()))?;
         if size > self.bucket.limits.copy_bytes {
             let upload = Upload {
                 key: to,
@@ -179,25 +182,25 @@ impl S3Store {
         let path = self.bucket.path(&key)?;
         let listed = self.bucket.client.list(Some(&path));
         let paths = listed.map_ok(|about| about.location).boxed();
-        let deleted = self.bucket.client.delete_stream(paths);
-        let deleted = deleted
-            .try_for_each(|_| futures::future::ready(Ok(())))
-            .await;
-        deleted.or_else(|error| match error::of(&error, &key) {
-            StoreError::NotFound(_) => Ok(()),
-            other => Err(other),
-        })
+        self.delete_paths(paths, &key).await
     }
 
-    async fn delete_one(&self, key: &ObjectKey) -> Result<(), StoreError> {
-        let path = self.bucket.path(key)?;
-        match self.bucket.client.delete(&path).await {
-            Ok(()) => Ok(()),
-            Err(error) => match error::of(&error, key) {
-                StoreError::NotFound(_) => Ok(()),
-                other => Err(other),
-            },
+    /// Sends up to 1,000 paths in a request, or one with `AWS_DISABLE_BULK_DELETE`. Returns the first error.
+    async fn delete_paths(
+        &self,
+        paths: BoxStream<'static, object_store::Result<Path>>,
+        subject: &ObjectKey,
+    ) -> Result<(), StoreError> {
+        let mut responses = self.bucket.client.delete_stream(paths);
+        let mut result = Ok(());
+        while let Some(response) = responses.next().await {
+            match response.map_err(|error| error::of(&error, subject)) {
+                // Some servers respond with 404 to the DELETE of a missing key.
+                Ok(_) | Err(StoreError::NotFound(_)) => {}
+                Err(error) => result = result.and(Err(error)),
+            }
         }
+        result
     }
 
     async fn sign(&self, request: Presign) -> Result<String, StoreError> {
@@ -322,7 +325,21 @@ impl ObjectStore for S3Store {
         from: &'a ObjectKey,
         to: &'a ObjectKey,
     ) -> BoxFuture<'a, Result<(), StoreError>> {
-        self.copy_over(from, to).boxed()
+        async move {
+            let size = self.head(from).await?;
+            let size = size.ok_or_else(|| StoreError::NotFound(from.clone()))?;
+            self.copy_over(from, to, size).await
+        }
+        .boxed()
+    }
+
+    fn copy_sized<'a>(
+        &'a self,
+        from: &'a ObjectKey,
+        to: &'a ObjectKey,
+        size: u64,
+    ) -> BoxFuture<'a, Result<(), StoreError>> {
+        self.copy_over(from, to, size).boxed()
     }
 
     fn presign(&self, request: &Presign) -> Option<BoxFuture<'_, Result<String, StoreError>>> {
@@ -352,10 +369,23 @@ impl ObjectStore for S3Store {
     }
 
     fn delete<'a>(&'a self, key: &'a ObjectKey) -> BoxFuture<'a, Result<(), StoreError>> {
+        self.delete_all(std::slice::from_ref(key))
+    }
+
+    fn delete_all<'a>(&'a self, keys: &'a [ObjectKey]) -> BoxFuture<'a, Result<(), StoreError>> {
         async move {
-            let marker = marker(key);
-            futures::try_join!(self.delete_one(key), self.delete_one(&marker))?;
-            Ok(())
+            let Some(first) = keys.first() else {
+                return Ok(());
+            };
+            let mut paths = Vec::new();
+            for key in keys {
+                paths.push(self.bucket.path(key)?);
+                if has_markers(&key.0) {
+                    paths.push(self.bucket.path(&marker(key))?);
+                }
+            }
+            let paths = futures::stream::iter(paths).map(Ok).boxed();
+            self.delete_paths(paths, first).await
         }
         .boxed()
     }
@@ -363,7 +393,11 @@ impl ObjectStore for S3Store {
     fn list<'a>(&'a self, prefix: &'a str) -> BoxFuture<'a, Result<Vec<Listed>, StoreError>> {
         async move {
             let used = format!("{USED}{prefix}");
-            let (objects, markers) = futures::try_join!(self.below(prefix), self.below(&used))?;
+            let (objects, markers) = if has_markers(prefix) {
+                futures::try_join!(self.below(prefix), self.below(&used))?
+            } else {
+                (self.below(prefix).await?, Vec::new())
+            };
             let touched: HashMap<Path, LogTime> = markers
                 .into_iter()
                 .map(|about| (about.location.clone(), changed(&about)))
@@ -398,11 +432,17 @@ impl ObjectStore for S3Store {
     }
 
     fn touch<'a>(&'a self, key: &'a ObjectKey) -> BoxFuture<'a, Result<(), StoreError>> {
+        if !has_markers(&key.0) {
+            return std::future::ready(Ok(())).boxed();
+        }
         self.uses.record(&self.bucket, key).boxed()
     }
 
     fn delete_prefix<'a>(&'a self, prefix: &'a str) -> BoxFuture<'a, Result<(), StoreError>> {
         async move {
+            if !has_markers(prefix) {
+                return self.delete_below(prefix).await;
+            }
             let used = format!("{USED}{prefix}");
             futures::try_join!(self.delete_below(prefix), self.delete_below(&used))?;
             Ok(())
@@ -438,6 +478,11 @@ impl Bucket {
         let (sha256, size) = self.upload(upload, bytes.boxed()).await?;
         Ok(ObjectRef { key, sha256, size })
     }
+}
+
+/// Whether uses are recorded for a key or under a prefix.
+fn has_markers(name: &str) -> bool {
+    !name.starts_with(crate::keys::JOBS)
 }
 
 fn marker(key: &ObjectKey) -> ObjectKey {

@@ -37,6 +37,7 @@ pub(super) fn follow_purges(shared: &Shared) {
     let store = Arc::clone(&shared.store);
     tokio::spawn(async move {
         if let Err(error) = cache.follow_purges(&*store).await {
+            metrics::operations::loop_item_failed("node_cache");
             tracing::warn!(%error, "failed to check the source cache for purged files");
         }
         tokio::time::sleep(PURGE_CHECK).await;

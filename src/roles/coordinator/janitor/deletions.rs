@@ -2,80 +2,148 @@
 //! there, and the sources. Also deletes the sources of failed uploads and imports.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use cluster::State;
 use cluster::command::Command;
-use cluster::model::{Arrival, AssetKind, JobId, ObjectKey, ObjectRef};
+use cluster::model::{Arrival, AssetKind, JobId, Level, LogIndex, ObjectKey, ObjectRef};
 use cluster::state::Deletion;
-use futures::stream::{self, StreamExt as _, TryStreamExt as _};
+use tokio::time::Instant;
 
 use super::sources::{Sources, needs};
 use crate::edge::purge_render;
 use crate::roles::coordinator::source_marks::Mark;
-use crate::store::{Listed, StoreError, keys};
+use crate::store::fetch::Undeleted;
+use crate::store::sweep::Sweep;
+use crate::store::{Listed, ObjectStore, StoreError, fail_fast, keys};
+use crate::telemetry::metrics::operations::deletion_overdue;
 
-const CONCURRENT_DELETIONS: usize = 8;
+/// The leader's progress with the queue.
+pub(super) struct Deletions {
+    sweep: Sweep,
+    /// Deletions up to this index were queued in the previous round.
+    seen: LogIndex,
+    /// The finished renders of queued deletions, so that one row does not make every round repeat its batch.
+    finished: BTreeSet<(LogIndex, JobId)>,
+    failing_since: BTreeMap<LogIndex, Instant>,
+}
+
+impl Deletions {
+    pub(super) fn new() -> Self {
+        Self {
+            sweep: Sweep::new("deletions"),
+            seen: LogIndex(0),
+            finished: BTreeSet::new(),
+            failing_since: BTreeMap::new(),
+        }
+    }
+
+    /// Leaves the queue, and its gauge, to another leader.
+    pub(super) fn stand_by(&mut self) {
+        self.finished.clear();
+        self.set_failing(&BTreeSet::new());
+    }
+
+    fn set_failing(&mut self, failing: &BTreeSet<LogIndex>) {
+        self.failing_since
+            .retain(|index, _| failing.contains(index));
+        for index in failing {
+            self.failing_since
+                .entry(*index)
+                .or_insert_with(Instant::now);
+        }
+        let oldest = self.failing_since.values().min();
+        deletion_overdue("purges", oldest.map_or(Duration::ZERO, Instant::elapsed));
+    }
+}
+
+/// The parts of the queued deletions, each with the index of its deletion.
+#[derive(Default)]
+struct Parts {
+    renders: Vec<(LogIndex, JobId)>,
+    workspaces: BTreeMap<JobId, String>,
+    objects: Vec<(LogIndex, ObjectKey)>,
+    uploads: Vec<(LogIndex, String)>,
+    /// Each with the render that downloaded it, unless it is an asset's.
+    sources: Vec<(LogIndex, ObjectRef, Option<JobId>)>,
+}
+
+impl Parts {
+    fn of(state: &State, finished: &BTreeSet<(LogIndex, JobId)>) -> Self {
+        let mut parts = Self::default();
+        for (&index, deletion) in &state.deletions.queued {
+            let (jobs, workspace) = match deletion {
+                Deletion::Render { job, workspace } => (std::slice::from_ref(job), workspace),
+                Deletion::Batch {
+                    batch,
+                    jobs,
+                    workspace,
+                } => {
+                    parts.objects.push((index, keys::batch_input(*batch)));
+                    (jobs.as_slice(), workspace)
+                }
+                Deletion::Asset { asset, source } => {
+                    parts.uploads.push((index, keys::upload_prefix(*asset)));
+                    parts
+                        .sources
+                        .extend(source.clone().map(|source| (index, source, None)));
+                    continue;
+                }
+            };
+            for &job in jobs {
+                if !finished.contains(&(index, job)) {
+                    parts.renders.push((index, job));
+                    parts.workspaces.insert(job, workspace.clone());
+                }
+            }
+        }
+        parts
+    }
+}
+
+/// What a round leaves to the next: deletions, each with the render concerned, if any.
+#[derive(Default)]
+struct Remainder {
+    failed: BTreeSet<(LogIndex, Option<JobId>)>,
+    waiting: BTreeSet<(LogIndex, Option<JobId>)>,
+}
 
 impl Sources {
     /// Deletes the files of the deletions queued in `state`, and dequeues those that are complete.
-    pub(super) async fn finish_deletions(
-        &mut self,
-        state: &State,
-        mark: Mark,
-    ) -> Result<(), StoreError> {
+    pub(super) async fn finish_deletions(&mut self, state: &State, mark: Mark) {
         let queued = &state.deletions.queued;
-        // A render's files are deleted in two rounds, because a cancelled attempt may still be writing in the first.
-        let previous_round = std::mem::replace(&mut self.deletions_seen, state.applied);
-        if queued.is_empty() {
-            return Ok(());
-        }
-        let downloads = self.downloads_of_purged(state).await?;
-        let of_renders = downloads.values().flatten();
-        let sources: Vec<_> = deleted_sources(state).chain(of_renders).collect();
-        let in_use = self.delete_sources(&sources, state, mark).await?;
-        let (store, in_use, downloads) = (&*self.store, &in_use, &downloads);
-        let results: Vec<Result<_, StoreError>> = stream::iter(queued.clone())
-            .map(|(index, deletion)| async move {
-                let (jobs, workspace) = match deletion {
-                    Deletion::Render { job, workspace } => (vec![job], workspace),
-                    Deletion::Batch {
-                        batch,
-                        jobs,
-                        workspace,
-                    } => {
-                        store.delete(&keys::batch_input(batch)).await?;
-                        (jobs, workspace)
-                    }
-                    Deletion::Asset { asset, source } => {
-                        store.delete_prefix(&keys::upload_prefix(asset)).await?;
-                        return Ok(source
-                            .is_none_or(|source| !in_use.contains(&source.key))
-                            .then_some(index));
-                    }
-                };
-                let mut is_complete = index <= previous_round;
-                for job in jobs {
-                    purge_render(store, state.level, &workspace, job).await?;
-                    for source in downloads.get(&job).into_iter().flatten() {
-                        if in_use.contains(&source.key) {
-                            is_complete = false;
-                        } else {
-                            store.delete(&keys::source_use(job, source.sha256)).await?;
-                        }
-                    }
-                }
-                Ok(is_complete.then_some(index))
-            })
-            .buffer_unordered(CONCURRENT_DELETIONS)
-            .collect()
+        self.deletions
+            .finished
+            .retain(|(index, _)| queued.contains_key(index));
+        let mut parts = Parts::of(state, &self.deletions.finished);
+        let mut remainder = Remainder::default();
+        let downloads = self.purge_files(&parts, state.level, &mut remainder).await;
+        parts.sources.extend(downloads);
+        self.purge_sources(&parts, state, mark, &mut remainder)
             .await;
-        // A failed upload has no source in its deletion, but nodes may have cached it.
-        let is_asset = |deletion: &Deletion| matches!(deletion, Deletion::Asset { .. });
-        if !sources.is_empty() || queued.values().any(is_asset) {
-            let nonce = rand::random::<u64>().to_string();
-            self.store.put(keys::purges(), nonce.into()).await?;
+
+        let Remainder {
+            failed,
+            mut waiting,
+        } = remainder;
+        let failing: BTreeSet<LogIndex> = failed.iter().map(|(index, _)| *index).collect();
+        self.deletions.set_failing(&failing);
+        waiting.extend(failed);
+        // A render's files are deleted in two rounds, because a cancelled attempt may still be writing in the first.
+        let previous_round = std::mem::replace(&mut self.deletions.seen, state.applied);
+        for (index, job) in parts.renders {
+            if index > previous_round {
+                waiting.insert((index, Some(job)));
+            } else if !waiting.contains(&(index, Some(job))) {
+                self.deletions.finished.insert((index, job));
+            }
         }
-        let finished: Vec<_> = results.iter().flatten().flatten().copied().collect();
+        let unfinished: BTreeSet<LogIndex> = waiting.iter().map(|(index, _)| *index).collect();
+        let finished: Vec<_> = queued
+            .keys()
+            .filter(|index| !unfinished.contains(index))
+            .copied()
+            .collect();
         if !finished.is_empty()
             && let Err(error) = self
                 .coordinator
@@ -84,49 +152,105 @@ impl Sources {
         {
             tracing::debug!(%error, "failed to commit finished deletions");
         }
-        results.into_iter().try_for_each(|result| result.map(drop))
     }
 
-    /// The downloads that each render in the queue made. Their sizes are not recorded.
-    async fn downloads_of_purged(
+    /// Deletes all parts but the sources. Returns the renders' downloads, which are further sources.
+    async fn purge_files(
         &self,
-        state: &State,
-    ) -> Result<BTreeMap<JobId, Vec<ObjectRef>>, StoreError> {
-        let queued = state.deletions.queued.values();
-        let jobs: Vec<_> = queued
-            .flat_map(|deletion| match deletion {
-                Deletion::Render { job, .. } => std::slice::from_ref(job),
-                Deletion::Batch { jobs, .. } => jobs,
-                Deletion::Asset { .. } => &[],
-            })
-            .copied()
+        parts: &Parts,
+        level: Level,
+        remainder: &mut Remainder,
+    ) -> Vec<(LogIndex, ObjectRef, Option<JobId>)> {
+        let sweep = &self.deletions.sweep;
+        let store = fail_fast(&*self.store);
+        let objects: Vec<_> = parts.objects.iter().map(|(_, key)| key.clone()).collect();
+        let deleted = sweep.delete(store, objects).await;
+        for (index, key) in &parts.objects {
+            if !deleted.contains_key(key) {
+                remainder.failed.insert((*index, None));
+            }
+        }
+        let prefixes: Vec<_> = parts
+            .uploads
+            .iter()
+            .map(|(_, prefix)| prefix.clone())
             .collect();
-        stream::iter(jobs)
-            .map(|job| async move {
-                let objects = self.store.list(&keys::job_prefix(job)).await?;
-                let digests = objects
-                    .iter()
-                    .filter_map(|object| keys::source_used(job, &object.key));
-                let source = |sha256| ObjectRef {
-                    key: keys::source(sha256),
-                    sha256,
-                    size: 0,
-                };
-                Ok((job, digests.map(source).collect()))
-            })
-            .buffer_unordered(CONCURRENT_DELETIONS)
-            .try_collect()
-            .await
+        let deleted = sweep.delete_prefixes(store, prefixes).await;
+        for (index, prefix) in &parts.uploads {
+            if !deleted.contains_key(prefix) {
+                remainder.failed.insert((*index, None));
+            }
+        }
+        let jobs: Vec<JobId> = parts.workspaces.keys().copied().collect();
+        let work = |job: JobId| purge_job(store, level, &parts.workspaces[&job], job);
+        let purged = sweep.each("purge", jobs, work).await;
+        let mut sources = Vec::new();
+        for &(index, job) in &parts.renders {
+            if let Some(downloads) = purged.get(&job) {
+                sources.extend(
+                    downloads
+                        .iter()
+                        .map(|source| (index, source.clone(), Some(job))),
+                );
+            } else {
+                remainder.failed.insert((index, Some(job)));
+            }
+        }
+        sources
+    }
+
+    /// Deletes the sources that are not in use, tells the nodes, and then deletes the markers that name those sources.
+    async fn purge_sources(
+        &mut self,
+        parts: &Parts,
+        state: &State,
+        mark: Mark,
+        remainder: &mut Remainder,
+    ) {
+        // A failed upload has no source in its deletion, but nodes may have cached it.
+        if parts.sources.is_empty() && parts.uploads.is_empty() {
+            return;
+        }
+        let sources: Vec<_> = parts.sources.iter().map(|(_, source, _)| source).collect();
+        let kept = self.delete_sources(&sources, state, mark).await;
+        let sweep = &self.deletions.sweep;
+        let nonce = rand::random::<u64>().to_string();
+        if let Err(error) = self.store.put(keys::purges(), nonce.into()).await {
+            sweep.report("write", &keys::purges(), error);
+            let failed = &mut remainder.failed;
+            failed.extend(parts.sources.iter().map(|(index, _, job)| (*index, *job)));
+            failed.extend(parts.uploads.iter().map(|(index, _)| (*index, None)));
+            return;
+        }
+        let mut markers: BTreeMap<JobId, Vec<ObjectKey>> = BTreeMap::new();
+        for (index, source, job) in &parts.sources {
+            if kept.failed.contains(&source.key) {
+                remainder.failed.insert((*index, *job));
+            } else if kept.in_use.contains(&source.key) {
+                remainder.waiting.insert((*index, *job));
+            } else if let Some(job) = *job {
+                markers
+                    .entry(job)
+                    .or_default()
+                    .push(keys::source_use(job, source.sha256));
+            }
+        }
+        let store = fail_fast(&*self.store);
+        let markers = &markers;
+        let jobs: Vec<JobId> = markers.keys().copied().collect();
+        let delete = |job: JobId| async move { store.delete_all(&markers[&job]).await };
+        let deleted = sweep.each("delete source markers", jobs, delete).await;
+        for (index, job) in &parts.renders {
+            if markers.contains_key(job) && !deleted.contains_key(job) {
+                remainder.failed.insert((*index, Some(*job)));
+            }
+        }
     }
 
     /// Deletes the files of uploads and imports that failed, expired or were purged, and those of superseded attempts.
     /// `stored` was listed before `state` was read, and a settled or deleted asset never changes again, so no such file
     /// can come back into use.
-    pub(super) async fn delete_unowned(
-        &self,
-        stored: &[Listed],
-        state: &State,
-    ) -> Result<(), StoreError> {
+    pub(super) async fn delete_unowned(&self, stored: &[Listed], state: &State) {
         let is_unowned = |key: &&ObjectKey| {
             keys::owner_of(key).is_some_and(|owner| {
                 let ingested = state
@@ -143,54 +267,37 @@ impl Sources {
             .filter(is_unowned)
             .cloned()
             .collect();
-        stream::iter(unowned)
-            .map(Ok)
-            .try_for_each_concurrent(CONCURRENT_DELETIONS, |key| async move {
-                self.store.delete(&key).await
-            })
-            .await
+        self.deletions.sweep.delete(&*self.store, unowned).await;
     }
 
     /// Deletes the shared sources of assets that did not become ready, and the markers of all finished ingests. `markers` were
     /// listed before `state` was read, so an asset that it lacks has been deleted.
-    pub(super) async fn finish_ingests(
-        &mut self,
-        markers: &[ObjectKey],
-        state: &State,
-        mark: Mark,
-    ) -> Result<(), StoreError> {
+    pub(super) async fn finish_ingests(&mut self, markers: &[Listed], state: &State, mark: Mark) {
         let finished: Vec<_> = markers
             .iter()
-            .filter_map(keys::ingest_of)
+            .filter_map(|marker| keys::ingest_of(&marker.key))
             .filter(|(asset, _)| !state.open_assets.contains_key(asset))
             .collect();
         if finished.is_empty() {
-            return Ok(());
+            return;
         }
         let sources: Vec<_> = finished.iter().map(|(_, source)| source).collect();
-        let in_use = self.delete_sources(&sources, state, mark).await?;
-        let store = &*self.store;
-        stream::iter(finished)
-            .map(Ok)
-            .try_for_each_concurrent(CONCURRENT_DELETIONS, |(asset, source)| {
-                let is_in_use = in_use.contains(&source.key);
-                async move {
-                    if is_in_use {
-                        return Ok(());
-                    }
-                    store.delete(&keys::ingest(asset, &source)).await
-                }
-            })
-            .await
+        let Undeleted { in_use, failed } = self.delete_sources(&sources, state, mark).await;
+        let obsolete: Vec<_> = finished
+            .iter()
+            .filter(|(_, source)| !in_use.contains(&source.key) && !failed.contains(&source.key))
+            .map(|(asset, source)| keys::ingest(*asset, source))
+            .collect();
+        self.deletions.sweep.delete(&*self.store, obsolete).await;
     }
 
-    /// Deletes `sources`, unless an asset owns them. Returns those that are still in use.
+    /// Deletes `sources`, unless an asset owns them.
     async fn delete_sources(
         &mut self,
         sources: &[&ObjectRef],
         state: &State,
         mark: Mark,
-    ) -> Result<BTreeSet<ObjectKey>, StoreError> {
+    ) -> Undeleted {
         let mut unwanted: BTreeSet<_> = sources.iter().map(|source| source.key.clone()).collect();
         let owners = state
             .assets
@@ -212,18 +319,40 @@ impl Sources {
             needs.named.extend(similar.map(|source| source.key.clone()));
             needs
         };
-        self.fetcher.delete(&unwanted, needs).await
+        let sweep = &self.deletions.sweep;
+        let kept = self.fetcher.delete_with(sweep, &unwanted, needs).await;
+        kept.unwrap_or_else(|error| {
+            sweep.report("list", &keys::SOURCES, error);
+            Undeleted {
+                in_use: BTreeSet::new(),
+                failed: unwanted,
+            }
+        })
     }
 }
 
-fn deleted_sources(state: &State) -> impl Iterator<Item = &ObjectRef> {
-    let queued = state.deletions.queued.values();
-    queued.filter_map(|deletion| match deletion {
-        Deletion::Asset { source, .. } => source.as_ref(),
-        Deletion::Render { .. } | Deletion::Batch { .. } => None,
-    })
+/// Purges a render, and returns the downloads that it made. Their sizes are not recorded.
+async fn purge_job(
+    store: &dyn ObjectStore,
+    level: Level,
+    workspace: &str,
+    job: JobId,
+) -> Result<Vec<ObjectRef>, StoreError> {
+    purge_render(store, level, workspace, job).await?;
+    let objects = store.list(&keys::job_prefix(job)).await?;
+    let digests = objects
+        .iter()
+        .filter_map(|object| keys::source_used(job, &object.key));
+    let source = |sha256| ObjectRef {
+        key: keys::source(sha256),
+        sha256,
+        size: 0,
+    };
+    Ok(digests.map(source).collect())
 }
 
+#[cfg(test)]
+mod batches;
 #[cfg(test)]
 mod races;
 #[cfg(test)]

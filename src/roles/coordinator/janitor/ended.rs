@@ -1,25 +1,22 @@
-//! Files of ended renders that are not kept any more. Each render is cleaned once, in the order
-//! in which they ended; up to when that is done is kept in the store, so that neither a restart
-//! nor another leader begins with all of them again.
+//! Expired files of ended renders. Each render is cleaned once. The store has the time before which all are clean, so
+//! that neither a restart nor another leader starts from the beginning.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::time::Duration;
 
 use cluster::State;
-use cluster::model::{LogTime, ObjectKey};
+use cluster::model::{JobId, LogTime, ObjectKey};
 use cluster::state::Job;
-use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 
 use super::before;
 use crate::store::job_objects::JobObject;
-use crate::store::{ObjectStore, StoreError, keys};
-
-/// Renders that are cleaned at one time.
-const AT_ONCE: usize = 8;
+use crate::store::sweep::Sweep;
+use crate::store::{ObjectStore, StoreError, fail_fast, keys};
+use crate::telemetry::metrics::operations::deletion_overdue;
 
 /// Renders after which it is stored how far the cleaning is.
-const BATCH: usize = 256;
+const BATCH: usize = 4096;
 
 /// After a restart the renders that ended in so many milliseconds before are cleaned once more: an
 /// attempt that was given up may have left a file after its render was cleaned.
@@ -40,8 +37,11 @@ pub(super) struct EndedRenders {
     files: Files,
     /// How long after its end a render keeps them.
     age: Duration,
-    /// Renders that ended before this are clean. `None`: not read from the store yet.
-    clean_before: Option<LogTime>,
+    /// Renders that ended before this are clean or `pending`. `None`: not read from the store yet.
+    selected_before: Option<LogTime>,
+    /// The renders that are due and not clean yet, by their end.
+    pending: BTreeSet<(LogTime, JobId)>,
+    sweep: Sweep,
 }
 
 impl EndedRenders {
@@ -49,8 +49,17 @@ impl EndedRenders {
         Self {
             files,
             age,
-            clean_before: None,
+            selected_before: None,
+            pending: BTreeSet::new(),
+            sweep: Sweep::new("retention"),
         }
+    }
+
+    /// Leaves the pending renders, and their gauge, to another leader.
+    pub(super) fn stand_by(&mut self) {
+        self.selected_before = None;
+        self.pending.clear();
+        deletion_overdue(self.files.name(), Duration::ZERO);
     }
 
     /// Cleans what is due and was not cleaned before.
@@ -60,35 +69,36 @@ impl EndedRenders {
         state: &State,
         now: LogTime,
     ) -> Result<(), StoreError> {
-        let from = match self.clean_before {
+        let from = match self.selected_before {
             Some(time) => time,
             None => self.stored(store).await?.minus_millis(AGAIN),
         };
         // Beside a store that is older than the log, the mark can be later than all that ended.
         let from = from.min(state.now);
         let due = before(now, self.age);
-        let ended_at = |job: &Job| job.finished_at.filter(|at| (from..due).contains(at));
-        let ended = state.jobs.values();
-        let mut ended: Vec<(LogTime, Arc<Job>)> = ended
-            .filter_map(|job| Some((ended_at(job)?, Arc::clone(job))))
-            .collect();
-        ended.sort_unstable_by_key(|(at, job)| (*at, job.id));
-        let files = self.files;
-        for batch in ended.chunks(BATCH) {
-            let jobs: Vec<_> = batch.iter().map(|(_, job)| Arc::clone(job)).collect();
-            stream::iter(jobs)
-                .map(|job| async move { files.remove(store, &job).await })
-                .buffer_unordered(AT_ONCE)
-                .try_collect::<()>()
-                .await?;
-            if let Some((last, _)) = batch.last() {
-                self.clean_before = Some(*last);
-                let time = last.0.to_string();
-                store.put(self.key(), time.into()).await?;
+        self.pending.extend(ended_within(state, from..due));
+        // Renders that end from now on end at the log's time or later.
+        let selected_before = due.min(state.now).max(from);
+        self.selected_before = Some(selected_before);
+        let pending: Vec<_> = self.pending.iter().copied().collect();
+        for batch in pending.chunks(BATCH) {
+            let jobs: Vec<JobId> = batch.iter().map(|(_, job)| *job).collect();
+            let cleaned = self.files.remove(&self.sweep, store, state, jobs).await;
+            for entry @ (_, job) in batch {
+                if cleaned.contains_key(job) {
+                    self.pending.remove(entry);
+                }
+            }
+            let oldest = self.pending.first().map(|(at, _)| *at);
+            let overdue = oldest.map_or(0, |at| due.millis_since(at));
+            deletion_overdue(self.files.name(), Duration::from_millis(overdue));
+            let clean_before = oldest.unwrap_or(selected_before).0.to_string();
+            if !cleaned.is_empty()
+                && let Err(error) = fail_fast(store).put(self.key(), clean_before.into()).await
+            {
+                self.sweep.report("write", &self.key(), error);
             }
         }
-        // Renders that end from now on end at the log's time or later.
-        self.clean_before = Some(due.min(state.now).max(from));
         Ok(())
     }
 
@@ -109,50 +119,62 @@ impl EndedRenders {
     }
 }
 
+/// The jobs that ended within `times`, each with its end.
+pub(super) fn ended_within(state: &State, times: Range<LogTime>) -> Vec<(LogTime, JobId)> {
+    let jobs = state.jobs.values();
+    jobs.filter_map(|job| Some((job.finished_at?, job.id)))
+        .filter(move |(at, _)| times.contains(at))
+        .collect()
+}
+
 impl Files {
-    async fn remove(self, store: &dyn ObjectStore, job: &Job) -> Result<(), StoreError> {
+    fn name(self) -> &'static str {
         match self {
-            Self::Working => remove_working_files(store, job).await,
-            Self::Finished => {
-                for key in artifact_keys(job) {
-                    store.delete(key).await?;
-                }
-                Ok(())
-            }
+            Self::Working => "working_files",
+            Self::Finished => "outputs",
         }
+    }
+
+    /// Removes these files of `jobs`, and returns the jobs that are clean.
+    pub(super) async fn remove(
+        self,
+        sweep: &Sweep,
+        store: &dyn ObjectStore,
+        state: &State,
+        jobs: Vec<JobId>,
+    ) -> BTreeMap<JobId, ()> {
+        let store = fail_fast(store);
+        let remove = |id: JobId| async move {
+            // The files of an expired record are orphans.
+            let Some(job) = state.jobs.get(&id) else {
+                return Ok(());
+            };
+            match self {
+                Self::Working => remove_working_files(store, job).await,
+                Self::Finished => {
+                    let outputs: Vec<_> = artifact_keys(job).cloned().collect();
+                    store.delete_all(&outputs).await
+                }
+            }
+        };
+        sweep.each("expire", jobs, remove).await
     }
 }
 
 /// Removes what the attempts of an ended render left, without the request, the markers and what its
 /// record names: files of joins whose report came too late go too.
-pub(super) async fn remove_working_files(
-    store: &dyn ObjectStore,
-    job: &Job,
-) -> Result<(), StoreError> {
-    let (joins, findings) = (keys::join_prefix(job.id), keys::findings_prefix(job.id));
+async fn remove_working_files(store: &dyn ObjectStore, job: &Job) -> Result<(), StoreError> {
     let named: BTreeSet<&ObjectKey> = artifact_keys(job)
         .chain(job.findings.iter().map(|object| &object.key))
         .collect();
-    let mut directories = BTreeSet::new();
-    for left in store.list(&keys::job_prefix(job.id)).await? {
-        if JobObject::of(job.id, &left.key) == JobObject::Marker {
-            continue;
-        }
-        let Some(directory) = keys::directory_in_job(&left.key) else {
-            continue;
-        };
-        // A standalone task's artifact is the output of its prepare.
-        let has_named = named.iter().any(|key| key.0.starts_with(directory));
-        if directory != joins && directory != findings && !has_named {
-            directories.insert(directory.to_owned());
-        } else if !named.contains(&left.key) {
-            store.delete(&left.key).await?;
-        }
-    }
-    for directory in directories {
-        store.delete_prefix(&directory).await?;
-    }
-    Ok(())
+    let objects = store.list(&keys::job_prefix(job.id)).await?;
+    let working: Vec<_> = objects
+        .into_iter()
+        .map(|object| object.key)
+        .filter(|key| JobObject::of(job.id, key) != JobObject::Marker)
+        .filter(|key| keys::directory_in_job(key).is_some() && !named.contains(key))
+        .collect();
+    store.delete_all(&working).await
 }
 
 /// An ended render's artifact never changes.
@@ -168,7 +190,7 @@ fn artifact_keys(job: &Job) -> impl Iterator<Item = &ObjectKey> {
 mod tests {
     use bytes::Bytes;
     use cluster::command::Command;
-    use cluster::model::{Artifact, Epoch, FrameRate, JobId, TaskKind};
+    use cluster::model::{Artifact, Epoch, FrameRate, TaskKind};
 
     use super::super::tests::{apply_at, submission};
     use super::*;
@@ -213,6 +235,39 @@ mod tests {
         remove_working_files(&store, &job).await.unwrap();
         assert_eq!(store.head(&transcript).await.unwrap(), Some(2));
         assert_eq!(store.head(&audio).await.unwrap(), None);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_render_that_fails_is_retried_alone_and_by_the_next_leader() {
+        for has_new_leader in [false, true] {
+            let directory = tempfile::tempdir().unwrap();
+            let store = LocalStore::open(directory.path()).unwrap();
+            let mut state = State::default();
+            let segment = |job| keys::attempt(job, TaskKind::Segment(0), Epoch(1), "mp4");
+            let stuck = JobId(1);
+            ended(&mut state, stuck, DAY);
+            for job in (2..32).map(JobId) {
+                ended(&mut state, job, 2 * DAY);
+                store.put(segment(job), "x".into()).await.unwrap();
+            }
+            // A file cannot be listed as a directory.
+            let obstacle = ObjectKey(format!("jobs/{stuck}"));
+            store.put(obstacle.clone(), "x".into()).await.unwrap();
+            let mut renders = EndedRenders::new(Files::Working, Duration::ZERO);
+            let now = LogTime(3 * DAY);
+            renders.clean(&store, &state, now).await.unwrap();
+            assert_eq!(store.list(keys::JOBS).await.unwrap().len(), 1);
+            assert_eq!(renders.pending, BTreeSet::from([(LogTime(DAY), stuck)]));
+
+            store.delete(&obstacle).await.unwrap();
+            store.put(segment(stuck), "x".into()).await.unwrap();
+            if has_new_leader {
+                renders.stand_by();
+            }
+            tokio::time::advance(Duration::from_secs(60)).await;
+            renders.clean(&store, &state, now).await.unwrap();
+            assert_eq!(store.list(keys::JOBS).await.unwrap(), []);
+        }
     }
 
     #[tokio::test]

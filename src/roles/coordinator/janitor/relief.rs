@@ -20,12 +20,13 @@ use std::time::Duration;
 use actors::ports::{Clock, Coordinator};
 use cluster::State;
 use cluster::command::Command;
-use cluster::model::{AttemptOutcome, JobError, JobId, LogIndex, TaskKind};
+use cluster::model::{AttemptOutcome, JobError, JobId, LogTime, TaskKind};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::before;
-use super::ended::remove_working_files;
+use super::deletions::Deletions;
+use super::ended::{Files, ended_within};
 use super::overuse::to_be_failed;
 use super::segments::Segments;
 use super::sources::{Lists, Sources};
@@ -35,7 +36,8 @@ use crate::roles::coordinator::rounds::{Rounds, leads};
 use crate::roles::coordinator::source_marks::SourceMarks;
 use crate::settings::Settings;
 use crate::store::fetch::Fetcher;
-use crate::store::{ObjectStore, Purpose, StoreError};
+use crate::store::sweep::Sweep;
+use crate::store::{ObjectStore, Purpose, StoreError, keys};
 
 /// Between two rounds.
 const ROUND: Duration = Duration::from_secs(2);
@@ -55,6 +57,7 @@ pub(in crate::roles) struct Relief {
     store: Arc<dyn ObjectStore>,
     sources: Sources,
     segments: Segments,
+    sweep: Sweep,
     /// When sources were last looked at. `None`: not since a render was failed for room, or since
     /// the disk became full.
     trimmed: Option<Instant>,
@@ -84,7 +87,8 @@ impl Relief {
             most: settings.cache.max_bytes.as_u64(),
             marks: SourceMarks::default(),
             lists: Lists::new(),
-            deletions_seen: LogIndex(0),
+            eviction: Sweep::new("eviction"),
+            deletions: Deletions::new(),
         };
         Self {
             coordinator,
@@ -92,6 +96,7 @@ impl Relief {
             store,
             sources,
             segments: Segments::new(settings),
+            sweep: Sweep::new("relief"),
             trimmed: None,
             is_full: false,
             attempt_files: settings.retention.attempt_files,
@@ -103,6 +108,7 @@ impl Relief {
 
     async fn round(&mut self) -> Result<(), StoreError> {
         if !leads(&*self.coordinator) {
+            self.sources.deletions.stand_by();
             return Ok(());
         }
         let state = self.coordinator.state();
@@ -123,22 +129,27 @@ impl Relief {
         if !std::mem::replace(&mut self.is_full, true) {
             self.trimmed = None;
         }
-        let has_removed = self.remove_working_files(&state).await?;
-        if event_bodies::remove_renewable(&state, &*self.store).await? > 0 || has_removed {
+        let has_removed = self.remove_working_files(&state).await;
+        match event_bodies::remove_renewable(&self.sweep, &state, &*self.store).await {
+            Ok(0) => {}
+            Ok(_) => return Ok(()),
+            Err(error) => self.sweep.report("list", &keys::EVENT_BODIES, error),
+        }
+        if has_removed {
             return Ok(());
         }
-        self.trim(TRIM_SOON).await?;
+        let trimmed = self.trim(TRIM_SOON).await;
         let has_join_waited = self
             .joins_wait_since
             .is_some_and(|since| since.elapsed() >= JOIN_TRIED);
         if self.has_room(Purpose::Render) && !has_join_waited {
-            return Ok(());
+            return trimmed;
         }
         self.fail_one().await;
         // What that freed may do for the others.
         self.joins_wait_since = None;
         self.trimmed = None;
-        Ok(())
+        trimmed
     }
 
     fn has_room(&self, purpose: Purpose) -> bool {
@@ -152,8 +163,9 @@ impl Relief {
                 .segments
                 .trim(&*self.store, &self.coordinator.state())
                 .await;
-            self.sources.trim().await.and(segments)?;
+            let sources = self.sources.trim().await;
             self.trimmed = Some(Instant::now());
+            return sources.and(segments);
         }
         Ok(())
     }
@@ -178,22 +190,21 @@ impl Relief {
     }
 
     /// Removes the working files of ended renders; those of old ones are removed in any case.
-    /// Whether there were any to look for: a worker that has not stopped yet may leave more, which
+    /// Whether any render was cleaned: a worker that has not stopped yet may leave more, which
     /// the ordinary rounds remove.
-    async fn remove_working_files(&mut self, state: &State) -> Result<bool, StoreError> {
+    async fn remove_working_files(&mut self, state: &State) -> bool {
         let age = self.attempt_files.saturating_add(2 * super::ROUND);
         let since = before(self.clock.log_time(), age);
-        let ended: Vec<_> = state
-            .jobs
-            .values()
-            .filter(|job| !job.is_transfer() && job.finished_at.is_some_and(|at| at >= since))
-            .filter(|job| !self.relieved.contains(&job.id))
+        let ended: Vec<JobId> = ended_within(state, since..LogTime(u64::MAX))
+            .into_iter()
+            .map(|(_, job)| job)
+            .filter(|job| !state.jobs[job].is_transfer() && !self.relieved.contains(job))
             .collect();
-        for job in &ended {
-            remove_working_files(&*self.store, job).await?;
-            self.relieved.insert(job.id);
-        }
-        Ok(!ended.is_empty())
+        let cleaned = Files::Working
+            .remove(&self.sweep, &*self.store, state, ended)
+            .await;
+        self.relieved.extend(cleaned.keys());
+        !cleaned.is_empty()
     }
 }
 
@@ -202,7 +213,7 @@ pub(in crate::roles) async fn run(mut relief: Relief, stop: CancellationToken) {
     let mut rounds = Rounds::new(ROUND, stop);
     while rounds.next().await {
         if let Err(error) = relief.round().await {
-            tracing::warn!(%error, "failed to free disk space");
+            relief.sources.eviction.report("list", &"the caches", error);
         }
     }
 }
@@ -222,7 +233,7 @@ fn has_waiting_join(state: &State) -> bool {
 #[cfg(test)]
 mod tests {
     use actors::ports::Leadership;
-    use cluster::model::{Failure, LogTime};
+    use cluster::model::Failure;
 
     use super::super::overuse::tests::{render, segment};
     use super::super::tests::{Counted, Log, Still, apply, tried, world};

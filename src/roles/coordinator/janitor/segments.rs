@@ -1,14 +1,17 @@
 //! Eviction from the segment cache.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use cluster::State;
-use cluster::model::LogTime;
+use cluster::model::{JobId, LogTime};
 
 use super::before;
+use super::ended::ended_within;
 use crate::roles::coordinator::source_marks::marker;
 use crate::settings::Settings;
-use crate::store::{ObjectStore, StoreError, segment_cache};
+use crate::store::sweep::Sweep;
+use crate::store::{ObjectStore, StoreError, fail_fast, segment_cache};
 use crate::telemetry::metrics;
 
 /// How far back a new leader looks for failed renders.
@@ -17,8 +20,11 @@ const LOOK_BACK: Duration = Duration::from_secs(600);
 pub(super) struct Segments {
     max_bytes: u64,
     max_age: Duration,
-    /// Renders that failed up to this time have lost their entries.
+    /// Renders that failed up to this time have lost their entries, or are in `failed`.
     checked_until: LogTime,
+    /// Failed renders that may still have entries, with their workspaces.
+    failed: BTreeMap<JobId, String>,
+    sweep: Sweep,
 }
 
 impl Segments {
@@ -27,6 +33,8 @@ impl Segments {
             max_bytes: settings.cache.segment_bytes(),
             max_age: settings.retention.artifacts,
             checked_until: LogTime(0),
+            failed: BTreeMap::new(),
+            sweep: Sweep::new("eviction"),
         }
     }
 
@@ -38,28 +46,30 @@ impl Segments {
         state: &State,
     ) -> Result<(), StoreError> {
         let since = self.checked_until.max(before(state.now, LOOK_BACK));
-        let recent = state
-            .jobs
-            .values()
-            .filter(|job| job.finished_at > Some(since));
-        let failed: Vec<_> = recent
-            .filter(|job| {
-                job.error
-                    .as_ref()
-                    .is_some_and(|error| error.code == "engine_error")
-            })
-            .collect();
-        for job in failed {
-            segment_cache::purge(store, &job.workspace, job.id).await?;
+        for (_, id) in ended_within(state, since.plus_millis(1)..LogTime(u64::MAX)) {
+            let job = &state.jobs[&id];
+            if job
+                .error
+                .as_ref()
+                .is_some_and(|error| error.code == "engine_error")
+            {
+                self.failed.insert(id, job.workspace.clone());
+            }
         }
         self.checked_until = state.now;
+        let failed = &self.failed;
+        let jobs: Vec<JobId> = failed.keys().copied().collect();
+        let evict = |job: JobId| segment_cache::purge(fail_fast(store), &failed[&job], job);
+        let evicted = self.sweep.each("evict", jobs, evict).await;
+        self.failed
+            .retain(|job, _| !evicted.contains_key(job) && state.jobs.contains_key(job));
         // A full disk may not take the marker; eviction by size must work then.
         let used_since = marker(store)
             .await
             .map_or(LogTime(0), |now| before(now, self.max_age));
         metrics::cache_size(
             "segment",
-            segment_cache::trim(store, self.max_bytes, used_since).await?,
+            segment_cache::trim_with(&self.sweep, store, self.max_bytes, used_since).await?,
         );
         Ok(())
     }

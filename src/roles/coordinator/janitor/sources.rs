@@ -10,18 +10,16 @@ use std::sync::Arc;
 
 use actors::ports::Coordinator;
 use cluster::State;
-use cluster::model::{AssetKind, Epoch, JobId, LogIndex, ObjectKey, ObjectRef, TaskKind};
+use cluster::model::{AssetKind, Epoch, JobId, ObjectKey, ObjectRef, TaskKind};
 use cluster::state::Job;
-use futures::stream::{self, StreamExt as _};
 
+use super::deletions::Deletions;
 use crate::roles::coordinator::orphans::Barrier;
 use crate::roles::coordinator::source_marks::{Mark, SourceMarks};
 use crate::store::fetch::{Fetcher, Needs};
-use crate::store::{ObjectStore, StoreError, keys};
+use crate::store::sweep::Sweep;
+use crate::store::{ObjectStore, StoreError, blocks, fail_fast, keys};
 use crate::worker::host::fetched_sources;
-
-/// Lists that are read at one time.
-const READS: usize = 16;
 
 /// The fetched sources in the store.
 pub(super) struct Sources {
@@ -33,8 +31,8 @@ pub(super) struct Sources {
     pub(super) most: u64,
     pub(super) marks: SourceMarks,
     pub(super) lists: Lists,
-    /// Deletions up to this index were queued in the previous round.
-    pub(super) deletions_seen: LogIndex,
+    pub(super) eviction: Sweep,
+    pub(super) deletions: Deletions,
 }
 
 /// What the fetch of each render under way brought, and which fetch that was.
@@ -58,13 +56,19 @@ impl Sources {
         self.read_lists(&state).await;
         let (coordinator, marks, lists) = (&self.coordinator, &mut self.marks, &self.lists);
         let needs = || needs(&coordinator.state(), lists, marks, mark);
-        let trimmed = self.fetcher.trim(self.most, needs).await;
-        let unowned = self.delete_unowned(&stored?, &state).await;
-        let deleted = self.finish_deletions(&state, mark).await;
-        let markers: Vec<_> = ingests?.into_iter().map(|marker| marker.key).collect();
-        let finished = self.finish_ingests(&markers, &state, mark).await;
-        let indexes = crate::store::blocks::delete_orphans(&*self.store).await;
-        finished.and(deleted).and(unowned).and(trimmed).and(indexes)
+        let trimmed = self
+            .fetcher
+            .trim_with(&self.eviction, self.most, needs)
+            .await;
+        if let Ok(stored) = &stored {
+            self.delete_unowned(stored, &state).await;
+        }
+        self.finish_deletions(&state, mark).await;
+        if let Ok(markers) = &ingests {
+            self.finish_ingests(markers, &state, mark).await;
+        }
+        let indexes = blocks::delete_orphans(&self.eviction, &*self.store).await;
+        stored.and(ingests).and(trimmed).and(indexes)
     }
 
     /// The fetched sources that a render under way uses, as far as they are known.
@@ -79,23 +83,21 @@ impl Sources {
             .collect();
         self.lists
             .retain(|job, (epoch, _)| fetches.get(job) == Some(epoch));
-        let unread: Vec<(JobId, Epoch)> = fetches
-            .into_iter()
-            .filter(|(job, _)| !self.lists.contains_key(job))
+        let unread: Vec<JobId> = fetches
+            .keys()
+            .filter(|job| !self.lists.contains_key(job))
+            .copied()
             .collect();
-        let store = &*self.store;
-        let read: Lists = stream::iter(unread)
-            .map(|(job, epoch)| async move {
-                let listed = fetched_sources(store, job, epoch).await;
-                let listed = listed.inspect_err(|error| {
-                    tracing::debug!(%job, %error, "failed to determine a render's sources");
-                });
-                Some((job, (epoch, listed.ok()?)))
-            })
-            .buffer_unordered(READS)
-            .filter_map(std::future::ready)
-            .collect()
-            .await;
+        let store = fail_fast(&*self.store);
+        let read = |job: JobId| {
+            let epoch = fetches[&job];
+            async move {
+                fetched_sources(store, job, epoch)
+                    .await
+                    .map(|listed| (epoch, listed))
+            }
+        };
+        let read = self.eviction.each("read sources", unread, read).await;
         self.lists.extend(read);
     }
 }
@@ -221,7 +223,8 @@ pub(super) mod tests {
             most: 0,
             marks: SourceMarks::default(),
             lists: Lists::new(),
-            deletions_seen: LogIndex(0),
+            eviction: Sweep::new("eviction"),
+            deletions: Deletions::new(),
         };
         // What was used in the same millisecond as the first mark may be needed.
         tokio::time::sleep(std::time::Duration::from_millis(20)).await;

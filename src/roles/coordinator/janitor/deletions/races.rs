@@ -160,12 +160,8 @@ async fn race(store: &Arc<dyn ObjectStore>, dir: &Path, check: usize, delete: us
     store.delete_prefix(keys::SOURCES).await.unwrap();
 }
 
-#[tokio::test]
-async fn a_ready_upload_keeps_its_bytes_whenever_another_is_cleaned_up() {
-    let dir = tempfile::tempdir().unwrap();
-    let server = S3Server::start(&dir.path().join("s3"), &["objects"])
-        .await
-        .unwrap();
+/// The bucket `objects` of `server`.
+pub(super) fn store_in(server: &S3Server) -> S3Store {
     let s3 = S3Store::open(S3Options {
         bucket: "objects".into(),
         prefix: String::new(),
@@ -177,10 +173,19 @@ async fn a_ready_upload_keeps_its_bytes_whenever_another_is_cleaned_up() {
         },
         limits: S3Limits::default(),
     });
+    s3.unwrap()
+}
+
+#[tokio::test]
+async fn a_ready_upload_keeps_its_bytes_whenever_another_is_cleaned_up() {
+    let dir = tempfile::tempdir().unwrap();
+    let server = S3Server::start(&dir.path().join("s3"), &["objects"])
+        .await
+        .unwrap();
     let disk = LocalStore::open(dir.path().join("objects")).unwrap();
     for store in [
         Arc::new(disk) as Arc<dyn ObjectStore>,
-        Arc::new(s3.unwrap()),
+        Arc::new(store_in(&server)),
     ] {
         for delete in 0..3 {
             for check in 0..=delete {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::command::Outcome;
-use cluster::model::{Admission, AssetId, Epoch, JobId, LogIndex, NewRender, TaskKind, TaskOutput};
+use cluster::model::{Admission, AssetId, Epoch, JobId, NewRender, TaskKind, TaskOutput};
 
 use super::super::sources::Lists;
 use super::super::sources::tests::{source, take_in};
@@ -41,7 +41,8 @@ pub(super) fn janitor_of(state: State, store: Arc<dyn ObjectStore>, dir: &Path) 
         most: u64::MAX,
         marks: SourceMarks::default(),
         lists: Lists::new(),
-        deletions_seen: LogIndex(0),
+        eviction: Sweep::new("eviction"),
+        deletions: Deletions::new(),
     }
 }
 
