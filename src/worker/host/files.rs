@@ -17,10 +17,10 @@ use futures::{StreamExt as _, TryStreamExt as _};
 use tokio::io::{AsyncWriteExt as _, BufWriter};
 
 use super::needs::Needs;
-use super::{Shared, sources};
+use super::{Shared, goes_on, sources};
 use crate::failure;
 use crate::scratch::RunDirs;
-use crate::store::{Purpose, StoreError, keys};
+use crate::store::{Purpose, StoreError, keys, moving_file};
 
 /// Bytes copied between two signs of progress.
 const COPY: u64 = 64 << 20;
@@ -88,6 +88,16 @@ impl<'a> Files<'a> {
         self.local(object)
             .await
             .map_err(|error| failure::of_store(&error))
+    }
+
+    /// A file with the node's copy of a plan.
+    pub(super) async fn plan(&self, plan: &ObjectRef) -> Result<PathBuf, StoreError> {
+        let read = self.shared.plan_bytes.get(&*self.shared.store, plan);
+        let bytes = moving_file(plan.size, goes_on(self.progress), read).await?;
+        let path = self.next_path();
+        tokio::fs::write(&path, bytes).await?;
+        self.progress.fetch_add(plan.size, Ordering::Relaxed);
+        Ok(path)
     }
 
     /// A new path among the run's inputs.

@@ -17,6 +17,7 @@ mod ingest;
 mod metering;
 mod mixed;
 mod needs;
+mod plan_bytes;
 mod previews;
 mod publish;
 mod segment_cache;
@@ -104,6 +105,7 @@ struct Shared {
     /// The digest of the workers' face model.
     face_model: Option<Digest>,
     plans: segment_cache::Plans,
+    plan_bytes: plan_bytes::PlanBytes,
     excerpts: excerpts::Excerpts,
     /// Without it, sources are fetched whole.
     single: OnceLock<Weak<previews::PreviewWorker>>,
@@ -146,6 +148,7 @@ impl Host {
                 voices: Voices::default(),
                 face_model: None,
                 plans: segment_cache::Plans::default(),
+                plan_bytes: plan_bytes::PlanBytes::new(),
                 excerpts: excerpts::Excerpts::default(),
                 single: OnceLock::new(),
                 purge_check: Arc::default(),
@@ -315,7 +318,9 @@ impl TaskHost for Host {
         let shared = Arc::clone(&self.shared);
         sources::follow_purges(&shared);
         let inventory = move || {
-            shared.plans.evict_idle(std::time::Instant::now());
+            let now = std::time::Instant::now();
+            shared.plans.evict_idle(now);
+            shared.plan_bytes.evict_idle(now);
             sources::inventory(&shared)
         };
         tokio::task::spawn_blocking(inventory)

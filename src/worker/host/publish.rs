@@ -319,10 +319,12 @@ impl Output<'_> {
         };
         let bytes = self
             .shared
-            .store
-            .get(&plan.key)
+            .plan_bytes
+            .get(&*self.shared.store, plan)
             .await
             .map_err(|error| failure::of_store(&error))?;
+        // This is the render's last use of it.
+        self.shared.plan_bytes.evict(plan);
         let plan = Plan::from_bytes(&bytes).map_err(|error| failure::of_plan(&error))?;
         let composition = &plan.timeline.composition;
         let job = self.assignment.granted.task.job;

@@ -14,7 +14,6 @@ use crate::damage::Damage;
 use crate::plan::{ContentDigest, ContentHasher, Plan, Reads};
 use crate::segment::encode_settings;
 use crate::settings::WorkerSettings;
-use crate::store::digest;
 use crate::store::segment_cache::Entry;
 use crate::telemetry::metrics;
 
@@ -83,12 +82,9 @@ impl KnownPlan {
 /// The task's plan. `None` if it cannot be read, which staging then reports.
 pub(super) async fn plan(shared: &Shared, object: &ObjectRef) -> Option<Arc<KnownPlan>> {
     let read = async {
-        let bytes = shared.store.get(&object.key).await.ok()?;
-        let expected = object.sha256;
+        let bytes = shared.plan_bytes.get(&*shared.store, object).await.ok()?;
         let parse = move || {
-            let plan = Plan::from_bytes(&bytes)
-                .ok()
-                .filter(|_| digest(&bytes) == expected)?;
+            let plan = Plan::from_bytes(&bytes).ok()?;
             Some(Arc::new(KnownPlan {
                 segments: vec![OnceLock::new(); plan.segments.len()],
                 reads: vec![OnceLock::new(); plan.segments.len()],

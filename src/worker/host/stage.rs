@@ -204,9 +204,11 @@ async fn order(
 
 async fn plan_file(files: &Files<'_>, assignment: &Assignment) -> Result<PathBuf, Failure> {
     let missing = || failure::engine("the task has no plan");
+    let plan = assignment.plan.as_ref().ok_or_else(missing)?;
     files
-        .one(assignment.plan.as_ref().ok_or_else(missing)?)
+        .plan(plan)
         .await
+        .map_err(|error| failure::of_store(&error))
 }
 
 /// The order for the whole audio, or for a `step` of it.

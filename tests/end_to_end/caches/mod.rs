@@ -9,6 +9,7 @@ mod origins;
 mod placement;
 mod previews;
 mod ranges;
+mod requests;
 mod sequences;
 mod sources;
 mod spans;
