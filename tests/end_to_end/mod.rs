@@ -33,10 +33,12 @@ mod frame_exactness;
 #[cfg(feature = "gpu")]
 mod gpu_traffic;
 mod gpus;
+mod hostile;
 mod idempotency;
 mod imports;
 mod keys;
 mod limits;
+mod loops;
 mod masks;
 mod mcp_clients;
 mod minimal;
