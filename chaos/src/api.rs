@@ -96,6 +96,11 @@ impl Api {
         &self.edge
     }
 
+    /// A request that the caller completes. Redirects are not followed.
+    pub(crate) fn builder(&self, method: reqwest::Method, path: &str) -> reqwest::RequestBuilder {
+        self.direct.request(method, format!("{}{path}", self.edge))
+    }
+
     /// Any request; redirects are answers, not followed.
     ///
     /// # Errors
@@ -108,7 +113,7 @@ impl Api {
         body: Option<String>,
     ) -> Result<Answer> {
         let method = reqwest::Method::from_bytes(method.as_bytes())?;
-        let mut request = self.direct.request(method, format!("{}{path}", self.edge));
+        let mut request = self.builder(method, path);
         for (name, value) in headers {
             request = request.header(*name, HeaderValue::from_str(value)?);
         }

@@ -152,6 +152,41 @@ impl Client {
         self.api.request(method, path, &headers, body).await
     }
 
+    /// A request with its key, for another content type or timeout.
+    pub(crate) fn request(&self, method: reqwest::Method, path: &str) -> reqwest::RequestBuilder {
+        self.api.builder(method, path).bearer_auth(&self.key)
+    }
+
+    /// Creates a render, batch or task, and waits until it has completed.
+    pub(crate) async fn complete(
+        &self,
+        path: &str,
+        body: &Value,
+        limit: Duration,
+    ) -> Result<Answer> {
+        let deadline = Instant::now() + limit;
+        let id = self.make(path, body).await?;
+        let collection = if id.starts_with("task_") {
+            "/v1/tasks"
+        } else {
+            path
+        };
+        let path = format!("{collection}/{id}?wait=50");
+        loop {
+            let response = self.call("GET", &path, None).await?;
+            if response.body["status"] == "completed" {
+                return Ok(response);
+            }
+            let is_pending = matches!(response.status, 200 | 503) && !is_terminal(&response.body);
+            ensure!(
+                is_pending && Instant::now() < deadline,
+                "{id} did not complete: {}",
+                response.body
+            );
+            tokio::time::sleep(PAUSE).await;
+        }
+    }
+
     /// Makes what `body` asks for at `path`; gives its id.
     ///
     /// # Errors

@@ -108,6 +108,16 @@ pub async fn raft(admin: &Client) -> Result<Value> {
     Ok(answer.body)
 }
 
+/// The highest Raft term of the servers. Every election raises it, even one that fails.
+pub(crate) async fn term(servers: &[Node], admin: &Client) -> Result<u64> {
+    let mut highest = 0_u64;
+    for server in servers {
+        let group = raft(&admin.at(server.api()?)).await?;
+        highest = highest.max(group["term"].as_u64().context("no term")?);
+    }
+    Ok(highest)
+}
+
 /// Which of the running servers leads. `admin` is a client of any of them that may use `/admin`.
 ///
 /// # Errors

@@ -26,6 +26,8 @@ pub const NAME: &str = "narrator";
 pub struct Account {
     /// The status of every response during an outage.
     pub outage: Option<u16>,
+    /// The voices that always get 500.
+    pub failing_voices: Vec<String>,
     /// Concurrent calls above this number get 429.
     pub limit: Option<usize>,
     /// The time that a call takes.
@@ -151,7 +153,12 @@ async fn respond(
     let latency = {
         let mut account = lock(&account);
         let is_over_limit = account.limit.is_some_and(|limit| account.active() >= limit);
-        if let Some(status) = account.outage.or(is_over_limit.then_some(429)) {
+        let voice_fails = account
+            .failing_voices
+            .iter()
+            .any(|voice| request["voice"] == *voice);
+        let failure = account.outage.or(voice_fails.then_some(500));
+        if let Some(status) = failure.or(is_over_limit.then_some(429)) {
             account.refused.push(status);
             return Ok(Response::builder().status(status).body(Full::default())?);
         }

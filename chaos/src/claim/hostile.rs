@@ -1,8 +1,11 @@
 //! One workspace of eight does what it can to hurt the others, in six ways, one after another:
 //! the time that a short text render of the others takes stays within twice what it is when
-//! all eight behave.
+//! all eight behave. The seventh way, expensive templates and rows, targets three servers.
 
 mod attack;
+mod costly;
+mod request;
+mod waves;
 
 use std::time::{Duration, Instant};
 
@@ -10,6 +13,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 
 use self::attack::{ATTACKS, Attack, Field};
+use super::findings::Findings;
 use super::{Bench, Figure, Figures, Scale};
 use crate::client::{Client, Keys};
 use crate::compositions::plain;
@@ -29,12 +33,47 @@ const WEBHOOK_LIMIT: Duration = Duration::from_secs(5);
 /// What the hostile workspace gets going before times count.
 const HEAD_START: Duration = Duration::from_secs(4);
 
-/// Measures the others beside an eighth workspace that behaves, then beside each attack, or
-/// those that the variable `ATTACKS` names (`ATTACKS="3 4"`).
+/// Runs every attack, or those that the variable `ATTACKS` names (`ATTACKS="3 7"`).
 ///
 /// # Errors
-/// When renders of the others fail or take too long, or the server takes too much memory.
+/// When the work of others fails or takes too long, a server takes too much memory, or an election occurs.
 pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
+    let mut findings = Findings::default();
+    if (0..ATTACKS.len()).any(is_wanted) {
+        let result = Box::pin(check_server(bench, scale)).await;
+        for figure in findings.step("one server", result).unwrap_or_default() {
+            findings.report(figure.what, figure.value);
+        }
+    }
+    if is_wanted(ATTACKS.len()) {
+        attack_cluster(bench, scale, &mut findings).await;
+    }
+    findings.finish()
+}
+
+/// Runs only the attack on three servers.
+///
+/// # Errors
+/// As [`check`].
+#[doc(hidden)]
+pub async fn check_cluster(bench: &Bench, scale: Scale) -> Result<Figures> {
+    let mut findings = Findings::default();
+    attack_cluster(bench, scale, &mut findings).await;
+    findings.finish()
+}
+
+async fn attack_cluster(bench: &Bench, scale: Scale, findings: &mut Findings) {
+    let result = Box::pin(costly::run(bench, scale, findings)).await;
+    findings.step("three servers", result);
+}
+
+fn is_wanted(index: usize) -> bool {
+    let only = std::env::var("ATTACKS").ok();
+    only.is_none_or(|only| only.contains(&(index + 1).to_string()))
+}
+
+/// Measures the others beside an eighth workspace that behaves, then beside each attack.
+async fn check_server(bench: &Bench, scale: Scale) -> Result<Figures> {
     let window = Duration::from_secs(scale.pick(6, 40));
     raise_open_files()?;
     let origin = bench.origin().await?;
@@ -55,11 +94,6 @@ pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
 
     beside(&others, Duration::from_secs(3), &receiver).await?;
     let (mut figures, mut failed) = (Vec::new(), Vec::new());
-    let only = std::env::var("ATTACKS").ok();
-    let is_wanted = |number: usize| match &only {
-        Some(only) => only.contains(&(number + 1).to_string()),
-        None => true,
-    };
     let attacks = ATTACKS.iter().enumerate();
     for (number, kind) in attacks.filter(|(number, _)| is_wanted(*number)) {
         // Just before each attack: what else the machine does changes over minutes.

@@ -14,6 +14,7 @@ pub mod disk;
 pub mod edge;
 pub mod events;
 pub mod faces;
+mod findings;
 pub mod forgetting;
 pub mod forming;
 pub mod frame_exactness;
