@@ -153,7 +153,7 @@ former: ## build an earlier commit, to upgrade from (COMMIT=abc); prints the bin
 	@.ci/former $(COMMIT)
 
 acceptance: setup-test ## check the acceptance claims at full size (CLAIMS="crash av-sync", FORMER=binary, FACES=directory)
-	$(RELEASE) --bin acceptance
+	$(RELEASE) --bin acceptance --bin history-generator
 	@"$(BIN)/acceptance" --binary "$(BIN)/framelane" \
 	$(if $(FORMER),--former $(FORMER)) $(if $(FACES),--faces $(FACES)) $(or $(CLAIMS),all)
 	$(if $(CLAIMS),,cargo test --workspace --locked --lib --test catalogue -- --ignored)

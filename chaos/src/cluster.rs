@@ -170,7 +170,7 @@ async fn add_member(admin: &Client, address: &str, limit: Duration) -> Result<()
     }
 }
 
-fn has_vote(group: &Value, address: &str) -> bool {
+pub(crate) fn has_vote(group: &Value, address: &str) -> bool {
     let mut voters = list(&group["voters"]).iter();
     voters.any(|voter| voter["address"] == address)
 }

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use anyhow::Result;
@@ -41,8 +41,14 @@ pub struct Proxy {
     /// Where it listens.
     pub address: SocketAddr,
     treatment: Arc<watch::Sender<Treatment>>,
-    treated: Arc<AtomicUsize>,
+    counters: Arc<Counters>,
     accepting: JoinHandle<()>,
+}
+
+#[derive(Debug, Default)]
+struct Counters {
+    treated: AtomicUsize,
+    bytes: AtomicU64,
 }
 
 impl Drop for Proxy {
@@ -60,13 +66,13 @@ impl Proxy {
         let listener = TcpListener::bind(("127.0.0.1", 0)).await?;
         let address = listener.local_addr()?;
         let treatment = Arc::new(watch::Sender::new(Treatment::Forwarded));
-        let treated = Arc::new(AtomicUsize::new(0));
-        let (of_all, count) = (Arc::clone(&treatment), Arc::clone(&treated));
+        let counters = Arc::new(Counters::default());
+        let (of_all, count) = (Arc::clone(&treatment), Arc::clone(&counters));
         let accepting = tokio::spawn(accept(listener, to, of_all, count));
         Ok(Self {
             address,
             treatment,
-            treated,
+            counters,
             accepting,
         })
     }
@@ -78,7 +84,12 @@ impl Proxy {
 
     /// How often bytes were not just forwarded.
     pub fn treated(&self) -> usize {
-        self.treated.load(Ordering::Relaxed)
+        self.counters.treated.load(Ordering::Relaxed)
+    }
+
+    /// The bytes that it has received, from both sides.
+    pub(crate) fn bytes(&self) -> u64 {
+        self.counters.bytes.load(Ordering::Relaxed)
     }
 }
 
@@ -86,15 +97,15 @@ async fn accept(
     listener: TcpListener,
     to: SocketAddr,
     treatment: Arc<watch::Sender<Treatment>>,
-    treated: Arc<AtomicUsize>,
+    counters: Arc<Counters>,
 ) {
     // Dropped with this future: then every connection ends too.
     let mut connections = JoinSet::new();
     while let Ok((client, _)) = listener.accept().await {
-        let (treatment, treated) = (treatment.subscribe(), Arc::clone(&treated));
+        let (treatment, counters) = (treatment.subscribe(), Arc::clone(&counters));
         connections.spawn(async move {
             // Either side may end at any time.
-            let _ = connect(client, to, treatment, &treated).await;
+            let _ = connect(client, to, treatment, &counters).await;
         });
         while connections.try_join_next().is_some() {}
     }
@@ -104,7 +115,7 @@ async fn connect(
     client: TcpStream,
     to: SocketAddr,
     treatment: watch::Receiver<Treatment>,
-    treated: &AtomicUsize,
+    counters: &Counters,
 ) -> std::io::Result<()> {
     let server = TcpStream::connect(to).await?;
     client.set_nodelay(true)?;
@@ -113,8 +124,8 @@ async fn connect(
     let (from_server, to_server) = server.into_split();
     // The first to end drops both connections.
     tokio::select! {
-        ended = forward(from_client, to_server, treatment.clone(), treated) => ended,
-        ended = forward(from_server, to_client, treatment, treated) => ended,
+        ended = forward(from_client, to_server, treatment.clone(), counters) => ended,
+        ended = forward(from_server, to_client, treatment, counters) => ended,
     }
 }
 
@@ -123,7 +134,7 @@ async fn forward(
     mut from: OwnedReadHalf,
     mut to: OwnedWriteHalf,
     treatment: watch::Receiver<Treatment>,
-    treated: &AtomicUsize,
+    counters: &Counters,
 ) -> std::io::Result<()> {
     let (queue, mut queued) = mpsc::channel::<(Instant, Vec<u8>)>(IN_FLIGHT);
     let writing = async {
@@ -137,7 +148,7 @@ async fn forward(
     };
     // Chunks that precede a read error are still delivered.
     let reading =
-        async { std::io::Result::Ok(receive(&mut from, queue, treatment, treated).await) };
+        async { std::io::Result::Ok(receive(&mut from, queue, treatment, counters).await) };
     let (received, ()) = tokio::try_join!(reading, writing)?;
     if received? == Treatment::Reset {
         // Without this, the other side would see an orderly end.
@@ -152,13 +163,14 @@ async fn receive(
     from: &mut OwnedReadHalf,
     queue: mpsc::Sender<(Instant, Vec<u8>)>,
     mut treatment: watch::Receiver<Treatment>,
-    treated: &AtomicUsize,
+    counters: &Counters,
 ) -> std::io::Result<Treatment> {
     let mut chunk = vec![0; CHUNK];
     loop {
         let count = from.read(&mut chunk).await?;
+        counters.bytes.fetch_add(count as u64, Ordering::Relaxed);
         if *treatment.borrow() != Treatment::Forwarded {
-            treated.fetch_add(1, Ordering::Relaxed);
+            counters.treated.fetch_add(1, Ordering::Relaxed);
         }
         // An end is not passed on while bytes are not. Fails only once the proxy has ended.
         let holds = |now: &Treatment| match now {

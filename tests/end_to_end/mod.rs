@@ -33,6 +33,7 @@ mod frame_exactness;
 #[cfg(feature = "gpu")]
 mod gpu_traffic;
 mod gpus;
+mod history;
 mod hostile;
 mod idempotency;
 mod imports;

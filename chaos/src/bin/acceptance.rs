@@ -7,12 +7,12 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Instant;
 
-use anyhow::{Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
 use chaos::claim::{
     Bench, Figures, Scale, Tried, av_sync, cancel, captions, catalogue, clock, copied, corpus,
     crash, destination, determinism, disk, edge, events, faces, forgetting, forming,
-    frame_exactness, growth, hostile, idempotency, imports, kills, latency, limits, minimal,
-    mutants, names, previews, queue, scaling, speed, turns, uploads, webhooks,
+    frame_exactness, growth, history, hostile, idempotency, imports, kills, latency, limits,
+    minimal, mutants, names, previews, queue, scaling, speed, turns, uploads, webhooks,
 };
 use chaos::timestamp;
 use clap::Parser;
@@ -106,10 +106,27 @@ async fn try_claim(name: &str, bench: &Bench, scale: Scale) -> Result<Figures> {
         "edge" => edge::check(bench, scale).await,
         "scaling" => scaling::check(bench, scale).await,
         "forgetting" => forgetting::check(bench, scale).await,
+        "history" => history::check(bench, scale, generate_history).await,
         "forming" => forming::check(bench, scale).await,
         "latency" => latency::check(bench, scale).await,
         names::GROWTH => growth::check(bench, scale).await,
         "speed" => speed::check(bench, scale).await,
         _ => bail!("claim `{name}` has no check"),
     }
+}
+
+/// Runs the generator that `make acceptance` builds beside this program.
+async fn generate_history(arguments: Vec<String>) -> Result<()> {
+    let program = std::env::current_exe()?.with_file_name("history-generator");
+    let status = tokio::process::Command::new(&program)
+        .args(arguments)
+        .status()
+        .await;
+    let status = status.with_context(|| format!("failed to run {}", program.display()))?;
+    ensure!(
+        status.success(),
+        "{} ended with {status}",
+        program.display()
+    );
+    Ok(())
 }

@@ -19,6 +19,8 @@ pub mod forgetting;
 pub mod forming;
 pub mod frame_exactness;
 pub mod growth;
+#[doc(hidden)]
+pub mod history;
 pub mod hostile;
 pub mod idempotency;
 pub mod imports;

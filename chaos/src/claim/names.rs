@@ -32,6 +32,7 @@ const ALL: &[&str] = &[
     "edge",
     "scaling",
     "forgetting",
+    "history",
     "forming",
     "latency",
 ];
