@@ -4,6 +4,7 @@
 mod access;
 pub mod backup;
 pub mod keys;
+mod raft_runtime;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -102,7 +103,7 @@ impl App {
         let (access, workers) = if settings.runs(Role::Coordinator) {
             let check = Workers::check_if_needed(&program, &settings, &data_dir, lifetime);
             let joined = ClusterAccess::of_coordinator(&settings, &data_dir, addresses);
-            tokio::try_join!(joined, check)?
+            tokio::try_join!(raft_runtime::isolate(Box::pin(joined)), check)?
         } else {
             let access = ClusterAccess::elsewhere(&mut settings, &data_dir).await?;
             let workers =

@@ -11,6 +11,7 @@ use bytes::{Bytes, BytesMut};
 use futures::future::{BoxFuture, Shared};
 use futures::{FutureExt, Stream, StreamExt};
 use h2::RecvStream;
+use tokio::runtime::Handle;
 use tokio::time::{Instant, timeout_at};
 
 use super::connection::Connection;
@@ -42,6 +43,8 @@ struct Connections {
     credentials: Credentials,
     handshake: Handshake,
     by_address: Mutex<HashMap<String, Opening>>,
+    /// The runtime that created the client. It drives every connection, also one that a busier runtime asks for.
+    runtime: Option<Handle>,
 }
 
 /// A connection that is open or being opened.
@@ -55,6 +58,7 @@ impl Client {
                 credentials,
                 handshake,
                 by_address: Mutex::default(),
+                runtime: Handle::try_current().ok(),
             }),
             wanted: None,
         }
@@ -214,9 +218,14 @@ impl Connections {
         openings.retain(|_, opening| is_usable(opening));
         let (credentials, to) = (self.credentials.clone(), address.to_owned());
         let opening = async move { Connection::open(&to, &credentials).await };
-        let opening = opening.boxed().shared();
+        let runtime = self.runtime.clone().unwrap_or_else(Handle::current);
+        let opening = runtime
+            .spawn(opening)
+            .map(|joined| joined.unwrap_or_else(|error| Err(error.to_string())))
+            .boxed()
+            .shared();
         // Completes even if all callers have given up waiting.
-        tokio::spawn(opening.clone());
+        runtime.spawn(opening.clone());
         openings.insert(address.to_owned(), opening.clone());
         opening
     }
