@@ -12,7 +12,15 @@ mod reading;
 mod tags;
 mod vocabulary;
 
+use std::cell::RefCell;
+use std::rc::Rc;
+
 pub(crate) use reading::{Mark, Reading, list};
+
+thread_local! {
+    /// The script that was parsed last. Several rules read each one, and a repeat copies it hundreds of times.
+    static LATEST: RefCell<Option<(String, Rc<Script>)>> = const { RefCell::new(None) };
+}
 
 /// What a part of a script is.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,7 +55,16 @@ pub(crate) struct Script {
 }
 
 impl Script {
-    pub(crate) fn parse(source: &str) -> Self {
+    pub(crate) fn parse(source: &str) -> Rc<Self> {
+        LATEST.with_borrow_mut(|latest| {
+            latest.take_if(|(text, _)| text.as_str() != source);
+            let (_, script) =
+                latest.get_or_insert_with(|| (source.to_owned(), Rc::new(Self::read(source))));
+            Rc::clone(script)
+        })
+    }
+
+    fn read(source: &str) -> Self {
         let mut document = markdown::read(source);
         tags::claim(&mut document);
         citations::claim(&mut document);
@@ -73,5 +90,24 @@ impl Script {
     /// As a person reads it who speaks only the `heard` ones of the parts that may be omitted. They are in order.
     pub(crate) fn for_person(&self, heard: &[usize]) -> Reading {
         Reading::new(&self.parts, |part| heard.binary_search(&part).is_ok())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::composition::{Json, Limits, validate};
+
+    #[test]
+    fn the_copies_of_a_script_are_parsed_once() {
+        let text = "HOST: [sighs] Hello.";
+        let element = json!({"type": "audio", "speech": {"text": text, "markup": true}});
+        let composition = Json::new(json!({"elements": vec![element; 20]}));
+        let first = Script::parse(text);
+        validate(&composition, &Limits::default()).unwrap();
+        assert!(Rc::ptr_eq(&first, &Script::parse(text)));
+        assert_eq!(Script::parse("Bye.").for_voice().text, "Bye.");
     }
 }
