@@ -11,7 +11,7 @@ use tokio::sync::Notify;
 const BYTES: usize = 64 << 20;
 
 /// Bodies up to this length are not counted: connections are bounded.
-const SMALL: usize = 16 << 10;
+pub(super) const SMALL: usize = 16 << 10;
 
 /// The memory for bodies.
 #[derive(Debug)]

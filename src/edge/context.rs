@@ -24,6 +24,7 @@ use super::config::EdgeConfig;
 use super::details::DetailCache;
 use super::error::{ApiError, Code};
 use super::high_water::HighWater;
+use super::memory::Memory;
 use super::places::ConnectionPlaces;
 use super::pool::Pool;
 use super::ports::{Observer, Previewer};
@@ -87,7 +88,7 @@ pub struct Shared {
     pub(super) signer: Signer,
     /// Requests and what prepare found out, by render.
     pub(super) details: DetailCache,
-    /// The parsed inputs of recent batches.
+    /// The inputs of recent batches.
     pub(super) inputs: Inputs,
     /// The furthest progress reported, by render.
     pub(super) high_water: HighWater,
@@ -107,8 +108,14 @@ pub struct Shared {
     pub(super) jobs: JobMemory,
     /// Memory for bodies while they arrive.
     pub(super) body_memory: Arc<BodyMemory>,
-    /// Parses and checks large bodies.
+    /// Memory for rows and parsed documents.
+    pub(super) memory: Memory,
+    /// Parses, expands and validates requests.
     pub(super) pool: Pool,
+    /// Expands the rows that the leader submits, so that they wait for no request.
+    pub(super) feed: Pool,
+    /// Parses stored objects and builds responses, so that they wait for no expansion.
+    pub(super) reads: Pool,
     /// Looks through applied state.
     scans: Pool,
     /// Posts webhooks.
@@ -167,7 +174,10 @@ impl Edge {
             coming_assets: Reservations::new(),
             jobs: admin::empty_memory(),
             body_memory: Arc::new(BodyMemory::new(longest)),
+            memory: Memory::new(),
             pool: Pool::new(),
+            feed: Pool::new(),
+            reads: Pool::new(),
             scans: Pool::new(),
             sender,
             places,

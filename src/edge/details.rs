@@ -208,9 +208,8 @@ impl Shared {
             return Ok(None);
         };
         let read = move || RequestObject::from_bytes_or_purged(&bytes).map(AcceptedRequest::of);
-        let size = usize::try_from(job.request.size).unwrap_or(usize::MAX);
         // An error here is a panic, which the log has.
-        let Ok(read) = self.pool.read(&job.workspace, size, read).await else {
+        let Ok(read) = self.reads.run(&job.workspace, read).await else {
             return Ok(None);
         };
         match read {
@@ -261,7 +260,8 @@ impl Shared {
         let Some(bytes) = present(self.parts.store.get(&at).await, job.id)? else {
             return Ok(None);
         };
-        match serde_json::from_slice::<Findings>(&bytes) {
+        let parse = move || serde_json::from_slice::<Findings>(&bytes);
+        match self.reads.run(&job.workspace, parse).await? {
             Ok(findings) => Ok(Some(findings)),
             Err(error) => {
                 let error = &error as &dyn std::error::Error;

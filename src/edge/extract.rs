@@ -9,15 +9,18 @@ use axum::http::header::{self, HeaderName};
 use axum::http::request::Parts;
 use cluster::model::JobId;
 use futures::StreamExt;
+use tokio::time::{Instant, timeout, timeout_at};
 
 use super::access;
-use super::body_memory::ReservedMemory;
+use super::body_memory::{ReservedMemory, SMALL};
 use super::context::Edge;
 use super::error::{ApiError, Code};
-use crate::composition::Json;
+use crate::composition::{Json, ParseError};
 
 /// How long a client may take to send a whole body.
 const BODY_DEADLINE: Duration = Duration::from_secs(60);
+/// Before that, how long the body of a batch may wait for earlier ones to be validated.
+const BATCH_WAIT: Duration = Duration::from_secs(600);
 
 /// Whose the bodies of operators are, where those of clients are a workspace's. No workspace
 /// can be called so.
@@ -97,7 +100,15 @@ pub(super) struct JsonBody {
 }
 
 impl JsonBody {
-    /// What `judge` makes of the body: off the async threads if it is large, in its turn among
+    pub(super) fn size(&self) -> usize {
+        self.bytes.len()
+    }
+
+    pub(super) fn into_bytes(self) -> Vec<u8> {
+        self.bytes
+    }
+
+    /// What `judge` makes of the body: off the async threads, in its turn among
     /// the bodies of `workspace`.
     ///
     /// # Errors
@@ -125,12 +136,11 @@ impl JsonBody {
         judge: impl FnOnce(Vec<u8>) -> Result<T, ApiError> + Send + 'static,
     ) -> Result<T, ApiError> {
         let Self { bytes, memory, .. } = self;
-        let length = bytes.len();
         let read = move || {
             let _memory = memory;
             judge(bytes)
         };
-        edge.pool.read(workspace, length, read).await?
+        edge.pool.run(workspace, read).await?
     }
 
     /// Receives a body.
@@ -184,17 +194,22 @@ impl JsonBody {
             Ok(client) => client.workspace,
             Err(_) => OPERATORS.to_owned(),
         };
-        let arrival = async {
-            let memory = edge
-                .body_memory
-                .take(&workspace, declared.unwrap_or(limit))
-                .await;
-            Ok::<_, ApiError>((read(body, limit).await?, memory))
+        let timed_out =
+            |_| ApiError::new(Code::RequestTimeout, "Timed out reading the request body.");
+        let mut deadline = Instant::now() + BODY_DEADLINE;
+        let reserving = edge.body_memory.take(&workspace, declared.unwrap_or(limit));
+        let memory = if accepts == Accepts::Rows {
+            let memory = timeout(BATCH_WAIT, reserving).await;
+            deadline = Instant::now() + BODY_DEADLINE;
+            memory
+        } else {
+            timeout_at(deadline, reserving).await
         };
-        let arrived = tokio::time::timeout(BODY_DEADLINE, arrival).await;
-        let (mut bytes, memory) = arrived.map_err(|_| {
-            ApiError::new(Code::RequestTimeout, "Timed out reading the request body.")
-        })??;
+        let memory = memory.map_err(timed_out)?;
+        let arrived = timeout_at(deadline, read(body, limit)).await;
+        let mut bytes = arrived.map_err(timed_out)??;
+        // A body without a declared length has reserved the limit.
+        let memory = memory.filter(|_| bytes.len() > SMALL);
         if bytes.is_empty() && accepts == Accepts::OptionalJson {
             bytes.extend(b"{}");
         } else if !is_json && !is_csv {
@@ -231,12 +246,16 @@ impl FromRequest<Edge> for JsonBody {
 }
 
 pub(super) fn parse(bytes: &[u8]) -> Result<Json, ApiError> {
-    Json::parse(bytes).map_err(|error| {
-        ApiError::new(
+    Json::parse(bytes).map_err(ApiError::from)
+}
+
+impl From<ParseError> for ApiError {
+    fn from(error: ParseError) -> Self {
+        Self::new(
             Code::InvalidJson,
             format!("The body is not valid JSON: {error}."),
         )
-    })
+    }
 }
 
 async fn read(body: Body, limit: usize) -> Result<Vec<u8>, ApiError> {

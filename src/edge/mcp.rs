@@ -14,10 +14,13 @@ use serde_json::Value;
 use tower::ServiceExt as _;
 
 use super::access;
+use super::body_memory::SMALL;
 use super::context::Edge;
 use super::envelope::Verbatim;
 use super::error::{ApiError, Code};
 use super::extract::{Accepts, JsonBody};
+use super::memory::parsed_size;
+use super::pool::offload;
 
 pub(super) fn routes(edge: Edge, api: Router) -> Router {
     let serve = async move |State(edge): State<Edge>, request: Request| {
@@ -25,8 +28,21 @@ pub(super) fn routes(edge: Edge, api: Router) -> Router {
         check_origin(&edge, &parts)?;
         let workspace = access::client(&edge, &parts)?.workspace;
         let body = JsonBody::read(&edge, &parts, body, Accepts::Json).await?;
-        let body = Body::from(body.judge_bytes(&edge, &workspace, Ok).await?);
+        let size = body.size();
+        let _memory = if size > SMALL {
+            Some(
+                edge.memory
+                    .messages
+                    .take(&workspace, parsed_size(size))
+                    .await,
+            )
+        } else {
+            None
+        };
+        let body = Body::from(body.into_bytes());
         let backend = InProcess {
+            edge,
+            workspace,
             api,
             caller: parts.clone(),
         };
@@ -37,6 +53,7 @@ pub(super) fn routes(edge: Edge, api: Router) -> Router {
     };
     Router::new()
         .route("/mcp", post(serve))
+        .route_layer(from_fn_with_state(edge.clone(), offload))
         .route_layer(from_fn_with_state(edge.clone(), access::hold))
         .route_layer(from_fn_with_state(edge.clone(), access::latest))
         .with_state(edge)
@@ -69,11 +86,21 @@ fn check_origin(edge: &Edge, parts: &Parts) -> Result<(), ApiError> {
 }
 
 struct InProcess {
+    edge: Edge,
+    workspace: String,
     api: Router,
     caller: Parts,
 }
 
 impl Backend for InProcess {
+    async fn run_tool<T: Send + 'static>(
+        &self,
+        tool: impl Future<Output = anyhow::Result<T>> + Send + 'static,
+    ) -> anyhow::Result<T> {
+        let result = self.edge.reads.drive(&self.workspace, Box::pin(tool)).await;
+        result.map_err(|error| anyhow::Error::msg(error.reason()))?
+    }
+
     async fn call(&self, call: Call) -> anyhow::Result<Value> {
         let mut uri = self.caller.uri.clone().into_parts();
         uri.path_and_query = Some(call.path.parse()?);

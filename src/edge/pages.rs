@@ -165,6 +165,10 @@ impl PageRequest {
 }
 
 impl<T: Send + 'static> Page<T> {
+    pub(super) fn items(&self) -> &[T] {
+        &self.items
+    }
+
     /// The answer: each item as `describe` makes it once the client has read those before it,
     /// as long as `is_admitted` returns that the client may have it. An item that is gone by then
     /// is left out.

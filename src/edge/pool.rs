@@ -1,53 +1,41 @@
-//! Threads for work that takes long without waiting for anything: parsing and checking what
-//! clients send, and looking through applied state. Done on an async thread, a body of two
-//! megabytes would hold up every other request there. Few such jobs run at once, and of one
-//! workspace one, so that many jobs of one client delay those of others by at most one job.
+//! Threads for the work whose cost a client determines. None of it runs on an async thread, however small the request: a
+//! template of 4 kB can expand to seconds of validation. A workspace has one job at a time in each pool.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::ops::ControlFlow;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, Wake, Waker};
 
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use axum::extract::{Request, State};
+use axum::middleware::Next;
+use axum::response::Response;
+use tokio::sync::{Notify, oneshot};
+use tokio_util::task::AbortOnDropHandle;
+use tracing::{Instrument as _, Span};
 
-use super::error::{ApiError, Code};
+use super::access;
+use super::context::Edge;
+use super::error::ApiError;
+use super::shares::Shares;
 
-/// Bytes that are parsed where they are: it takes less than a millisecond.
-const INLINE: usize = 16 * 1024;
+/// More than a small machine has cores, so that the kernel interleaves a short job with the long ones of other workspaces.
+const MIN_THREADS: usize = 4;
 
 /// Runs jobs, a bounded number at a time.
 #[derive(Debug)]
 pub(super) struct Pool {
-    room: Arc<Semaphore>,
-    /// The turn of each workspace that has jobs; no turn is lost.
-    turns: Mutex<BTreeMap<String, Arc<Semaphore>>>,
+    threads: Shares,
 }
 
 impl Pool {
-    /// Room for half as many jobs at once as there are cores.
     pub(super) fn new() -> Self {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         Self {
-            room: Arc::new(Semaphore::new((cores / 2).max(1))),
-            turns: Mutex::default(),
+            threads: Shares::new(1, MIN_THREADS.max(cores / 2)),
         }
     }
 
-    /// Does `work` on `bytes` bytes of `workspace`: at once if they are few.
-    ///
-    /// # Errors
-    /// 500 when it panicked.
-    pub(super) async fn read<T: Send + 'static>(
-        &self,
-        workspace: &str,
-        bytes: usize,
-        work: impl FnOnce() -> T + Send + 'static,
-    ) -> Result<T, ApiError> {
-        if bytes <= INLINE {
-            return Ok(work());
-        }
-        self.run(workspace, work).await
-    }
-
-    /// Does `work` of `workspace` after what that workspace began before.
+    /// Runs `work` after the earlier jobs of `workspace`, unless the caller has left by then.
     ///
     /// # Errors
     /// 500 when it panicked.
@@ -56,79 +44,170 @@ impl Pool {
         workspace: &str,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, ApiError> {
-        let turn = permit(self.turn(workspace)).await?;
-        let room = permit(Arc::clone(&self.room)).await?;
-        // The job keeps its room when the client that asked for it goes away.
-        let job = tokio::task::spawn_blocking(move || {
-            let _held = (turn, room);
-            work()
-        });
-        job.await.map_err(|error| {
-            tracing::error!(%error, "request processing failed");
-            ApiError::internal()
-        })
+        let result = self.submit(workspace, None, work).await;
+        result.map_err(|error| ApiError::unexpected("process a request", error))
     }
 
-    fn turn(&self, workspace: &str) -> Arc<Semaphore> {
-        let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
-        // One that only the map refers to is not in use.
-        turns.retain(|_, turn| Arc::strong_count(turn) > 1);
-        let turn = turns
-            .entry(workspace.to_owned())
-            .or_insert_with(|| Arc::new(Semaphore::new(1)));
-        Arc::clone(turn)
+    /// Awaits `future`, each poll of which is a job. It holds no thread while it waits.
+    ///
+    /// # Errors
+    /// 500 when it panicked.
+    pub(super) async fn drive<T: Send + 'static, F: Future<Output = T> + Send + 'static>(
+        &self,
+        workspace: &str,
+        mut future: Pin<Box<F>>,
+    ) -> Result<T, ApiError> {
+        let wakeup = Arc::new(Wakeup(Notify::new()));
+        wakeup.0.notify_one();
+        loop {
+            let waker = Waker::from(Arc::clone(&wakeup));
+            let poll = move || {
+                let polled = future.as_mut().poll(&mut Context::from_waker(&waker));
+                match polled {
+                    Poll::Ready(output) => ControlFlow::Break(output),
+                    Poll::Pending => ControlFlow::Continue(future),
+                }
+            };
+            match self
+                .submit(workspace, Some(Arc::clone(&wakeup)), poll)
+                .await
+            {
+                Ok(ControlFlow::Break(output)) => return Ok(output),
+                Ok(ControlFlow::Continue(pending)) => future = pending,
+                Err(error) => return Err(ApiError::unexpected("process a request", error)),
+            }
+        }
+    }
+
+    /// A task of its own waits for the thread: the caller may be part of a response that its client has stopped reading.
+    fn submit<T: Send + 'static>(
+        &self,
+        workspace: &str,
+        after: Option<Arc<Wakeup>>,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> oneshot::Receiver<T> {
+        let thread = self.threads.take(workspace, 1);
+        let turn = async move {
+            if let Some(wakeup) = after {
+                wakeup.0.notified().await;
+            }
+            thread.await
+        };
+        let span = Span::current();
+        let (mut sender, receiver) = oneshot::channel::<T>();
+        tokio::spawn(async move {
+            let thread = tokio::select! {
+                thread = turn => Some(thread),
+                () = sender.closed() => None,
+            };
+            // Abandoned work is dropped there too, because it may own large values.
+            tokio::task::spawn_blocking(move || {
+                let _thread = thread;
+                if !sender.is_closed() {
+                    drop(sender.send(span.in_scope(work)));
+                }
+            });
+        });
+        receiver
     }
 }
 
-async fn permit(semaphore: Arc<Semaphore>) -> Result<OwnedSemaphorePermit, ApiError> {
-    // Neither semaphore is ever closed.
-    semaphore
-        .acquire_owned()
-        .await
-        .map_err(|_| ApiError::new(Code::Draining, "This server is shutting down."))
+struct Wakeup(Notify);
+
+impl Wake for Wakeup {
+    fn wake(self: Arc<Self>) {
+        self.0.notify_one();
+    }
+}
+
+/// Runs a whole handler off the async threads. For those that walk, serialise or drop large values between their jobs.
+pub(super) async fn offload(
+    State(edge): State<Edge>,
+    request: Request,
+    next: Next,
+) -> Result<Response, ApiError> {
+    let (parts, body) = request.into_parts();
+    let client = access::client(&edge, &parts);
+    let handler = next.run(Request::from_parts(parts, body));
+    match client {
+        Ok(client) => edge.reads.drive(&client.workspace, Box::pin(handler)).await,
+        // The handler rejects it.
+        Err(_) => Ok(handler.await),
+    }
+}
+
+/// Runs a part of a streamed response in a task of its own, so that a client that stops reading cannot suspend it while it
+/// holds memory or a lock.
+pub(super) fn detached<T: Send + 'static>(
+    work: impl Future<Output = Result<T, ApiError>> + Send + 'static,
+) -> impl Future<Output = Result<T, ApiError>> + Send {
+    let task = AbortOnDropHandle::new(tokio::spawn(work.in_current_span()));
+    async move {
+        let result = task.await;
+        result.map_err(|error| ApiError::unexpected("process a request", error))?
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::sync::mpsc;
+    use std::thread;
     use std::time::Duration;
+
+    use futures::{FutureExt as _, poll};
+    use tokio::time::timeout;
 
     use super::*;
 
-    #[tokio::test]
-    async fn one_workspace_has_one_job_at_a_time_and_others_their_own() {
-        let pool = Arc::new(Pool {
-            room: Arc::new(Semaphore::new(2)),
-            turns: Mutex::default(),
-        });
-        let (release, held) = std::sync::mpsc::channel::<()>();
-        let first = tokio::spawn({
-            let pool = Arc::clone(&pool);
-            async move { pool.run("hostile", move || held.recv().is_ok()).await }
-        });
-        let second = tokio::spawn({
-            let pool = Arc::clone(&pool);
-            async move { pool.run("hostile", || ()).await }
-        });
-        tokio::task::yield_now().await;
-        // Room for one more is left, which the second of the same workspace does not take.
-        let other = pool.run("other", || 7);
-        let other = tokio::time::timeout(Duration::from_secs(30), other).await;
-        assert_eq!(other.expect("it has its turn").expect("it runs"), 7);
-        assert!(!second.is_finished());
-        release.send(()).expect("it waits");
-        assert!(first.await.expect("no panic").expect("it ran"));
-        second.await.expect("no panic").expect("it ran");
-        drop(pool.turn("nobody"));
-        assert_eq!(pool.turns.lock().expect("no panic").len(), 1);
+    const LIMIT: Duration = Duration::from_secs(60);
+
+    /// Starts a job that runs until the result is dropped.
+    async fn occupy(pool: &Pool, workspace: &str) -> mpsc::Sender<()> {
+        let (release, held) = mpsc::channel::<()>();
+        let (started, start) = oneshot::channel();
+        let _result = pool.submit(workspace, None, move || (started.send(()), held.recv()));
+        timeout(LIMIT, start).await.unwrap().unwrap();
+        release
     }
 
     #[tokio::test]
-    async fn a_small_job_waits_for_nobody() {
-        let pool = Pool {
-            room: Arc::new(Semaphore::new(0)),
-            turns: Mutex::default(),
+    async fn one_workspace_has_one_job_at_a_time_and_others_their_own() {
+        let pool = Pool::new();
+        let first = occupy(&pool, "a").await;
+        let _others = [occupy(&pool, "b").await, occupy(&pool, "c").await];
+        let mut second = pool.run("a", || ()).boxed();
+        assert!(poll!(&mut second).is_pending());
+        let other = timeout(LIMIT, pool.run("d", || 7)).await;
+        assert_eq!(other.unwrap().unwrap(), 7);
+        assert!(poll!(&mut second).is_pending());
+        drop(first);
+        second.await.unwrap();
+    }
+
+    #[tokio::test]
+    async fn an_abandoned_job_never_runs_and_a_stalled_caller_holds_no_thread() {
+        let pool = Pool::new();
+        let first = occupy(&pool, "a").await;
+        let (ran, has_run) = oneshot::channel();
+        assert!(pool.run("a", move || ran.send(())).now_or_never().is_none());
+        let mut stalled = pool.run("a", || ()).boxed();
+        assert!(poll!(&mut stalled).is_pending());
+        drop(first);
+        timeout(LIMIT, pool.run("a", || ())).await.unwrap().unwrap();
+        assert!(has_run.await.is_err());
+    }
+
+    #[tokio::test]
+    async fn a_driven_future_runs_on_the_pool_and_may_await_it() {
+        let pool = Arc::new(Pool::new());
+        let inner = Arc::clone(&pool);
+        let handler = async move {
+            let before = thread::current().id();
+            inner.run("a", || ()).await.unwrap();
+            tokio::task::yield_now().await;
+            [before, thread::current().id()]
         };
-        let done = pool.read("any", INLINE, || 7).await;
-        assert_eq!(done.expect("it runs"), 7);
+        let threads = timeout(LIMIT, pool.drive("a", Box::pin(handler))).await;
+        assert!(!threads.unwrap().unwrap().contains(&thread::current().id()));
     }
 }

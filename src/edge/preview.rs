@@ -463,7 +463,9 @@ pub(super) fn judge(
         };
         return Ok(Judged::Findings { findings, cost });
     }
-    let (mut composition, validated, expanded) = judged.map_err(ApiError::validation)?;
+    let (mut composition, validated, mut expanded) = judged.map_err(ApiError::validation)?;
+    // A preview that waits for a node needs only the origins.
+    drop(expanded.json.take("elements"));
     if composition.output_format.facts().holds == Holds::Sound {
         let message = "Cannot preview an audio-only output format.";
         return Err(violation(

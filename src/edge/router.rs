@@ -16,8 +16,8 @@ use super::error::ApiError;
 use super::openapi::Document;
 use super::{
     access, admin, api_keys, batches, capabilities, console, cors, envelope, files, imports, mcp,
-    openapi, ops, preview, probes, projects, renders, sources, tasks, unread, uploads, webhooks,
-    workspace,
+    openapi, ops, pool, preview, probes, projects, renders, sources, tasks, unread, uploads,
+    webhooks, workspace,
 };
 
 /// The client API and, if it is configured so, the admin API.
@@ -48,6 +48,15 @@ fn client_routes(edge: &Edge) -> OpenApiRouter<Edge> {
         .routes(routes!(files::file))
         .route_layer(from_fn_with_state(edge.clone(), access::latest))
         .layer(cors::everyone());
+    let offloaded = OpenApiRouter::new()
+        .routes(routes!(preview::preview))
+        .routes(routes!(projects::store::create, projects::read::list))
+        .routes(routes!(projects::read::read, projects::store::delete))
+        .routes(routes!(projects::store::edit))
+        .routes(routes!(projects::render::render))
+        .routes(routes!(projects::render::preview))
+        .routes(routes!(batches::create::create, batches::read::list))
+        .route_layer(from_fn_with_state(edge.clone(), pool::offload));
     let keyed = OpenApiRouter::new()
         .routes(routes!(renders::submit, renders::list))
         .routes(routes!(renders::read, renders::cancel))
@@ -63,18 +72,12 @@ fn client_routes(edge: &Edge) -> OpenApiRouter<Edge> {
         .route("/v1/tasks/remove-background", post(tasks::unsupported))
         .route("/v1/tasks/gaze-redirect", post(tasks::unsupported))
         .route("/v1/tasks/super-resolution", post(tasks::unsupported))
-        .routes(routes!(preview::preview))
-        .routes(routes!(projects::store::create, projects::read::list))
-        .routes(routes!(projects::read::read, projects::store::delete))
-        .routes(routes!(projects::store::edit))
-        .routes(routes!(projects::render::render))
-        .routes(routes!(projects::render::preview))
-        .routes(routes!(batches::create::create, batches::read::list))
+        .merge(offloaded)
         .routes(routes!(batches::read::read, batches::stop::cancel))
         .routes(routes!(batches::rows::rows))
         .routes(routes!(batches::rows::manifest))
         .routes(routes!(batches::archive::download))
-        .routes(routes!(batches::create::retry))
+        .routes(routes!(batches::retry::retry))
         .routes(routes!(batches::stop::purge))
         .routes(routes!(workspace::read))
         .routes(routes!(workspace::assets))

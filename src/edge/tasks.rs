@@ -368,7 +368,7 @@ pub(crate) async fn download(
             _ => ("text/vtt; charset=utf-8", transcript.to_vtt()),
         })
     };
-    let (content_type, text) = edge.pool.run(&job.workspace, convert).await??;
+    let (content_type, text) = edge.reads.run(&job.workspace, convert).await??;
     let disposition = format!("attachment; filename=\"{}.{extension}\"", TaskId(job.id.0));
     let headers = [
         (header::CONTENT_TYPE, content_type),

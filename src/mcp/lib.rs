@@ -55,6 +55,15 @@ pub trait Backend: Send + Sync + 'static {
     /// The body of a successful response; a text file as a string. An error response is an [`ApiError`].
     fn call(&self, call: Call) -> impl Future<Output = anyhow::Result<Value>> + Send;
 
+    /// Awaits a tool, which parses and serialises arguments and responses of any size.
+    #[doc(hidden)]
+    fn run_tool<T: Send + 'static>(
+        &self,
+        tool: impl Future<Output = anyhow::Result<T>> + Send + 'static,
+    ) -> impl Future<Output = anyhow::Result<T>> + Send {
+        tool
+    }
+
     /// If `url` is a path, or an upload of a file that has changed since, uploads the file and replaces it with the upload's URL.
     fn upload(&self, _url: &mut Value) -> impl Future<Output = anyhow::Result<()>> + Send {
         async { Ok(()) }
@@ -104,10 +113,12 @@ impl<B: Backend> ServerHandler for Server<B> {
                 None,
             ));
         };
-        let work = async {
+        let backend = Arc::clone(&self.0);
+        let work = async move {
             let arguments = arguments::read(tool, request.arguments.unwrap_or_default())?;
-            tools::run(&*self.0, &tool.name, arguments).await
+            tools::run(&*backend, &tool.name, arguments).await
         };
+        let work = self.0.run_tool(Box::pin(work));
         let outcome = context.ct.run_until_cancelled(work).await;
         let result = match outcome.unwrap_or_else(|| Err(anyhow::anyhow!("cancelled"))) {
             Ok(content) => CallToolResult::success(content),

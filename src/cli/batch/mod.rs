@@ -169,7 +169,8 @@ async fn validate(api: &Api, input: &Input, call: &BatchCall) -> anyhow::Result<
             all_warnings.push(Warning::new(text("path"), text("code"), text("message")));
         }
     }
-    merge_unused_data(&mut all_warnings, &input.table, &BTreeMap::new());
+    let row_name = |index| input.table.row_name(index);
+    merge_unused_data(&mut all_warnings, row_name, &BTreeMap::new());
     print_warnings(&all_warnings);
     Ok(())
 }

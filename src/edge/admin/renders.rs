@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::State;
+use axum::response::{IntoResponse as _, Response};
 use cluster::model::JobId;
 use cluster::state::Job;
-use serde_json::Value;
 
 use super::jobs::found;
 use crate::body::RenderBody;
@@ -50,7 +50,7 @@ pub(crate) async fn composition(
     State(edge): State<Edge>,
     RenderId(id): RenderId,
     params: Params,
-) -> Result<Json<Value>, ApiError> {
+) -> Result<Response, ApiError> {
     params.only(&[])?;
     let job = find_render(&edge, id)?;
     if edge.state().is_purged(id) {
@@ -60,16 +60,11 @@ pub(crate) async fn composition(
         Err(StoreError::NotFound(_)) => return Err(ApiError::not_found("composition")),
         result => result?,
     };
-    let request = edge
-        .pool
-        .run(OPERATORS, move || RequestObject::from_bytes(&bytes))
-        .await?;
-    request
-        .map(|request| Json(request.composition))
-        .map_err(|error| {
-            tracing::error!(job = %id, %error, "failed to read a stored request");
-            ApiError::internal()
-        })
+    let respond = move || match RequestObject::from_bytes(&bytes) {
+        Ok(request) => Ok(Json(request.composition).into_response()),
+        Err(error) => Err(ApiError::unexpected("read a stored request", (id, error))),
+    };
+    edge.reads.run(OPERATORS, respond).await?
 }
 
 fn find_render(edge: &Edge, id: JobId) -> Result<Arc<Job>, ApiError> {

@@ -1,34 +1,39 @@
-//! Creates a batch from JSON, from CSV, or from the unfinished rows of another.
+//! Creates a batch from JSON or CSV.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use axum::extract::{Path, Request, State};
+use axum::body::Bytes;
+use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::{BatchId, Digest, JobStatus, Level, NewBatch, ObjectKey, ObjectRef};
+use cluster::model::{BatchId, Digest, Level, NewBatch, ObjectKey, ObjectRef};
 use cluster::state::MAX_OPEN_BATCHES;
 use framelane_model::capability::Capability;
 use serde::Serialize;
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
+use super::draft::{BoundedRows, Draft, Input, MAX_BYTES};
 use super::dry_run::DryRunBody;
 use super::read::BatchBody;
-use super::validate::Totals;
-use super::{Details, Input, Loaded};
+use super::validate::{Totals, too_large};
+use super::{Details, OVERHEAD_BYTES};
 use crate::access::{Cost, strict_rejection, within_bytes, within_minutes};
 use crate::composition::{Json, Limits, Violation, ViolationCode, Warning, WarningCode, validate};
 use crate::context::Edge;
 use crate::creation::{Creation, Prologue, conflict, created, replayed};
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{Accepts, parse};
+use crate::memory::{parsed_size, until_sent};
 use crate::params::Params;
 use crate::preview::JudgedBody;
 use crate::projects::{LEVEL, encode, named_assets};
 use crate::store::{digest, keys};
-use crate::template::{Document, Fields, Table, Values, merge_unused_data, number_duplicates};
+use crate::template::{
+    BatchJson, Document, Fields, Packed, ParsedRows, Table, Values, merge_unused_data,
+    number_duplicates,
+};
 
 /// Below this level, the leader may ignore the stored file names.
 const NUMBERING_LEVEL: Level = Level(14);
@@ -81,7 +86,9 @@ pub(crate) struct NewBody {
 
 #[derive(Debug)]
 enum Rows {
-    Json(Value),
+    Json(Packed<Value>),
+    /// Why `rows` is no array.
+    Invalid(Vec<Violation>),
     /// With the name of its charset.
     Csv(Vec<u8>, Option<String>),
 }
@@ -148,11 +155,19 @@ fn read_request(options: &Value, rows: Rows) -> Result<NewBody, ApiError> {
 
 async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, u128>, ApiError> {
     if !creation.body.is_csv {
-        let read = |mut json: Json| {
-            let rows = Rows::Json(json.take("rows").unwrap_or_default());
-            read_request(json.value(), rows)
+        let max_bytes = edge.config().limits.body_bytes;
+        let split =
+            move |bytes: Vec<u8>| BatchJson::parse(&bytes, max_bytes).map_err(ApiError::from);
+        let read = |mut json: BatchJson| {
+            let rows = match json.rest.take("rows").unwrap_or_default() {
+                Value::Array(_) => Rows::Json(json.rows),
+                other => Rows::Invalid(Table::from_json(other).err().unwrap_or_default()),
+            };
+            read_request(json.rest.value(), rows)
         };
-        return creation.begin(edge, read).await;
+        return creation
+            .begin_as(edge, split, BatchJson::digest, read)
+            .await;
     }
     let Params(params) =
         std::mem::take(&mut creation.params).only(&[&TEXT_PARAMS[..], &JSON_PARAMS].concat())?;
@@ -216,6 +231,7 @@ async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, 
         (status = 404, body = ErrorBody, description = "`not_found`: unknown project or version"),
         (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`idempotency_conflict`"),
+        (status = 410, body = ErrorBody, description = "`artifact_expired`: the project's stored version is lost"),
         (status = 413, body = ErrorBody, description = "`body_too_large`"),
         (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
         (status = 422, body = ErrorBody, description = "`validation_failed`, with paths such as `rows[11].price`"),
@@ -229,6 +245,8 @@ pub(crate) async fn create(
     let creation = Creation::read(&edge, request, Accepts::Rows).await?;
     edge.require_level("create a batch", LEVEL)?;
     let (workspace, base) = (creation.workspace.clone(), creation.base.clone());
+    let bytes = parsed_size(creation.body.size()) + OVERHEAD_BYTES;
+    let mut memory = edge.memory.new_rows.take(&workspace, bytes).await;
     let (request, idempotency) = match begin(&edge, creation).await? {
         Prologue::New(request, row) => (request, row),
         Prologue::Made(ulid) => return respond(&edge, None, Outcome::Exists(ulid)).await,
@@ -237,6 +255,10 @@ pub(crate) async fn create(
     if numbers_duplicates {
         edge.require_level("number duplicate file names", NUMBERING_LEVEL)?;
     }
+    let _project_memory = match &request.project_id {
+        Some(id) => Some(edge.reserve_project(&workspace, id, 0).await),
+        None => None,
+    };
     let (document, project) = match &request.project_id {
         Some(id) => {
             let project = edge.project(&workspace, id)?;
@@ -259,42 +281,56 @@ pub(crate) async fn create(
     let load = move || -> Result<_, Vec<Violation>> {
         let template = document.template()?;
         let values = request.values.unwrap_or_default();
-        let (table, warnings) = match request.rows {
-            Rows::Json(rows) => Table::read_json(rows, &template, &values)?,
+        let parsed: ParsedRows<BoundedRows> = match request.rows {
+            Rows::Json(rows) => ParsedRows::of_json(rows.iter(), &template, &values)?,
             Rows::Csv(bytes, charset) => {
-                Table::read_csv(&bytes, charset.as_deref(), &template, &values)?
+                ParsedRows::of_csv(&bytes, charset.as_deref(), &template, &values)?
             }
+            Rows::Invalid(violations) => return Err(violations),
         };
+        let BoundedRows(rows) = parsed.rows;
+        if rows.bytes() > MAX_BYTES {
+            return Err(vec![too_large()]);
+        }
         let input = Input {
             document,
             values,
             priority,
             base,
-            table,
             file_names: BTreeMap::new(),
+            table: Table {
+                columns: parsed.columns,
+                rows: Vec::new(),
+            },
         };
         Ok((
-            Arc::new(Loaded {
+            Box::new(Draft {
                 input,
-                template: Arc::new(template),
+                template,
+                rows,
             }),
-            warnings,
+            parsed.warnings,
         ))
     };
     let dry_run = |body| created(StatusCode::OK, ResultBody::DryRun(body));
     let is_dry = request.dry_run == Some(true);
-    let (mut loaded, mut warnings) = match edge.pool.run(&workspace, load).await? {
+    let (draft, mut warnings) = match edge.pool.run(&workspace, load).await? {
         Ok(loaded) => loaded,
         Err(violations) if is_dry => {
             return Ok(dry_run(DryRunBody::new(0, violations, Vec::new())));
         }
         Err(violations) => return Err(ApiError::validation(violations)),
     };
-    let totals = Totals::of(&edge, &workspace, &loaded, numbers_duplicates).await?;
+    memory.shrink_to(draft.memory()?);
+    let (totals, mut draft) = Totals::of(&edge, &workspace, draft, numbers_duplicates).await?;
     let (violations, mut assets) = (totals.violations, totals.assets);
     warnings.extend(totals.warnings);
-    merge_unused_data(&mut warnings, &loaded.input.table, &totals.unused_data_rows);
-    let rows = loaded.input.table.rows.len();
+    merge_unused_data(
+        &mut warnings,
+        |index| draft.row_name(index),
+        &totals.unused_data_rows,
+    );
+    let rows = draft.rows.count();
     let quota = exceeded_quota(&edge, &workspace, totals.seconds, totals.cost.total).await?;
     if is_dry {
         let others = quota
@@ -306,8 +342,10 @@ pub(crate) async fn create(
         if request.include_rows != Some(true) {
             return Ok(dry_run(body));
         }
-        let serialise = move || dry_run(body.with_rows(Arc::unwrap_or_clone(loaded)));
-        return edge.pool.run(&workspace, serialise).await;
+        let bytes = draft.rows.bytes();
+        let serialise = move || dry_run(body.with_rows(draft));
+        let response = edge.pool.run(&workspace, serialise).await?;
+        return Ok(response.map(|body| until_sent(memory, bytes, body)));
     }
     if !violations.is_empty() {
         return Err(ApiError::validation(violations));
@@ -316,11 +354,9 @@ pub(crate) async fn create(
         return Err(error);
     }
     if numbers_duplicates {
-        let number = move || number_duplicates(&totals.file_names);
-        let file_names = edge.pool.run(&workspace, number).await?;
-        Arc::make_mut(&mut loaded).input.file_names = file_names;
+        draft.input.file_names = number_duplicates(&totals.file_names);
     }
-    named_assets(&loaded.input.document.render_request, &mut assets);
+    named_assets(&draft.input.document.render_request, &mut assets);
     let id = BatchId(edge.fresh_ulid().0);
     let details = Details {
         metadata: request.metadata.unwrap_or_default(),
@@ -330,7 +366,8 @@ pub(crate) async fn create(
             .keys()
             .any(|needed| matches!(needed, Capability::Provider(_))),
     };
-    let (input, details) = store(&edge, &workspace, id, &loaded, &details).await?;
+    let input = draft.encode()?;
+    let (input, details) = store(&edge, &workspace, id, input, &details).await?;
     let new = NewBatch {
         id,
         workspace,
@@ -344,7 +381,10 @@ pub(crate) async fn create(
         inherited: Vec::new(),
         idempotency,
     };
-    propose(&edge, new).await
+    drop(memory);
+    let keys = keys_of(&new.input, new.details.as_ref());
+    let outcome = edge.propose_with(Command::CreateBatch(new), &keys).await?;
+    respond(&edge, Some(id), outcome).await
 }
 
 /// The 402 that a batch of `seconds` and `cost` gets.
@@ -364,19 +404,16 @@ async fn exceeded_quota(
     Ok(edge.in_turn(workspace, check).await?.err())
 }
 
-async fn store(
+pub(super) async fn store(
     edge: &Edge,
     workspace: &str,
     id: BatchId,
-    loaded: &Arc<Loaded>,
+    input: Bytes,
     details: &Details,
 ) -> Result<(ObjectRef, Option<ObjectRef>), ApiError> {
-    let (owner, loaded, store) = (workspace.to_owned(), Arc::clone(loaded), &edge.parts.store);
+    let owner = workspace.to_owned();
+    let store = &edge.parts.store;
     edge.in_turn(workspace, move |edge| within_bytes(edge, &owner))
-        .await??;
-    let input = edge
-        .pool
-        .run(workspace, move || encode(&loaded.input))
         .await??;
     let input = store.put(keys::batch_input(id), input).await?;
     if *details == Details::default() {
@@ -388,21 +425,12 @@ async fn store(
     ))
 }
 
-async fn propose(edge: &Edge, new: NewBatch) -> Result<Response, ApiError> {
-    let keys: Vec<ObjectKey> = [&new.input]
-        .into_iter()
-        .chain(&new.details)
-        .map(|object| object.key.clone())
-        .collect();
-    respond(
-        edge,
-        Some(new.id),
-        edge.propose_with(Command::CreateBatch(new), &keys).await?,
-    )
-    .await
+pub(super) fn keys_of(input: &ObjectRef, details: Option<&ObjectRef>) -> Vec<ObjectKey> {
+    let objects = std::iter::once(input).chain(details);
+    objects.map(|object| object.key.clone()).collect()
 }
 
-async fn respond(
+pub(super) async fn respond(
     edge: &Edge,
     proposed: Option<BatchId>,
     outcome: Outcome,
@@ -427,83 +455,4 @@ async fn respond(
     } else {
         replayed(ResultBody::Batch(Box::new(body)))
     })
-}
-
-/// Retry a finished batch.
-///
-/// Creates a batch that inherits the completed rows whose outputs still exist, and renders the others.
-#[utoipa::path(post, path = "/v1/batches/{id}/retry", tag = "batches", operation_id = "retry_batch",
-    params(
-        ("id" = String, Path, description = "Batch ID"),
-        ("Idempotency-Key" = Option<String>, Header, nullable = false, min_length = 1, max_length = 255,
-            description = "1 to 255 printable ASCII characters; valid for 24 hours"),
-    ),
-    responses(
-        (status = 202, body = BatchBody, description = "A new batch"),
-        (status = 200, body = BatchBody, description = "Idempotent replay: the existing batch"),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`, `invalid_idempotency_key`"),
-        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 409, body = ErrorBody, description = "`invalid_state`: the batch is unfinished"),
-        (status = 410, body = ErrorBody, description = "`artifact_expired`: the batch was purged"),
-        (status = 429, body = ErrorBody, description = "`queue_full`: the workspace has 100 unfinished batches"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
-    ))]
-pub(crate) async fn retry(
-    State(edge): State<Edge>,
-    Path(id): Path<String>,
-    request: Request,
-) -> Result<Response, ApiError> {
-    let creation = Creation::read(&edge, request, Accepts::OptionalJson).await?;
-    let workspace = creation.workspace.clone();
-    let check = |json: Json| {
-        Fields::of(json.value(), "")
-            .finish()
-            .map_err(ApiError::validation)
-    };
-    let idempotency = match creation.begin(&edge, check).await? {
-        Prologue::New((), row) => row,
-        Prologue::Made(ulid) => return respond(&edge, None, Outcome::Exists(ulid)).await,
-    };
-    let batch = edge.batch(&workspace, &id)?;
-    if !batch.status.is_terminal() {
-        return Err(ApiError::new(
-            Code::InvalidState,
-            "Cannot retry the batch: it is unfinished. Cancel it or wait for it to finish.",
-        ));
-    }
-    let id = BatchId(edge.fresh_ulid().0);
-    let (input, details) = store(
-        &edge,
-        &workspace,
-        id,
-        &edge.input(&batch).await?,
-        &edge.batch_details(&batch).await?,
-    )
-    .await?;
-    let state = edge.state();
-    let has_output = |job| {
-        state
-            .jobs
-            .get(job)
-            .is_some_and(|job| job.status == JobStatus::Completed && edge.keeps_files_of(job))
-    };
-    let inherited = batch
-        .rows
-        .iter()
-        .filter(|(_, (job, _))| has_output(job))
-        .map(|(row, (job, _))| (*row, *job))
-        .collect();
-    propose(
-        &edge,
-        NewBatch {
-            id,
-            input,
-            details,
-            inherited,
-            idempotency,
-            ..NewBatch::clone(&batch.new)
-        },
-    )
-    .await
 }

@@ -1,9 +1,9 @@
 //! The response to a batch's dry run.
 
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 use utoipa::ToSchema;
 
-use super::Loaded;
+use super::draft::Draft;
 use crate::composition::Violation;
 use crate::preview::JudgedBody;
 use crate::template::{Extreme, Values};
@@ -20,7 +20,8 @@ pub(super) struct DryRunBody {
     violations: Vec<JudgedBody>,
     /// With `include_rows`: all rows, unless they cannot be read.
     #[serde(skip_serializing_if = "Option::is_none")]
-    rows: Option<Vec<ParsedRow>>,
+    #[schema(value_type = Option<Vec<ParsedRow>>)]
+    rows: Option<RowsOf>,
     /// With `rows`: the longest or largest value of each column that varies, then the shortest or smallest.
     #[serde(skip_serializing_if = "Option::is_none")]
     extremes: Option<Vec<Extreme>>,
@@ -35,6 +36,20 @@ struct ParsedRow {
     /// The row's own values. Each replaces the batch's value of that name.
     #[schema(value_type = Object)]
     values: Values,
+}
+
+/// Serialises a draft's rows, one at a time.
+#[derive(Debug)]
+struct RowsOf(Box<Draft>);
+
+impl Serialize for RowsOf {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let rows = self.0.rows.iter().enumerate();
+        serializer.collect_seq(rows.map(|(index, row)| ParsedRow {
+            row: index + 1,
+            values: self.0.template.without_absent(row.values),
+        }))
+    }
 }
 
 impl DryRunBody {
@@ -54,15 +69,10 @@ impl DryRunBody {
     }
 
     /// Moves the rows into the response.
-    pub(super) fn with_rows(mut self, loaded: Loaded) -> Self {
-        let template = loaded.template;
-        let rows = loaded.input.table.rows;
-        self.extremes = Some(template.extremes(rows.iter().map(|row| &row.values).enumerate()));
-        let parsed = rows.into_iter().enumerate().map(|(index, row)| ParsedRow {
-            row: index + 1,
-            values: template.without_absent(row.values),
-        });
-        self.rows = Some(parsed.collect());
+    pub(super) fn with_rows(mut self, draft: Box<Draft>) -> Self {
+        let values = draft.rows.iter().map(|row| row.values);
+        self.extremes = Some(draft.template.extremes(values.enumerate()));
+        self.rows = Some(RowsOf(draft));
         self
     }
 }

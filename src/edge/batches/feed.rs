@@ -1,7 +1,8 @@
 //! The leader admits the rows of batches a few at a time. Queuing all of them would fill the workspace's queue, and start
-//! every render's deadline.
+//! every render's deadline. Each workspace has its own rounds, so none waits for another's rows.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use actors::ports::Leadership;
@@ -9,10 +10,13 @@ use cluster::State;
 use cluster::command::Command;
 use cluster::model::{BatchId, JobError, Origin};
 use cluster::state::RenderBatch;
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::hold::{hold, waiting_rows};
+use super::inputs::Reader;
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
 use crate::renders::admit;
@@ -25,17 +29,14 @@ const RETRY: Duration = Duration::from_secs(1);
 pub async fn feed_batches(edge: Edge, stop: CancellationToken) {
     let mut applied = edge.parts.coordinator.applied();
     let mut paused = BTreeMap::<BatchId, Instant>::new();
+    let mut rounds = FuturesUnordered::new();
+    // The workspaces of these rounds.
+    let mut busy = BTreeSet::<String>::new();
     while !stop.is_cancelled() {
         applied.mark_unchanged();
         let state = edge.state();
         let library = &state.library;
-        edge.inputs.retain(|id| {
-            library
-                .batches
-                .get(id)
-                .is_some_and(|batch| !batch.is_purged)
-        });
-        edge.inputs.next_rows.evict_finished(&state);
+        edge.inputs.evict_stale(&state);
         let waiting = library.unfinished().map(|batch| waiting_rows(batch));
         metrics::operations::library(
             library.projects.len(),
@@ -47,25 +48,38 @@ pub async fn feed_batches(edge: Edge, stop: CancellationToken) {
             *edge.parts.coordinator.leadership().borrow(),
             Leadership::Leader { .. }
         );
-        if leads && feed_round(&edge, &state, &mut paused).await {
-            // A rejected row changes no state, and the next batch must not wait for a change.
-            tokio::task::yield_now().await;
-            continue;
+        if leads {
+            for (workspace, batches) in next_rounds(&edge, &state, &paused, &busy) {
+                for batch in &batches {
+                    paused.remove(&batch.new.id);
+                }
+                busy.insert(workspace.clone());
+                rounds.push(feed_round(edge.clone(), workspace, batches));
+            }
         }
         drop(state);
         tokio::select! {
             () = stop.cancelled() => return,
+            Some((workspace, rejected)) = rounds.next() => {
+                busy.remove(&workspace);
+                paused.extend(rejected);
+            }
             Ok(()) = applied.changed() => {}
             () = tokio::time::sleep(RETRY) => {}
         }
     }
 }
 
-/// Tries up to two rows for each workspace: one of the batch that has been `paused` longest, and one of the oldest that
-/// is not paused. So no number of paused batches holds up the others. Returns whether any row was tried.
-async fn feed_round(edge: &Edge, state: &State, paused: &mut BTreeMap<BatchId, Instant>) -> bool {
-    let mut due: Vec<&RenderBatch> = Vec::new();
-    let mut others: Vec<&RenderBatch> = Vec::new();
+/// Up to two batches for each workspace that is not `busy`: the one that has been `paused` longest, and the oldest that is
+/// not paused. So no number of paused batches holds up the others.
+fn next_rounds(
+    edge: &Edge,
+    state: &State,
+    paused: &BTreeMap<BatchId, Instant>,
+    busy: &BTreeSet<String>,
+) -> BTreeMap<String, Vec<Arc<RenderBatch>>> {
+    let mut due: Vec<&Arc<RenderBatch>> = Vec::new();
+    let mut others: Vec<&Arc<RenderBatch>> = Vec::new();
     for batch in state.library.unfinished() {
         match paused.get(&batch.new.id) {
             None => others.push(batch),
@@ -74,34 +88,48 @@ async fn feed_round(edge: &Edge, state: &State, paused: &mut BTreeMap<BatchId, I
         }
     }
     due.sort_by_key(|batch| paused.get(&batch.new.id).copied());
-    let mut has_tried = false;
+    let mut rounds = BTreeMap::<String, Vec<_>>::new();
     for batches in [due, others] {
-        let mut served = BTreeSet::new();
+        let mut served = BTreeSet::from_iter(busy);
         for batch in batches {
-            if !batch.has_waiting_rows()
-                || served.contains(&batch.new.workspace)
-                || hold(edge, state, batch).is_some()
+            let workspace = &batch.new.workspace;
+            if batch.has_waiting_rows()
+                && !served.contains(workspace)
+                && hold(edge, state, batch).is_none()
             {
-                continue;
-            }
-            served.insert(&batch.new.workspace);
-            has_tried = true;
-            paused.remove(&batch.new.id);
-            if let Err(error) = admit_row(edge, batch).await {
-                fail_if_lasting(edge, batch, &error).await;
-                paused.insert(batch.new.id, Instant::now());
+                served.insert(workspace);
+                rounds
+                    .entry(workspace.clone())
+                    .or_default()
+                    .push(Arc::clone(batch));
             }
         }
     }
-    has_tried
+    rounds
+}
+
+/// Tries one row of each batch. Returns the workspace, and the batches to pause.
+async fn feed_round(
+    edge: Edge,
+    workspace: String,
+    batches: Vec<Arc<RenderBatch>>,
+) -> (String, Vec<(BatchId, Instant)>) {
+    let mut rejected = Vec::new();
+    for batch in batches {
+        if let Err(error) = admit_row(&edge, &batch).await {
+            fail_if_lasting(&edge, &batch, &error).await;
+            rejected.push((batch.new.id, Instant::now()));
+        }
+    }
+    (workspace, rejected)
 }
 
 /// Submits the next row, unless it turns out to be held.
 async fn admit_row(edge: &Edge, batch: &RenderBatch) -> Result<(), ApiError> {
     if edge.inputs.next_rows.get(batch).is_some() {
-        edge.would_admit_next_row(batch).await?;
+        edge.would_admit_next_row(batch, Reader::Feed).await?;
     }
-    let checked = edge.expand_next_row(batch).await?;
+    let checked = edge.expand_next_row(batch, Reader::Feed).await?;
     // Only now is it known whether the row calls a provider.
     if hold(edge, &edge.state(), batch).is_some() {
         return Ok(());
@@ -127,7 +155,7 @@ async fn fail_if_lasting(edge: &Edge, batch: &RenderBatch, error: &ApiError) {
         ),
     );
     let is_lasting = match error.code() {
-        Code::ValidationFailed | Code::Internal => true,
+        Code::ValidationFailed | Code::Internal | Code::ArtifactExpired => true,
         // Failing cancels the rows in progress, whose speech may be paid for.
         Code::QuotaExceeded if batch.running.is_empty() => {
             let quota = &edge.config().quota;
@@ -136,8 +164,14 @@ async fn fail_if_lasting(edge: &Edge, batch: &RenderBatch, error: &ApiError) {
         }
         _ => false,
     };
-    if !is_lasting {
+    // Other errors are limits that a batch waits for, or concern the whole cluster.
+    let is_failure = is_lasting || error.code() == Code::NotReady;
+    if !is_failure {
         return tracing::debug!(batch = %id, message, "batch paused");
+    }
+    metrics::operations::loop_item_failed("batch_feed");
+    if !is_lasting {
+        return tracing::warn!(batch = %id, message, "batch paused");
     }
     tracing::warn!(batch = %id, message, "batch failed");
     let error = JobError {

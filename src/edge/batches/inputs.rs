@@ -1,81 +1,83 @@
-//! Reads the stored input of batches. One large input fills its cache, so feeding and paging, which return to a batch
-//! again and again, work from small windows of its rows.
+//! Reads the stored input of batches. It is read whole once, for its index. After that, readers copy the parts that they
+//! need from blocks in a shared cache, so none holds an input while it waits for its client.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use cluster::model::BatchId;
+use bytes::Bytes;
+use cluster::State;
+use cluster::model::{BatchId, NewBatch, ObjectRef};
 use cluster::state::RenderBatch;
+use futures::TryStreamExt as _;
+use serde::de::DeserializeOwned;
+use tokio::sync::OnceCell;
 
 use super::next_row::NextRows;
-use super::{Input, Loaded};
+use super::stored::{BLOCK_BYTES, Index, Part, subject};
+use super::{OVERHEAD_BYTES, object};
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
-use crate::template::{Template, Values};
+use crate::pool::Pool;
+use crate::projects::{read_error, size_of_object};
+use crate::shares::{Share, Shares};
+use crate::store::StoreError;
 
-/// Stored bytes in each of the two caches. The latest entry is cached whatever its size.
-const CACHE_BYTES: u64 = 32 << 20;
-/// The share of a stored input that one window covers.
-const WINDOW_BYTES: u64 = 2 << 20;
+/// Bytes in each of the two caches.
+const CACHE_BYTES: usize = 32 << 20;
+/// The least that an entry counts for, which bounds their number.
+const MIN_ENTRY_BYTES: usize = 64 << 10;
 
-/// Consecutive rows of a batch, with all that rendering them needs.
-#[derive(Debug)]
-pub(super) struct Window {
-    pub(super) template: Arc<Template>,
-    /// Values for all rows.
-    pub(super) values: Values,
-    pub(super) priority: i8,
-    pub(super) base: String,
-    /// The numbered file names of its rows, by their index in the batch.
-    pub(super) file_names: BTreeMap<usize, String>,
-    first: u32,
-    rows: Vec<Values>,
+/// Who reads an input. The feed has its own memory and threads.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Reader {
+    Feed,
+    Request,
 }
 
-impl Window {
-    /// The values of the batch's row at `index`.
-    pub(super) fn row(&self, index: u32) -> Option<&Values> {
-        self.rows.get(index.checked_sub(self.first)? as usize)
+impl Reader {
+    fn memory(self, edge: &Edge) -> &Shares {
+        match self {
+            Self::Feed => &edge.memory.feed,
+            Self::Request => &edge.memory.stored_rows,
+        }
     }
 
-    /// The window from row `first` on, and its size in bytes.
-    fn of(loaded: &Loaded, first: u32, count: u32) -> (Self, u64) {
-        let input = &loaded.input;
-        let rows = input
-            .table
-            .rows
-            .iter()
-            .skip(first as usize)
-            .take(count as usize);
-        let rows: Vec<Values> = rows.map(|row| row.values.clone()).collect();
-        let numbered = input
-            .file_names
-            .range(first as usize..first as usize + rows.len());
-        let file_names = BTreeMap::from_iter(numbered.map(|(row, stem)| (*row, stem.clone())));
-        let size = serde_json::to_vec(&(&input.document, &input.values, &rows, &file_names))
-            .map_or(0, |bytes| bytes.len());
-        let window = Self {
-            template: Arc::clone(&loaded.template),
-            values: input.values.clone(),
-            priority: input.priority,
-            base: input.base.clone(),
-            file_names,
-            first,
-            rows,
-        };
-        (window, size as u64)
+    /// Where its rows are expanded.
+    pub(super) fn pool(self, edge: &Edge) -> &Pool {
+        match self {
+            Self::Feed => &edge.feed,
+            Self::Request => &edge.pool,
+        }
+    }
+}
+
+/// Some parts of an input, as text.
+#[derive(Debug)]
+pub(super) struct Excerpt {
+    pub(super) index: Arc<Index>,
+    texts: BTreeMap<Part, Vec<u8>>,
+    /// Enough for them, and for a response that has them.
+    pub(super) memory: Share,
+}
+
+impl Excerpt {
+    /// Parses a part. One that does not exist is null.
+    pub(super) fn parse<T: DeserializeOwned>(&self, part: Part) -> Result<T, ApiError> {
+        let text = self.texts.get(&part).map_or(&b"null"[..], Vec::as_slice);
+        serde_json::from_slice(text)
+            .map_err(|error| ApiError::unexpected("parse a batch's input", (part, error)))
     }
 }
 
 #[derive(Debug)]
 struct Entry<T> {
-    /// The batch and the first row.
-    key: (BatchId, u32),
-    size: u64,
-    value: Arc<T>,
+    batch: Arc<NewBatch>,
+    number: usize,
+    size: usize,
+    value: Arc<OnceCell<T>>,
 }
 
-/// An LRU cache, oldest first.
+/// An LRU cache, oldest first. Concurrent readers of an entry wait for the one that fills it.
 #[derive(Debug)]
 struct Recent<T>(Mutex<VecDeque<Entry<T>>>);
 
@@ -90,98 +92,185 @@ impl<T> Recent<T> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn get(&self, key: (BatchId, u32)) -> Option<Arc<T>> {
+    fn entry(&self, batch: &Arc<NewBatch>, number: usize, size: usize) -> Arc<OnceCell<T>> {
         let mut entries = self.lock();
-        let position = entries.iter().position(|entry| entry.key == key)?;
-        let entry = entries.remove(position)?;
+        let position = entries
+            .iter()
+            .rposition(|entry| entry.number == number && entry.batch.input == batch.input);
+        let cached = position.and_then(|position| entries.remove(position));
+        let entry = cached.unwrap_or_else(|| Entry {
+            batch: Arc::clone(batch),
+            number,
+            size: size.max(MIN_ENTRY_BYTES),
+            value: Arc::default(),
+        });
         let value = Arc::clone(&entry.value);
         entries.push_back(entry);
-        Some(value)
+        while entries.iter().map(|entry| entry.size).sum::<usize>() > CACHE_BYTES {
+            entries.pop_front();
+        }
+        value
     }
 
-    fn insert(&self, key: (BatchId, u32), size: u64, value: T) -> Arc<T> {
-        let value = Arc::new(value);
-        let mut entries = self.lock();
-        entries.retain(|entry| entry.key != key);
-        while entries.iter().map(|entry| entry.size).sum::<u64>() + size > CACHE_BYTES
-            && entries.pop_front().is_some()
-        {}
-        entries.push_back(Entry {
-            key,
-            size,
-            value: Arc::clone(&value),
+    fn evict_stale(&self, state: &State) {
+        self.lock().retain(|entry| {
+            let batch = state.library.batches.get(&entry.batch.id);
+            batch.is_some_and(|batch| !batch.is_purged && batch.new.input == entry.batch.input)
         });
-        value
     }
 }
 
-/// Recently used inputs, windows and rows.
+/// Recently used indexes, blocks and rows.
 #[derive(Debug, Default)]
 pub(crate) struct Inputs {
-    whole: Recent<Loaded>,
-    windows: Recent<Window>,
+    indexes: Recent<Arc<Index>>,
+    blocks: Recent<Bytes>,
     pub(super) next_rows: NextRows,
 }
 
 impl Inputs {
-    pub(super) fn retain(&self, is_needed: impl Fn(&BatchId) -> bool) {
-        self.whole.lock().retain(|entry| is_needed(&entry.key.0));
-        self.windows.lock().retain(|entry| is_needed(&entry.key.0));
+    /// Evicts the inputs that `state` no longer refers to.
+    pub(super) fn evict_stale(&self, state: &State) {
+        self.indexes.evict_stale(state);
+        self.blocks.evict_stale(state);
+        self.next_rows.evict_finished(state);
     }
-}
-
-pub(super) fn ensure_not_purged(batch: &RenderBatch) -> Result<(), ApiError> {
-    if batch.is_purged {
-        return Err(ApiError::new(
-            Code::ArtifactExpired,
-            "The batch was purged.",
-        ));
-    }
-    Ok(())
 }
 
 impl Edge {
-    pub(super) async fn input(&self, batch: &RenderBatch) -> Result<Arc<Loaded>, ApiError> {
-        ensure_not_purged(batch)?;
-        let new = &batch.new;
-        if let Some(loaded) = self.inputs.whole.get((new.id, 0)) {
-            return Ok(loaded);
-        }
-        let input: Input = self.load(&new.workspace, &new.input).await?;
-        let parse = move || {
-            let template = Arc::new(input.document.template()?);
-            Ok(Loaded { input, template })
+    /// A batch that still has its input, or a 410.
+    fn batch_with_input(&self, id: BatchId) -> Result<Arc<RenderBatch>, ApiError> {
+        let message = match self.state().library.batches.get(&id) {
+            Some(batch) if !batch.is_purged => return Ok(Arc::clone(batch)),
+            Some(_) => "The batch was purged.",
+            None => "The batch has expired.",
         };
-        let loaded = self
-            .pool
-            .run(&new.workspace, parse)
-            .await?
-            .map_err(ApiError::validation)?;
-        Ok(self
-            .inputs
-            .whole
-            .insert((new.id, 0), new.input.size, loaded))
+        Err(ApiError::new(Code::ArtifactExpired, message))
     }
 
-    /// The window with the row at `index`.
-    pub(super) async fn window(
+    /// Calls `attempt` with the batch, and again if it gives a 410 because the input has been replaced.
+    pub(super) async fn with_input<T, F: Future<Output = Result<T, ApiError>>>(
         &self,
-        batch: &RenderBatch,
-        index: u32,
-    ) -> Result<Arc<Window>, ApiError> {
-        ensure_not_purged(batch)?;
-        let new = &batch.new;
-        let windows = u32::try_from(new.input.size / WINDOW_BYTES + 1).unwrap_or(u32::MAX);
-        let count = new.rows.div_ceil(windows).max(1);
-        let first = index - index % count;
-        if let Some(window) = self.inputs.windows.get((new.id, first)) {
-            return Ok(window);
+        id: BatchId,
+        attempt: impl Fn(Arc<RenderBatch>) -> F,
+    ) -> Result<T, ApiError> {
+        loop {
+            let batch = self.batch_with_input(id)?;
+            let attempted = Box::pin(attempt(Arc::clone(&batch)));
+            let error = match attempted.await {
+                Err(error) if error.code() == Code::ArtifactExpired => error,
+                result => return result,
+            };
+            self.catch_up().await?;
+            if self.batch_with_input(id)?.new.input == batch.new.input {
+                return Err(error);
+            }
         }
-        let loaded = self.input(batch).await?;
-        let (window, size) = self
-            .pool
-            .run(&new.workspace, move || Window::of(&loaded, first, count))
-            .await?;
-        Ok(self.inputs.windows.insert((new.id, first), size, window))
+    }
+
+    /// The whole input and its index. The caller has reserved its memory.
+    pub(super) async fn whole_input(
+        &self,
+        batch: &Arc<NewBatch>,
+    ) -> Result<(Bytes, Index), ApiError> {
+        let bytes = self.parts.store.get(&batch.input.key).await;
+        let bytes = bytes.map_err(|error| read_error(error, &subject(batch)))?;
+        let shared = Arc::clone(batch);
+        let scan = move || Index::of(&bytes, &shared).map(|index| (bytes, index));
+        self.reads.run(&batch.workspace, scan).await?
+    }
+
+    pub(super) async fn index(&self, id: BatchId) -> Result<Arc<Index>, ApiError> {
+        self.with_input(id, |batch| {
+            self.index_of(Arc::clone(&batch.new), Reader::Request)
+        })
+        .await
+    }
+
+    pub(super) async fn excerpt(
+        &self,
+        id: BatchId,
+        reader: Reader,
+        parts: Vec<Part>,
+    ) -> Result<Excerpt, ApiError> {
+        self.with_input(id, |batch| {
+            self.excerpt_of(Arc::clone(&batch.new), reader, parts.clone())
+        })
+        .await
+    }
+
+    async fn index_of(&self, batch: Arc<NewBatch>, reader: Reader) -> Result<Arc<Index>, ApiError> {
+        let size = batch.rows as usize * Index::ROW_BYTES;
+        let entry = self.inputs.indexes.entry(&batch, 0, size);
+        if let Some(index) = entry.get() {
+            return Ok(Arc::clone(index));
+        }
+        // Reserved first, so that the feed never waits for a request that waits for memory.
+        let _memory = reader
+            .memory(self)
+            .take(&batch.workspace, size_of_object(&batch.input))
+            .await;
+        let read = || async {
+            let (_, index) = self.whole_input(&batch).await?;
+            Ok::<_, ApiError>(Arc::new(index))
+        };
+        entry.get_or_try_init(read).await.cloned()
+    }
+
+    async fn excerpt_of(
+        &self,
+        batch: Arc<NewBatch>,
+        reader: Reader,
+        parts: Vec<Part>,
+    ) -> Result<Excerpt, ApiError> {
+        let index = self.index_of(Arc::clone(&batch), reader).await?;
+        let size: usize = parts.iter().map(|part| index.range(*part).len()).sum();
+        let memory = reader
+            .memory(self)
+            .take(&batch.workspace, 2 * size + OVERHEAD_BYTES)
+            .await;
+        let mut texts = BTreeMap::<Part, Vec<u8>>::new();
+        for part in parts {
+            let mut rest = index.range(part);
+            while rest.start < rest.end {
+                let block = self.block(&batch, &index, rest.start / BLOCK_BYTES).await?;
+                let offset = rest.start % BLOCK_BYTES;
+                let length = rest.len().min(block.len() - offset);
+                let text = texts.entry(part).or_default();
+                text.extend_from_slice(&block[offset..offset + length]);
+                rest.start += length;
+            }
+        }
+        Ok(Excerpt {
+            index,
+            texts,
+            memory,
+        })
+    }
+
+    async fn block(
+        &self,
+        batch: &Arc<NewBatch>,
+        index: &Index,
+        number: usize,
+    ) -> Result<Bytes, ApiError> {
+        let (size, sha256) = index.blocks[number];
+        let entry = self.inputs.blocks.entry(batch, number, size);
+        let read = || async move {
+            let block = ObjectRef {
+                key: batch.input.key.clone(),
+                sha256,
+                size: size as u64,
+            };
+            let start = (number * BLOCK_BYTES) as u64;
+            let mut chunks = object::read_part(Arc::clone(&self.parts.store), block, start);
+            let mut bytes = Vec::<u8>::with_capacity(size);
+            while let Some(chunk) = chunks.try_next().await? {
+                bytes.extend_from_slice(&chunk);
+            }
+            Ok::<_, StoreError>(Bytes::from(bytes))
+        };
+        let block = entry.get_or_try_init(read).await.cloned();
+        block.map_err(|error| read_error(error, &subject(batch)))
     }
 }

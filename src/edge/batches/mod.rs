@@ -3,21 +3,26 @@
 pub(super) mod archive;
 mod cost;
 pub(super) mod create;
+mod draft;
 mod dry_run;
 mod feed;
 mod hold;
 mod inputs;
+mod manifest;
 mod next_row;
+mod object;
 pub(super) mod read;
+pub(super) mod retry;
 pub(super) mod rows;
 pub(super) mod stop;
+mod stored;
 mod validate;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use cluster::model::BatchId;
-use cluster::state::RenderBatch;
+use cluster::model::{BatchId, JobId};
+use cluster::state::{Job, RenderBatch};
 use serde::{Deserialize, Serialize};
 
 pub use feed::feed_batches;
@@ -27,22 +32,11 @@ pub(super) use inputs::Inputs;
 use crate::composition::Warning;
 use crate::context::Edge;
 use crate::error::ApiError;
-use crate::template::{Document, Table, Template, Values};
 
-/// What a batch renders. Stored as JSON.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-struct Input {
-    document: Document,
-    /// Values for all rows.
-    values: Values,
-    priority: i8,
-    /// The base of its renders' links.
-    base: String,
-    table: Table,
-    /// The `output_filename` of the rows that `number_duplicates` has renamed, by index.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    file_names: BTreeMap<usize, String>,
-}
+/// The memory that validating or reading rows takes in addition to them: blocks, totals and results.
+const OVERHEAD_BYTES: usize = 2 << 20;
+/// The rows whose outputs or warnings are requested from the store concurrently.
+const CONCURRENT_ROWS: usize = 32;
 
 /// What responses show of a batch in addition to its state. Stored as JSON.
 #[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -64,13 +58,6 @@ impl Details {
     }
 }
 
-/// An input, ready to expand.
-#[derive(Debug, Clone)]
-struct Loaded {
-    input: Input,
-    template: Arc<Template>,
-}
-
 impl Edge {
     /// The workspace's batch, or a 404.
     fn batch(&self, workspace: &str, id: &str) -> Result<Arc<RenderBatch>, ApiError> {
@@ -81,6 +68,20 @@ impl Edge {
         batch
             .filter(|batch| batch.new.workspace == workspace)
             .ok_or_else(|| ApiError::not_found("batch"))
+    }
+
+    /// A row's render, unless it has no output, or that has expired, was purged or is missing from the store.
+    async fn render_with_output(self, id: JobId) -> Result<Option<Arc<Job>>, ApiError> {
+        let job = self.state().jobs.get(&id).cloned();
+        let Some(job) = job.filter(|job| self.keeps_files_of(job)) else {
+            return Ok(None);
+        };
+        let Some(artifact) = &job.artifact else {
+            return Ok(None);
+        };
+        let size = self.parts.store.head(&artifact.object.key).await?;
+        let is_stored = size == Some(artifact.object.size);
+        Ok(is_stored.then_some(job))
     }
 
     /// The batch once applied state here satisfies `is_there`.

@@ -7,11 +7,13 @@ use cluster::State;
 use cluster::model::BatchId;
 use cluster::state::RenderBatch;
 
+use super::inputs::Reader;
+use super::stored::Part;
 use crate::access::{Cost, would_admit};
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
 use crate::renders::Checked;
-use crate::template::Missing;
+use crate::template::{Document, Missing, Row, Values};
 
 /// What this server knows of a batch's next row.
 #[derive(Debug, Clone, Copy)]
@@ -48,30 +50,39 @@ impl NextRows {
 
 impl Edge {
     /// Expands and validates the next row.
-    pub(super) async fn expand_next_row(&self, batch: &RenderBatch) -> Result<Checked, ApiError> {
+    pub(super) async fn expand_next_row(
+        &self,
+        batch: &RenderBatch,
+        reader: Reader,
+    ) -> Result<Checked, ApiError> {
         let new = Arc::clone(&batch.new);
         let index = batch.next_row;
-        let window = self.window(batch, index).await?;
+        let parts = vec![
+            Part::Document,
+            Part::Values,
+            Part::Row(index),
+            Part::FileName(index),
+        ];
+        let input = self.excerpt(new.id, reader, parts).await?;
         let shared = self.clone();
         let check = move || {
-            let row = window.row(index).ok_or_else(ApiError::internal)?;
+            let template = input.parse::<Document>(Part::Document)?.template();
+            let template = template.map_err(ApiError::validation)?;
+            let values: Values = input.parse(Part::Values)?;
+            let row: Row = input.parse(Part::Row(index))?;
             let mut expanded = shared
-                .expand(&window.template, &[row, &window.values], Missing::Reject)
+                .expand(&template, &[&row.values, &values], Missing::Reject)
                 .map_err(ApiError::validation)?;
-            if let Some(stem) = window.file_names.get(&(index as usize)) {
-                expanded = expanded.with_file_name(stem);
+            if let Some(stem) = input.parse::<Option<String>>(Part::FileName(index))? {
+                expanded = expanded.with_file_name(&stem);
             }
-            let mut checked =
-                shared.check_expanded(&new.workspace, &expanded, window.base.clone(), None)?;
-            let composition = &mut checked.composition;
-            composition.priority = window.priority;
-            composition.webhook_url = composition
-                .webhook_url
-                .take()
-                .or_else(|| new.webhook_url.clone());
+            let base = input.index.base.clone();
+            let mut checked = shared.check_expanded(&new.workspace, &expanded, base, None)?;
+            checked.priority = input.index.priority;
+            checked.webhook_url = checked.webhook_url.or_else(|| new.webhook_url.clone());
             Ok::<_, ApiError>(checked)
         };
-        let checked = self.pool.run(&batch.new.workspace, check).await??;
+        let checked = reader.pool(self).run(&batch.new.workspace, check).await??;
         let row = NextRow {
             index,
             cost: checked.cost(),
@@ -82,10 +93,14 @@ impl Edge {
     }
 
     /// The error that submitting the next row would get now.
-    pub(super) async fn would_admit_next_row(&self, batch: &RenderBatch) -> Result<(), ApiError> {
+    pub(super) async fn would_admit_next_row(
+        &self,
+        batch: &RenderBatch,
+        reader: Reader,
+    ) -> Result<(), ApiError> {
         let cost = match self.inputs.next_rows.get(batch) {
             Some(row) => row.cost,
-            None => self.expand_next_row(batch).await?.cost(),
+            None => self.expand_next_row(batch, reader).await?.cost(),
         };
         let result = would_admit(self, &batch.new.workspace, cost).await;
         let row = NextRow {

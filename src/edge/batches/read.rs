@@ -6,13 +6,14 @@ use std::time::Duration;
 use axum::extract::{Path, State};
 use axum::response::Response;
 use axum::{Extension, Json};
-use cluster::model::JobStatus;
+use cluster::model::{JobId, JobStatus};
 use cluster::state::RenderBatch;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::Details;
 use super::hold::{Hold, hold};
+use super::inputs::Reader;
 use crate::access::{Cost, Standing, would_admit};
 use crate::body::{ProjectRefBody, RenderErrorBody, WarningBody, status_schema};
 use crate::context::Edge;
@@ -20,6 +21,7 @@ use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{Caller, OPERATORS};
 use crate::pages::Listing;
 use crate::params::Params;
+use crate::pool::detached;
 use crate::status;
 use crate::telemetry::metrics::Waiting;
 use crate::timestamp::rfc3339;
@@ -101,10 +103,7 @@ struct ListBody {
 }
 
 /// The render and status of the row at `index`.
-pub(super) fn row_of(
-    batch: &RenderBatch,
-    index: u32,
-) -> (Option<cluster::model::JobId>, JobStatus) {
+pub(super) fn row_of(batch: &RenderBatch, index: u32) -> (Option<JobId>, JobStatus) {
     match batch.rows.get(&index) {
         Some((job, status)) => (Some(*job), *status),
         None if batch.status.is_terminal() => (None, JobStatus::Cancelled),
@@ -112,15 +111,26 @@ pub(super) fn row_of(
     }
 }
 
+/// The index and render of each completed row.
+pub(super) fn completed_rows(batch: &RenderBatch) -> Vec<(u32, JobId)> {
+    let rows = batch.rows.iter();
+    rows.filter(|(_, (_, status))| *status == JobStatus::Completed)
+        .map(|(index, (id, _))| (*index, *id))
+        .collect()
+}
+
 impl Edge {
     /// If they are missing or damaged, a warning takes their place.
     pub(super) async fn batch_details(&self, batch: &RenderBatch) -> Result<Details, ApiError> {
-        match &batch.new.details {
-            Some(object) => match self.load(&batch.new.workspace, object).await {
-                Err(error) if error.code() == Code::Internal => Ok(Details::unreadable()),
-                details => details,
-            },
-            None => Ok(Details::default()),
+        let Some(object) = &batch.new.details else {
+            return Ok(Details::default());
+        };
+        let subject = format!("the details of {}", batch.new.id);
+        match self.load(&batch.new.workspace, object, subject).await {
+            Err(error) if matches!(error.code(), Code::Internal | Code::ArtifactExpired) => {
+                Ok(Details::unreadable())
+            }
+            details => details,
         }
     }
 
@@ -203,7 +213,12 @@ impl Edge {
         let depends_on_row = details.calls_providers || self.config().quota.strict;
         let admitted = match held() {
             Some(hold) if hold == Hold::FirstRow || !depends_on_row => return Some(hold.name()),
-            _ if depends_on_row => self.would_admit_next_row(batch).await,
+            _ if depends_on_row => {
+                let edge = self.clone();
+                let batch = batch.clone();
+                detached(async move { edge.would_admit_next_row(&batch, Reader::Request).await })
+                    .await
+            }
             _ => would_admit(self, &batch.new.workspace, Cost::default()).await,
         };
         match admitted.err().map(|error| error.code()) {

@@ -1,25 +1,22 @@
 //! Validates every row of a batch before anything is queued.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use cluster::model::AssetId;
 use framelane_model::capability::Capability;
 
-use super::Loaded;
 use super::cost::BatchCost;
+use super::draft::{Draft, MAX_BYTES};
 use crate::admin::violation;
 use crate::composition::{Outline, Violation, ViolationCode, Warning, WarningCode, validate};
 use crate::context::Edge;
 use crate::error::ApiError;
 use crate::plan::assets_used;
-use crate::template::{FileName, Missing};
+use crate::template::{FileName, Missing, Row, Table};
 
 /// A turn on the pool ends with the row that exceeds this. Rows that expand to little can still take much work.
 const TURN: Duration = Duration::from_millis(10);
-/// Expanded bytes of a whole batch.
-const MAX_BYTES: usize = 256 << 20;
 /// For the expressions of a whole batch.
 const MAX_FUEL: u64 = 50_000_000;
 const MAX_FINDINGS: usize = 100;
@@ -45,65 +42,70 @@ pub(super) struct Totals {
     rows: usize,
     /// Later rows would repeat a violation.
     fails_throughout: bool,
+    /// The values in violations that some row has.
+    supplied: BTreeSet<String>,
     bytes: usize,
     fuel: u64,
     /// The first row with each file name and destination.
     names: BTreeMap<(&'static str, String), usize>,
 }
 
+/// The violation of a batch that exceeds [`MAX_BYTES`].
+pub(super) fn too_large() -> Violation {
+    let message = format!(
+        "the expanded rows exceed the limit of {} MiB; split the batch",
+        MAX_BYTES >> 20
+    );
+    violation("rows", ViolationCode::LimitExceeded, &message)
+}
+
 impl Totals {
     pub(super) async fn of(
         edge: &Edge,
         workspace: &str,
-        loaded: &Arc<Loaded>,
+        mut draft: Box<Draft>,
         numbers_duplicates: bool,
-    ) -> Result<Self, ApiError> {
+    ) -> Result<(Self, Box<Draft>), ApiError> {
         let mut totals = Self {
             numbers_duplicates,
             ..Self::default()
         };
-        while !totals.is_done(loaded) {
-            let (shared, owner, loaded) = (edge.clone(), workspace.to_owned(), Arc::clone(loaded));
+        while !totals.is_done(&draft) {
+            let shared = edge.clone();
+            let owner = workspace.to_owned();
             let chunk = move || {
                 let started = Instant::now();
-                while !totals.is_done(&loaded) && started.elapsed() < TURN {
+                while !totals.is_done(&draft) && started.elapsed() < TURN {
                     let index = totals.rows;
-                    let found = totals
-                        .add(&shared, &owner, &loaded)
-                        .err()
-                        .unwrap_or_default();
-                    totals
-                        .violations
-                        .extend(found.into_iter().map(|mut violation| {
-                            totals.fails_throughout |=
-                                loaded.input.table.generalise(&mut violation);
-                            loaded.input.table.rows[index].blame(index, violation)
-                        }));
+                    let row = draft.rows.get(index);
+                    if let Err(mut found) = totals.add(&shared, &owner, &draft, &row) {
+                        totals.fails_throughout = Table::generalise_all(
+                            &mut found,
+                            draft.rows.iter(),
+                            &mut totals.supplied,
+                        );
+                        let blamed = found.into_iter().map(|one| row.blame(index, one));
+                        totals.violations.extend(blamed);
+                    }
                     totals.rows += 1;
                 }
-                totals
+                (totals, draft)
             };
-            totals = edge.pool.run(workspace, chunk).await?;
+            (totals, draft) = edge.pool.run(workspace, chunk).await?;
         }
         if totals.bytes > MAX_BYTES {
-            let message = format!(
-                "the expanded rows exceed the limit of {} MiB; split the batch",
-                MAX_BYTES >> 20
-            );
-            totals
-                .violations
-                .push(violation("rows", ViolationCode::LimitExceeded, &message));
+            totals.violations.push(too_large());
         }
         if totals.violations.is_empty() {
             totals.violations = edge
                 .missing_capabilities(workspace, &totals.capabilities)
                 .await?;
         }
-        Ok(totals)
+        Ok((totals, draft))
     }
 
-    fn is_done(&self, loaded: &Loaded) -> bool {
-        self.rows == loaded.input.table.rows.len()
+    fn is_done(&self, draft: &Draft) -> bool {
+        self.rows == draft.rows.count()
             || self.violations.len() >= MAX_FINDINGS
             || self.bytes > MAX_BYTES
             || self.fuel > MAX_FUEL
@@ -111,12 +113,17 @@ impl Totals {
     }
 
     /// Adds the next row.
-    fn add(&mut self, edge: &Edge, workspace: &str, loaded: &Loaded) -> Result<(), Vec<Violation>> {
-        let (input, index) = (&loaded.input, self.rows);
-        let rows = &input.table.rows;
+    fn add(
+        &mut self,
+        edge: &Edge,
+        workspace: &str,
+        draft: &Draft,
+        row: &Row,
+    ) -> Result<(), Vec<Violation>> {
+        let index = self.rows;
         let expanded = edge.expand(
-            &loaded.template,
-            &[&rows[index].values, &input.values],
+            &draft.template,
+            &[&row.values, &draft.input.values],
             Missing::Reject,
         )?;
         self.fuel += expanded.fuel();
@@ -131,7 +138,6 @@ impl Totals {
             .map_err(|found| expanded.blame(found))?;
         edge.destination_prefix(workspace, &composition)
             .map_err(|found| expanded.blame(vec![found]))?;
-        let name = |index: usize| input.table.row_name(index);
         for mut warning in expanded.all_warnings(warnings) {
             if self.warnings.len() < MAX_FINDINGS
                 && self
@@ -142,7 +148,7 @@ impl Totals {
                 if warning.code == WarningCode::UnusedData.as_str() {
                     self.unused_data_rows.insert(warning.path.clone(), index);
                 }
-                warning.message = format!("first in {}: {}", name(index), warning.message);
+                warning.message = format!("first in {}: {}", row.name(index), warning.message);
                 self.warnings.push(warning);
             }
         }
@@ -172,7 +178,7 @@ impl Totals {
             }
             let message = format!(
                 "{value:?} is also that of {}; use a placeholder that differs in every row{other_remedy}",
-                name(first)
+                draft.row_name(first)
             );
             Err(expanded.blame(vec![violation(field, ViolationCode::Conflict, &message)]))
         };

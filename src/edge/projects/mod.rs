@@ -9,14 +9,17 @@ use std::sync::Arc;
 
 use axum::body::Bytes;
 use cluster::model::{AssetId, Level, ObjectRef, Project, ProjectId};
-use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::composition::{Warning, WarningCode};
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
+use crate::memory::parsed_size;
 use crate::plan::asset_of;
+use crate::shares::Share;
+use crate::store::StoreError;
 use crate::template::Document;
 
 /// The state level that has projects and batches.
@@ -29,6 +32,42 @@ pub(super) fn encode(content: &impl Serialize) -> Result<Bytes, ApiError> {
     Ok(bytes
         .map_err(|error| ApiError::unexpected("serialise an object", error))?
         .into())
+}
+
+/// Parses what [`encode`] wrote. An error calls it `subject`.
+pub(super) fn decode<'a, T: Deserialize<'a>>(
+    bytes: &'a [u8],
+    subject: &str,
+) -> Result<T, ApiError> {
+    match serde_json::from_slice::<(u32, T)>(bytes) {
+        Ok((FORMAT, content)) => Ok(content),
+        Ok((format, _)) => Err(ApiError::unexpected(
+            "read a stored format",
+            (subject, format),
+        )),
+        Err(error) => {
+            tracing::error!(%error, "failed to parse {subject}");
+            Err(lost(subject))
+        }
+    }
+}
+
+/// The 410 for a stored object that no retry brings back.
+pub(super) fn lost(subject: &str) -> ApiError {
+    let message = format!("Cannot read {subject}: the stored object is missing or damaged.");
+    ApiError::new(Code::ArtifactExpired, message)
+}
+
+/// The error for a failed read of `subject`.
+pub(super) fn read_error(error: StoreError, subject: &str) -> ApiError {
+    let is_lost = matches!(error, StoreError::NotFound(_) | StoreError::Damaged(_));
+    // The conversion also logs and counts it.
+    let error = ApiError::from(error);
+    if is_lost { lost(subject) } else { error }
+}
+
+pub(super) fn size_of_object(object: &ObjectRef) -> usize {
+    usize::try_from(object.size).unwrap_or(usize::MAX)
 }
 
 /// Stands in for the `path` of an item whose stored object cannot be read, so that the item does not fail its list.
@@ -78,26 +117,32 @@ pub fn assets_of_version(content: &[u8]) -> Option<BTreeSet<AssetId>> {
 }
 
 impl Edge {
-    /// Reads what [`encode`] wrote.
+    /// Reads what [`encode`] wrote. An error calls it `subject`.
     pub(super) async fn load<T: DeserializeOwned + Send + 'static>(
         &self,
         workspace: &str,
         object: &ObjectRef,
+        subject: String,
     ) -> Result<T, ApiError> {
-        let bytes = self.parts.store.get(&object.key).await?;
-        match self
-            .pool
-            .read(workspace, bytes.len(), move || {
-                serde_json::from_slice(&bytes)
-            })
+        let bytes = self.parts.store.get(&object.key).await;
+        let bytes = bytes.map_err(|error| read_error(error, &subject))?;
+        self.reads
+            .run(workspace, move || decode::<T>(&bytes, &subject))
             .await?
-        {
-            Ok((FORMAT, content)) => Ok(content),
-            other => Err(ApiError::unexpected(
-                "read a stored object",
-                (&object.key, other.map(|(format, _)| format)),
-            )),
-        }
+    }
+
+    /// Reserves the memory for any version of a project, if it exists, and for a request's body.
+    pub(super) async fn reserve_project(
+        &self,
+        workspace: &str,
+        id: &str,
+        body_bytes: usize,
+    ) -> Share {
+        let project = self.project(workspace, id).ok();
+        let largest =
+            project.and_then(|project| project.documents.values().map(size_of_object).max());
+        let bytes = parsed_size(largest.unwrap_or(0) + body_bytes);
+        self.memory.projects.take(workspace, bytes).await
     }
 
     /// The workspace's project, or a 404.
@@ -111,7 +156,7 @@ impl Edge {
             .ok_or_else(|| ApiError::not_found("project"))
     }
 
-    /// A retained version, by default the newest, with its number.
+    /// A retained version, by default the newest, with its number. The caller has reserved its memory.
     pub(super) async fn document(
         &self,
         project: &Project,
@@ -128,7 +173,8 @@ impl Edge {
                 ),
             )
         })?;
-        let document = self.load(&project.workspace, object).await;
+        let subject = format!("version {version} of {}", project.id);
+        let document = self.load(&project.workspace, object, subject).await;
         let is_retained = |now: &Arc<Project>| now.documents.contains_key(&version);
         if document.is_err()
             && !self

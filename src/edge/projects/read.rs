@@ -5,9 +5,10 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::{Path, State};
 use axum::response::Response;
-use cluster::model::Project;
+use cluster::model::{Project, ProjectId};
 use serde::Serialize;
 use serde_json::Value;
+use serde_json::value::{RawValue, to_raw_value};
 use utoipa::ToSchema;
 
 use crate::context::Edge;
@@ -15,6 +16,7 @@ use crate::error::{ApiError, ErrorBody};
 use crate::extract::{Caller, Workspace};
 use crate::pages::Listing;
 use crate::params::Params;
+use crate::pool::detached;
 use crate::preview::JudgedBody;
 use crate::template::{Document, Missing, Values};
 use crate::timestamp::rfc3339;
@@ -250,6 +252,7 @@ pub(super) async fn describe_whole(
         (status = 200, body = ProjectBody, description = "The project"),
         (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
         (status = 404, body = ErrorBody, description = "`not_found`"),
+        (status = 410, body = ErrorBody, description = "`artifact_expired`: the project's stored version is lost"),
         (status = 503, body = ErrorBody, description = "`no_leader`, `not_ready`"),
     ))]
 pub(crate) async fn read(
@@ -263,6 +266,7 @@ pub(crate) async fn read(
         .choice("view", &[("summary", false), ("full", true)])?
         .unwrap_or(false);
     let version = params.integer("version", 1..=u32::MAX)?;
+    let _memory = edge.reserve_project(&workspace, &id, 0).await;
     Ok(Json(
         describe_whole(&edge, edge.project(&workspace, &id)?, version, is_full).await?,
     ))
@@ -294,15 +298,26 @@ pub(crate) async fn list(
                     .filter(|project| project.workspace == workspace);
                 page.newest(own.map(|project| project.id), |id| id.0)
             },
-            |edge, id| async move {
-                let Some(project) = edge.state().library.projects.get(&id).cloned() else {
-                    return Ok(None);
-                };
-                Ok(Some(match edge.document(&project, None).await {
-                    Ok((document, version)) => describe(&project, &document, version),
-                    Err(_) => describe_unreadable(&project),
-                }))
-            },
+            |edge, id| detached(list_item(edge, id)),
         )
         .await
+}
+
+/// A project as the text of a list item; `None` if it was deleted.
+async fn list_item(edge: Edge, id: ProjectId) -> Result<Option<Box<RawValue>>, ApiError> {
+    let Some(project) = edge.state().library.projects.get(&id).cloned() else {
+        return Ok(None);
+    };
+    let workspace = project.workspace.clone();
+    let _memory = edge.reserve_project(&workspace, &id.to_string(), 0).await;
+    let document = edge.document(&project, None).await;
+    let serialise = move || {
+        to_raw_value(&match document {
+            Ok((document, version)) => describe(&project, &document, version),
+            Err(_) => describe_unreadable(&project),
+        })
+    };
+    let item = edge.reads.run(&workspace, serialise).await?;
+    item.map(Some)
+        .map_err(|error| ApiError::unexpected("serialise a project", error))
 }

@@ -59,6 +59,7 @@ pub(crate) struct PreviewRequest {
         (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`idempotency_conflict`"),
+        (status = 410, body = ErrorBody, description = "`artifact_expired`: the project's stored version is lost"),
         (status = 413, body = ErrorBody, description = "`body_too_large`"),
         (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
         (status = 422, body = ErrorBody, description = "`validation_failed`: invalid project or values"),
@@ -83,6 +84,9 @@ pub(crate) async fn render(
             .map(|()| request)
             .map_err(ApiError::validation)
     };
+    let memory = edge
+        .reserve_project(&workspace, &id, creation.body.size())
+        .await;
     let (request, row) = match creation.begin(&edge, read).await? {
         Prologue::New(request, row) => (request, row),
         Prologue::Made(job) => {
@@ -93,6 +97,7 @@ pub(crate) async fn render(
     let (document, version) = edge.document(&project, request.version).await?;
     let (shared, owner) = (edge.clone(), workspace.clone());
     let check = move || {
+        let _memory = memory;
         let template = document.template().map_err(ApiError::validation)?;
         let checked = shared.check_render(
             &owner,
@@ -128,6 +133,7 @@ pub(crate) async fn render(
         (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: an upload or import is not ready"),
+        (status = 410, body = ErrorBody, description = "`artifact_expired`: the project's stored version is lost"),
         (status = 413, body = ErrorBody, description = "`body_too_large`"),
         (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
         (status = 422, body = ErrorBody, description = "`validation_failed`: invalid project, values or source"),
@@ -159,12 +165,14 @@ pub(crate) async fn preview(
             .map(|()| (request, options))
             .map_err(ApiError::validation)
     };
+    let memory = edge.reserve_project(&workspace, &id, body.size()).await;
     let (request, options) = body.judge(&edge, &workspace, read).await?;
     let (document, _) = edge
         .document(&*edge.project(&workspace, &id)?, request.version)
         .await?;
     let (shared, owner) = (edge.clone(), workspace.clone());
     let judge = move || {
+        let _memory = memory;
         previews::judge(
             &shared,
             &owner,

@@ -21,6 +21,7 @@ use crate::context::Edge;
 use crate::creation::{Creation, Prologue, conflict, created, replayed};
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{Accepts, JsonBody, Workspace};
+use crate::memory::parsed_size;
 use crate::params::Params;
 use crate::preview::{JudgedBody, violation};
 use crate::store::keys;
@@ -170,6 +171,7 @@ async fn delete_expired(edge: &Edge, before: &Project) {
         (status = 404, body = ErrorBody, description = "`not_found`: unknown `source_project_id`"),
         (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`idempotency_conflict`; `invalid_state`: too many projects"),
+        (status = 410, body = ErrorBody, description = "`artifact_expired`: the project's stored version is lost"),
         (status = 413, body = ErrorBody, description = "`body_too_large`"),
         (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
         (status = 422, body = ErrorBody, description = "`validation_failed`"),
@@ -210,12 +212,16 @@ pub(crate) async fn create(
         }
         fields.finish().map(|()| new).map_err(ApiError::validation)
     };
+    let bytes = parsed_size(creation.body.size());
+    let mut memory = edge.memory.projects.take(&workspace, bytes).await;
     let project = ProjectId(edge.fresh_ulid().0);
     let outcome = match creation.begin(&edge, check).await? {
         Prologue::Made(ulid) => Outcome::Exists(ulid),
         Prologue::New(new, row) => {
             let document = match new.source_project_id {
                 Some(id) => {
+                    drop(memory);
+                    memory = edge.reserve_project(&workspace, &id, 0).await;
                     edge.document(&*edge.project(&workspace, &id)?, None)
                         .await?
                         .0
@@ -258,6 +264,9 @@ pub(crate) async fn create(
     let stored = edge
         .once(|state| state.library.projects.get(&id).cloned())
         .await?;
+    // A replay shows the newest version, which may be larger.
+    drop(memory);
+    let _memory = edge.reserve_project(&workspace, &id.to_string(), 0).await;
     let body = describe_whole(&edge, stored, None, true).await?;
     Ok(if id == project {
         created(StatusCode::CREATED, body)
@@ -279,6 +288,7 @@ pub(crate) async fn create(
         (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: `if_version` is not the newest version"),
+        (status = 410, body = ErrorBody, description = "`artifact_expired`: the project's stored version is lost"),
         (status = 413, body = ErrorBody, description = "`body_too_large`"),
         (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
         (status = 422, body = ErrorBody, description = "`validation_failed`: an op cannot be applied"),
@@ -313,6 +323,7 @@ pub(crate) async fn edit(
             .map(|()| Arc::new(edit))
             .map_err(ApiError::validation)
     };
+    let _memory = edge.reserve_project(&workspace, &id, body.size()).await;
     let edit = body.judge(&edge, &workspace, check).await?;
     edge.refuse_if_draining()?;
     for _ in 0..RETRIES {

@@ -1,19 +1,21 @@
 //! Turns a request into a render: expands and validates it, stores it, and proposes the job.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use actors::ports::ProposeError;
 use axum::body::Bytes;
 use cluster::command::{Command, Outcome, Rejection};
 use cluster::model::{
-    Admission, AssetUse, IdempotencyRow, JobId, Label, Level, NewRender, ObjectKey, Origin,
-    Submission,
+    Admission, AssetId, AssetUse, IdempotencyRow, JobId, Label, Level, NewRender, ObjectKey,
+    Origin, Submission,
 };
 use cluster::state::Job;
+use framelane_model::capability::Capability;
 
 use crate::accepted::AcceptedRequest;
 use crate::access::{ComingRender, Cost, reserve};
-use crate::composition::{Composition, Violation, canonical_bytes};
+use crate::composition::{Violation, canonical_bytes};
 use crate::context::Edge;
 use crate::creation::conflict;
 use crate::error::{ApiError, Code};
@@ -30,10 +32,16 @@ pub(crate) enum Admitted {
     Before(JobId),
 }
 
-/// A request that passed validation.
+/// A request that passed validation. It has no composition, so that async threads neither walk nor drop one.
 #[derive(Debug)]
 pub(crate) struct Checked {
-    pub(crate) composition: Composition,
+    pub(crate) priority: i8,
+    pub(crate) webhook_url: Option<String>,
+    has_destination: bool,
+    has_remote_sources: bool,
+    /// What it needs of render nodes, and its uploads and imports, each with a path.
+    capabilities: BTreeMap<Capability, String>,
+    assets: Vec<(AssetId, String)>,
     /// The request object to store.
     bytes: Bytes,
     /// What answers show of it.
@@ -118,7 +126,12 @@ impl Edge {
             destination_prefix: prefix.map_err(|violation| invalid(vec![violation]))?,
         };
         Ok(Checked {
-            composition,
+            priority: composition.priority,
+            webhook_url: composition.webhook_url.clone(),
+            has_destination: composition.destination.is_some(),
+            has_remote_sources: has_remote_sources(&composition),
+            capabilities: composition.capabilities(),
+            assets: assets_used(&composition),
             task_type,
             bytes: request.to_bytes(),
             accepted: AcceptedRequest::of(request).ok_or_else(ApiError::internal)?,
@@ -158,16 +171,19 @@ pub(crate) async fn admit(
 ) -> Result<Admitted, ApiError> {
     let cost = request.cost();
     let Checked {
-        composition,
+        priority,
+        webhook_url,
+        has_destination,
+        has_remote_sources,
+        capabilities,
+        assets,
         bytes,
         accepted,
         task_type,
     } = request;
     // A row was accepted with its batch. Like any accepted render, it waits for a capable node.
     if origin.is_none_or(|origin| origin.batch.is_none()) {
-        let missing = edge
-            .missing_capabilities(workspace, &composition.capabilities())
-            .await?;
+        let missing = edge.missing_capabilities(workspace, &capabilities).await?;
         if !missing.is_empty() {
             return Err(ApiError::validation(missing));
         }
@@ -188,19 +204,19 @@ pub(crate) async fn admit(
     let submission = Submission {
         job: id,
         workspace: workspace.to_owned(),
-        priority: composition.priority,
+        priority,
         request: object,
         idempotency,
     };
     let admission = Admission {
         submission,
-        assets: assets_of(edge, &composition).await,
-        webhook_url: composition.webhook_url.clone(),
-        has_destination: composition.destination.is_some(),
+        assets: assets_of(edge, assets).await,
+        webhook_url,
+        has_destination,
     };
     let render = NewRender {
         admission,
-        has_remote_sources: has_remote_sources(&composition),
+        has_remote_sources,
     };
     let level = edge.state().level;
     let command = match (origin, task_type) {
@@ -233,8 +249,7 @@ pub(crate) async fn admit(
 
 /// The uploads and imports that the composition uses. Whose they are, and whether they are
 /// there, the log decides; those that went straight to the store are looked for first.
-async fn assets_of(edge: &Edge, composition: &Composition) -> Vec<AssetUse> {
-    let used = assets_used(composition);
+async fn assets_of(edge: &Edge, used: Vec<(AssetId, String)>) -> Vec<AssetUse> {
     let state = edge.state();
     for asset in used.iter().filter_map(|(id, _)| state.assets.get(id)) {
         let (store, coordinator) = (&edge.parts.store, &edge.parts.coordinator);

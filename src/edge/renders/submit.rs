@@ -118,11 +118,12 @@ pub(crate) async fn submit_again(edge: &Edge, job: &Job) -> Result<Arc<Job>, Api
         ),
         error => error.into(),
     })?;
-    let request = RequestObject::from_bytes(&kept)
-        .map_err(|error| ApiError::unexpected("read a stored request", (job.id, error)))?;
+    let id = job.id;
     edge.refuse_if_draining()?;
     let (shared, owner) = (edge.clone(), job.workspace.clone());
     let check = move || {
+        let request = RequestObject::from_bytes(&kept)
+            .map_err(|error| ApiError::unexpected("read a stored request", (id, error)))?;
         let template =
             Template::new(request.composition, Dialect::Native).map_err(ApiError::validation)?;
         shared.check_render(&owner, &template, &[], request.public_url)

@@ -2,6 +2,7 @@
 //! twice or a tree that is too deep is refused. The meaning of the tree is not checked here.
 
 use std::borrow::Cow;
+use std::cell::Cell;
 use std::fmt;
 use std::sync::Arc;
 
@@ -13,6 +14,11 @@ use super::{Dialect, Named};
 
 /// How many arrays and objects may lie within one another.
 pub const MAX_DEPTH: usize = 64;
+/// The memory of an object's field, and the spare capacity that comes with its first one.
+const FIELD_BYTES: usize = 136;
+const OBJECT_BYTES: usize = 256;
+/// `serde_json` would not read an object with this key back as it was stored.
+const RESERVED_KEY: &str = "$serde_json::private::RawValue";
 
 /// A JSON tree without duplicate keys, at most [`MAX_DEPTH`] deep. Clones share it: a tree can take ten times the
 /// memory of its text.
@@ -44,6 +50,16 @@ impl Json {
     /// [`ParseError`] for malformed JSON, a key named twice and a tree deeper than
     /// [`MAX_DEPTH`].
     pub fn parse(bytes: &[u8]) -> Result<Self, ParseError> {
+        Self::parse_within(bytes, usize::MAX, None)
+    }
+
+    /// Like [`Self::parse`], for a tree of at most about `max_memory` bytes, not counting its strings. `on_row` receives
+    /// each item of a top-level array `rows`, which then leaves the tree.
+    pub(crate) fn parse_within(
+        bytes: &[u8],
+        max_memory: usize,
+        on_row: Option<&dyn Fn(Value)>,
+    ) -> Result<Self, ParseError> {
         let utf16 = Encoding::for_bom(bytes).filter(|(encoding, _)| *encoding != UTF_8);
         let decoded = utf16.and_then(|(encoding, mark)| {
             encoding.decode_without_bom_handling_and_without_replacement(&bytes[mark..])
@@ -51,7 +67,14 @@ impl Json {
         let bytes = decoded.as_deref().map_or(bytes, str::as_bytes);
         let bytes = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes);
         let mut deserializer = serde_json::Deserializer::from_slice(bytes);
-        let value = Strict { depth: 0 }
+        let memory = Cell::new(0);
+        let strict = Strict {
+            depth: 0,
+            memory: &memory,
+            max_memory,
+            on_row,
+        };
+        let value = strict
             .deserialize(&mut deserializer)
             .and_then(|value| deserializer.end().map(|()| value))
             .map_err(|error| ParseError {
@@ -83,13 +106,28 @@ impl Json {
     }
 }
 
-/// Builds a [`Value`], counting how deep it is.
+/// Builds a [`Value`], counting its depth and memory.
 #[derive(Clone, Copy)]
-struct Strict {
+struct Strict<'a> {
     depth: usize,
+    memory: &'a Cell<usize>,
+    max_memory: usize,
+    /// Set only for the top-level value and its `rows`.
+    on_row: Option<&'a dyn Fn(Value)>,
 }
 
-impl Strict {
+impl Strict<'_> {
+    fn charge<E: de::Error>(self, bytes: usize) -> Result<(), E> {
+        self.memory.set(self.memory.get() + bytes);
+        if self.memory.get() > self.max_memory {
+            return Err(E::custom(format_args!(
+                "too many values in one row or in the template: they exceed {} MiB of memory",
+                self.max_memory >> 20
+            )));
+        }
+        Ok(())
+    }
+
     fn within<E: de::Error>(self) -> Result<Self, E> {
         if self.depth >= MAX_DEPTH {
             return Err(E::custom(format_args!(
@@ -98,11 +136,13 @@ impl Strict {
         }
         Ok(Self {
             depth: self.depth + 1,
+            on_row: None,
+            ..self
         })
     }
 }
 
-impl<'de> DeserializeSeed<'de> for Strict {
+impl<'de> DeserializeSeed<'de> for Strict<'_> {
     type Value = Value;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Value, D::Error> {
@@ -110,7 +150,7 @@ impl<'de> DeserializeSeed<'de> for Strict {
     }
 }
 
-impl<'de> Visitor<'de> for Strict {
+impl<'de> Visitor<'de> for Strict<'_> {
     type Value = Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -148,9 +188,17 @@ impl<'de> Visitor<'de> for Strict {
     fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Value, A::Error> {
         let inner = self.within()?;
         let mut list = Vec::new();
+        let memory_before = self.memory.get();
         while let Some(item) = items.next_element_seed(inner)? {
-            list.push(item);
+            if let Some(on_row) = self.on_row.filter(|_| self.depth == 1) {
+                on_row(item);
+                self.memory.set(memory_before);
+            } else {
+                self.charge::<A::Error>(size_of::<Value>())?;
+                list.push(item);
+            }
         }
+        list.shrink_to_fit();
         Ok(Value::Array(list))
     }
 
@@ -161,7 +209,13 @@ impl<'de> Visitor<'de> for Strict {
             if object.contains_key(&key) {
                 return Err(de::Error::custom(format_args!("duplicate key {key:?}")));
             }
-            let value = entries.next_value_seed(inner)?;
+            if key == RESERVED_KEY {
+                return Err(de::Error::custom(format_args!("reserved key {key:?}")));
+            }
+            let spare = if object.is_empty() { OBJECT_BYTES } else { 0 };
+            self.charge::<A::Error>(FIELD_BYTES + spare)?;
+            let on_row = self.on_row.filter(|_| self.depth == 0 && key == "rows");
+            let value = entries.next_value_seed(Self { on_row, ..inner })?;
             object.insert(key, value);
         }
         Ok(Value::Object(object))
@@ -197,6 +251,7 @@ mod tests {
         }
         assert!(Json::parse(&[b'"', 0xff, b'"']).is_err());
         assert!(refusal("1e400").contains("out of range"));
+        assert!(refusal(&format!("{{{RESERVED_KEY:?}: 1}}")).contains("reserved key"));
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use csv::StringRecord;
 use serde_json::{Value, json};
 
 use super::blank_items::{is_blank_item, is_false};
@@ -58,7 +59,7 @@ impl<'a> Column<'a> {
     pub(super) fn all(
         delimiter: u8,
         targets: BTreeMap<usize, Target<'a>>,
-        rows: &[(usize, Vec<String>)],
+        rows: &[(usize, StringRecord)],
     ) -> Vec<Self> {
         let mut columns = Vec::from_iter(targets.into_iter().map(|(index, target)| Self {
             index,

@@ -1,5 +1,7 @@
 //! The rows of a batch that have each column's longest and shortest values, which are the likeliest to break a design.
 
+use std::borrow::Borrow;
+
 use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;
@@ -113,13 +115,16 @@ impl Extremes {
 impl Template {
     /// The maximum of each column that varies among `rows`, then the minima. Each row comes with its index.
     #[doc(hidden)]
-    pub fn extremes<'a>(&self, rows: impl Iterator<Item = (usize, &'a Values)>) -> Vec<Extreme> {
+    pub fn extremes<V: Borrow<Values>>(
+        &self,
+        rows: impl Iterator<Item = (usize, V)>,
+    ) -> Vec<Extreme> {
         let Some(variables) = &self.variables else {
             return Vec::new();
         };
         let mut table = Column::default();
         for (index, values) in rows {
-            table.add_fields(variables, values, index);
+            table.add_fields(variables, values.borrow(), index);
         }
         let mut extremes = Extremes::default();
         extremes.collect(variables, &table.fields, "");

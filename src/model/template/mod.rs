@@ -5,6 +5,7 @@ mod budget;
 #[cfg(test)]
 mod built_in_tests;
 mod cells;
+mod csv_rows;
 mod definitions;
 mod edit;
 mod expand;
@@ -22,6 +23,7 @@ mod notation;
 mod number_uses;
 mod numbers;
 mod origins;
+mod packed;
 mod placeholders;
 mod record;
 mod row_slips;
@@ -55,6 +57,10 @@ pub use extremes::Extreme;
 pub use fields::Fields;
 #[doc(hidden)]
 pub use file_names::{FileName, number_duplicates};
+#[doc(hidden)]
+pub use packed::{BatchJson, Packed};
+#[doc(hidden)]
+pub use table::ParsedRows;
 pub use table::{Row, Table, manifest_line};
 #[doc(hidden)]
 pub use unused::merge_unused_data;

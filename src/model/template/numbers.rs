@@ -203,27 +203,45 @@ impl NumberReader<'_> {
 }
 
 /// The same warnings for CSV, whose cells are numbers before expansion: each once for a column, with its first row.
-pub(super) fn cell_warnings(
-    template: &Template,
-    shared: &Values,
-    columns: &[Column<'_>],
-    rows: &[Row],
-) -> Vec<Warning> {
-    let positions = BTreeMap::from_iter(
-        columns
+pub(super) struct CellWarnings<'a> {
+    template: &'a Template,
+    shared: &'a Values,
+    columns: &'a [Column<'a>],
+    /// The index of each column, by its path.
+    positions: BTreeMap<String, usize>,
+    warnings: BTreeMap<(usize, Lint), Warning>,
+}
+
+impl<'a> CellWarnings<'a> {
+    pub(super) fn new(
+        template: &'a Template,
+        shared: &'a Values,
+        columns: &'a [Column<'a>],
+    ) -> Self {
+        let positions = columns
             .iter()
-            .map(|column| (column.target.path(), column.index)),
-    );
-    let mut warnings = BTreeMap::new();
-    for (index, row) in rows.iter().enumerate() {
+            .map(|column| (column.target.path(), column.index));
+        Self {
+            template,
+            shared,
+            columns,
+            positions: positions.collect(),
+            warnings: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn add(&mut self, index: usize, row: &Row) {
         let Some((number, cells)) = &row.csv else {
-            continue;
+            return;
         };
+        let template = self.template;
+        let positions = &self.positions;
+        let warnings = &mut self.warnings;
         let reader = NumberReader {
             template,
-            given: &[&row.values, shared, &template.values],
+            given: &[&row.values, self.shared, &template.values],
         };
-        for column in columns {
+        for column in self.columns {
             let Some(cell) = cells.get(column.index) else {
                 break;
             };
@@ -264,5 +282,8 @@ pub(super) fn cell_warnings(
             }
         }
     }
-    warnings.into_values().collect()
+
+    pub(super) fn finish(self) -> Vec<Warning> {
+        self.warnings.into_values().collect()
+    }
 }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use csv::StringRecord;
+
 use super::cells::{Column, is_rejected_error};
 use super::notation::{self, Mark};
 use super::slips::{PADDED, unindexed};
@@ -44,16 +46,16 @@ pub(super) fn is_formula_error(cell: &str) -> bool {
 }
 
 /// Whether reading the `raw` text of a record as `cells` has dropped quotes that were probably part of a cell.
-pub(super) fn drops_quotes(mut raw: &str, cells: &[String], delimiter: u8) -> bool {
+pub(super) fn drops_quotes(mut raw: &str, cells: &StringRecord, delimiter: u8) -> bool {
     for cell in cells {
         let written = if raw.starts_with('"') {
             format!("\"{}\"", cell.replace('"', "\"\""))
         } else {
-            cell.clone()
+            cell.to_owned()
         };
         // Most writers of TSV quote nothing, and the others only what they must.
         let is_needless = delimiter == b'\t'
-            && written != *cell
+            && written != cell
             && !cell.is_empty()
             && !cell.contains(['\t', '\n', '"']);
         match raw.strip_prefix(&written) {
@@ -68,7 +70,7 @@ pub(super) fn drops_quotes(mut raw: &str, cells: &[String], delimiter: u8) -> bo
 pub(super) struct Sheet<'a> {
     pub(super) header: &'a [String],
     pub(super) columns: &'a [Column<'a>],
-    pub(super) rows: &'a [(usize, Vec<String>)],
+    pub(super) rows: &'a [(usize, StringRecord)],
     /// The numbers of the rows that have lost quotes, in order.
     pub(super) unquoted: &'a [usize],
 }
@@ -87,7 +89,10 @@ impl Sheet<'_> {
                     "the quotes at the start of a cell were dropped; to keep them, quote the cell and double them",
                 ),
                 (
-                    cells.starts_with(self.header),
+                    cells
+                        .iter()
+                        .take(self.header.len())
+                        .eq(self.header.iter().map(String::as_str)),
                     "it repeats the header, and is rendered too",
                 ),
                 (
@@ -169,9 +174,10 @@ impl Sheet<'_> {
 
     /// The index from which all rows are totals, or notes in the first of several columns that every other row uses.
     fn footer_start(&self) -> usize {
-        let is_note = |cells: &[String]| cells.iter().skip(1).all(|cell| cell.trim().is_empty());
-        let is_total = |cells: &[String]| {
-            cells.first().is_some_and(|cell| {
+        let is_note =
+            |cells: &StringRecord| cells.iter().skip(1).all(|cell| cell.trim().is_empty());
+        let is_total = |cells: &StringRecord| {
+            cells.get(0).is_some_and(|cell| {
                 TOTALS.contains(&&*cell.trim_matches([' ', ':']).to_lowercase())
             })
         };

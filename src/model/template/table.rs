@@ -1,27 +1,21 @@
-//! The rows of a batch: reads them from CSV as spreadsheets save it, and writes the manifest's CSV.
+//! The rows of a batch: their types and limits, and the manifest's CSV.
 
-use std::cell::LazyCell;
-use std::cmp::Reverse;
+use std::borrow::Borrow;
+use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use unicode_segmentation::UnicodeSegmentation as _;
 
-use super::cells::{Column, loose_target, targets, values_of};
-use super::fields::{violation, wrong_type};
-use super::numbers::{NumberReader, cell_warnings};
-use super::row_slips::{Sheet, drops_quotes};
+use super::fields::violation;
+use super::json_rows::{items_of, read_objects};
 use super::slips::unindexed;
-use super::unused::Unused;
-use super::variables::{Kind, Variables, is_word_character};
-use super::{MAX_VIOLATIONS, Template, Values};
-use crate::charset;
-use crate::composition::{Violation, ViolationCode, Warning, WarningCode, item};
+use super::variables::is_word_character;
+use super::{Template, Values};
+use crate::composition::{Violation, ViolationCode, Warning, item};
 
-/// Rows that may precede the header.
-const MAX_TITLE_ROWS: usize = 100;
-/// The columns of a sheet in Excel.
-const SPREADSHEET_COLUMNS: usize = 16_384;
+/// The cells of one row fit the memory of an expansion.
+const MAX_COLUMNS: usize = 500_000;
 /// A spreadsheet runs a cell that starts with one of these.
 const FORMULA_STARTS: [char; 6] = ['=', '+', '-', '@', '\t', '\r'];
 
@@ -48,6 +42,27 @@ pub struct Row {
     pub other: Values,
 }
 
+/// The rows of a file, in any collection.
+#[derive(Debug)]
+pub struct ParsedRows<R> {
+    /// As [`Table::columns`].
+    pub columns: Vec<String>,
+    /// The rows, which were added one at a time.
+    pub rows: R,
+    /// Warnings about the file.
+    pub warnings: Vec<Warning>,
+}
+
+impl ParsedRows<Vec<Row>> {
+    pub(super) fn into_table(self) -> (Table, Vec<Warning>) {
+        let table = Table {
+            columns: self.columns,
+            rows: self.rows,
+        };
+        (table, self.warnings)
+    }
+}
+
 impl Table {
     /// Rows in one batch.
     pub const MAX_ROWS: usize = 10_000;
@@ -68,25 +83,8 @@ impl Table {
     /// # Errors
     /// Another shape, no rows, or too many.
     pub fn from_json(rows: Value) -> Result<Self, Vec<Violation>> {
-        let Value::Array(items) = rows else {
-            return Err(vec![wrong_type("rows", "an array of objects", &rows)]);
-        };
-        check_count(items.len())?;
-        let (mut columns, mut rows) = (Values::new(), Vec::new());
-        for (index, row) in items.into_iter().enumerate() {
-            let Value::Object(values) = row else {
-                return Err(vec![wrong_type(&item("rows", index), "an object", &row)]);
-            };
-            columns.extend(values.keys().map(|name| (name.clone(), Value::Null)));
-            rows.push(Row {
-                values,
-                ..Row::default()
-            });
-        }
-        Ok(Self {
-            columns: columns.into_iter().map(|(name, _)| name).collect(),
-            rows,
-        })
+        let (columns, rows) = read_objects(items_of(rows)?.into_iter(), |_, _| {})?;
+        Ok(Self { columns, rows })
     }
 
     /// Reads CSV or JSON Lines for the variables of `template`. The encoding is detected unless `charset` names it.
@@ -109,148 +107,55 @@ impl Table {
         template: &Template,
         shared: &Values,
     ) -> Result<(Self, Vec<Warning>), Vec<Violation>> {
-        let none = Variables::default();
-        let variables = template.variables.as_ref().unwrap_or(&none);
-        let (text, mut warnings) = decode(bytes, charset)
-            .map_err(|message| vec![violation("rows", ViolationCode::Type, message)])?;
-        if let Some(rows) = Self::json_lines(&text) {
-            let (table, found) = Self::read_json(rows?, template, shared)?;
-            warnings.extend(found);
-            return Ok((table, warnings));
-        }
-        let (
-            text,
-            delimiter,
-            Record {
-                number: header,
-                cells: mut columns,
-                drops_quotes: quotes_all,
-            },
-        ) = find_header(&text, variables)?;
-        let results = result_columns(&columns);
-        let targets = targets(variables, &columns, &results)?;
-        let (mut rows, mut errors) = (Vec::new(), Vec::new());
-        let named = columns
-            .iter()
-            .rposition(|name| !name.trim().is_empty())
-            .map_or(0, |last| last + 1);
-        let below = records(text, delimiter, named).skip_while(|record| record.number <= header);
-        let below: Vec<Record> = below.take(Self::MAX_ROWS + 1).collect();
-        let unquoted: Vec<usize> = below
-            .iter()
-            .filter(|record| record.drops_quotes && !quotes_all)
-            .map(|record| record.number)
-            .collect();
-        let mut below: Vec<_> = below
-            .into_iter()
-            .map(|record| (record.number, record.cells))
-            .collect();
-        check_count(below.len())?;
-        if !results.is_empty() {
-            for cell in below
-                .iter_mut()
-                .flat_map(|(_, cells)| cells)
-                .chain(&mut columns)
-            {
-                if cell.strip_prefix('\'').is_some_and(needs_apostrophe) {
-                    cell.remove(0);
-                }
-            }
-        }
-        let targets = Column::all(delimiter, targets, &below);
-        let sheet = Sheet {
-            header: &columns[..named],
-            columns: &targets,
-            rows: &below,
-            unquoted: &unquoted,
-        };
-        warnings.extend(sheet.warnings(template));
-        let mut unused = Unused::new(template, shared);
-        unused.add_columns(variables, &columns[..named], &targets, &results, &below);
-        warnings.extend(unused.warning());
-        for (number, cells) in below {
-            let mut found = Vec::new();
-            if cells.last().is_some_and(|cell| cell.ends_with('\0')) {
-                found.push(violation(
-                    "values",
-                    ViolationCode::Type,
-                    "a quoted cell has no closing quote",
-                ));
-            } else if cells.iter().skip(named).any(|cell| !cell.trim().is_empty()) {
-                let message = format!(
-                    "it has more cells than the header: put quotes around cells that contain {:?}",
-                    char::from(delimiter)
-                );
-                found.push(violation("values", ViolationCode::Type, message));
-            }
-            let pairs = targets
-                .iter()
-                .map(|column| (column, cells.get(column.index).map_or("", String::as_str)));
-            let values = {
-                let locale_mark = LazyCell::new(|| {
-                    // The row may choose its locale.
-                    let texts = pairs.clone().filter(|(column, _)| {
-                        matches!(column.target.root().kind, Kind::Enum(_) | Kind::Text { .. })
-                    });
-                    let own = values_of(texts, &|| None, &mut Vec::new());
-                    let given = &[&own, shared, &template.values];
-                    NumberReader { template, given }.locale_mark()
-                });
-                values_of(pairs.clone(), &|| *locale_mark, &mut found)
-            };
-            let row = Row {
-                values,
-                csv: Some((number, cells)),
-                other: Values::new(),
-            };
-            errors.extend(
-                found
-                    .into_iter()
-                    .map(|violation| row.blame(rows.len(), violation)),
-            );
-            if errors.len() >= MAX_VIOLATIONS {
-                break;
-            }
-            rows.push(row);
-        }
-        if !errors.is_empty() {
-            return Err(errors);
-        }
-        warnings.extend(cell_warnings(template, shared, &targets, &rows));
-        Ok((Self { columns, rows }, warnings))
+        ParsedRows::of_csv(bytes, charset, template, shared).map(ParsedRows::into_table)
     }
 
     /// What messages call the row at `index`: `row 13` as in a spreadsheet, or `rows[11]` for JSON.
     #[doc(hidden)]
     pub fn row_name(&self, index: usize) -> String {
-        match self.rows.get(index).and_then(|row| row.csv.as_ref()) {
-            Some((number, _)) => format!("row {number}"),
-            None => item("rows", index),
-        }
+        let row = self.rows.get(index);
+        row.map_or_else(|| item("rows", index), |row| row.name(index))
     }
 
     /// Whether a row's violation is about a value that no row has: a missing column, or a value for all rows. Later rows
     /// would only repeat it, so its message now says that.
     pub fn generalise(&self, violation: &mut Violation) -> bool {
-        let path = unindexed(&violation.path);
-        let Some(name) = path.strip_prefix("values.") else {
+        let violations = std::slice::from_mut(violation);
+        Self::generalise_all(violations, self.rows.iter(), &mut BTreeSet::new())
+    }
+
+    /// Like [`Self::generalise`] for any of `violations`, in at most one pass over `rows`. `supplied` caches the values that
+    /// some row has.
+    #[doc(hidden)]
+    pub fn generalise_all<R: Borrow<Row>>(
+        violations: &mut [Violation],
+        mut rows: impl ExactSizeIterator<Item = R>,
+        supplied: &mut BTreeSet<String>,
+    ) -> bool {
+        if rows.len() < 2 {
             return false;
-        };
-        let has_value = |row: &Row| match name.split_once('.') {
-            Some((list, field)) => row
-                .values
-                .get(list)
-                .and_then(Value::as_array)
-                .is_some_and(|items| items.iter().any(|item| item.get(field).is_some())),
-            None => row.values.contains_key(name),
-        };
-        let is_general = violation.code != ViolationCode::UnknownField
-            && self.rows.len() > 1
-            && !self.rows.iter().any(has_value);
-        if is_general && violation.code == ViolationCode::Required {
-            violation.message += "; no row has it: add its column, or a value for all rows";
         }
-        is_general
+        let value_name = |violation: &Violation| {
+            let path = unindexed(&violation.path);
+            let name = path.strip_prefix("values.")?;
+            (violation.code != ViolationCode::UnknownField).then(|| name.to_owned())
+        };
+        let mut missing = Vec::from_iter(violations.iter().filter_map(value_name));
+        missing.retain(|name| !supplied.contains(name));
+        while !missing.is_empty()
+            && let Some(row) = rows.next()
+        {
+            let row: &Row = row.borrow();
+            supplied.extend(missing.extract_if(.., |name| row.has_value(name)));
+        }
+        for violation in violations {
+            if violation.code == ViolationCode::Required
+                && value_name(violation).is_some_and(|name| missing.contains(&name))
+            {
+                violation.message += "; no row has it: add its column, or a value for all rows";
+            }
+        }
+        !missing.is_empty()
     }
 
     /// A file name for the row at `index`: its number, and the first words of its first cell.
@@ -306,6 +211,27 @@ impl Table {
 }
 
 impl Row {
+    /// As [`Table::row_name`].
+    #[doc(hidden)]
+    pub fn name(&self, index: usize) -> String {
+        match &self.csv {
+            Some((number, _)) => format!("row {number}"),
+            None => item("rows", index),
+        }
+    }
+
+    /// `name` is a variable, or a field such as `slides.photo`.
+    fn has_value(&self, name: &str) -> bool {
+        match name.split_once('.') {
+            Some((list, field)) => self
+                .values
+                .get(list)
+                .and_then(Value::as_array)
+                .is_some_and(|items| items.iter().any(|item| item.get(field).is_some())),
+            None => self.values.contains_key(name),
+        }
+    }
+
     /// Restates a violation for the row at `index`: `values.price` becomes `rows[11].price`.
     pub fn blame(&self, index: usize, mut violation: Violation) -> Violation {
         let row = item("rows", index);
@@ -324,57 +250,9 @@ impl Row {
     }
 }
 
-/// The text without a `sep=` line, its delimiter and its header.
-fn find_header<'a>(
-    text: &'a str,
-    variables: &Variables,
-) -> Result<(&'a str, u8, Record), Vec<Violation>> {
-    let (text, delimiters) = match text.trim_start_matches('"').as_bytes() {
-        [
-            b's' | b'S',
-            b'e' | b'E',
-            b'p' | b'P',
-            b'=',
-            delimiter @ 0..=127,
-            ..,
-        ] => (
-            text.split_once('\n').unwrap_or_default().1,
-            vec![*delimiter],
-        ),
-        _ => (text, b"\t;,".to_vec()),
-    };
-    let matches = |cells: &[String]| {
-        cells
-            .iter()
-            .filter(|cell| loose_target(variables, cell).is_some())
-            .count()
-    };
-    let headers = delimiters.into_iter().filter_map(|delimiter| {
-        // A title can be a variable's name too.
-        let first = records(text, delimiter, SPREADSHEET_COLUMNS)
-            .take(MAX_TITLE_ROWS)
-            .filter(|record| matches(&record.cells) > 0);
-        Some((
-            delimiter,
-            first.min_by_key(|record| Reverse(matches(&record.cells)))?,
-        ))
-    });
-    let Some((delimiter, header)) =
-        headers.max_by_key(|(_, Record { cells, .. })| (matches(cells), cells.len()))
-    else {
-        let names: Vec<_> = variables.names().collect();
-        let message = format!(
-            "no header row names a variable of the template, which has: {}",
-            names.join(", ")
-        );
-        return Err(vec![violation("rows", ViolationCode::Required, message)]);
-    };
-    Ok((text, delimiter, header))
-}
-
 /// The indices of the columns that a manifest has appended: `render_row` and others of its names. Where the input had such
 /// a name too, the manifest's is the last.
-fn result_columns(columns: &[String]) -> Vec<usize> {
+pub(super) fn result_columns(columns: &[String]) -> Vec<usize> {
     let found = Table::MANIFEST_COLUMNS.map(|own| columns.iter().rposition(|name| name == own));
     let indices: Vec<usize> = found.into_iter().flatten().collect();
     if found[0].is_some() && indices.len() > 1 {
@@ -385,11 +263,23 @@ fn result_columns(columns: &[String]) -> Vec<usize> {
 }
 
 /// Text that looks escaped already is escaped too, so that reading a manifest restores every cell.
-fn needs_apostrophe(text: &str) -> bool {
+pub(super) fn needs_apostrophe(text: &str) -> bool {
     text.trim_start_matches('\'').starts_with(FORMULA_STARTS)
 }
 
-fn check_count(rows: usize) -> Result<(), Vec<Violation>> {
+pub(super) fn check_width(columns: usize) -> Result<(), Vec<Violation>> {
+    if columns <= MAX_COLUMNS {
+        return Ok(());
+    }
+    let message = format!("a batch has at most {MAX_COLUMNS} columns");
+    Err(vec![violation(
+        "rows",
+        ViolationCode::LimitExceeded,
+        message,
+    )])
+}
+
+pub(super) fn check_count(rows: usize) -> Result<(), Vec<Violation>> {
     match rows {
         0 => Err(vec![violation(
             "rows",
@@ -403,93 +293,6 @@ fn check_count(rows: usize) -> Result<(), Vec<Violation>> {
             format!("a batch has at most {} rows", Table::MAX_ROWS),
         )]),
     }
-}
-
-/// The text, with a last line of NUL that an unclosed quote would swallow.
-fn decode(bytes: &[u8], charset: Option<&str>) -> Result<(String, Vec<Warning>), String> {
-    let decoded = match charset {
-        Some(label) => {
-            let encoding = encoding_rs::Encoding::for_label(label.as_bytes())
-                .ok_or_else(|| format!("unknown charset {label:?}"))?;
-            charset::decode_as(bytes, encoding, false)
-        }
-        None => charset::decode(bytes),
-    };
-    let decoded = decoded.ok_or("the file is not CSV text: export the spreadsheet as CSV")?;
-    if let Some(line) = decoded.damaged_line {
-        return Err(format!(
-            "line {line} has bytes that are invalid in the file's encoding: set charset, or save it as UTF-8"
-        ));
-    }
-    let warning = |encoding| {
-        Warning::of(
-            "rows",
-            WarningCode::CharsetGuessed,
-            format!(
-                "the file is not UTF-8 and was read as {encoding}; set charset if that is wrong"
-            ),
-        )
-    };
-    // Unlike a subtitle file, a few names are too little evidence for the default code page.
-    let is_legacy = charset.is_none() && str::from_utf8(bytes).is_err() && !bytes.contains(&0);
-    let guessed = decoded
-        .guessed
-        .or(is_legacy.then(|| encoding_rs::WINDOWS_1252.name()));
-    Ok((
-        decoded.text + "\n\0",
-        guessed.map(warning).into_iter().collect(),
-    ))
-}
-
-struct Record {
-    /// The row number that a spreadsheet shows.
-    number: usize,
-    cells: Vec<String>,
-    drops_quotes: bool,
-}
-
-/// The records that are not blank. Empty cells at a record's end are stored only in the first `width` columns.
-fn records(text: &str, delimiter: u8, width: usize) -> impl Iterator<Item = Record> {
-    let mut reader = csv::ReaderBuilder::new()
-        .flexible(true)
-        .delimiter(delimiter)
-        .from_reader(text.as_bytes());
-    let mut record = csv::StringRecord::new();
-    // With a given header, the reader returns the first record and keeps no copies of it.
-    reader.set_headers(csv::StringRecord::new());
-    let mut number = 0;
-    std::iter::from_fn(move || {
-        while reader.read_record(&mut record).ok()? {
-            // The reader skips empty lines, which are rows in a spreadsheet.
-            let start = record
-                .position()
-                .and_then(|position| usize::try_from(position.byte()).ok())
-                .unwrap_or(0);
-            number += 1 + text.as_bytes()[start..]
-                .iter()
-                .take_while(|byte| **byte == b'\n')
-                .count();
-            if record
-                .iter()
-                .all(|cell| cell == "\0" || cell.trim().is_empty())
-            {
-                continue;
-            }
-            let padding = record.iter().rev().take_while(|cell| cell.is_empty());
-            let length = width.max(record.len() - padding.count());
-            let cells = Vec::from_iter(record.iter().take(length).map(str::to_owned));
-            let raw = text
-                .get(start..)
-                .unwrap_or_default()
-                .trim_start_matches('\n');
-            return Some(Record {
-                number,
-                drops_quotes: drops_quotes(raw, &cells, delimiter),
-                cells,
-            });
-        }
-        None
-    })
 }
 
 /// One line of RFC 4180 CSV. A cell that a spreadsheet would run as a formula gets a leading apostrophe.

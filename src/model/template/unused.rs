@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use csv::StringRecord;
 use serde_json::Value;
 
 use super::cells::{Column, is_near, loose_target};
 use super::notation::{self, Mark};
 use super::variables::{Kind, Variable, Variables};
-use super::{Table, Template, Values};
+use super::{Template, Values};
 use crate::composition::{Warning, WarningCode};
 
 pub(super) const OTHER_CURRENCY: &str = "the number's currency or percent sign is dropped, and the template shows the amount in another currency";
@@ -23,7 +24,7 @@ const MAX_NAMES: usize = 20;
 
 /// A column or key that no variable reads.
 #[derive(Default)]
-struct Extra {
+pub(super) struct Extra {
     /// The starts of its first cells that are not blank.
     samples: Vec<String>,
     /// A bit for each variable that has a column, or a key in the same object.
@@ -31,6 +32,16 @@ struct Extra {
 }
 
 impl Extra {
+    /// Records a key's value in an object that has the `supplied` variables.
+    pub(super) fn add_value(&mut self, value: &Value, supplied: u128) {
+        self.supplied |= supplied;
+        match value {
+            Value::String(text) => self.sample(text),
+            _ if self.samples.len() < MAX_SAMPLES => self.sample(&value.to_string()),
+            _ => {}
+        }
+    }
+
     fn sample(&mut self, cell: &str) {
         if self.samples.len() < MAX_SAMPLES && !cell.trim().is_empty() {
             self.samples
@@ -39,7 +50,7 @@ impl Extra {
     }
 }
 
-fn bits(variables: &Variables, is_set: impl Fn(&str) -> bool) -> u128 {
+pub(super) fn bits(variables: &Variables, is_set: impl Fn(&str) -> bool) -> u128 {
     let set = variables
         .names()
         .enumerate()
@@ -77,7 +88,7 @@ impl<'a> Unused<'a> {
         header: &[String],
         used: &[Column<'_>],
         ignored: &[usize],
-        rows: &[(usize, Vec<String>)],
+        rows: &[(usize, StringRecord)],
     ) {
         let supplied = bits(variables, |name| {
             used.iter().any(|column| column.target.root().name == name)
@@ -104,42 +115,8 @@ impl<'a> Unused<'a> {
         }
     }
 
-    /// The keys that were set aside from `objects`, but for those whose value went to the variable in `renamed`.
     /// `prefix` is empty for rows, and like `slides.` for items.
-    pub(super) fn add_keys(
-        &mut self,
-        variables: &Variables,
-        prefix: &str,
-        objects: &[&mut Values],
-        others: &[Values],
-        renamed: &BTreeMap<String, Option<&str>>,
-    ) {
-        let mut extras: BTreeMap<&str, Extra> = BTreeMap::new();
-        for (values, other) in objects.iter().zip(others) {
-            let mut supplied = None;
-            for (key, value) in other {
-                let is_dropped = renamed
-                    .get(key)
-                    .is_some_and(|name| name.and_then(|name| values.get(name)) != Some(value));
-                if !is_dropped || value.is_null() {
-                    continue;
-                }
-                let extra = extras.entry(key).or_default();
-                extra.supplied |= *supplied
-                    .get_or_insert_with(|| bits(variables, |name| values.contains_key(name)));
-                match value {
-                    Value::String(text) => extra.sample(text),
-                    _ if extra.samples.len() < MAX_SAMPLES => extra.sample(&value.to_string()),
-                    _ => {}
-                }
-            }
-        }
-        for (key, extra) in extras {
-            self.add(variables, prefix, key, &extra);
-        }
-    }
-
-    fn add(&mut self, variables: &Variables, prefix: &str, header: &str, extra: &Extra) {
+    pub(super) fn add(&mut self, variables: &Variables, prefix: &str, header: &str, extra: &Extra) {
         if extra.samples.is_empty() || self.examined == MAX_COLUMNS {
             return;
         }
@@ -226,10 +203,10 @@ impl<'a> Unused<'a> {
 }
 
 /// Replaces a batch's warnings about unused data with one. Those at `rows` are about columns, and all others about a
-/// currency. `first_rows` has the index in `table` of the first row with such a warning, by a path like `values.price`.
+/// currency. `first_rows` has the index of the first row with such a warning, by a path like `values.price`.
 pub fn merge_unused_data(
     warnings: &mut Vec<Warning>,
-    table: &Table,
+    row_name: impl Fn(usize) -> String,
     first_rows: &BTreeMap<String, usize>,
 ) {
     let code = WarningCode::UnusedData.as_str();
@@ -243,7 +220,7 @@ pub fn merge_unused_data(
         if path == "rows" {
             findings.push(warning.message);
         } else if let Some(index) = row_index(&path).or_else(|| first_rows.get(&path).copied()) {
-            amounts.insert(format!("{path} (first in {})", table.row_name(index)));
+            amounts.insert(format!("{path} (first in {})", row_name(index)));
         } else {
             findings.push(format!("in {path}, {}", warning.message));
         }
@@ -329,7 +306,7 @@ fn is_location(cell: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::template::Row;
+    use crate::template::{Row, Table};
 
     #[test]
     fn merging_does_not_depend_on_the_wording() {
@@ -345,7 +322,7 @@ mod tests {
         let paths = ["rows", "rows[0].now", "values.was", "values.tax"];
         let mut warnings =
             Vec::from(paths.map(|path| Warning::of(path, WarningCode::UnusedData, "text")));
-        merge_unused_data(&mut warnings, &table, &first_rows);
+        merge_unused_data(&mut warnings, |index| table.row_name(index), &first_rows);
         let message = format!(
             "text; also, in values.tax, text; also, in rows[0].now (first in row 7), values.was (first in rows[1]): {OTHER_CURRENCY}"
         );

@@ -4,24 +4,21 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
-use bytes::Bytes;
 use cluster::model::{Artifact, JobId, JobStatus, ObjectRef};
 use cluster::state::{Job, RenderBatch};
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt, TryStreamExt};
 
+use super::OnExpired;
 use super::zip::Entry;
-use super::{OnExpired, object};
-use crate::batches::Loaded;
-use crate::batches::read::row_of;
-use crate::batches::rows::{csv_header, results};
+use crate::batches::manifest::{Format, Manifest, Results};
+use crate::batches::read::{completed_rows, row_of};
+use crate::batches::{CONCURRENT_ROWS, object};
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
 use crate::renders::expired;
-use crate::template::{FileName, manifest_line, number_duplicates};
+use crate::template::{FileName, number_duplicates};
 
-/// Concurrent requests to the store for the sizes and warnings of rows.
-const CONCURRENT_ROWS: usize = 32;
 /// The longest file name on common file systems.
 const MAX_NAME_BYTES: usize = 255;
 /// Characters that Windows forbids in a file name. In a ZIP archive, a colon also ends a drive name.
@@ -37,8 +34,7 @@ struct Output {
 impl Output {
     /// The output of the row at `index`, unless it has expired, was purged or is missing from the store.
     async fn find(edge: Edge, id: JobId, index: u32, rows: u32) -> Result<Option<Self>, ApiError> {
-        let job = edge.state().jobs.get(&id).cloned();
-        let Some(job) = job.filter(|job| edge.keeps_files_of(job)) else {
+        let Some(job) = edge.render_with_output(id).await? else {
             return Ok(None);
         };
         let Some(artifact) = &job.artifact else {
@@ -46,8 +42,7 @@ impl Output {
         };
         let name = portable_name(id, artifact, index, rows);
         let object = artifact.object.clone();
-        let is_stored = edge.parts.store.head(&object.key).await? == Some(object.size);
-        Ok(is_stored.then_some(Self { job, object, name }))
+        Ok(Some(Self { job, object, name }))
     }
 
     fn file_name(&self) -> String {
@@ -120,18 +115,14 @@ impl Contents {
     /// Finds the outputs of a finished batch.
     ///
     /// # Errors
-    /// 410 if one is gone and `on_expired` does not skip it; 503 if the store is unavailable.
+    /// 410 if the input is gone, or if an output is and `on_expired` does not skip it; 503 if the store is unavailable.
     pub(super) async fn of(
         edge: &Edge,
         batch: &Arc<RenderBatch>,
         on_expired: OnExpired,
     ) -> Result<Self, ApiError> {
-        let completed: Vec<(u32, JobId)> = batch
-            .rows
-            .iter()
-            .filter(|(_, (_, status))| *status == JobStatus::Completed)
-            .map(|(index, (id, _))| (*index, *id))
-            .collect();
+        edge.index(batch.new.id).await?;
+        let completed = completed_rows(batch);
         let mut found = stream::iter(completed.clone())
             .map(|(index, id)| Output::find(edge.clone(), id, index, batch.new.rows))
             .buffered(CONCURRENT_ROWS);
@@ -150,7 +141,8 @@ impl Contents {
         }
         // Names that differed in the batch can be equal once they are portable.
         let names = Vec::from_iter(outputs.values().map(|output| output.name.clone()));
-        for (index, stem) in number_duplicates(&names) {
+        let number = move || number_duplicates(&names);
+        for (index, stem) in edge.reads.run(&batch.new.workspace, number).await? {
             if let Some(output) = outputs.get_mut(&index) {
                 output.name.stem = stem;
             }
@@ -162,33 +154,34 @@ impl Contents {
         })
     }
 
-    /// The archive's entries. `loaded` is the batch's input, which is released after the manifest.
-    pub(super) fn entries(self, loaded: Arc<Loaded>) -> BoxStream<'static, Entry> {
+    /// The archive's entries.
+    pub(super) async fn entries(self) -> Result<BoxStream<'static, Entry>, ApiError> {
         let contents = Arc::new(self);
-        let manifest = Arc::clone(&contents).manifest(loaded);
-        let outputs = (0..contents.batch.new.rows as usize)
-            .filter_map(move |index| Some(contents.outputs.get(&index)?.entry(&contents.edge)));
-        stream::iter(std::iter::once(manifest).chain(outputs)).boxed()
-    }
-
-    fn manifest(self: Arc<Self>, loaded: Arc<Loaded>) -> Entry {
-        let modified = self.batch.finished_at.unwrap_or(self.batch.created_at);
-        let header = Bytes::from(csv_header(&loaded.input.table));
-        let lines = stream::iter(0..self.batch.new.rows)
-            .map(move |index| Arc::clone(&self).line(Arc::clone(&loaded), index))
-            .buffered(CONCURRENT_ROWS)
-            .map_err(|error| io::Error::other(error.reason()));
-        Entry {
+        let shared = Arc::clone(&contents);
+        let batch = Arc::clone(&contents.batch);
+        let manifest = Manifest {
+            edge: contents.edge.clone(),
+            batch: Arc::clone(&batch),
+            format: Format::Csv,
+            ttl: None,
+            adjust: Box::new(move |index, results| {
+                shared.name_file(index, results);
+                Ok(())
+            }),
+        };
+        let manifest = Entry {
+            content: manifest.open().await?,
             name: "manifest.csv".to_owned(),
-            modified,
-            content: stream::iter([Ok(header)]).chain(lines).boxed(),
-        }
+            modified: batch.finished_at.unwrap_or(batch.created_at),
+        };
+        let outputs = (0..batch.new.rows as usize)
+            .filter_map(move |index| Some(contents.outputs.get(&index)?.entry(&contents.edge)));
+        Ok(stream::iter(std::iter::once(manifest).chain(outputs)).boxed())
     }
 
-    /// A row of the manifest. As in the CLI's, `render_url` is the file's name.
-    async fn line(self: Arc<Self>, loaded: Arc<Loaded>, index: u32) -> Result<Bytes, ApiError> {
-        let mut cells = results(&self.edge, &self.batch, index, None).await?;
-        let [_row, _id, _status, url, .., error] = &mut cells;
+    /// As in the CLI's manifest, `render_url` is the file's name.
+    fn name_file(&self, index: u32, results: &mut Results) {
+        let [_row, _id, _status, url, .., error] = results;
         let (_, status) = row_of(&self.batch, index);
         if let Some(output) = self.outputs.get(&(index as usize)) {
             *url = output.file_name().into();
@@ -196,12 +189,5 @@ impl Contents {
             let gone = expired();
             *error = format!("{} [{}]", gone.reason(), gone.code().as_str()).into();
         }
-        let table = &loaded.input.table;
-        let row = table
-            .rows
-            .get(index as usize)
-            .ok_or_else(ApiError::internal)?;
-        let input = table.cells(row).into_iter().map(|(_, cell)| cell);
-        Ok(manifest_line(input.chain(cells)).into())
     }
 }

@@ -1,7 +1,6 @@
 //! A finished batch as one ZIP archive behind a signed URL. The archive is never stored: any edge streams it.
 
 mod contents;
-mod object;
 mod zip;
 
 use std::time::Duration;
@@ -14,7 +13,6 @@ use cluster::model::BatchId;
 use futures::TryStreamExt;
 
 use self::contents::Contents;
-use super::inputs::ensure_not_purged;
 use super::rows::MAX_LINK_TTL;
 use crate::access::NO_CONNECTION;
 use crate::body::DownloadBody;
@@ -92,7 +90,7 @@ fn link(
         (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
         (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the batch is unfinished"),
-        (status = 410, body = ErrorBody, description = "`artifact_expired`: the batch was purged, or an output is gone"),
+        (status = 410, body = ErrorBody, description = "`artifact_expired`: the batch was purged, or its input or an output is gone"),
         (status = 503, body = ErrorBody, description = "`no_leader`, `not_ready`"),
     ))]
 pub(crate) async fn download(
@@ -119,7 +117,6 @@ pub(crate) async fn download(
             "Cannot download the batch: it is unfinished. Cancel it or wait for it to finish.",
         ));
     }
-    ensure_not_purged(&batch)?;
     // The caller can report an error better than a browser that follows the URL.
     let _place = edge.places.archives.admit(&workspace, TOO_MANY)?;
     Contents::of(&edge, &batch, on_expired).await?;
@@ -149,10 +146,9 @@ pub(crate) async fn serve(
     let workspace = &batch.new.workspace;
     let connection = edge.places.requests.admit(workspace, NO_CONNECTION)?;
     let place = edge.places.archives.admit(workspace, TOO_MANY)?;
-    let loaded = edge.input(&batch).await?;
     let contents = Contents::of(edge, &batch, on_expired).await?;
     // An error breaks the connection.
-    let chunks = zip::archive(contents.entries(loaded)).inspect_err(move |error| {
+    let chunks = zip::archive(contents.entries().await?).inspect_err(move |error| {
         tracing::warn!(batch = %id, %error, "aborted the download of a batch");
     });
     let attachment = disposition("attachment", filename);

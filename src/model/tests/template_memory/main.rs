@@ -6,7 +6,9 @@ mod request;
 mod stressors;
 
 use framelane_model::composition::{Dialect, Json, Limits, Violation, validate};
-use framelane_model::template::{Expanded, Missing, Table, Template};
+use framelane_model::template::{
+    BatchJson, Expanded, Missing, ParsedRows, Row, Table, Template, Values,
+};
 use proptest::prelude::*;
 use proptest::sample::select;
 use serde_json::json;
@@ -165,6 +167,47 @@ fn empty_cells_at_the_end_of_a_line_are_not_stored() {
             factor <= max_factor,
             "{lines} lines: {factor} times the size"
         );
+    }
+}
+
+/// Counts rows instead of storing them.
+#[derive(Default)]
+struct RowCount(usize);
+
+impl Extend<Row> for RowCount {
+    fn extend<I: IntoIterator<Item = Row>>(&mut self, rows: I) {
+        self.0 += rows.into_iter().count();
+    }
+}
+
+#[test]
+fn the_rows_of_a_batch_are_parsed_one_at_a_time() {
+    const ROWS: usize = 1000;
+    let request = json!({"variables": {"name": {"type": "text"}}});
+    let template = Template::new(request, Dialect::Native).unwrap();
+    let shared = Values::new();
+    let row = json!({"name": "Ana", "scores": vec![1; 100]});
+    let cells = ",1".repeat(100);
+    for (format, text) in [
+        ("JSON Lines", format!("{row}\n").repeat(ROWS)),
+        ("JSON", json!({"rows": vec![row; ROWS]}).to_string()),
+        (
+            "CSV",
+            format!("name{cells}\n") + &format!("Ana{cells}\n").repeat(ROWS),
+        ),
+    ] {
+        let read = || {
+            let parsed = if format == "JSON" {
+                let body = BatchJson::parse(text.as_bytes(), MAX_BYTES).unwrap();
+                std::hint::black_box(body.digest());
+                ParsedRows::<RowCount>::of_json(body.rows.iter(), &template, &shared)
+            } else {
+                ParsedRows::of_csv(text.as_bytes(), None, &template, &shared)
+            };
+            assert_eq!(parsed.unwrap().rows.0, ROWS);
+        };
+        let factor = allocation_counter::measure(read).bytes_max / text.len() as u64;
+        assert!(factor < 10, "{format}: {factor} times the size");
     }
 }
 

@@ -1,4 +1,4 @@
-//! Reads an output for an archive. A client cannot resume an archive, so a failed read resumes here. Unlike the
+//! Reads outputs and rows for a download. A client cannot resume that, so a failed read resumes here. Unlike the
 //! store's `read_verified`, it does not read ahead: a slow client would hold the memory that renders use for that.
 
 use std::sync::Arc;
@@ -16,10 +16,16 @@ const RETRY_DELAYS: [u64; 4] = [0, 1, 2, 4];
 
 /// The bytes of an object. Unless they match its digest, the stream ends with [`StoreError::Damaged`].
 pub(super) fn read(store: Arc<dyn ObjectStore>, object: ObjectRef) -> ByteStream {
+    read_part(store, object, 0)
+}
+
+/// The same for the bytes from `start` on, whose size and digest `object` has.
+pub(super) fn read_part(store: Arc<dyn ObjectStore>, object: ObjectRef, start: u64) -> ByteStream {
     let reader = Reader {
         store,
+        offset: start,
+        end: start + object.size,
         object,
-        offset: 0,
         chunks: None,
         hasher: Sha256::new(),
     };
@@ -30,6 +36,7 @@ struct Reader {
     store: Arc<dyn ObjectStore>,
     object: ObjectRef,
     offset: u64,
+    end: u64,
     /// The open read, at `offset`.
     chunks: Option<ByteStream>,
     hasher: Sha256,
@@ -62,7 +69,7 @@ impl Reader {
     }
 
     async fn chunk(&mut self) -> Result<Option<Bytes>, StoreError> {
-        let rest = self.offset..self.object.size;
+        let rest = self.offset..self.end;
         let mut chunks = match self.chunks.take() {
             Some(chunks) => chunks,
             None if rest.is_empty() => return Ok(None),

@@ -1,0 +1,114 @@
+//! Creates a batch from the unfinished rows of another.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, Request, State};
+use axum::response::Response;
+use cluster::command::{Command, Outcome};
+use cluster::model::{BatchId, IdempotencyRow, JobId, NewBatch};
+use cluster::state::RenderBatch;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+
+use super::create::{keys_of, respond, store};
+use super::read::{BatchBody, completed_rows};
+use super::{CONCURRENT_ROWS, OVERHEAD_BYTES};
+use crate::composition::Json;
+use crate::context::Edge;
+use crate::creation::{Creation, Prologue};
+use crate::error::{ApiError, Code, ErrorBody};
+use crate::extract::Accepts;
+use crate::projects::size_of_object;
+use crate::template::Fields;
+
+/// Retry a finished batch.
+///
+/// Creates a batch that inherits the completed rows whose outputs still exist, and renders the others.
+#[utoipa::path(post, path = "/v1/batches/{id}/retry", tag = "batches", operation_id = "retry_batch",
+    params(
+        ("id" = String, Path, description = "Batch ID"),
+        ("Idempotency-Key" = Option<String>, Header, nullable = false, min_length = 1, max_length = 255,
+            description = "1 to 255 printable ASCII characters; valid for 24 hours"),
+    ),
+    responses(
+        (status = 202, body = BatchBody, description = "A new batch"),
+        (status = 200, body = BatchBody, description = "Idempotent replay: the existing batch"),
+        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`, `invalid_idempotency_key`"),
+        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
+        (status = 404, body = ErrorBody, description = "`not_found`"),
+        (status = 409, body = ErrorBody, description = "`invalid_state`: the batch is unfinished"),
+        (status = 410, body = ErrorBody, description = "`artifact_expired`: the batch was purged, or its input is lost"),
+        (status = 429, body = ErrorBody, description = "`queue_full`: the workspace has 100 unfinished batches"),
+        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+    ))]
+pub(crate) async fn retry(
+    State(edge): State<Edge>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let creation = Creation::read(&edge, request, Accepts::OptionalJson).await?;
+    let workspace = creation.workspace.clone();
+    let check = |json: Json| {
+        Fields::of(json.value(), "")
+            .finish()
+            .map_err(ApiError::validation)
+    };
+    let idempotency = match creation.begin(&edge, check).await? {
+        Prologue::New((), row) => row,
+        Prologue::Made(ulid) => return respond(&edge, None, Outcome::Exists(ulid)).await,
+    };
+    let batch = edge.batch(&workspace, &id)?;
+    if !batch.status.is_terminal() {
+        return Err(ApiError::new(
+            Code::InvalidState,
+            "Cannot retry the batch: it is unfinished. Cancel it or wait for it to finish.",
+        ));
+    }
+    let attempt = |batch| propose_copy(&edge, batch, idempotency.clone());
+    let (id, outcome) = edge.with_input(batch.new.id, attempt).await?;
+    respond(&edge, Some(id), outcome).await
+}
+
+async fn propose_copy(
+    edge: &Edge,
+    batch: Arc<RenderBatch>,
+    idempotency: Option<IdempotencyRow>,
+) -> Result<(BatchId, Outcome), ApiError> {
+    let workspace = &batch.new.workspace;
+    let bytes = size_of_object(&batch.new.input) + OVERHEAD_BYTES;
+    let _memory = edge.memory.new_rows.take(workspace, bytes).await;
+    let (input, _) = edge.whole_input(&batch.new).await?;
+    let details = edge.batch_details(&batch).await?;
+    let inherited = rows_with_outputs(edge, &batch).await?;
+    let id = BatchId(edge.fresh_ulid().0);
+    let (input, details) = store(edge, workspace, id, input, &details).await?;
+    let keys = keys_of(&input, details.as_ref());
+    let new = NewBatch {
+        id,
+        input,
+        details,
+        inherited,
+        idempotency,
+        ..NewBatch::clone(&batch.new)
+    };
+    Ok((
+        id,
+        edge.propose_with(Command::CreateBatch(new), &keys).await?,
+    ))
+}
+
+async fn rows_with_outputs(
+    edge: &Edge,
+    batch: &RenderBatch,
+) -> Result<Vec<(u32, JobId)>, ApiError> {
+    let completed = completed_rows(batch);
+    let mut renders = stream::iter(completed.clone())
+        .map(|(_, id)| edge.clone().render_with_output(id))
+        .buffered(CONCURRENT_ROWS);
+    let mut rows = Vec::new();
+    for row in completed {
+        if renders.try_next().await?.flatten().is_some() {
+            rows.push(row);
+        }
+    }
+    Ok(rows)
+}
