@@ -66,14 +66,25 @@ proptest! {
                 if job.status.is_terminal()
                     && let Some(now) = after.jobs.get(id)
                 {
-                    // Only the delivery to its destination and a purge are still to come.
+                    // Only the delivery to its destination, a purge and an erasure are still to come.
                     let mut then = now.as_ref().clone();
-                    if job.destination != now.destination {
+                    let is_erasure = !before.is_erased(*id) && after.is_erased(*id);
+                    if is_erasure {
+                        then.webhook_url.clone_from(&job.webhook_url);
+                        if let (Some(old), Some(new)) = (&job.error, &mut then.error) {
+                            new.message.clone_from(&old.message);
+                        }
+                        if let Some(DestinationStatus::Failed(old)) = &job.destination
+                            && let Some(DestinationStatus::Failed(new)) = &mut then.destination
+                        {
+                            new.message.clone_from(&old.message);
+                        }
+                    } else if job.destination != now.destination {
                         prop_assert_eq!(&job.destination, &Some(DestinationStatus::Pending));
                         then.destination.clone_from(&job.destination);
                     }
                     let is_purge = !before.is_purged(*id) && after.is_purged(*id);
-                    if is_purge || job.destination != now.destination {
+                    if is_purge || is_erasure || job.destination != now.destination {
                         then.sequence = job.sequence;
                         then.changed_at = job.changed_at;
                     }

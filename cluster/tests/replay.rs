@@ -105,7 +105,9 @@ fn write(path: &PathBuf, level: Level) {
                 .filter_map(|id| state.jobs.get(id));
             is_typical = purged.any(|job| job.is_render() && job.artifact.is_some());
         }
-        if level >= Level(13) {
+        if level == Level::ERASURE {
+            is_typical = state.jobs.keys().any(|job| state.is_erased(*job));
+        } else if level >= Level(13) {
             let has_costs =
                 |job: &cluster::state::Job| job.tasks.values().any(|task| !task.costs.is_empty());
             is_typical = state
@@ -138,7 +140,7 @@ fn read(level: Level) -> Vec<Kept> {
 
 #[test]
 fn a_log_of_an_earlier_level_replays_to_the_snapshot_of_its_time() {
-    for level in (0..=5).chain([8, 9, 10, 11, 12, 13, 14]).map(Level) {
+    for level in (0..=5).chain([8, 9, 10, 11, 12, 13, 14, 15]).map(Level) {
         let kept = read(level);
         assert_eq!(kept.len(), count(level));
         for (number, (entries, snapshot)) in kept.into_iter().enumerate() {

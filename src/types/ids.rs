@@ -113,13 +113,16 @@ counter! {
 
 impl Level {
     /// The newest level that this build supports.
-    pub const NEWEST: Self = Self(14);
+    pub const NEWEST: Self = Self(15);
 
     /// The first level with auxiliary tasks and the costs of attempts.
     pub const STAGES: Self = Self(13);
 
     /// The first level that counts usage which is reported after its job has ended.
     pub const LATE_USAGE: Self = Self(14);
+
+    /// The first level at which a row of a batch can be erased.
+    pub const ERASURE: Self = Self(15);
 
     /// The level, if this build supports it.
     ///

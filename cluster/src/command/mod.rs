@@ -6,6 +6,7 @@
 //! state takes depends on its level: [`Command::levels`].
 
 mod batch;
+mod erasure;
 mod outcome;
 mod retention;
 mod round;
@@ -17,6 +18,8 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 
 pub use batch::{Batch, BatchGrant, BatchRelease, BatchReport};
+#[doc(hidden)]
+pub use erasure::InputReplacement;
 pub use outcome::{BatchOutcome, Granted, Outcome, Rejection, RoundOutcome};
 pub use retention::{Retention, Trim};
 pub use round::{AttemptCost, Grant, Release, ReleaseCause, Report, Round};
@@ -27,7 +30,7 @@ pub use webhooks::{DeliveryResult, DeliveryRound, DeliveryVerdict, Resealed};
 use crate::model::{
     Admission, ApiKey, Arrival, AssetId, BatchId, DeliveryId, Endpoint, EndpointId, EventKind,
     Generation, Incarnation, JobError, JobId, KeyId, Label, Level, LogIndex, LogTime, NewAsset,
-    NewBatch, NewRender, NodeId, NodeInfo, NodeState, Origin, ProjectId, ProjectVersion,
+    NewBatch, NewRender, NodeId, NodeInfo, NodeState, ObjectKey, Origin, ProjectId, ProjectVersion,
     Registration, Sealed, Seq, Submission, TaskKind,
 };
 
@@ -249,6 +252,24 @@ pub enum Command {
     AdmitTask(NewRender, Label),
     /// A [`Command::Round`] with the costs of the attempts that it reports.
     MeteredRound(Round, Vec<AttemptCost>),
+    /// Purges the render of a finished batch's row, and removes all that may hold the row's cells.
+    EraseRow {
+        /// The render.
+        job: JobId,
+        /// The workspace of the request.
+        workspace: String,
+        /// `None`: the batch was purged or has expired.
+        replacement: Option<InputReplacement>,
+    },
+    /// Creates a batch with a copy of another's input, unless that has been replaced or purged since.
+    RetryBatch {
+        /// The new batch.
+        new: NewBatch,
+        /// The other batch, and the input that was copied.
+        source: (BatchId, ObjectKey),
+        /// The indices and renders of the erased rows, which count as cancelled.
+        erased: Vec<(u32, JobId)>,
+    },
 }
 
 impl Command {
@@ -277,6 +298,8 @@ impl Command {
                 | Self::AdmitTask(..)
                 | Self::StopBatch { .. }
                 | Self::PurgeBatch { .. }
+                | Self::EraseRow { .. }
+                | Self::RetryBatch { .. }
                 | Self::Reseal(_)
         )
     }
@@ -329,6 +352,7 @@ impl Command {
             | Self::StopBatch { .. }
             | Self::PurgeBatch { .. } => Level(10)..=Level::NEWEST,
             Self::AdmitTask(..) | Self::MeteredRound(..) => Level::STAGES..=Level::NEWEST,
+            Self::EraseRow { .. } | Self::RetryBatch { .. } => Level::ERASURE..=Level::NEWEST,
             Self::AdmitTranscription(_) => Level(11)..=Level::NEWEST,
             Self::CreateEndpoint(endpoint)
                 if endpoint

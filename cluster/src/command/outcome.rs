@@ -144,7 +144,7 @@ pub enum Rejection {
     /// No such project (for this workspace).
     #[error("unknown project")]
     UnknownProject,
-    /// The project has a newer version than the one that was edited.
+    /// The project, or the batch's input, has a newer version than the one that was read.
     #[error("stale project version")]
     StaleVersion,
     /// The workspace has as many projects, or unfinished batches, as it may.

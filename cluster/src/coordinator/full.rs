@@ -16,6 +16,7 @@ pub(super) fn may_use_reserve(command: &Command) -> bool {
         | Command::Sweep { .. }
         | Command::AbandonAsset { .. }
         | Command::PurgeRender { .. }
+        | Command::EraseRow { .. }
         | Command::DeleteAsset { .. }
         | Command::FinishDeletions(_)
         | Command::ExpireUploads

@@ -75,7 +75,7 @@ impl State {
         batch.is_none_or(|batch| batch.new.row_events)
     }
 
-    pub(super) fn create_batch(&mut self, mut new: NewBatch) -> Outcome {
+    pub(super) fn create_batch(&mut self, mut new: NewBatch, erased: &[(u32, JobId)]) -> Outcome {
         let id = new.id;
         if let Some(known) = self.library.batches.get(&id) {
             // The proposal sent twice.
@@ -116,6 +116,9 @@ impl State {
         for (row, job) in inherited {
             batch.add_row(row, job, JobStatus::Completed);
             batch.completed += 1;
+        }
+        for &(row, job) in erased {
+            batch.add_row(row, job, JobStatus::Cancelled);
         }
         self.library.batches.insert(id, Arc::new(batch));
         self.library.open_batches.insert(id, ());

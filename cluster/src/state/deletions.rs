@@ -36,11 +36,11 @@ pub enum Deletion {
         /// Its ingested copy. That of an older asset is shared by all sources with the same content.
         source: Option<ObjectRef>,
     },
-    /// The input of a batch, and the files of its renders.
+    /// The inputs that a batch no longer refers to, and the files of its purged renders.
     Batch {
         /// The batch.
         batch: BatchId,
-        /// Its renders.
+        /// All its renders, or that of an erased row.
         jobs: Vec<JobId>,
         /// Its workspace.
         workspace: String,

@@ -86,6 +86,17 @@ pub fn check(state: &State) -> Result<(), Violation> {
             .is_some_and(|job| job.status.is_terminal());
         require(is_finished, "a purged render exists and is finished", id)?;
     }
+    for id in state.erased.keys() {
+        let origin = state.library.origins.get(id);
+        let is_finished = origin
+            .and_then(|origin| origin.batch)
+            .is_some_and(|(batch, _)| !state.library.open_batches.contains_key(&batch));
+        require(
+            is_finished && state.is_purged(*id),
+            "an erased row is purged, and its batch is finished",
+            id,
+        )?;
+    }
     check_assets(state)?;
     check_deliveries(state)?;
     check_batches(state)

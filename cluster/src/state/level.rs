@@ -19,6 +19,7 @@
 //! | 12 | a purge removes the output's file name, also from renders that were purged earlier |
 //! | 13 | stages of auxiliary tasks; standalone tasks of any type; usage counters; costs of attempts; uncharged restarts |
 //! | 14 | usage counts also if it is reported after its job has ended |
+//! | 15 | rows of batches are erased, and retries leave them out |
 
 use super::State;
 use crate::command::{Outcome, Rejection};

@@ -11,6 +11,7 @@ mod complete;
 mod deletions;
 mod deliveries;
 mod endpoints;
+mod erasure;
 mod fail;
 mod grant;
 pub mod invariants;
@@ -145,6 +146,9 @@ pub struct State {
     /// When the usage of recent attempts was counted. Snapshots append it from level 14 on.
     #[serde(skip)]
     pub(crate) counted: OrdMap<Epoch, RanTime>,
+    /// The purged renders whose rows were erased. Snapshots append it from level 15 on.
+    #[serde(skip)]
+    pub(crate) erased: OrdMap<JobId, ()>,
     /// Recent events, for observers.
     #[serde(skip)]
     pub(crate) journal: Journal,
@@ -271,7 +275,7 @@ impl State {
             Command::DeleteProject { project, workspace } => {
                 self.delete_project(project, &workspace)
             }
-            Command::CreateBatch(new) => self.create_batch(new),
+            Command::CreateBatch(new) => self.create_batch(new, &[]),
             Command::AdmitFrom(render, origin) => self.admit_from(render, origin),
             Command::StopBatch {
                 batch,
@@ -279,6 +283,16 @@ impl State {
                 error,
             } => self.stop_batch(batch, &workspace, error),
             Command::PurgeBatch { batch, workspace } => self.purge_batch(batch, workspace),
+            Command::EraseRow {
+                job,
+                workspace,
+                replacement,
+            } => self.erase_row(job, workspace, replacement),
+            Command::RetryBatch {
+                new,
+                source,
+                erased,
+            } => self.retry_batch(new, &source, &erased),
         };
         self.carry_out_side_effects();
         self.file_jobs();

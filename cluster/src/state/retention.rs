@@ -24,6 +24,7 @@ impl State {
         for id in old {
             self.jobs.remove(&id);
             self.deletions.purged.remove(&id);
+            self.erased.remove(&id);
             self.library.origins.remove(&id);
         }
         self.sweep_batches(jobs_before);

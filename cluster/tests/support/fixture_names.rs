@@ -53,5 +53,7 @@ pub(crate) fn name(command: &Command) -> &'static str {
         Command::MeteredRound(..) => "metered_round",
         Command::StopBatch { .. } => "stop_batch",
         Command::PurgeBatch { .. } => "purge_batch",
+        Command::EraseRow { .. } => "erase_row",
+        Command::RetryBatch { .. } => "retry_batch",
     }
 }

@@ -5,6 +5,8 @@
 mod actions;
 #[path = "level_10.rs"]
 mod level_10;
+#[path = "level_15.rs"]
+mod level_15;
 #[path = "outputs.rs"]
 mod outputs;
 
@@ -131,10 +133,10 @@ impl Step {
                 asset: self.asset_id(),
                 workspace: self.workspace(),
             },
-            Action::Library => {
+            Action::Library => self.erasure(state).unwrap_or_else(|| {
                 let commands = level_10::commands(state, self.pick);
                 commands[usize::from(self.spoil) % commands.len()].1.clone()
-            }
+            }),
             Action::Purge => self.purge(state),
             Action::DeleteAsset => Command::DeleteAsset {
                 asset: self.asset_id(),
@@ -188,6 +190,20 @@ impl Step {
             job: job.copied().unwrap_or(JobId(0)),
             workspace: self.workspace(),
         }
+    }
+
+    /// An erasure or a retry, half of the time that a batch has a row.
+    fn erasure(&self, state: &State) -> Option<Command> {
+        let mut batches = state.library.batches.values();
+        let (new, job) = batches.find_map(|batch| Some((&batch.new, batch.rows.get(&0)?.0)))?;
+        let input = if self.is_spoilt() {
+            "stale"
+        } else {
+            &new.input.key.0
+        };
+        let commands = level_15::commands(new.id, input, job);
+        let (_, command) = commands.get(usize::from(self.pick[3] % 6))?;
+        Some(command.clone())
     }
 
     fn is_spoilt(&self) -> bool {

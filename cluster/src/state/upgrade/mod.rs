@@ -36,8 +36,10 @@ const WITH_LIBRARY: u8 = 6;
 const WITH_TASK_COUNTS: u8 = 7;
 /// Encoding version of level 13: the same, followed by [`State::counters`] and the stages and costs of jobs.
 const WITH_STAGES: u8 = 8;
-/// Encoding version from level 14 on: the same, followed by [`State::counted`].
+/// Encoding version of level 14: the same, followed by [`State::counted`].
 const WITH_COUNTED: u8 = 9;
+/// Encoding version from level 15 on: the same, followed by [`State::erased`].
+const WITH_ERASED: u8 = 10;
 
 /// Encodes a state for a snapshot.
 ///
@@ -101,7 +103,11 @@ pub(crate) fn encode_into(state: &State, writer: &mut impl Write) -> Result<(), 
             if level < Level::LATE_USAGE {
                 return codec::encode_version_into(&with_stages, WITH_STAGES, writer);
             }
-            codec::encode_version_into(&(with_stages, &state.counted), WITH_COUNTED, writer)
+            let with_counted = (with_stages, &state.counted);
+            if level < Level::ERASURE {
+                return codec::encode_version_into(&with_counted, WITH_COUNTED, writer);
+            }
+            codec::encode_version_into(&(with_counted, &state.erased), WITH_ERASED, writer)
         }
     }
 }
@@ -169,6 +175,13 @@ pub(crate) fn decode_from(
                         ..with_stages(earlier)
                     })
                 }
+                WITH_ERASED => codec::decode_payload_from(reader, length).map(
+                    |((earlier, counted), erased)| State {
+                        counted,
+                        erased,
+                        ..with_stages(earlier)
+                    },
+                ),
                 _ => Err(CodecError::UnknownVersion(version)),
             }
         }

@@ -129,6 +129,7 @@ impl From<Second> for State {
             task_counts: OrdMap::new(),
             counters: OrdMap::new(),
             counted: OrdMap::new(),
+            erased: OrdMap::new(),
             journal: Journal::default(),
             side_effects: Vec::new(),
             queues: Queues::default(),
