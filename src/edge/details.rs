@@ -170,6 +170,14 @@ fn has_findings(job: &Job) -> bool {
 impl Shared {
     /// What the answers about `job` need beside it.
     pub(super) async fn details(&self, job: &Job) -> Details {
+        // Its objects are deleted, but this server may have cached them.
+        if self.state().is_erased(job.id) {
+            return Details {
+                request: None,
+                found: None,
+                is_whole: true,
+            };
+        }
         let (request, warnings) =
             futures::future::join(self.accepted_request(job), self.found_warnings(job)).await;
         Details {
@@ -182,7 +190,7 @@ impl Shared {
     /// The same for an item of a list, which does not wait for a store that has just failed slowly.
     pub(super) async fn details_of_item(&self, job: &Job) -> Details {
         let known = self.details.known(job);
-        if known.is_whole || self.details.is_paused() {
+        if (known.is_whole || self.details.is_paused()) && !self.state().is_erased(job.id) {
             return known;
         }
         let begun = Instant::now();

@@ -72,7 +72,7 @@ use framelane_webhook as webhook;
 pub use access::{DrawnKey, Quota, RedisAddress, RedisError, WorkspaceQuota, draw_key};
 pub use admin::{key_description, remember_jobs};
 #[doc(hidden)]
-pub use batches::feed_batches;
+pub use batches::{delete_erased, feed_batches};
 pub use changes::publish_changes;
 pub use config::{Access, EdgeConfig, EdgeLimits, SigningKey};
 pub use context::{Edge, Parts};

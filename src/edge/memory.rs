@@ -13,6 +13,7 @@ use super::shares::{Share, Shares};
 /// Bytes of each kind. Two workspaces that use all of theirs leave some for the others.
 const WORKSPACE_BYTES: u32 = 96 << 20;
 const TOTAL_BYTES: usize = 240 << 20;
+const ERASURES: usize = 2;
 /// Bytes of a tree for each byte of its text, if the values are short.
 const TREE_FACTOR: usize = 40;
 /// Bytes that may wait for a client without a reservation.
@@ -34,6 +35,8 @@ pub(super) struct Memory {
     pub(super) stored_rows: Shares,
     /// Those that the feed reads, which no request can take.
     pub(super) feed: Shares,
+    /// Inputs that are being rewritten, by number: the erasures of one workspace would only make each other start again.
+    pub(super) erasures: Shares,
 }
 
 impl Memory {
@@ -45,6 +48,7 @@ impl Memory {
             projects: kind(),
             stored_rows: kind(),
             feed: kind(),
+            erasures: Shares::new(1, ERASURES),
         }
     }
 }

@@ -32,7 +32,7 @@ pub fn project_version(project: ProjectId, version: u32, ulid: u128) -> ObjectKe
     ))
 }
 
-/// The version number in a key of [`project_version`].
+/// The version number in a key of [`project_version`] or [`batch_version`].
 #[doc(hidden)]
 pub fn version_of(key: &ObjectKey) -> Option<u32> {
     key.0.rsplit_once('/')?.1.split_once('-')?.0.parse().ok()
@@ -48,16 +48,32 @@ pub fn batch_details(batch: BatchId) -> ObjectKey {
     ObjectKey(format!("{BATCHES}{batch}/details.json"))
 }
 
+/// The prefix of one batch's objects.
+#[doc(hidden)]
+pub fn batch_prefix(batch: BatchId) -> String {
+    format!("{BATCHES}{batch}/")
+}
+
+/// The input and the details of a batch after `version` erasures. Those that race differ in `ulid`.
+#[doc(hidden)]
+pub fn batch_version(batch: BatchId, version: u32, ulid: u128) -> [ObjectKey; 2] {
+    ["input", "details"].map(|name| {
+        ObjectKey(format!(
+            "{BATCHES}{batch}/{version}-{name}-{ulid:032x}.json"
+        ))
+    })
+}
+
 /// The ULID that was drawn for an object of a project or batch.
 pub fn ulid_of(key: &ObjectKey) -> Option<u128> {
     match key.0.strip_prefix(BATCHES) {
-        Some(name) => name
+        Some(name) if version_of(key).is_none() => name
             .split_once('/')?
             .0
             .parse()
             .ok()
             .map(|BatchId(ulid)| ulid),
-        None => u128::from_str_radix(key.0.strip_suffix(".json")?.rsplit_once('-')?.1, 16).ok(),
+        _ => u128::from_str_radix(key.0.strip_suffix(".json")?.rsplit_once('-')?.1, 16).ok(),
     }
 }
 

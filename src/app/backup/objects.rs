@@ -116,8 +116,47 @@ pub(super) async fn restore(
             state.library.projects.insert(id, Arc::new(project));
         }
     }
+    adopt_erasures(store, state).await?;
     losses.extend(missing_objects(store, state).await?);
     Ok(losses)
+}
+
+/// Gives each finished batch its newest stored input. An erasure since the backup has deleted the one that `state` names.
+async fn adopt_erasures(store: &dyn ObjectStore, state: &mut State) -> Result<(), StoreError> {
+    let mut rewritten = store.list(keys::BATCHES).await?;
+    rewritten.retain(|object| keys::version_of(&object.key).is_some());
+    for (id, mut batch) in state.library.batches.clone() {
+        let inputs = rewritten.iter().filter_map(|object| {
+            let version = keys::version_of(&object.key)?;
+            let [input, details] = keys::batch_version(id, version, keys::ulid_of(&object.key)?);
+            (input == object.key).then_some((version, input, details))
+        });
+        let Some((version, input, details)) = inputs.max() else {
+            continue;
+        };
+        if batch.status.is_terminal()
+            && Some(version) > keys::version_of(&batch.new.input.key)
+            && let Some(input) = reference(store, input).await?
+        {
+            let new = Arc::make_mut(&mut Arc::make_mut(&mut batch).new);
+            new.input = input;
+            new.details = reference(store, details).await?;
+            state.library.batches.insert(id, batch);
+        }
+    }
+    Ok(())
+}
+
+async fn reference(
+    store: &dyn ObjectStore,
+    key: ObjectKey,
+) -> Result<Option<ObjectRef>, StoreError> {
+    let content = read(store, &key).await?;
+    Ok(content.map(|content| ObjectRef {
+        key,
+        sha256: digest(&content),
+        size: content.len() as u64,
+    }))
 }
 
 /// Drops a project's `lost` versions. If its newest is among them, the newest stored version takes its place.
@@ -235,4 +274,53 @@ async fn missing_objects(
         .try_filter_map(|loss| async move { Ok(loss) })
         .try_collect()
         .await
+}
+
+#[cfg(test)]
+mod tests {
+    use cluster::command::{Command, Stamped};
+    use cluster::model::{BatchId, JobId, Level, LogIndex, LogTime, NewBatch};
+
+    use super::*;
+    use crate::store::LocalStore;
+
+    #[tokio::test]
+    async fn a_backup_from_before_an_erasure_gets_the_newest_input() {
+        const BATCH: BatchId = BatchId(1);
+        let directory = tempfile::tempdir().unwrap();
+        let store = LocalStore::open(directory.path()).unwrap();
+        let put = async |key: ObjectKey| store.put(key, "rows".into()).await.unwrap();
+        let new = NewBatch {
+            id: BATCH,
+            workspace: "w".into(),
+            input: put(keys::batch_input(BATCH)).await,
+            details: None,
+            rows: 1,
+            project: None,
+            assets: Vec::new(),
+            webhook_url: None,
+            row_events: false,
+            inherited: vec![(0, JobId(7))],
+            idempotency: None,
+        };
+        store.delete(&new.input.key).await.unwrap();
+        let mut state = State::default();
+        state.level = Level::LATE_USAGE;
+        let stamped = Stamped {
+            at: LogTime(1),
+            ran: None,
+            command: Command::CreateBatch(new),
+        };
+        state.apply(LogIndex(1), stamped);
+        for version in [9, 10] {
+            let [input, details] = keys::batch_version(BATCH, version, 5);
+            let input = put(input).await;
+            let details = put(details).await;
+            let mut restored = state.clone();
+            adopt_erasures(&store, &mut restored).await.unwrap();
+            let batch = &restored.library.batches[&BATCH].new;
+            assert_eq!((&batch.input, &batch.details), (&input, &Some(details)));
+            assert!(missing_objects(&store, &restored).await.unwrap().is_empty());
+        }
+    }
 }

@@ -60,6 +60,7 @@ export type BatchExtreme = { column: string; kind: string; row: number; size: nu
 export type BatchList = { data: Batch[]; has_more: boolean; next_cursor?: string | null };
 export type BatchRef = { id: string; row: number };
 export type BatchRow = {
+  erased: boolean;
   render?: Render | null;
   row: number;
   status: "queued" | "processing" | "completed" | "failed" | "cancelled";

@@ -139,7 +139,7 @@ impl Inputs {
 
 impl Edge {
     /// A batch that still has its input, or a 410.
-    fn batch_with_input(&self, id: BatchId) -> Result<Arc<RenderBatch>, ApiError> {
+    pub(super) fn batch_with_input(&self, id: BatchId) -> Result<Arc<RenderBatch>, ApiError> {
         let message = match self.state().library.batches.get(&id) {
             Some(batch) if !batch.is_purged => return Ok(Arc::clone(batch)),
             Some(_) => "The batch was purged.",

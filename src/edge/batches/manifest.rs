@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::CONCURRENT_ROWS;
 use super::inputs::{Excerpt, Reader};
-use super::read::row_of;
+use super::read::{latest_status, row_of};
 use super::stored::{Index, Part};
 use crate::context::Edge;
 use crate::describe::warnings;
@@ -187,7 +187,7 @@ async fn results(
             .map(|warning| format!("{} [{}]", warning.message, warning.code))
             .collect();
         (*state, *notes) = (
-            json!(job.status.name()),
+            json!(latest_status(status, &job).name()),
             json!((!lines.is_empty()).then(|| lines.join("; "))),
         );
         *error = json!(

@@ -5,6 +5,7 @@ mod cost;
 pub(super) mod create;
 mod draft;
 mod dry_run;
+mod erase;
 mod feed;
 mod hold;
 mod inputs;
@@ -25,6 +26,8 @@ use cluster::model::{BatchId, JobId};
 use cluster::state::{Job, RenderBatch};
 use serde::{Deserialize, Serialize};
 
+pub use erase::delete_erased;
+pub(super) use erase::erase_row;
 pub use feed::feed_batches;
 pub(super) use hold::rows_awaiting_capacity;
 pub(super) use inputs::Inputs;

@@ -7,7 +7,7 @@ use axum::extract::{Path, State};
 use axum::response::Response;
 use axum::{Extension, Json};
 use cluster::model::{JobId, JobStatus};
-use cluster::state::RenderBatch;
+use cluster::state::{Job, RenderBatch};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -86,7 +86,7 @@ struct CountsBody {
     completed: u32,
     /// Rows that failed.
     failed: u32,
-    /// Rows that were cancelled, or that a stopped batch never submitted.
+    /// Rows that were cancelled, that a stopped batch never submitted, or that were erased before a retry.
     cancelled: u32,
 }
 
@@ -108,6 +108,15 @@ pub(super) fn row_of(batch: &RenderBatch, index: u32) -> (Option<JobId>, JobStat
         Some((job, status)) => (Some(*job), *status),
         None if batch.status.is_terminal() => (None, JobStatus::Cancelled),
         None => (None, JobStatus::Queued),
+    }
+}
+
+/// The status of a row that had `status`. A final one stands: in a retry, an erased row is cancelled whatever its render.
+pub(super) fn latest_status(status: JobStatus, render: &Job) -> JobStatus {
+    if status.is_terminal() {
+        status
+    } else {
+        render.status
     }
 }
 

@@ -4,25 +4,26 @@ use std::sync::Arc;
 
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
-use cluster::command::{Command, Outcome};
-use cluster::model::{BatchId, IdempotencyRow, JobId, NewBatch};
+use cluster::command::{Command, Outcome, Rejection};
+use cluster::model::{BatchId, IdempotencyRow, JobId, Level, NewBatch};
 use cluster::state::RenderBatch;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 
 use super::create::{keys_of, respond, store};
 use super::read::{BatchBody, completed_rows};
+use super::stored::subject;
 use super::{CONCURRENT_ROWS, OVERHEAD_BYTES};
 use crate::composition::Json;
 use crate::context::Edge;
 use crate::creation::{Creation, Prologue};
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::Accepts;
-use crate::projects::size_of_object;
+use crate::projects::{lost, size_of_object};
 use crate::template::Fields;
 
 /// Retry a finished batch.
 ///
-/// Creates a batch that inherits the completed rows whose outputs still exist, and renders the others.
+/// Creates a batch that inherits the completed rows whose outputs still exist, and renders the others, except erased ones.
 #[utoipa::path(post, path = "/v1/batches/{id}/retry", tag = "batches", operation_id = "retry_batch",
     params(
         ("id" = String, Path, description = "Batch ID"),
@@ -76,9 +77,16 @@ async fn propose_copy(
     let workspace = &batch.new.workspace;
     let bytes = size_of_object(&batch.new.input) + OVERHEAD_BYTES;
     let _memory = edge.memory.new_rows.take(workspace, bytes).await;
-    let (input, _) = edge.whole_input(&batch.new).await?;
+    let (input, index) = edge.whole_input(&batch.new).await?;
     let details = edge.batch_details(&batch).await?;
-    let inherited = rows_with_outputs(edge, &batch).await?;
+    let mut inherited = rows_with_outputs(edge, &batch).await?;
+    inherited.retain(|(row, _)| !index.is_erased(*row));
+    // The input knows them also after their renders have expired, or an older backup was restored.
+    let mut erased = Vec::from_iter(batch.rows.iter().map(|(row, (job, _))| (*row, *job)));
+    erased.retain(|(row, _)| index.is_erased(*row));
+    if !erased.is_empty() {
+        edge.require_level("retry a batch with erased rows", Level::ERASURE)?;
+    }
     let id = BatchId(edge.fresh_ulid().0);
     let (input, details) = store(edge, workspace, id, input, &details).await?;
     let keys = keys_of(&input, details.as_ref());
@@ -90,10 +98,20 @@ async fn propose_copy(
         idempotency,
         ..NewBatch::clone(&batch.new)
     };
-    Ok((
-        id,
-        edge.propose_with(Command::CreateBatch(new), &keys).await?,
-    ))
+    let command = if edge.state().level < Level::ERASURE {
+        Command::CreateBatch(new)
+    } else {
+        let source = (batch.new.id, batch.new.input.key.clone());
+        Command::RetryBatch {
+            new,
+            source,
+            erased,
+        }
+    };
+    match edge.propose_with(command, &keys).await? {
+        Outcome::Rejected(Rejection::StaleVersion) => Err(lost(&subject(&batch.new))),
+        outcome => Ok((id, outcome)),
+    }
 }
 
 async fn rows_with_outputs(

@@ -15,7 +15,7 @@ use utoipa::ToSchema;
 
 use super::inputs::Reader;
 use super::manifest::{Format, Manifest};
-use super::read::row_of;
+use super::read::{latest_status, row_of};
 use super::stored::Part;
 use crate::body::{RenderBody, status_schema};
 use crate::context::Edge;
@@ -41,9 +41,11 @@ struct RowBody {
     /// Status of its render.
     #[schema(schema_with = status_schema)]
     status: &'static str,
-    /// The row's own values; null after a purge, or if they cannot be read.
+    /// The row's own values; null after a purge of the batch or an erasure, or if they cannot be read.
     #[schema(value_type = Option<Object>)]
     values: Option<Box<RawValue>>,
+    /// Whether `erase_row` has removed its values.
+    erased: bool,
     /// Its render; null until it is submitted, and after it has expired.
     render: Option<RenderBody>,
 }
@@ -106,12 +108,16 @@ pub(crate) async fn rows(
         let (job, status) = row_of(&batch, index);
         async move {
             let (render, status) = match job.and_then(|id| edge.state().jobs.get(&id).cloned()) {
-                Some(job) => (Some(edge.describe_item(&job).await?), job.status),
+                Some(job) => (
+                    Some(edge.describe_item(&job).await?),
+                    latest_status(status, &job),
+                ),
                 None => (None, status),
             };
             Ok::<_, ApiError>(Some(RowBody {
                 row: index + 1,
                 status: status.name(),
+                erased: matches!(values, Some(None)),
                 values: values.flatten(),
                 render,
             }))

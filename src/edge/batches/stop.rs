@@ -4,12 +4,12 @@ use axum::Json;
 use axum::extract::{Path, State};
 use cluster::command::{Command, Outcome, Rejection};
 
+use super::delete_erased;
 use super::read::BatchBody;
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::Workspace;
 use crate::params::Params;
-use crate::store::keys;
 
 async fn commit(edge: &Edge, operation: &str, command: Command) -> Result<(), ApiError> {
     let reason = match edge.propose(command).await? {
@@ -87,7 +87,7 @@ pub(crate) async fn purge(
     params.only(&[])?;
     let batch = edge.batch(&workspace, &id)?.new.id;
     commit(&edge, "purge", Command::PurgeBatch { batch, workspace }).await?;
-    edge.parts.store.delete(&keys::batch_input(batch)).await?;
     let batch = edge.batch_caught_up(batch, |batch| batch.is_purged).await?;
+    delete_erased(&*edge.parts.store, &edge.state(), batch.new.id, &[]).await?;
     Ok(Json(edge.describe_batch(&batch).await?))
 }

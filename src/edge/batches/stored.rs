@@ -3,13 +3,15 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use bytes::Bytes;
 use cluster::model::{Digest, NewBatch};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use crate::error::ApiError;
-use crate::projects::{decode, lost};
+use crate::projects::{decode, encode, lost};
 use crate::store::digest;
+use crate::template::Row;
 
 /// The unit in which an input is read again, verified and cached.
 pub(super) const BLOCK_BYTES: usize = 256 << 10;
@@ -48,6 +50,22 @@ impl<'a> RawInput<'a> {
 /// What errors call a batch's input.
 pub(super) fn subject(batch: &NewBatch) -> String {
     format!("the template and rows of {}", batch.id)
+}
+
+/// An input without the cells and file name of the row at `index`, and what messages call that row.
+pub(super) fn without_row(
+    bytes: &[u8],
+    batch: &NewBatch,
+    index: u32,
+) -> Result<(Bytes, String), ApiError> {
+    let mut input = RawInput::of(bytes, batch)?;
+    input.file_names.remove(&index);
+    let text = input.table.rows[index as usize].take();
+    let row = text.and_then(|text| serde_json::from_str::<Row>(text.get()).ok());
+    Ok((
+        encode(&input)?,
+        row.unwrap_or_default().name(index as usize),
+    ))
 }
 
 /// A JSON value within an input.
@@ -98,6 +116,10 @@ impl Index {
             blocks: blocks.map(|block| (block.len(), digest(block))).collect(),
             ranges: ranges.collect(),
         })
+    }
+
+    pub(super) fn is_erased(&self, row: u32) -> bool {
+        !self.ranges.contains_key(&Part::Row(row))
     }
 
     /// The bytes of a part, which are none if it does not exist.

@@ -20,6 +20,6 @@ pub(super) use download::{
 pub(super) use events::{__path_events, events};
 pub(super) use list::{__path_list, list};
 pub use purge::purge_render;
-pub(super) use purge::{__path_purge, purge, purge_job};
+pub(super) use purge::{__path_purge, finish_purge, purge, purge_job};
 pub(super) use read::{__path_read, read, read_job};
 pub(super) use submit::{__path_submit, respond, submit, submit_again};

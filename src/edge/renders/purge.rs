@@ -6,6 +6,7 @@ use cluster::command::{Command, Outcome, Rejection};
 use cluster::model::{JobId, Level};
 use cluster::state::Job;
 
+use crate::batches::erase_row;
 use crate::body::RenderBody;
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
@@ -23,12 +24,16 @@ use crate::store::{self, ObjectStore, StoreError, keys};
     path = "/v1/renders/{id}/purge",
     tag = "renders",
     operation_id = "purge_render",
-    params(("id" = String, Path, description = "Render ID")),
+    params(
+        ("id" = String, Path, description = "Render ID"),
+        ("erase_row" = Option<bool>, Query, description = "`true` also erases the render's row from its finished batch"),
+    ),
     responses(
         (status = 200, body = RenderBody, description = "The render, now without output URLs"),
         (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
         (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 409, body = ErrorBody, description = "`invalid_state`: the render or its delivery to `destination` is unfinished"),
+        (status = 409, body = ErrorBody, description = "`invalid_state`: the render or its delivery to `destination` is unfinished; with `erase_row`, it has no finished batch"),
+        (status = 410, body = ErrorBody, description = "`artifact_expired`: with `erase_row`, the batch's input is lost"),
         (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
     )
 )]
@@ -38,22 +43,33 @@ pub(crate) async fn purge(
     RenderId(id): RenderId,
     params: Params,
 ) -> Result<Json<RenderBody>, ApiError> {
-    params.only(&[])?;
-    purge_job(&edge, &*edge.job(&workspace, id)?).await
+    let params = params.only(&["erase_row"])?;
+    let erases_row = params.choice("erase_row", &[("true", true), ("false", false)])?;
+    let job = edge.job(&workspace, id)?;
+    if erases_row != Some(true) {
+        return purge_job(&edge, &job).await;
+    }
+    erase_row(&edge, &job).await?;
+    describe_purged(&edge, id).await
 }
 
 /// The same for a render or a task.
 pub(crate) async fn purge_job(edge: &Edge, job: &Job) -> Result<Json<RenderBody>, ApiError> {
+    let command = Command::PurgeRender {
+        job: job.id,
+        workspace: job.workspace.clone(),
+    };
+    let operation = format!("purge the {}", crate::tasks::noun(job));
+    let outcome = edge.propose_if_supported(&operation, command).await?;
+    finish_purge(edge, job, outcome).await?;
+    describe_purged(edge, job.id).await
+}
+
+/// Deletes the job's files, if its purge was accepted.
+pub(crate) async fn finish_purge(edge: &Edge, job: &Job, outcome: Outcome) -> Result<(), ApiError> {
     let (id, workspace, status) = (job.id, &job.workspace, job.status.name());
     let noun = crate::tasks::noun(job);
-    let command = Command::PurgeRender {
-        job: id,
-        workspace: workspace.clone(),
-    };
-    match edge
-        .propose_if_supported(&format!("purge the {noun}"), command)
-        .await?
-    {
+    match outcome {
         Outcome::Accepted => {}
         Outcome::Rejected(Rejection::UnknownJob) => return Err(ApiError::not_found(noun)),
         Outcome::Rejected(Rejection::Unfinished) => {
@@ -75,9 +91,12 @@ pub(crate) async fn purge_job(edge: &Edge, job: &Job) -> Result<Json<RenderBody>
     // If this fails or is interrupted, the leader completes the queued deletion.
     match purge_render(edge.parts.store.as_ref(), edge.state().level, workspace, id).await {
         // The files are gone, and the outline is stored once there is space.
-        Ok(()) | Err(StoreError::Full) => {}
-        Err(error) => return Err(error.into()),
+        Ok(()) | Err(StoreError::Full) => Ok(()),
+        Err(error) => Err(error.into()),
     }
+}
+
+async fn describe_purged(edge: &Edge, id: JobId) -> Result<Json<RenderBody>, ApiError> {
     edge.once(|state| state.is_purged(id).then_some(())).await?;
     Ok(Json(
         edge.describe(&edge.caught_up(id, |_| true).await?).await?,

@@ -112,7 +112,7 @@ pub(super) struct Contents {
 }
 
 impl Contents {
-    /// Finds the outputs of a finished batch.
+    /// Finds the outputs of a finished batch, except those of erased rows.
     ///
     /// # Errors
     /// 410 if the input is gone, or if an output is and `on_expired` does not skip it; 503 if the store is unavailable.
@@ -121,8 +121,9 @@ impl Contents {
         batch: &Arc<RenderBatch>,
         on_expired: OnExpired,
     ) -> Result<Self, ApiError> {
-        edge.index(batch.new.id).await?;
-        let completed = completed_rows(batch);
+        let input = edge.index(batch.new.id).await?;
+        let mut completed = completed_rows(batch);
+        completed.retain(|(row, _)| !input.is_erased(*row));
         let mut found = stream::iter(completed.clone())
             .map(|(index, id)| Output::find(edge.clone(), id, index, batch.new.rows))
             .buffered(CONCURRENT_ROWS);

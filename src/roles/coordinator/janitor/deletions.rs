@@ -1,6 +1,8 @@
 //! Carries out queued deletions. The edge deletes most files within the request; this covers a crash or a store failure
 //! there, and the sources. Also deletes the sources of failed uploads and imports.
 
+mod erasures;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -118,6 +120,7 @@ impl Sources {
         let mut parts = Parts::of(state, &self.deletions.finished);
         let mut remainder = Remainder::default();
         let downloads = self.purge_files(&parts, state.level, &mut remainder).await;
+        self.purge_erased(state, &mut remainder).await;
         parts.sources.extend(downloads);
         self.purge_sources(&parts, state, mark, &mut remainder)
             .await;
