@@ -221,6 +221,20 @@ async fn a_lost_output_is_an_error_unless_it_is_skipped() {
 }
 
 #[tokio::test]
+async fn a_retry_renders_a_lost_output_again() {
+    for loss in [Loss::Deleted, Loss::Truncated] {
+        let mut batch = Batch::start(2).await;
+        let first = batch.complete("a.mp4", VIDEO).await;
+        batch.complete("b.mp4", VIDEO).await;
+        batch.lose(first, loss).await;
+        let retry = format!("{}/retry", batch.path);
+        batch.path = path_of(&batch.world.ask("POST", &retry, None).await);
+        batch.complete("again.mp4", VIDEO).await;
+        assert_eq!(batch.archive("").await.names(), ["again.mp4", "b.mp4"]);
+    }
+}
+
+#[tokio::test]
 async fn a_purge_ends_earlier_urls() {
     let batch = Batch::start(1).await;
     let job = batch.complete("a.mp4", VIDEO).await;

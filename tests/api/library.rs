@@ -59,6 +59,45 @@ async fn an_unreadable_object_breaks_no_list() {
 }
 
 #[tokio::test]
+async fn a_lost_input_or_project_version_is_a_410_that_names_it() {
+    for content in [None, Some("damaged")] {
+        let world = World::new();
+        let project = project(&world, &template()).await;
+        let batch = path_of(&world.post("/v1/batches", &request(2)).await);
+        world.store.objects.lock().unwrap().retain(|_, bytes| {
+            *bytes = content.unwrap_or_default().into();
+            content.is_some()
+        });
+        let batch_id = batch.rsplit('/').next().unwrap();
+        let project_id = project.rsplit('/').next().unwrap();
+        feed(&world);
+        let failed = world.get(&format!("{batch}?wait=60")).await.json();
+        assert_eq!(failed["error"]["code"], "artifact_expired");
+        for (method, path, id) in [
+            ("GET", format!("{batch}/manifest"), batch_id),
+            ("GET", format!("{batch}/download"), batch_id),
+            ("POST", format!("{batch}/retry"), batch_id),
+            ("GET", project.clone(), project_id),
+            ("POST", format!("{project}/renders"), project_id),
+            ("POST", format!("{project}/preview"), project_id),
+        ] {
+            assert_has(&world.ask(method, &path, None).await, 410, id);
+        }
+        let edit = format!("{project}/ops");
+        for (path, body) in [
+            (edit.as_str(), json!({"ops": [{"op": "set_direction"}]})),
+            ("/v1/projects", json!({"source_project_id": project_id})),
+            (
+                "/v1/batches",
+                json!({"project_id": project_id, "rows": [{}]}),
+            ),
+        ] {
+            assert_has(&world.post(path, &body).await, 410, project_id);
+        }
+    }
+}
+
+#[tokio::test]
 async fn large_inputs_are_not_read_again_for_every_row() {
     let world = World::with(|config| config.limits.queued_per_workspace = 4);
     let query = project(&world, &template())
@@ -86,6 +125,8 @@ async fn large_inputs_are_not_read_again_for_every_row() {
         }
     }
     assert!(world.store.bytes_read.load(Ordering::SeqCst) < 1 << 20);
+    // The first page of each batch, and the blocks around it.
+    assert!(world.store.bytes_streamed.load(Ordering::SeqCst) < 6 << 20);
 }
 
 /// A template whose `element` is repeated over 1,000 items, and dropped every time.

@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, mpsc};
 use std::thread::ThreadId;
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use cluster::command::{Command, Outcome, Stamped};
 use cluster::model::{Level, LogIndex};
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use tokio::sync::watch;
+use tokio::sync::{oneshot, watch};
 
 use super::world::StillClock;
 
@@ -33,6 +33,13 @@ pub(crate) struct Log {
     pub(crate) delay: Arc<AtomicU64>,
     /// The threads that applied state was read on.
     pub(crate) readers: Arc<Mutex<HashSet<ThreadId>>>,
+    trap: Arc<Mutex<Option<Trap>>>,
+}
+
+/// Blocks the next thread but the test's that reads applied state.
+struct Trap {
+    test: ThreadId,
+    caught: oneshot::Sender<mpsc::Sender<()>>,
 }
 
 impl Log {
@@ -47,7 +54,16 @@ impl Log {
             is_cut_off: Arc::default(),
             delay: Arc::default(),
             readers: Arc::default(),
+            trap: Arc::default(),
         }
+    }
+
+    /// Waits until a job on a pool reads applied state, and blocks it until the result is dropped.
+    pub(crate) async fn block_next_job(&self) -> mpsc::Sender<()> {
+        let (caught, release) = oneshot::channel();
+        let test = std::thread::current().id();
+        *self.trap.lock().expect("no test panics in here") = Some(Trap { test, caught });
+        release.await.expect("the log exists")
     }
 
     /// Takes over what another log has made.
@@ -99,6 +115,16 @@ impl Coordinator for Log {
 
     fn state(&self) -> Arc<State> {
         let reader = std::thread::current().id();
+        let trap = self
+            .trap
+            .lock()
+            .expect("no test panics in here")
+            .take_if(|trap| trap.test != reader);
+        if let Some(trap) = trap {
+            let (release, released) = mpsc::channel();
+            drop(trap.caught.send(release));
+            let _ = released.recv();
+        }
         let mut readers = self.readers.lock().expect("no test panics in here");
         readers.insert(reader);
         self.state.lock().expect("no test panics in here").clone()

@@ -16,6 +16,7 @@ use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream};
 use futures::{FutureExt, StreamExt, TryStreamExt};
 use sha2::{Digest as _, Sha256};
+use tokio::sync::oneshot;
 
 /// How long a read takes that fails.
 const FAILS_AFTER: Duration = Duration::from_millis(200);
@@ -36,6 +37,10 @@ pub(crate) struct MemoryStore {
     pub(crate) unreadable: Mutex<Option<&'static str>>,
     /// Bytes of the objects that were read whole.
     pub(crate) bytes_read: AtomicUsize,
+    /// Bytes of the streamed reads.
+    pub(crate) bytes_streamed: AtomicUsize,
+    /// The next whole read of an object returns only once this resolves.
+    stall: Mutex<Option<BoxFuture<'static, ()>>>,
     /// Reads that have failed because of `unreadable`.
     pub(crate) failed_reads: AtomicUsize,
     /// A streamed read of more bytes than this fails after them.
@@ -54,6 +59,8 @@ impl MemoryStore {
             used: AtomicU64::new(0),
             unreadable: Mutex::default(),
             bytes_read: AtomicUsize::new(0),
+            bytes_streamed: AtomicUsize::new(0),
+            stall: Mutex::default(),
             failed_reads: AtomicUsize::new(0),
             reads_fail_after: AtomicUsize::new(usize::MAX),
             rival: Mutex::default(),
@@ -63,6 +70,18 @@ impl MemoryStore {
     pub(crate) fn keys(&self) -> Vec<String> {
         let objects = self.objects.lock().expect("no test panics in here");
         objects.keys().map(|key| key.0.clone()).collect()
+    }
+
+    /// Waits for the next whole read, and stalls it until the result is dropped.
+    pub(crate) async fn stall_next_read(&self) -> oneshot::Sender<()> {
+        let (started, start) = oneshot::channel();
+        let stall = async move {
+            let (release, released) = oneshot::channel::<()>();
+            drop(started.send(release));
+            let _ = released.await;
+        };
+        *self.stall.lock().expect("no test panics in here") = Some(stall.boxed());
+        start.await.expect("the store exists")
     }
 
     fn stored(&self, key: &ObjectKey) -> Result<Bytes, StoreError> {
@@ -166,6 +185,7 @@ impl ObjectStore for MemoryStore {
             let reset = StoreError::Io(std::io::ErrorKind::ConnectionReset.into());
             let failure = (part.len() > limit).then_some(Err(reset));
             part.truncate(limit);
+            self.bytes_streamed.fetch_add(part.len(), Ordering::SeqCst);
             let chunks = Vec::from_iter(part.chunks(CHUNK).map(|chunk| Ok(part.slice_ref(chunk))));
             Ok(stream::iter(chunks.into_iter().chain(failure)).boxed())
         }
@@ -198,6 +218,10 @@ impl ObjectStore for MemoryStore {
             }
             let bytes = self.stored(key)?;
             self.bytes_read.fetch_add(bytes.len(), Ordering::SeqCst);
+            let stall = self.stall.lock().expect("no test panics in here").take();
+            if let Some(stall) = stall {
+                stall.await;
+            }
             Ok(bytes)
         }
         .boxed()

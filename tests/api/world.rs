@@ -88,7 +88,7 @@ impl World {
     }
 
     pub(crate) fn with(adjust: impl FnOnce(&mut EdgeConfig)) -> Self {
-        Self::within(Guard::new(true), adjust)
+        Self::within(Guard::new(true), None, adjust)
     }
 
     /// In the hosted dialect.
@@ -98,11 +98,19 @@ impl World {
 
     /// With the network guard on.
     pub(crate) fn guarded() -> Self {
-        Self::within(Guard::new(false), |_| {})
+        Self::within(Guard::new(false), None, |_| {})
     }
 
-    fn within(guard: Guard, adjust: impl FnOnce(&mut EdgeConfig)) -> Self {
-        let store = Arc::new(MemoryStore::new());
+    /// Another edge with the same log and store.
+    pub(crate) fn second_edge(&self) -> Self {
+        Self::within(Guard::new(true), Some(self), |_| {})
+    }
+
+    fn within(guard: Guard, peer: Option<&Self>, adjust: impl FnOnce(&mut EdgeConfig)) -> Self {
+        let store = peer.map_or_else(
+            || Arc::new(MemoryStore::new()),
+            |peer| Arc::clone(&peer.store),
+        );
         let mut config = EdgeConfig {
             public_url: None,
             listen_url: "http://127.0.0.1:8080".to_owned(),
@@ -141,7 +149,10 @@ impl World {
         };
         adjust(&mut config);
         let clock = Arc::new(StillClock(AtomicU64::new(START)));
-        let coordinator = Arc::new(Log::new(Arc::clone(&clock)));
+        let coordinator = peer.map_or_else(
+            || Arc::new(Log::new(Arc::clone(&clock))),
+            |peer| Arc::clone(&peer.coordinator),
+        );
         let observer = Arc::new(Sights::default());
         let draining = CancellationToken::new();
         let edge = Edge::new(Parts {
