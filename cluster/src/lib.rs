@@ -26,6 +26,7 @@ mod digest;
 mod raft;
 pub mod replica;
 pub mod state;
+mod state_size;
 
 pub use coordinator::Coordinator;
 pub use framelane_types::{self as model, disk_space};

@@ -9,8 +9,10 @@ use serde_json::Value;
 
 use super::ConfigFlags;
 
-/// How long a server may take to answer. A new coordinator needs a while for the log.
+/// How long a server may take to answer.
 const TIMEOUT: Duration = Duration::from_secs(100);
+/// Adding a coordinator takes longer with a larger state. The server has its own timeout, which this must exceed.
+const JOIN_TIMEOUT: Duration = Duration::from_secs(3600);
 /// A server that takes longer to answer a read is frozen.
 const READ_TIMEOUT: Duration = Duration::from_secs(15);
 
@@ -108,6 +110,8 @@ impl AdminApi {
     ) -> anyhow::Result<Value> {
         let timeout = if method == Method::GET {
             READ_TIMEOUT
+        } else if path.starts_with("/admin/v1/raft/members?") {
+            JOIN_TIMEOUT
         } else {
             TIMEOUT
         };

@@ -22,6 +22,7 @@ use crate::command::{Command, Outcome};
 use crate::model::{Level, NodeId};
 use crate::raft::{Member, Reserve};
 use crate::replica::GroupReport;
+use crate::state_size::join_time;
 
 /// A change of who belongs to the group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -182,7 +183,8 @@ impl Group {
             return self.change_here(change).await;
         }
         let address = self.leader_elsewhere().ok_or(ChangeError::NoLeader)?;
-        change_at(&**link, &address, &change).await
+        let join_time = join_time(&self.member.state());
+        change_at(&**link, &address, &change, join_time).await
     }
 
     async fn change_here(&self, change: Change) -> Result<(), ChangeError> {

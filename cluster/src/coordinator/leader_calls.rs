@@ -119,14 +119,21 @@ pub(crate) async fn read_at(
     point.ok()?.ok()
 }
 
-/// Has the leader at `address` change who the members are.
+/// Has the leader at `address` change who the members are. A new member may take `join_time` for the state.
 pub(crate) async fn change_at(
     link: &dyn MemberLink,
     address: &str,
     change: &Change,
+    join_time: Duration,
 ) -> Result<(), ChangeError> {
-    let changed: Result<Result<(), ChangeError>, LinkError> =
-        ask(link, address, MemberCall::Change, change, CHANGE_LIMIT).await;
+    let changed: Result<Result<(), ChangeError>, LinkError> = ask(
+        link,
+        address,
+        MemberCall::Change,
+        change,
+        CHANGE_LIMIT + join_time,
+    )
+    .await;
     changed.unwrap_or_else(|error| match error {
         LinkError::NotSent(_) => Err(ChangeError::NoLeader),
         LinkError::Unknown(_) => Err(ChangeError::Unknown),

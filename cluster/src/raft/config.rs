@@ -3,18 +3,37 @@
 use std::ops::Range;
 use std::time::Duration;
 
+use openraft::raft::InstallSnapshotRequest;
 use openraft::{Config, SnapshotPolicy};
 
+use super::TypeConfig;
 use super::compaction::{KEPT_ENTRIES, SNAPSHOT_ENTRIES};
 use crate::coordinator::Timing;
+use crate::state_size::install_time;
 
 /// Each process draws a time from this once, in milliseconds. The end of the range is also the
 /// lease of a leader: a follower that gets no heartbeat stands after the lease and its draw, so
 /// after 1.6 to 2 seconds of silence.
 pub(super) const ELECTION: Range<u64> = 600..1_000;
 
-/// Within this a snapshot chunk is sent, and the last one installed, in milliseconds.
-const INSTALL_SNAPSHOT: u64 = 10_000;
+/// The timeout for sending a chunk of a snapshot.
+const SNAPSHOT_CHUNK: Duration = Duration::from_secs(10);
+
+/// openraft has one timeout for all chunks, in milliseconds. It must not end before any [`chunk_timeout`].
+const ANY_CHUNK: u64 = 86_400_000;
+
+/// The timeout of a chunk. The response to the last one follows the installation of the whole snapshot.
+pub(super) fn chunk_timeout(
+    chunk: &InstallSnapshotRequest<TypeConfig>,
+    timing: Timing,
+) -> Duration {
+    let transfer = timing.scale(SNAPSHOT_CHUNK);
+    if chunk.done {
+        transfer + install_time(chunk.offset + chunk.data.len() as u64)
+    } else {
+        transfer
+    }
+}
 
 /// The configuration of a member, with all times scaled by `timing`. It is to be validated.
 pub(super) fn configuration(cluster: &str, election: Range<u64>, timing: Timing) -> Config {
@@ -25,7 +44,7 @@ pub(super) fn configuration(cluster: &str, election: Range<u64>, timing: Timing)
         heartbeat_interval: scaled(Timing::MIN_HEARTBEAT),
         election_timeout_min: scaled(Duration::from_millis(election.start)),
         election_timeout_max: scaled(Duration::from_millis(election.end)),
-        install_snapshot_timeout: scaled(Duration::from_millis(INSTALL_SNAPSHOT)),
+        install_snapshot_timeout: ANY_CHUNK,
         snapshot_policy: SnapshotPolicy::LogsSinceLast(SNAPSHOT_ENTRIES),
         max_in_snapshot_log_to_keep: KEPT_ENTRIES,
         ..Config::default()
@@ -35,6 +54,30 @@ pub(super) fn configuration(cluster: &str, election: Range<u64>, timing: Timing)
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::raft::{RaftSnapshotMeta, RaftVote};
+
+    fn last_chunk(offset: u64) -> InstallSnapshotRequest<TypeConfig> {
+        InstallSnapshotRequest {
+            vote: RaftVote::default(),
+            meta: RaftSnapshotMeta::default(),
+            offset,
+            data: Vec::new(),
+            done: true,
+        }
+    }
+
+    #[test]
+    fn only_the_last_chunk_waits_for_the_installation() {
+        let timing = Timing::default();
+        let outer = configuration("c", ELECTION, timing).install_snapshot_timeout();
+        for (mebibytes, seconds) in [(1, 10), (552, 148), (1_656, 424)] {
+            let mut chunk = last_chunk(mebibytes << 20);
+            assert_eq!(chunk_timeout(&chunk, timing).as_secs(), seconds);
+            assert!(chunk_timeout(&chunk, timing) < outer);
+            chunk.done = false;
+            assert_eq!(chunk_timeout(&chunk, timing), SNAPSHOT_CHUNK);
+        }
+    }
 
     #[test]
     fn timeouts_are_proportional_to_the_heartbeat() {
@@ -50,7 +93,7 @@ mod tests {
                 config.heartbeat_interval,
                 config.election_timeout_min,
                 config.election_timeout_max,
-                config.install_snapshot_timeout,
+                u64::try_from(chunk_timeout(&last_chunk(0), timing).as_millis()).unwrap(),
             ];
             assert_eq!(times, expected);
         }

@@ -17,8 +17,9 @@ use tokio::time::timeout;
 
 use super::snapshot::Covered;
 use super::{RaftIoError, RaftLogId, RaftStorageError, RaftVote, StoreError, TypeConfig};
+use crate::state_size::install_time;
 
-/// A snapshot that is to be installed is durable within this, once there is space for it.
+/// A snapshot that is to be installed is durable within this and its [`install_time`], once there is space for it.
 const INSTALLED_WITHIN: Duration = Duration::from_secs(60);
 
 /// A log and how much of it the snapshot that counts covers.
@@ -44,6 +45,7 @@ impl<L: RaftLogStorage<TypeConfig>> CoveredLog<L> {
         let Some(upto) = self.purge else {
             return Ok(());
         };
+        let mut extension = Duration::ZERO;
         loop {
             let covers = self.covered.wait_for(|covered| covered.upto >= Some(upto));
             let covers = timeout(INSTALLED_WITHIN, covers).await;
@@ -53,6 +55,10 @@ impl<L: RaftLogStorage<TypeConfig>> CoveredLog<L> {
                 Ok(Err(_)) => "the snapshot store is closed",
                 // An error would end the process, which could not start again either.
                 Err(_) if self.covered.borrow().waits_for_space => continue,
+                Err(_) if extension < install_time(self.covered.borrow().received_bytes) => {
+                    extension += INSTALLED_WITHIN;
+                    continue;
+                }
                 Err(_) => "timed out installing a snapshot",
             };
             let error = StoreError::Closed(failure.to_owned());

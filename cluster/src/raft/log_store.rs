@@ -198,6 +198,8 @@ impl RaftLogReader<TypeConfig> for LogStore {
         &mut self,
         range: RB,
     ) -> Result<Vec<Entry<TypeConfig>>, RaftStorageError> {
+        // The replay of a long log at startup yields nowhere else.
+        tokio::task::coop::consume_budget().await;
         self.entries(range, usize::MAX)
     }
 

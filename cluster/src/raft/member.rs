@@ -143,13 +143,11 @@ impl Member {
         let storage = |error: StoreError| Error::Storage {
             reason: error.to_string(),
         };
-        let (log, machine) = open_storage(
-            &options.directory,
-            &options.reserve,
-            published,
-            Disk::default(),
-        )
-        .map_err(storage)?;
+        let directory = options.directory;
+        let reserve = Arc::clone(&options.reserve);
+        let open = move || open_storage(&directory, &reserve, published, Disk::default());
+        let opened = tokio::task::spawn_blocking(open).await;
+        let (log, machine) = opened.map_err(raft_error)?.map_err(storage)?;
         let timing = options
             .link
             .as_ref()

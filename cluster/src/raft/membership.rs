@@ -11,8 +11,9 @@ use super::member::raft_error;
 use super::{Member, Raft};
 use crate::coordinator::{ChangeError, Error};
 use crate::model::{LogIndex, NodeId};
+use crate::state_size::join_time;
 
-/// A new member has the log up to its own entry within this.
+/// A new member has the log up to its own entry within this and the [`join_time`].
 const CAUGHT_UP: Duration = Duration::from_secs(if cfg!(test) { 3 } else { 60 });
 
 /// A change that is not committed within this is unknown.
@@ -67,17 +68,24 @@ impl Member {
     /// Makes a process a member, and gives it its vote once it has the log up to the entry that says
     /// so. With its vote counts its absence, so one that does not answer must not have any.
     pub(crate) async fn add(&self, id: NodeId, address: &str) -> Result<(), ChangeError> {
-        let node = BasicNode::new(address);
-        let added = timeout(COMMITTED, self.raft.add_learner(id.0, node, false)).await;
-        let added = added.map_err(|_| ChangeError::Unknown)?;
-        let entry = added.map_err(refusal)?.log_id.index;
+        let status = self.status();
+        // A membership entry restarts every replication, and with it the transfer of a snapshot.
+        let entry = if status.learners.iter().any(|member| member.id == id) {
+            status.last_log_index.0
+        } else {
+            let node = BasicNode::new(address);
+            let added = timeout(COMMITTED, self.raft.add_learner(id.0, node, false)).await;
+            let added = added.map_err(|_| ChangeError::Unknown)?;
+            added.map_err(refusal)?.log_id.index
+        };
+        let limit = CAUGHT_UP + join_time(&self.state());
         let mut metrics = self.raft.metrics();
         let has_entry = metrics.wait_for(|metrics| {
             let replication = metrics.replication.as_ref();
             let known = replication.and_then(|replication| replication.get(&id.0));
             known.is_some_and(|known| known.is_some_and(|known| known.index >= entry))
         });
-        if !matches!(timeout(CAUGHT_UP, has_entry).await, Ok(Ok(_))) {
+        if !matches!(timeout(limit, has_entry).await, Ok(Ok(_))) {
             let problem = format!(
                 "timed out replicating the Raft log to {address}; it remains a learner: add it \
                  again, or remove member {id}"

@@ -18,6 +18,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::TypeConfig;
+use super::config::chunk_timeout;
 use super::handover::Handover;
 use super::wire::{Append, Appended, Fault, Installed, Voted};
 use crate::coordinator::{LinkError, MachineClock, MemberCall, MemberLink, Recipient, Voter, ask};
@@ -141,8 +142,10 @@ impl RaftNetwork<TypeConfig> for Link {
     async fn install_snapshot(
         &mut self,
         rpc: InstallSnapshotRequest<TypeConfig>,
-        option: RPCOption,
+        _option: RPCOption,
     ) -> Answer<InstallSnapshotResponse<u64>, InstallSnapshotError> {
+        let timing = self.link.as_ref().map(|link| link.timing());
+        let option = RPCOption::new(chunk_timeout(&rpc, timing.unwrap_or_default()));
         let installed: Installed = self.ask(MemberCall::Snapshot, &rpc, &option).await?;
         installed.map_err(|fault| match fault {
             Fault::Snapshot(error) => {

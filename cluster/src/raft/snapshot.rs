@@ -35,6 +35,8 @@ pub(super) struct Covered {
     pub(super) upto: Option<RaftLogId>,
     /// A snapshot that was received waits for space on the disk.
     pub(super) waits_for_space: bool,
+    /// The size of the last snapshot that was received, which may not be installed yet.
+    pub(super) received_bytes: u64,
 }
 
 /// Where snapshots are, and which one counts. Clones share both.
@@ -130,6 +132,7 @@ impl Snapshots {
         let covered = Covered {
             upto: record.as_ref().and_then(|record| record.meta.last_log_id),
             waits_for_space: false,
+            received_bytes: 0,
         };
         let snapshots = Self {
             directory,
@@ -186,6 +189,9 @@ impl Snapshots {
         received: SnapshotFile,
     ) -> Result<State, StoreError> {
         let received = Arc::new(self.take(received).await?);
+        let bytes = file_size(&received.path)?;
+        self.covered
+            .send_modify(|covered| covered.received_bytes = bytes);
         let read = self.with_space(|| {
             let received = Arc::clone(&received);
             self.disk.run(Step::Install, move || {
@@ -352,6 +358,11 @@ fn remove_others(directory: &Path, record: Option<&Record>, may_go: impl Fn(&str
             tracing::warn!(%error, path = %entry.path().display(), "failed to remove a snapshot");
         }
     }
+}
+
+fn file_size(path: &Path) -> Result<u64, StoreError> {
+    let metadata = fs::metadata(path).map_err(|error| StoreError::io(path, error))?;
+    Ok(metadata.len())
 }
 
 fn open_file(path: &Path) -> Result<File, StoreError> {

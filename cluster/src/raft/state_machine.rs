@@ -21,6 +21,7 @@ use crate::command::{Command, Outcome};
 use crate::digest;
 use crate::model::{LogIndex, UnknownLevel};
 use crate::state::State;
+use crate::state_size;
 
 /// Applied state as readers get it, published after every batch of applied entries.
 #[derive(Debug)]
@@ -105,7 +106,7 @@ impl StateMachine {
         if let Some(recent) = &self.published.recent {
             recent.restart(state.applied);
         }
-        self.state = state;
+        state_size::discard(std::mem::replace(&mut self.state, state));
         self.last_applied = meta.last_log_id;
         self.membership = meta.last_membership.clone();
         self.published.publish(&self.state);

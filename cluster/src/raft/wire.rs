@@ -1,7 +1,7 @@
 //! Raft's requests as they travel between members. Entries travel as the rows of the log that they
 //! become, so that a member of an earlier build reads all that its level has.
 
-use openraft::error::{InstallSnapshotError, RaftError};
+use openraft::error::{Fatal, InstallSnapshotError, RaftError};
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest, InstallSnapshotResponse,
     VoteRequest, VoteResponse,
@@ -85,7 +85,13 @@ pub(super) async fn answer(
         }
         MemberCall::Snapshot => {
             let request: InstallSnapshotRequest<TypeConfig> = codec::decode(body)?;
-            let installed = raft.install_snapshot(request).await;
+            // A task outlives a cancelled request. openraft would write the retry of a partly written chunk at the
+            // wrong offset.
+            let raft = raft.clone();
+            let installing = tokio::spawn(async move { raft.install_snapshot(request).await });
+            let installed = installing
+                .await
+                .unwrap_or(Err(RaftError::Fatal(Fatal::Panicked)));
             let installed: Installed = installed.map_err(|error| match error {
                 RaftError::APIError(error) => Fault::Snapshot(error),
                 fatal @ RaftError::Fatal(_) => stopped(&fatal),

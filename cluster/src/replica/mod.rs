@@ -30,6 +30,7 @@ use crate::coordinator::{
     change_at, propose_at, read_at, wait_for,
 };
 use crate::model::{LogIndex, LogTime, NodeId, RanTime};
+use crate::state_size::join_time;
 use follow::Copy;
 use leader::Coordinators;
 
@@ -244,7 +245,8 @@ impl ReadReplica {
     async fn change(&self, change: Change) -> Result<(), ChangeError> {
         let inner = &*self.inner;
         let leader = self.leader().ok_or(ChangeError::NoLeader)?;
-        let changed = change_at(&*inner.link, &leader, &change).await;
+        let join_time = join_time(&self.state());
+        let changed = change_at(&*inner.link, &leader, &change, join_time).await;
         inner.coordinators.look(&*inner.link, &inner.clocks).await;
         changed
     }

@@ -62,7 +62,8 @@ spec:
           # A starting coordinator does not respond until there is a quorum.
           startupProbe:
             httpGet: { path: /healthz, port: admin }
-            failureThreshold: 60
+            # 20 minutes, which covers a join with 3 million records.
+            failureThreshold: 120
           livenessProbe:
             httpGet: { path: /healthz, port: admin }
             timeoutSeconds: 5
@@ -70,6 +71,7 @@ spec:
             httpGet: { path: /readyz, port: admin }
             timeoutSeconds: 5
           resources:
+            # Add 2Gi for each million retained renders.
             requests: { cpu: 500m, memory: 1Gi }
           securityContext:
             allowPrivilegeEscalation: false

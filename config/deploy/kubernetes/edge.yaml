@@ -50,7 +50,8 @@ spec:
             - { name: http, containerPort: 8080 }
           startupProbe:
             httpGet: { path: /healthz, port: http }
-            failureThreshold: 60
+            # 20 minutes, which covers a join with 3 million records.
+            failureThreshold: 120
           livenessProbe:
             httpGet: { path: /healthz, port: http }
             timeoutSeconds: 5
@@ -61,6 +62,7 @@ spec:
             # Wait for the pod to be removed from the Service endpoints.
             preStop: { exec: { command: [sleep, "5"] } }
           resources:
+            # Add 2Gi for each million retained renders.
             requests: { cpu: 500m, memory: 1Gi }
           securityContext:
             allowPrivilegeEscalation: false

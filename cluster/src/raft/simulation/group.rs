@@ -200,6 +200,8 @@ impl Group {
             snapshot_policy: SnapshotPolicy::LogsSinceLast(self.world.draw(8..30)),
             max_in_snapshot_log_to_keep: self.world.draw(0..6),
             replication_lag_threshold: 30,
+            // The simulated network has no timeouts of its own.
+            install_snapshot_timeout: 10_000,
             snapshot_max_chunk_size: self.world.draw(512..8_192),
             ..configuration("simulated", election..election + 1, Timing::default())
         }

@@ -11,6 +11,7 @@ use tokio::time::timeout;
 use super::*;
 use crate::raft::covered_log::CoveredLog;
 use crate::raft::disk::Step;
+use crate::raft::snapshot::Covered;
 
 /// Blocks the first task that reaches one step until the test lets it go on.
 #[derive(Debug, Default)]
@@ -285,4 +286,21 @@ async fn replication_reads_nothing_rather_than_what_follows_a_purge() {
     assert_eq!(read, vec![], "4 and 5 are gone");
     let read = reader.limited_get_log_entries(6, 8).await.unwrap();
     assert_eq!(read, vec![submit(6), submit(7)]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_log_waits_longer_for_a_larger_snapshot() {
+    for (received_bytes, minutes) in [(1 << 20, 1), (552 << 20, 4), (1_656 << 20, 8)] {
+        let directory = tempfile::tempdir().unwrap();
+        let (log, _machine) = open(directory.path()).unwrap();
+        let (_installer, covered) = tokio::sync::watch::channel(Covered {
+            received_bytes,
+            ..Covered::default()
+        });
+        let mut log = CoveredLog::new(log, covered);
+        log.purge(log_id(500)).await.unwrap();
+        let started = tokio::time::Instant::now();
+        log.blocking_append([submit(501)]).await.unwrap_err();
+        assert_eq!(started.elapsed().as_secs() / 60, minutes);
+    }
 }
