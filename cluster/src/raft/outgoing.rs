@@ -1,4 +1,4 @@
-//! What this member's core sends to others, past two things that openraft 0.9 leaves open.
+//! What this member's core sends to others, past three things that openraft 0.9 leaves open.
 //!
 //! **A replication does not end by itself.** When a follower answers with a higher vote, openraft
 //! ends the replication to it and notifies the core in a message. If the core has a snapshot to
@@ -7,9 +7,13 @@
 //! the replication sees an error of the network: it goes on until the core ends it.
 //!
 //! **A snapshot is verified** before it is sent, outside the loop that applies entries.
+//!
+//! **Heartbeats continue during a snapshot's transfer.** openraft sends none, and chunks do not count as one, so a
+//! voter would start an election, which ends the transfer.
 
 use std::io;
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use openraft::error::{
     Fatal, InstallSnapshotError, NetworkError, RPCError, RaftError, ReplicationClosed,
@@ -44,6 +48,7 @@ where
     };
     let outgoing = Outgoing {
         network,
+        heartbeat_interval: Duration::from_millis(config.heartbeat_interval),
         core: core.clone(),
     };
     let raft = Raft::new(id, Arc::new(config), outgoing, log, machine).await?;
@@ -53,6 +58,7 @@ where
 /// The network of a member.
 struct Outgoing<N> {
     network: N,
+    heartbeat_interval: Duration,
     core: Core,
 }
 
@@ -62,6 +68,10 @@ impl<N: RaftNetworkFactory<TypeConfig>> RaftNetworkFactory<TypeConfig> for Outgo
     async fn new_client(&mut self, target: u64, node: &BasicNode) -> Self::Network {
         OutgoingLink {
             link: self.network.new_client(target, node).await,
+            heartbeats: Heartbeats {
+                link: self.network.new_client(target, node).await,
+                interval: self.heartbeat_interval,
+            },
             core: self.core.clone(),
         }
     }
@@ -108,7 +118,36 @@ fn outvoted() -> NetworkError {
 /// The way to one member.
 struct OutgoingLink<L> {
     link: L,
+    heartbeats: Heartbeats<L>,
     core: Core,
+}
+
+/// A second link to the member, for the time that a snapshot occupies the first.
+struct Heartbeats<L> {
+    link: L,
+    interval: Duration,
+}
+
+impl<L: RaftNetwork<TypeConfig>> Heartbeats<L> {
+    async fn send(&mut self, vote: RaftVote) -> Answer<AppendEntriesResponse<u64>, Plain> {
+        let request = AppendEntriesRequest {
+            vote,
+            prev_log_id: None,
+            entries: Vec::new(),
+            leader_commit: None,
+        };
+        let option = RPCOption::new(self.interval);
+        self.link.append_entries(request, option).await
+    }
+
+    async fn repeat(&mut self, vote: RaftVote) -> std::convert::Infallible {
+        loop {
+            tokio::time::sleep(self.interval).await;
+            // The transfer reports failures and higher votes. A member that is installing resets its election
+            // timer, but responds only afterwards.
+            drop(self.send(vote).await);
+        }
+    }
 }
 
 type Answer<T, E> = Result<T, RPCError<u64, BasicNode, RaftError<u64, E>>>;
@@ -152,13 +191,27 @@ impl<L: RaftNetwork<TypeConfig>> RaftNetwork<TypeConfig> for OutgoingLink<L> {
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         option: RPCOption,
     ) -> Result<SnapshotResponse<u64>, StreamingError<TypeConfig, Fatal<u64>>> {
-        if let Err(error) = snapshot.snapshot.verify().await {
-            let signature = snapshot.meta.signature();
-            let error = RaftIoError::read_snapshot(Some(signature), &error);
-            return Err(RaftStorageError::from(error).into());
+        // Each retry for a member that is down would otherwise read the whole file.
+        if let Err(RPCError::Unreachable(error)) = self.heartbeats.send(vote).await {
+            return Err(error.into());
         }
-        let answer = self.link.full_snapshot(vote, snapshot, cancel, option);
-        let answer = answer.await?;
+        let link = &mut self.link;
+        let transfer = async move {
+            if let Err(error) = snapshot.snapshot.verify().await {
+                let signature = snapshot.meta.signature();
+                let error = RaftIoError::read_snapshot(Some(signature), &error);
+                return Err(StreamingError::StorageError(RaftStorageError::from(error)));
+            }
+            // openraft would notice `cancel` only between chunks.
+            let never = std::future::pending::<ReplicationClosed>();
+            link.full_snapshot(vote, snapshot, never, option).await
+        };
+        let answer = tokio::select! {
+            biased;
+            closed = cancel => return Err(StreamingError::Closed(closed)),
+            answer = transfer => answer?,
+            never = self.heartbeats.repeat(vote) => match never {},
+        };
         if answer.vote > vote {
             self.core.yield_to(answer.vote).await;
             return Err(outvoted().into());
@@ -168,5 +221,100 @@ impl<L: RaftNetwork<TypeConfig>> RaftNetwork<TypeConfig> for OutgoingLink<L> {
 
     fn backoff(&self) -> Backoff {
         self.link.backoff()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use openraft::error::Unreachable;
+
+    use super::*;
+    use crate::raft::{RaftSnapshotMeta, SnapshotFile};
+
+    /// A member that takes just over a minute for a snapshot.
+    #[derive(Clone, Default)]
+    struct SlowMember {
+        is_down: bool,
+        heartbeats: u32,
+        transfers: u32,
+    }
+
+    impl RaftNetwork<TypeConfig> for SlowMember {
+        async fn append_entries(
+            &mut self,
+            _: AppendEntriesRequest<TypeConfig>,
+            _: RPCOption,
+        ) -> Answer<AppendEntriesResponse<u64>, Plain> {
+            if self.is_down {
+                return Err(RPCError::Unreachable(Unreachable::new(&io::Error::other(
+                    "down",
+                ))));
+            }
+            self.heartbeats += 1;
+            Ok(AppendEntriesResponse::Success)
+        }
+
+        async fn install_snapshot(
+            &mut self,
+            _: InstallSnapshotRequest<TypeConfig>,
+            _: RPCOption,
+        ) -> Answer<InstallSnapshotResponse<u64>, InstallSnapshotError> {
+            unreachable!("snapshots are sent whole")
+        }
+
+        async fn vote(
+            &mut self,
+            _: VoteRequest<u64>,
+            _: RPCOption,
+        ) -> Answer<VoteResponse<u64>, Plain> {
+            unreachable!("there is no election")
+        }
+
+        async fn full_snapshot(
+            &mut self,
+            vote: RaftVote,
+            _: Snapshot<TypeConfig>,
+            _: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
+            _: RPCOption,
+        ) -> Result<SnapshotResponse<u64>, StreamingError<TypeConfig, Fatal<u64>>> {
+            self.transfers += 1;
+            tokio::time::sleep(Duration::from_millis(60_500)).await;
+            Ok(SnapshotResponse::new(vote))
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_transfer_has_heartbeats_and_needs_a_reachable_member() {
+        let directory = tempfile::tempdir().unwrap();
+        let interval = Duration::from_secs(1);
+        for (is_down, transfers, heartbeats) in [(false, 1, 61), (true, 0, 0)] {
+            let link = SlowMember {
+                is_down,
+                ..SlowMember::default()
+            };
+            let mut outgoing = OutgoingLink {
+                link: link.clone(),
+                heartbeats: Heartbeats { link, interval },
+                core: Core {
+                    id: 1,
+                    raft: Arc::default(),
+                },
+            };
+            let file = SnapshotFile::temporary(directory.path()).unwrap();
+            let snapshot = Snapshot::<TypeConfig> {
+                meta: RaftSnapshotMeta::default(),
+                snapshot: Box::new(SnapshotFile::receiving(file)),
+            };
+            let cancel = std::future::pending::<ReplicationClosed>();
+            let sent = outgoing.full_snapshot(
+                RaftVote::default(),
+                snapshot,
+                cancel,
+                RPCOption::new(interval),
+            );
+            assert_eq!(sent.await.is_err(), is_down);
+            assert_eq!(outgoing.link.transfers, transfers);
+            assert_eq!(outgoing.heartbeats.link.heartbeats, heartbeats);
+        }
     }
 }
