@@ -22,7 +22,7 @@ pub(super) const STATE: u8 = 1;
 /// First byte of a frame that holds entries.
 pub(super) const ENTRIES: u8 = 2;
 /// Bytes before those of a frame.
-pub(super) const HEAD: usize = 9;
+const HEAD: usize = 9;
 
 /// Bytes of a part of the state, and about the most of one frame of entries.
 const PART: usize = 256 << 10;
@@ -123,14 +123,18 @@ impl Source {
 
     /// Sends all of the state, and gives the entry that it goes up to.
     async fn send_state(&self) -> Option<LogIndex> {
+        // The frame's first byte precedes the measuring, which the replica would otherwise take for lag.
+        let kind = self.out.send(Bytes::from_static(&[STATE]));
+        timeout(STALLED, kind).await.ok()?.ok()?;
         let (state, out) = (self.states.borrow().clone(), self.out.clone());
         let sent = tokio::task::spawn_blocking(move || {
             let mut length = Length(0);
             let written = crate::state::encode_into(&state, &mut length);
             written.map_err(|error| error.to_string())?;
             let mut writer = BufWriter::with_capacity(PART, Parts(out));
-            let head = head(STATE, length.0);
-            writer.write_all(&head).map_err(|error| error.to_string())?;
+            writer
+                .write_all(&length.0.to_le_bytes())
+                .map_err(|error| error.to_string())?;
             let written = crate::state::encode_into(&state, &mut writer);
             written.map_err(|error| error.to_string())?;
             writer.flush().map_err(|error| error.to_string())?;
@@ -150,16 +154,11 @@ impl Source {
     }
 }
 
-fn head(kind: u8, length: u64) -> [u8; HEAD] {
-    let mut head = [kind; HEAD];
-    head[1..].copy_from_slice(&length.to_le_bytes());
-    head
-}
-
 fn entries(rows: &[Arc<[u8]>]) -> Bytes {
     let length = rows.iter().map(|row| 4 + row.len()).sum::<usize>();
     let mut frame = Vec::with_capacity(HEAD + length);
-    frame.extend_from_slice(&head(ENTRIES, length as u64));
+    frame.push(ENTRIES);
+    frame.extend_from_slice(&(length as u64).to_le_bytes());
     for row in rows {
         // A row has 1 GiB at most.
         let length = u32::try_from(row.len()).unwrap_or(u32::MAX);

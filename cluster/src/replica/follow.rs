@@ -12,18 +12,21 @@ use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::{sleep, timeout};
 use tokio_util::io::StreamReader;
 
-use super::feed::{ENTRIES, HEAD, STATE, Subscription};
+use super::feed::{ENTRIES, STATE, Subscription};
 use super::leader::Coordinators;
 use crate::State;
 use crate::codec::{self, CodecError};
 use crate::coordinator::{LinkError, MemberCall, MemberLink};
 use crate::model::{Level, LogIndex};
 use crate::raft::apply_row;
+use crate::state_size::discard;
 
 /// Longest wait for the beginning of a feed.
 const BEGIN: Duration = Duration::from_secs(5);
 /// Longest wait for the next bytes of a frame that has begun.
 const STALLED: Duration = Duration::from_secs(30);
+/// Longest wait for a coordinator to measure its state. The link notices a dead one much sooner.
+const MEASURING: Duration = Duration::from_secs(300);
 /// Before another coordinator is tried.
 const PAUSE: Duration = Duration::from_millis(200);
 /// Largest frame of entries: one row of the log, or some of about 256 KiB in all.
@@ -61,7 +64,7 @@ enum Ended {
     Behind,
 }
 
-/// Keeps `copy` up to date for ever. `is_behind` has it change to another coordinator.
+/// Keeps `copy` up to date for ever. `is_behind` has it change to another coordinator, if it is waiting for entries.
 pub(super) async fn run(
     link: Arc<dyn MemberLink>,
     coordinators: Arc<Coordinators>,
@@ -99,33 +102,51 @@ async fn follow(
     let body = codec::encode(&subscription)?;
     let limit = link.timing().scale(BEGIN);
     let feed = link.stream(address, MemberCall::Follow, body, limit);
-    let mut feed = StreamReader::new(feed.await.map_err(Ended::Refused)?);
+    let feed = StreamReader::new(feed.await.map_err(Ended::Refused)?);
     tracing::debug!(address, after = ?subscription.after, "replicating the Raft log");
+    read_frames(feed, copy, state, is_behind).await
+}
+
+async fn read_frames(
+    mut feed: impl AsyncBufRead + Unpin,
+    copy: &Copy,
+    state: &mut Option<State>,
+    is_behind: &Notify,
+) -> Result<std::convert::Infallible, Ended> {
     loop {
-        let mut head = [0; HEAD];
-        tokio::select! {
-            read = feed.read_exact(&mut head) => drop(read?),
-            () = is_behind.notified() => return Err(Ended::Behind),
-        }
-        let (kind, length) = head.split_at(1);
-        let length = length.try_into().map_or(0, u64::from_le_bytes);
+        let kind = if state.is_none() {
+            // An earlier release sends nothing until it has measured its state.
+            timed(MEASURING, feed.read_u8()).await?
+        } else {
+            tokio::select! {
+                biased;
+                kind = feed.read_u8() => kind?,
+                () = is_behind.notified() => return Err(Ended::Behind),
+            }
+        };
+        let limit = if kind == STATE { MEASURING } else { STALLED };
+        let length = timed(limit, feed.read_u64_le()).await?;
         match kind {
-            [STATE] => {
+            STATE => {
                 let received = receive(&mut feed, length).await?;
                 if state
                     .as_ref()
                     .is_some_and(|own| own.applied > received.applied)
                 {
+                    discard(received);
                     return Err(Ended::Older);
                 }
-                copy.publish(state.insert(received));
+                copy.publish(&received);
+                if let Some(previous) = state.replace(received) {
+                    discard(previous);
+                }
             }
-            [ENTRIES] if length <= ENTRIES_LIMIT => {
+            ENTRIES if length <= ENTRIES_LIMIT => {
                 let own = state.as_mut().ok_or(CodecError::NotAnEnvelope)?;
                 let mut entries = Vec::new();
                 let mut part = (&mut feed).take(length);
                 while entries.len() as u64 != length {
-                    if timed(part.read_buf(&mut entries)).await? == 0 {
+                    if timed(STALLED, part.read_buf(&mut entries)).await? == 0 {
                         return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
                     }
                 }
@@ -162,7 +183,7 @@ async fn receive(feed: &mut (impl AsyncBufRead + Unpin), length: u64) -> Result<
     });
     let mut left = length;
     while left > 0 {
-        let part = timed(feed.fill_buf()).await?;
+        let part = timed(STALLED, feed.fill_buf()).await?;
         let taken = part.len().min(usize::try_from(left).unwrap_or(usize::MAX));
         if taken == 0 {
             return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
@@ -179,8 +200,8 @@ async fn receive(feed: &mut (impl AsyncBufRead + Unpin), length: u64) -> Result<
     Ok(decoding.await.map_err(io::Error::other)??)
 }
 
-async fn timed<T>(reading: impl Future<Output = io::Result<T>>) -> io::Result<T> {
-    let read = timeout(STALLED, reading).await;
+async fn timed<T>(limit: Duration, reading: impl Future<Output = io::Result<T>>) -> io::Result<T> {
+    let read = timeout(limit, reading).await;
     read.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
 }
 
@@ -201,5 +222,49 @@ impl Read for Arriving {
         let length = self.current.len().min(buffer.len());
         buffer[..length].copy_from_slice(&self.current.split_to(length));
         Ok(length)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::AsyncWriteExt;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_replica_waits_for_a_state_and_leaves_a_silent_coordinator() {
+        let mut sent = State::default();
+        sent.advance(LogIndex(7));
+        let mut encoded = Vec::new();
+        crate::state::encode_into(&sent, &mut encoded).unwrap();
+        let mut frame = vec![STATE];
+        frame.extend((encoded.len() as u64).to_le_bytes());
+        frame.extend(encoded);
+        for (mut state, early_bytes, applied) in [
+            (None, 0, 7),
+            (None, 1, 7),
+            (Some(State::default()), 1, 7),
+            (Some(State::default()), 0, 0),
+        ] {
+            let copy = Copy {
+                state: watch::Sender::new(Arc::default()),
+                applied: watch::Sender::new(LogIndex(0)),
+            };
+            let is_behind = Notify::new();
+            let (mut writer, reader) = tokio::io::duplex(frame.len());
+            let mut reader = tokio::io::BufReader::new(reader);
+            let coordinator = async {
+                writer.write_all(&frame[..early_bytes]).await.unwrap();
+                sleep(STALLED * 2).await;
+                is_behind.notify_waiters();
+                sleep(STALLED).await;
+                writer.write_all(&frame[early_bytes..]).await.unwrap();
+                writer.shutdown().await.unwrap();
+            };
+            let replica = read_frames(&mut reader, &copy, &mut state, &is_behind);
+            let ((), ended) = tokio::join!(coordinator, Box::pin(replica));
+            assert_eq!(matches!(ended, Err(Ended::Behind)), applied == 0);
+            assert_eq!(*copy.applied.borrow(), LogIndex(applied));
+        }
     }
 }

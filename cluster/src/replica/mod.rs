@@ -122,7 +122,7 @@ impl ReadReplica {
                 async move {
                     let read = catch_up(&*link, &coordinators, &clocks, applied).await;
                     if read == Err(ReadError::Timeout) {
-                        is_behind.notify_one();
+                        is_behind.notify_waiters();
                     }
                     read
                 }
@@ -327,7 +327,7 @@ async fn watch_advance(
         sleep(interval).await;
         let now = *applied.borrow();
         if now == last && coordinators.applied() > now {
-            is_behind.notify_one();
+            is_behind.notify_waiters();
         }
         last = now;
     }
