@@ -7,7 +7,6 @@ use openraft::raft::InstallSnapshotRequest;
 use openraft::{Config, SnapshotPolicy};
 
 use super::TypeConfig;
-use super::compaction::{KEPT_ENTRIES, SNAPSHOT_ENTRIES};
 use crate::coordinator::Timing;
 use crate::state_size::install_time;
 
@@ -45,8 +44,9 @@ pub(super) fn configuration(cluster: &str, election: Range<u64>, timing: Timing)
         election_timeout_min: scaled(Duration::from_millis(election.start)),
         election_timeout_max: scaled(Duration::from_millis(election.end)),
         install_snapshot_timeout: ANY_CHUNK,
-        snapshot_policy: SnapshotPolicy::LogsSinceLast(SNAPSHOT_ENTRIES),
-        max_in_snapshot_log_to_keep: KEPT_ENTRIES,
+        // `compaction` triggers snapshots and purges.
+        snapshot_policy: SnapshotPolicy::Never,
+        max_in_snapshot_log_to_keep: u64::MAX,
         ..Config::default()
     }
 }

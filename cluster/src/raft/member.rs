@@ -19,7 +19,7 @@ use super::handover::{self, Handover};
 use super::log_store::{LogStore, LogVolume};
 use super::network::Network;
 use super::outgoing::start_core;
-use super::snapshot::{Records, Snapshots};
+use super::snapshot::{Covered, Records, Snapshots};
 use super::state_machine::{Published, StateMachine};
 use super::writer::SNAPSHOT;
 use super::{
@@ -99,6 +99,8 @@ pub(super) struct Parts {
     pub(super) recent: Option<Arc<RecentEntries>>,
     /// Of the log: decides when a snapshot is taken.
     pub(super) volume: LogVolume,
+    /// The current snapshot.
+    pub(super) covered: watch::Receiver<Covered>,
     /// While it is full, nothing is kept behind a snapshot.
     pub(super) reserve: Option<Arc<Reserve>>,
     /// Whether another member is to lead.
@@ -154,6 +156,7 @@ impl Member {
             .map_or_else(Timing::default, |link| link.timing());
         let config = configuration(&options.cluster_id, ELECTION, timing).validate();
         let handover = Handover::default();
+        let covered = machine.covered();
         let raft = start_core(
             options.id.0,
             config.map_err(raft_error)?,
@@ -161,7 +164,7 @@ impl Member {
                 link: options.link.clone(),
                 handover: handover.clone(),
             },
-            CoveredLog::new(log.clone(), machine.covered()),
+            CoveredLog::new(log.clone(), covered.clone()),
             machine,
         )
         .await
@@ -179,6 +182,7 @@ impl Member {
             applied,
             recent,
             volume: log.volume().clone(),
+            covered,
             reserve: Some(options.reserve),
             handover,
             log: Some(log),
@@ -204,6 +208,7 @@ impl Member {
             applied,
             recent,
             volume,
+            covered,
             reserve,
             handover,
             log,
@@ -220,6 +225,7 @@ impl Member {
                 raft.clone(),
                 state.clone(),
                 volume,
+                covered,
                 reserve.clone(),
             )),
         ];

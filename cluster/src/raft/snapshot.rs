@@ -33,6 +33,8 @@ pub(super) const FULL_PAUSE: Duration = Duration::from_secs(5);
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Covered {
     pub(super) upto: Option<RaftLogId>,
+    /// The size of that snapshot.
+    pub(super) bytes: u64,
     /// A snapshot that was received waits for space on the disk.
     pub(super) waits_for_space: bool,
     /// The size of the last snapshot that was received, which may not be installed yet.
@@ -131,6 +133,10 @@ impl Snapshots {
         remove_others(&directory, record.as_ref(), |_| true);
         let covered = Covered {
             upto: record.as_ref().and_then(|record| record.meta.last_log_id),
+            bytes: match &record {
+                Some(record) => file_size(&directory.join(&record.file))?,
+                None => 0,
+            },
             waits_for_space: false,
             received_bytes: 0,
         };
@@ -269,17 +275,22 @@ impl Snapshots {
         };
         let target = self.directory.join(&record.file);
         let (complete, directory) = (Arc::clone(complete), self.directory.clone());
-        self.disk
+        let bytes = self
+            .disk
             .run(Step::Name, move || {
                 name(&complete.path, &target)
                     .and_then(|()| File::open(&directory)?.sync_all())
-                    .map_err(|error| StoreError::io(&target, error))
+                    .map_err(|error| StoreError::io(&target, error))?;
+                file_size(&target)
             })
             .await?;
         self.records.put(codec::encode(&record)?).await?;
         *self.record() = Some(record.clone());
         let upto = record.meta.last_log_id;
-        self.covered.send_modify(|covered| covered.upto = upto);
+        self.covered.send_modify(|covered| {
+            covered.upto = upto;
+            covered.bytes = bytes;
+        });
         let directory = self.directory.clone();
         self.disk
             .run(Step::Remove, move || {

@@ -20,6 +20,9 @@ use crate::state::State;
 /// Bytes read or written at once.
 const BUFFER: usize = 64 * 1024;
 
+/// Bytes between two syncs of a snapshot. The log's fsync can wait for all that another sync is writing.
+const SYNC_BYTES: usize = 8 << 20;
+
 /// Name of a file that is being written; no snapshot that counts is called so.
 const TEMPORARY: &str = ".tmp";
 
@@ -143,6 +146,7 @@ pub(super) fn write_state(state: &State, file: &File, path: &Path) -> Result<Dig
         Digesting {
             file,
             sha256: Sha256::new(),
+            unsynced_bytes: 0,
         },
     );
     crate::state::encode_into(state, &mut writer).map_err(|error| match error {
@@ -182,16 +186,22 @@ pub(super) fn digest(mut file: &File) -> io::Result<Digest> {
     Ok(Digest(sha256.finalize().into()))
 }
 
-/// Digests what is written to a file.
+/// Digests what is written to a file, and syncs it in steps.
 struct Digesting<'a> {
     file: &'a File,
     sha256: Sha256,
+    unsynced_bytes: usize,
 }
 
 impl Write for Digesting<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let written = self.file.write(bytes)?;
         self.sha256.update(&bytes[..written]);
+        self.unsynced_bytes += written;
+        if self.unsynced_bytes >= SYNC_BYTES {
+            self.file.sync_data()?;
+            self.unsynced_bytes = 0;
+        }
         Ok(written)
     }
 

@@ -152,10 +152,11 @@ impl Group {
         let (snapshots, stored) = Snapshots::open(directory.clone(), record, records, life.disk())?;
         let (published, state, applied) = Published::new();
         let machine = StateMachine::open(snapshots, stored, Default::default(), published);
-        let covered = CoveredLog::new(log.clone(), machine.covered());
+        let covered = machine.covered();
+        let covered_log = CoveredLog::new(log.clone(), covered.clone());
         let machine = WatchedMachine::new(life.clone(), machine);
         let network = SimulatedNetwork(life.clone());
-        let raft = start_core(id, self.config()?, network, covered, machine).await?;
+        let raft = start_core(id, self.config()?, network, covered_log, machine).await?;
         let member = Arc::new(Member::assemble(Parts {
             id: NodeId(id),
             cluster_id: "simulated".to_owned(),
@@ -167,6 +168,7 @@ impl Group {
             applied,
             recent: None,
             volume: Default::default(),
+            covered,
             reserve: None,
             handover: Default::default(),
             log: None,

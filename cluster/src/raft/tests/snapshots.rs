@@ -304,3 +304,22 @@ async fn the_log_waits_longer_for_a_larger_snapshot() {
         assert_eq!(started.elapsed().as_secs() / 60, minutes);
     }
 }
+
+#[tokio::test]
+async fn the_size_of_a_snapshot_is_known_after_its_installation_and_a_restart() {
+    let of_leader = tempfile::tempdir().unwrap();
+    let own = tempfile::tempdir().unwrap();
+    let newer = newer(of_leader.path()).await;
+    let bytes = snapshot_file(of_leader.path()).metadata().unwrap().len();
+    {
+        let (_log, mut machine) = open(own.path()).unwrap();
+        machine
+            .install_snapshot(&newer.meta, newer.snapshot)
+            .await
+            .unwrap();
+        let covered = *machine.covered().borrow();
+        assert_eq!((covered.bytes, covered.received_bytes), (bytes, bytes));
+    }
+    let (_log, machine) = open(own.path()).unwrap();
+    assert_eq!(machine.covered().borrow().bytes, bytes);
+}
