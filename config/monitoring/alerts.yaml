@@ -94,6 +94,46 @@ groups:
           summary: "Render nodes keep losing their tasks"
           description: "Check their network connection to the coordinators."
 
+      - alert: FramelaneDiskLow
+        # Above the default storage.free_for_renders: 25 %, at most 64 GiB.
+        expr: >-
+          min by (job, instance) (framelane_disk_free_bytes < 0.3 * framelane_disk_size_bytes) < 80 * 2^30
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B free"
+          description: "Uploads and source downloads stop at storage.free_for_renders. Add space, or shorten retention."
+
+      - alert: FramelaneDiskAlmostFull
+        # Above the default storage.free_for_records: 10 %, at most 16 GiB.
+        expr: >-
+          min by (job, instance) (framelane_disk_free_bytes < 0.12 * framelane_disk_size_bytes) < 20 * 2^30
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B free"
+          description: "Renders stop at storage.free_for_records. The dashboard shows which directory needs space."
+
+      - alert: FramelaneCertificateExpiring
+        expr: framelane_certificate_expiry_timestamp_seconds - time() < 21 * 86400
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A certificate in {{ $labels.file }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: "Renew node.pem with `framelane cluster cert`. For ca.pem, rotate the CA."
+
+      - alert: FramelaneCertificateAlmostExpired
+        expr: framelane_certificate_expiry_timestamp_seconds - time() < 3 * 86400
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A certificate in {{ $labels.file }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: "The cluster disconnects a node whose certificate has expired. If you have replaced the files, look for a failed reload in the node's log."
+
       - alert: FramelaneStoreErrors
         expr: sum by (job) (rate(framelane_store_errors_total[5m])) > 0
         for: 10m

@@ -22,7 +22,8 @@ use crate::roles::coordinator::{self, HttpWebhooks, InternalListener, LeaderSigh
 use crate::roles::edge::{Addresses, Listeners, ProcessObserver};
 use crate::roles::render::{self, Lifetime, Workers};
 use crate::roles::{
-    ClusterLog, OwnPreviews, OwnProcess, Processes, draw_for_others, report_to_leader, storage,
+    ClusterLog, OwnPreviews, OwnProcess, Processes, draw_for_others, report_to_leader, resources,
+    storage,
 };
 use crate::settings::{Role, Settings};
 use crate::store::PromptStore;
@@ -147,6 +148,8 @@ impl App {
         if let Some(ClusterLog::Member(member)) = &access.log {
             background.push(tokio::spawn(coordinator::report_jobs(member.clone())));
         }
+        let gauges = resources::report(&settings, access.client.clone(), stopped.clone());
+        background.push(tokio::spawn(gauges));
         let webhooks = HttpWebhooks::default();
         let actors = access.start_actors(&settings, node, &webhooks).await?;
         let inventories = actors

@@ -64,6 +64,12 @@ impl Client {
         }
     }
 
+    /// When the certificates in use expire. It follows reloads.
+    #[doc(hidden)]
+    pub fn certificate_expiry(&self) -> super::CertificateExpiry {
+        self.shared.credentials.expiry()
+    }
+
     /// The same client, restricted to nodes whose certificate has `role`. Without this, any node
     /// of the cluster that answers at an address is accepted.
     #[must_use]

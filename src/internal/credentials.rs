@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::follow::{Followed, PACE, Pace};
 use super::is_loopback;
 use super::secret::Secret;
-use super::tls::Tls;
+use super::tls::{CertificateExpiry, Tls};
 use crate::settings;
 
 /// How this process authenticates to others, and what it requires of them. Clones share it.
@@ -83,6 +83,13 @@ impl Credentials {
                 directory: directory.to_owned(),
                 problem: error.to_string(),
             }),
+        }
+    }
+
+    pub(super) fn expiry(&self) -> CertificateExpiry {
+        match &self.0 {
+            Proof::Certificates(followed) => followed.tls().expiry(),
+            Proof::Secret(_) => CertificateExpiry::default(),
         }
     }
 

@@ -69,6 +69,17 @@ pub(super) struct Tls {
     clients: Arc<dyn ClientCertVerifier>,
     servers: Arc<WebPkiServerVerifier>,
     chain: Vec<CertificateDer<'static>>,
+    authorities: Vec<CertificateDer<'static>>,
+}
+
+/// The earliest expiry in each certificate file that a process has loaded.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, Default)]
+pub struct CertificateExpiry {
+    /// Of the node's certificate and its intermediates.
+    pub node: Option<SystemTime>,
+    /// Of the trusted authorities.
+    pub authority: Option<SystemTime>,
 }
 
 impl Files {
@@ -94,8 +105,9 @@ impl Tls {
         // Explicit, because the process may have another default provider, or none.
         let provider = Arc::new(aws_lc_rs::default_provider());
         let mut roots = RootCertStore::empty();
-        for authority in certificates(AUTHORITIES_FILE, &files.authorities)? {
-            roots.add(authority)?;
+        let authorities = certificates(AUTHORITIES_FILE, &files.authorities)?;
+        for authority in &authorities {
+            roots.add(authority.clone())?;
         }
         let roots = Arc::new(roots);
         let chain = certificates(CERTIFICATE_FILE, &files.certificate)?;
@@ -130,6 +142,7 @@ impl Tls {
             clients,
             servers,
             chain,
+            authorities,
         })
     }
 
@@ -147,6 +160,20 @@ impl Tls {
     /// When this node's certificate expires, if that is before `time`.
     pub(super) fn ends_before(&self, time: SystemTime) -> Option<SystemTime> {
         self.end_of(self.chain.first()?, time)
+    }
+
+    pub(super) fn expiry(&self) -> CertificateExpiry {
+        // X.509 has dates up to the year 9999.
+        let after_all = SystemTime::UNIX_EPOCH + Duration::from_secs(9000 * 365 * 86_400);
+        let earliest = |file: &[CertificateDer<'static>]| {
+            file.iter()
+                .filter_map(|certificate| self.end_of(certificate, after_all))
+                .min()
+        };
+        CertificateExpiry {
+            node: earliest(&self.chain),
+            authority: earliest(&self.authorities),
+        }
     }
 
     /// When `certificate` expires, if that is before `time`. Works for authorities too.

@@ -9,6 +9,7 @@ mod log;
 mod previews;
 mod processes;
 pub mod render;
+pub(crate) mod resources;
 pub(crate) mod speech;
 pub mod storage;
 pub(crate) mod voices;

@@ -1,11 +1,13 @@
-//! Who may call the coordinator of a cluster with certificates.
+//! Who may call the coordinator of a cluster with certificates, and when these expire.
+
+use std::time::{Duration, SystemTime};
 
 use anyhow::{Context as _, Result, ensure};
 use chaos::cluster::Cluster;
-use framelane::internal::{CallError, Client, Credentials, Handshake};
+use framelane::internal::{CallError, Client, Credentials, Handshake, Peer, authority};
 use framelane::settings;
 
-use super::observe::TIMEOUT;
+use super::observe::{TIMEOUT, metric, wait_until};
 use crate::support::server::{node, shared_turn};
 
 #[tokio::test]
@@ -80,4 +82,49 @@ async fn strangers_and_nodes_of_another_role_or_cluster_are_refused() -> Result<
         "a node of another cluster: {other:?}"
     );
     Ok(())
+}
+
+#[tokio::test]
+async fn the_expiry_metrics_follow_a_reload() -> Result<()> {
+    const DAY: Duration = Duration::from_secs(86_400);
+    let turn = shared_turn().await?;
+    let ca = turn.bench.file("ca");
+    let files = turn.bench.file("certificates");
+    let peer = Peer {
+        name: "server".to_owned(),
+        roles: vec![
+            settings::Role::Coordinator,
+            settings::Role::Edge,
+            settings::Role::Render,
+        ],
+    };
+    let overwrite = true;
+    let ca_expiry = authority::create(&ca, 100 * DAY, overwrite)?;
+    let node_expiry = authority::issue(&ca, &peer, &files, DAY, overwrite)?;
+    let store = format!("file://{}", turn.bench.file("objects").display());
+    let common = node()
+        .slots(1)
+        .with("STORAGE__URL", &store)
+        .with("CLUSTER__CERTIFICATES", &files.display());
+    let options = Cluster::new(1, &common).await?.servers().remove(0);
+    let server = options.start().await?;
+    let reports = async |file: &str, expiry: SystemTime| -> Result<()> {
+        let series = format!("certificate_expiry_timestamp_seconds{{file={file:?}}}");
+        let expected = expiry.duration_since(SystemTime::UNIX_EPOCH)?.as_secs();
+        wait_until(&series, async || {
+            Ok(metric(&server, &series).await? == expected)
+        })
+        .await
+    };
+    reports("node.pem", node_expiry).await?;
+    reports("ca.pem", ca_expiry).await?;
+
+    let second_ca = turn.bench.file("second-ca");
+    let second_expiry = authority::create(&second_ca, 50 * DAY, overwrite)?;
+    let mut trusted = std::fs::read(ca.join("ca.pem"))?;
+    trusted.extend(std::fs::read(second_ca.join("ca.pem"))?);
+    std::fs::write(ca.join("ca.pem"), trusted)?;
+    let renewed_expiry = authority::issue(&ca, &peer, &files, 30 * DAY, overwrite)?;
+    reports("node.pem", renewed_expiry).await?;
+    reports("ca.pem", second_expiry).await
 }

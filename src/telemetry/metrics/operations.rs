@@ -1,6 +1,6 @@
-//! Metrics of renders, tasks, workers, background loops and the Raft group.
+//! Metrics of renders, tasks, workers, background loops, disks, certificates and the Raft group.
 
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use metrics::{
     Unit, counter, describe_counter, describe_gauge, describe_histogram, gauge, histogram,
@@ -21,6 +21,9 @@ const MEMBER_UP: &str = "framelane_raft_member_up";
 const MEMBER_LAG: &str = "framelane_raft_member_lag_entries";
 const QUORUM: &str = "framelane_raft_quorum";
 const TOLERANCE: &str = "framelane_raft_failure_tolerance";
+const DISK_FREE: &str = "framelane_disk_free_bytes";
+const DISK_SIZE: &str = "framelane_disk_size_bytes";
+const CERTIFICATE_EXPIRY: &str = "framelane_certificate_expiry_timestamp_seconds";
 const LOOP_FAILURES: &str = "framelane_loop_failures_total";
 const DELETION_OVERDUE: &str = "framelane_deletion_overdue_seconds";
 
@@ -105,6 +108,21 @@ pub(super) fn register() {
         Unit::Seconds,
         "Age of the oldest overdue deletion, by kind"
     );
+    describe_gauge!(
+        DISK_FREE,
+        Unit::Bytes,
+        "Free space of a directory's file system"
+    );
+    describe_gauge!(
+        DISK_SIZE,
+        Unit::Bytes,
+        "Capacity of a directory's file system"
+    );
+    describe_gauge!(
+        CERTIFICATE_EXPIRY,
+        Unit::Seconds,
+        "Unix time of the earliest expiry in a loaded certificate file"
+    );
     for kind in ["working_files", "outputs", "purges"] {
         deletion_overdue(kind, Duration::ZERO);
     }
@@ -170,6 +188,20 @@ pub fn loop_item_failed(name: &'static str) {
 /// The age is rounded up, so that only a leader without an overdue deletion reports 0.
 pub fn deletion_overdue(kind: &'static str, age: Duration) {
     gauge!(DELETION_OVERDUE, "kind" => kind).set(age.as_secs_f64().ceil());
+}
+
+/// `None`, for a directory that is missing or unreadable, becomes NaN.
+pub fn disk(directory: &'static str, free: Option<u64>, size: Option<u64>) {
+    for (name, bytes) in [(DISK_FREE, free), (DISK_SIZE, size)] {
+        gauge!(name, "directory" => directory).set(bytes.map_or(f64::NAN, |bytes| bytes as f64));
+    }
+}
+
+/// `None`, for a process without certificates, becomes NaN.
+pub fn certificate_expiry(file: &'static str, expiry: Option<SystemTime>) {
+    let unix = expiry.and_then(|expiry| expiry.duration_since(SystemTime::UNIX_EPOCH).ok());
+    gauge!(CERTIFICATE_EXPIRY, "file" => file)
+        .set(unix.map_or(f64::NAN, |unix| unix.as_secs_f64()));
 }
 
 pub fn lease_expired() {
