@@ -3,6 +3,8 @@
 
 #[path = "support/history.rs"]
 mod history;
+#[path = "support/scans.rs"]
+mod scans;
 
 use std::collections::BTreeSet;
 
@@ -293,4 +295,25 @@ fn histories_reach_every_end_and_every_kind_of_task() {
     assert_eq!(settled.len(), 2, "assets: {settled:?}");
     assert_eq!(destinations.len(), 2, "destinations: {destinations:?}");
     assert_eq!(deliveries.len(), 4, "deliveries: {deliveries:?}");
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(64))]
+
+    #[test]
+    fn every_list_and_total_equals_a_scan(
+        steps in any_history(),
+        // With pauses, jobs finish in different hours.
+        pause in prop_oneof![Just(0_u64), Just(200_000_u64)],
+    ) {
+        let mut state = State::default();
+        for (index, step) in (1u64..).zip(&steps) {
+            let mut stamped = step.command(&state);
+            stamped.at = stamped.at.plus_millis(pause);
+            state.apply(LogIndex(index), stamped);
+            if index.is_multiple_of(16) {
+                scans::compare(&state);
+            }
+        }
+    }
 }

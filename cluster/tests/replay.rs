@@ -6,6 +6,8 @@
 mod history;
 #[path = "support/level_9.rs"]
 mod level_9;
+#[path = "support/scans.rs"]
+mod scans;
 
 use std::fs;
 use std::path::PathBuf;
@@ -150,9 +152,13 @@ fn a_log_of_an_earlier_level_replays_to_the_snapshot_of_its_time() {
             for (index, bytes) in (1u64..).zip(&entries) {
                 let stamped = Stamped::decode(bytes).expect("an old entry decodes");
                 state.apply(LogIndex(index), stamped);
+                if index.is_multiple_of(32) {
+                    scans::compare(&state);
+                }
             }
             let restored = cluster::state::decode(&snapshot).expect("an old snapshot decodes");
             assert!(state == restored, "{what}");
+            scans::compare(&restored);
             let again = cluster::state::encode(&state).expect("a state encodes");
             assert!(again == snapshot, "{what}");
             assert!(level == Level(0) || state.level == level, "{what}");

@@ -97,7 +97,7 @@ impl State {
             return Outcome::Rejected(Rejection::AssetNotPending);
         }
         if let Some(job) = asset.job {
-            self.remove_job(job);
+            self.forget_job(job);
         }
         let error = JobError {
             code: "source_not_found".to_owned(),

@@ -9,7 +9,7 @@ use super::{Deletion, State};
 use crate::command::{Outcome, Rejection};
 use crate::model::{
     BatchId, DestinationStatus, EventKind, JobError, JobId, JobStatus, LogTime, NewBatch,
-    NewRender, Origin, Seq, Subject, Target,
+    NewRender, ObjectRef, Origin, Seq, Subject, Target,
 };
 
 /// Unfinished batches of one workspace.
@@ -54,6 +54,32 @@ impl RenderBatch {
     /// Whether it has a row left to admit.
     pub fn has_waiting_rows(&self) -> bool {
         !self.status.is_terminal() && self.next_row < self.new.rows
+    }
+
+    /// The number of admitted rows with `status`. Reads no row before the first unfinished one.
+    #[doc(hidden)]
+    pub fn count_rows(&self, status: JobStatus) -> usize {
+        let completed = self.completed as usize;
+        let failed = self.failed as usize;
+        let running = self.running.len();
+        match status {
+            JobStatus::Completed => completed,
+            JobStatus::Failed => failed,
+            JobStatus::Cancelled => self.rows.len().saturating_sub(completed + failed + running),
+            JobStatus::Queued | JobStatus::Processing => {
+                let unfinished = self.rows.values().rev().filter(|row| !row.1.is_terminal());
+                unfinished
+                    .take(running)
+                    .filter(|row| row.1 == status)
+                    .count()
+            }
+        }
+    }
+
+    /// Its input, unless purged, and its details.
+    pub(super) fn objects(&self) -> impl Iterator<Item = &ObjectRef> {
+        let input = Some(&self.new.input).filter(|_| !self.is_purged);
+        input.into_iter().chain(&self.new.details)
     }
 
     fn add_row(&mut self, row: u32, job: JobId, status: JobStatus) {
@@ -308,12 +334,7 @@ impl State {
 
     /// Removes the batches that finished before `time`.
     pub(super) fn sweep_batches(&mut self, time: LogTime) {
-        let old = self
-            .library
-            .batches
-            .values()
-            .filter(|batch| batch.finished_at.is_some_and(|at| at < time));
-        for id in old.map(|batch| batch.new.id).collect::<Vec<_>>() {
+        for id in self.batches_finished_before(time) {
             self.library.batches.remove(&id);
         }
         self.sweep_library_keys();

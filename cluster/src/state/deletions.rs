@@ -73,6 +73,7 @@ impl State {
 
     /// Returns whether the render had not been purged before.
     pub(super) fn mark_purged(&mut self, id: JobId) -> bool {
+        self.note_job(id);
         let is_new = self.deletions.purged.insert(id, ()).is_none();
         if is_new && let Some((job, mut editor)) = self.open_job(id) {
             editor.touch(job);
@@ -115,11 +116,7 @@ impl State {
             .ingested
             .as_ref()
             .map(|ingested| ingested.object.clone());
-        self.assets.remove(&id);
-        let row = self.asset_keys.iter().find(|(_, (asset, ..))| *asset == id);
-        if let Some(key) = row.map(|(key, _)| key.clone()) {
-            self.asset_keys.remove(&key);
-        }
+        self.forget_asset(id);
         self.queue_deletion(Deletion::Asset { asset: id, source });
         Outcome::Accepted
     }

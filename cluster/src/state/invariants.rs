@@ -6,7 +6,7 @@ use std::fmt;
 
 use super::fail::{MAX_FAILURES, MAX_LOSSES};
 use super::reopen::MAX_REOPENS;
-use super::{HISTORY_LEN, Job, State, Task, TaskPhase};
+use super::{HISTORY_LEN, Index, Job, State, Task, TaskPhase};
 use crate::model::{
     AssetStatus, Boot, DeliveryStatus, Epoch, Generation, JobKind, JobStatus, TaskKind,
 };
@@ -23,6 +23,19 @@ pub struct Violation {
 
 /// Checks every rule.
 pub fn check(state: &State) -> Result<(), Violation> {
+    check_records(state)?;
+    check_index(state)
+}
+
+pub(super) fn check_index(state: &State) -> Result<(), Violation> {
+    require(
+        *state.index == Index::of(state),
+        "the indexes and totals equal a rebuild",
+        &"index",
+    )
+}
+
+pub(super) fn check_records(state: &State) -> Result<(), Violation> {
     let mut epochs = BTreeSet::new();
     let mut runs = BTreeMap::new();
     for (id, job) in &state.jobs {

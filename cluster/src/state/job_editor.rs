@@ -30,6 +30,7 @@ pub(super) struct JobEditor<'a> {
 impl State {
     /// A job, to be changed, and the editor that the change is written to.
     pub(super) fn open_job(&mut self, job: JobId) -> Option<(&mut Job, JobEditor<'_>)> {
+        self.note_job(job);
         let editor = JobEditor {
             index: self.applied,
             now: self.now,

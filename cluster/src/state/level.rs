@@ -32,9 +32,12 @@ impl State {
         if level.known().is_err() {
             return Outcome::Rejected(Rejection::WrongLevel);
         }
-        self.level = self.level.max(level);
-        for (job, ()) in self.deletions.purged.clone() {
-            self.remove_filename(job);
+        let previous = self.level;
+        self.level = previous.max(level);
+        if previous < Level(12) && self.level >= Level(12) {
+            for (job, ()) in self.deletions.purged.clone() {
+                self.remove_filename(job);
+            }
         }
         Outcome::Accepted
     }

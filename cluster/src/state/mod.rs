@@ -14,6 +14,7 @@ mod endpoints;
 mod erasure;
 mod fail;
 mod grant;
+mod index;
 pub mod invariants;
 mod job;
 mod job_editor;
@@ -57,6 +58,8 @@ pub use batches::{MAX_OPEN_BATCHES, RenderBatch};
 pub use deletions::{Deletion, Deletions};
 pub use endpoints::MAX_ENDPOINTS;
 pub use fail::{MAX_FAILURES, MAX_LOSSES};
+#[doc(hidden)]
+pub use index::{AssetGroup, DeliveryGroup, JobClass, ListRange, Throughput};
 pub use job::{HISTORY_LEN, Job, PlanState, Task, TaskPhase, Tasks};
 pub use keys::MAX_WORKSPACE_KEYS;
 pub use projects::Library;
@@ -68,6 +71,7 @@ pub use tally::Tally;
 pub use upgrade::{decode, encode};
 pub(crate) use upgrade::{decode_from, encode_into};
 
+use index::Index;
 use journal::Journal;
 pub use journal::{AttemptEnd, JobEvent};
 use queues::Place;
@@ -162,11 +166,16 @@ pub struct State {
     /// between commands.
     #[serde(skip)]
     pub(crate) touched: Vec<(JobId, Place)>,
+    /// Indexes and totals of the records.
+    #[serde(skip)]
+    pub(crate) index: Box<Index>,
 }
 
 /// Debug builds check every invariant after every command while there are at most this many
 /// jobs; beyond that the check would cost more than it can find.
 const CHECKED_JOBS: usize = 32;
+/// The same for the other records and the index, whose rebuild costs more than the other checks.
+const CHECKED_RECORDS: usize = 32;
 
 impl State {
     /// Applies one committed command and returns its outcome.
@@ -296,8 +305,13 @@ impl State {
         };
         self.carry_out_side_effects();
         self.file_jobs();
+        self.update_index();
         if cfg!(debug_assertions) && self.jobs.len() <= CHECKED_JOBS {
-            debug_assert_eq!(invariants::check(self), Ok(()));
+            debug_assert_eq!(invariants::check_records(self), Ok(()));
+            let library = self.library.projects.len() + self.library.batches.len();
+            if self.assets.len() + self.deliveries.len() + library <= CHECKED_RECORDS {
+                debug_assert_eq!(invariants::check_index(self), Ok(()));
+            }
         }
         outcome
     }

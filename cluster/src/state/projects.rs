@@ -41,10 +41,8 @@ impl Library {
                 .map(|object| (project.workspace.as_str(), object))
         });
         let batches = self.batches.values().flat_map(|batch| {
-            let input = Some(&batch.new.input).filter(|_| !batch.is_purged);
-            input
-                .into_iter()
-                .chain(&batch.new.details)
+            batch
+                .objects()
                 .map(|object| (batch.new.workspace.as_str(), object))
         });
         projects.chain(batches)
@@ -104,12 +102,8 @@ impl State {
                 return Outcome::Rejected(Rejection::UnknownProject);
             }
             None => {
-                let count = self
-                    .library
-                    .projects
-                    .values()
-                    .filter(|project| project.workspace == new.workspace)
-                    .count();
+                let own = self.index.workspaces.get(&new.workspace);
+                let count = own.map_or(0, |own| own.projects.len());
                 let is_full = count >= new.limit as usize;
                 if let Err(outcome) =
                     self.claim_key(&new.workspace, new.idempotency, new.project.0, is_full)

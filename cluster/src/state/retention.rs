@@ -15,29 +15,29 @@ impl State {
     }
 
     pub(super) fn sweep(&mut self, idempotency_before: LogTime, jobs_before: LogTime) -> Outcome {
-        let old: Vec<JobId> = self
-            .jobs
-            .values()
-            .filter(|job| job.finished_at.is_some_and(|at| at < jobs_before))
-            .map(|job| job.id)
-            .collect();
-        for id in old {
-            self.jobs.remove(&id);
-            self.deletions.purged.remove(&id);
-            self.erased.remove(&id);
-            self.library.origins.remove(&id);
+        for (_, id) in self.finished_within(LogTime(0)..jobs_before) {
+            self.forget_job(id);
         }
         self.sweep_batches(jobs_before);
-        // A row must never lead to a job that is not there.
-        let rows: Vec<_> = self
-            .idempotency
-            .iter()
-            .filter(|(_, (job, _, at))| *at < idempotency_before || !self.jobs.contains_key(job))
-            .map(|(place, _)| place.clone())
-            .collect();
-        for place in rows {
-            self.idempotency.remove(&place);
+        let keys = self.index.job_keys.by_age();
+        for (_, key) in keys.take_while(|(at, _)| *at < idempotency_before) {
+            self.idempotency.remove(key);
         }
         Outcome::Accepted
+    }
+
+    /// The only way in which a job leaves the state. It sends no event, and leaves its files and its batch's row.
+    pub(super) fn forget_job(&mut self, id: JobId) {
+        self.note_job(id);
+        if let Some(job) = self.jobs.remove(&id) {
+            Self::note_place(&mut self.touched, &job);
+        }
+        self.active.remove(&id);
+        self.deletions.purged.remove(&id);
+        self.erased.remove(&id);
+        self.library.origins.remove(&id);
+        if let Some(key) = self.index.job_keys.of(id) {
+            self.idempotency.remove(key);
+        }
     }
 }

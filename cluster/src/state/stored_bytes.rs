@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use super::index::{HOUR, JobClass, Workspace};
 use super::{Job, State};
-use crate::model::{Arrival, Asset, AssetKind, AssetStatus, LogTime, Subject};
+use crate::model::{JobId, LogTime};
 
 /// How long what arrived of an asset is kept after the asset has settled, in milliseconds.
 pub const ARRIVED_KEPT_MILLIS: u64 = 10 * 60 * 1000;
@@ -13,105 +14,57 @@ impl State {
     /// to arrive by their declared length, those that failed until what arrived is removed; its
     /// projects and batches; and the files of its renders. Those of renders that ended before `artifacts_before` are not
     /// kept any more and do not count.
-    ///
-    /// Looks at every asset and job.
     pub fn stored_bytes(&self, workspace: &str, artifacts_before: LogTime) -> u64 {
-        let kept = self.stored(artifacts_before);
-        kept.filter(|(of, _)| *of == workspace)
-            .map(|(_, bytes)| bytes)
-            .fold(0, u64::saturating_add)
+        let own = self.index.workspaces.get(workspace);
+        own.map_or(0, |own| self.stored(own, artifacts_before))
     }
 
     /// The same of every workspace that keeps anything.
     pub fn stored_by_workspace(&self, artifacts_before: LogTime) -> BTreeMap<&str, u64> {
-        let mut kept = BTreeMap::new();
-        for (workspace, bytes) in self.stored(artifacts_before) {
-            let sum: &mut u64 = kept.entry(workspace).or_default();
-            *sum = sum.saturating_add(bytes);
-        }
-        kept
+        let all = self.index.workspaces.iter();
+        all.map(|(name, own)| (name.as_str(), self.stored(own, artifacts_before)))
+            .filter(|(_, bytes)| *bytes > 0)
+            .collect()
     }
 
     /// The same with the requests for renders, kept as long as their records, the files that
     /// renders under way have made so far, and the bodies of their events.
     pub fn held_by_workspace(&self, artifacts_before: LogTime) -> BTreeMap<&str, u64> {
         let mut held = self.stored_by_workspace(artifacts_before);
-        for job in self.jobs.values().filter(|job| !job.is_transfer()) {
-            let sum = held.entry(&job.workspace).or_default();
-            *sum = sum.saturating_add(job.request.size);
+        for (name, own) in &self.index.workspaces {
+            if own
+                .jobs
+                .keys()
+                .any(|(class, _)| *class != JobClass::Transfer)
+            {
+                let sum = held.entry(name.as_str()).or_default();
+                *sum = sum.saturating_add(u64::try_from(own.request_bytes).unwrap_or(u64::MAX));
+            }
         }
         for job in self.queues.begun().filter_map(|id| self.jobs.get(&id)) {
             let sum = held.entry(&job.workspace).or_default();
             *sum = sum.saturating_add(job.working_bytes());
         }
-        for job in self.described_jobs() {
-            let sum = held.entry(&job.workspace).or_default();
-            *sum = sum.saturating_add(job.request.size);
-        }
         held
     }
 
-    /// The renders that stored bodies of events describe, each as often as there are bodies. A
-    /// body is stored at the first try, and its length is about that of the request: what is long
-    /// in it is the client's metadata.
-    fn described_jobs(&self) -> impl Iterator<Item = &Job> {
-        let tried = self
-            .deliveries
-            .values()
-            .filter(|one| !one.attempts.is_empty());
-        // The deliveries of one event follow each other, and share its body.
-        let mut last = None;
-        let events = tried
-            .map(|delivery| delivery.event)
-            .filter(move |event| last.replace(event.id) != Some(event.id));
-        events.filter_map(|event| match event.subject {
-            Subject::Job(id) => self.jobs.get(&id).map(AsRef::as_ref),
-            Subject::Asset(_) | Subject::Batch(_) => None,
-        })
-    }
-
-    fn bytes_of(&self, asset: &Asset) -> u64 {
-        if asset.id().kind == AssetKind::Probe {
-            return 0;
-        }
-        let has_failed = asset.status == AssetStatus::Failed;
-        let is_removed = asset
-            .settled_at
-            .is_none_or(|at| self.now.millis_since(at) >= ARRIVED_KEPT_MILLIS);
-        match (&asset.ingested, &asset.arrival) {
-            (_, Some(Arrival::Whole { size, .. } | Arrival::Parts { size }))
-                if has_failed && !is_removed =>
-            {
-                *size
-            }
-            _ if has_failed => 0,
-            (Some(ingested), _) => ingested.object.size,
-            (None, Some(Arrival::Whole { size, .. } | Arrival::Parts { size })) => *size,
-            (None, None) => asset.new.size.unwrap_or(0),
-        }
-    }
-
-    fn stored(&self, artifacts_before: LogTime) -> impl Iterator<Item = (&str, u64)> {
-        let assets = self.assets.values();
-        let assets = assets.map(|asset| (asset.new.workspace.as_str(), self.bytes_of(asset)));
-        let artifacts = self.jobs.values().filter_map(move |job| {
-            let is_kept = job.finished_at.is_none_or(|at| at >= artifacts_before);
-            let artifact = job
-                .artifact
-                .as_ref()
-                .filter(|_| is_kept && !self.is_purged(job.id))?;
-            let thumbnail = artifact.thumbnail.as_ref().map_or(0, |object| object.size);
-            let bytes = artifact.object.size.saturating_add(thumbnail);
-            Some((job.workspace.as_str(), bytes))
-        });
-        let library = self
-            .library
-            .objects()
-            .map(|(workspace, object)| (workspace, object.size));
-        assets
-            .chain(artifacts)
-            .chain(library)
-            .filter(|(_, bytes)| *bytes > 0)
+    fn stored(&self, own: &Workspace, artifacts_before: LogTime) -> u64 {
+        // Outputs count one by one in the hour of the cutoff, and by their totals in later hours.
+        let hour = artifacts_before.0 / HOUR;
+        let first_hour = own
+            .finished_jobs
+            .range((artifacts_before, 0_u64, JobId(0))..)
+            .take_while(|(at, ..)| at.0 / HOUR == hour)
+            .map(|(_, bytes, _)| u128::from(*bytes));
+        let later_hours = own.output_bytes.range(hour + 1..).map(|(_, bytes)| *bytes);
+        let failed = own
+            .failed_bytes
+            .iter()
+            .rev()
+            .take_while(|(at, _)| self.now.millis_since(**at) < ARRIVED_KEPT_MILLIS)
+            .map(|(_, bytes)| *bytes);
+        let expiring: u128 = first_hour.chain(later_hours).chain(failed).sum();
+        u64::try_from(own.input_bytes + expiring).unwrap_or(u64::MAX)
     }
 }
 

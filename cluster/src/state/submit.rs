@@ -83,6 +83,7 @@ impl State {
         if job.waits_on.is_empty() {
             job.open_first_task();
         }
+        self.note_job(id);
         self.jobs.insert(id, Arc::new(job));
         if let Some((job, mut editor)) = self.open_job(id) {
             editor.enter(job, JobStatus::Queued);

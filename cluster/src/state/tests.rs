@@ -7,6 +7,7 @@ mod delivering;
 mod ending;
 mod failing;
 mod fetching;
+mod indexing;
 mod leasing;
 mod levels;
 mod rendering;

@@ -67,6 +67,7 @@ impl State {
             submitted_ran: self.ran,
             ..Job::new(id, kind, workspace, request, tasks)
         };
+        self.note_job(id);
         self.jobs.insert(id, Arc::new(job));
         if let Some((job, mut editor)) = self.open_job(id) {
             editor.enter(job, JobStatus::Queued);
@@ -87,12 +88,12 @@ impl State {
         let kind = self.jobs.get(&job).map(|job| job.kind);
         match (kind, report.result) {
             (Some(JobKind::Ingest(asset)), Ok(TaskOutput::Ingested(ingested))) => {
-                self.remove_job(job);
+                self.forget_job(job);
                 self.settle_asset(asset, Ok(ingested));
                 Ok(())
             }
             (Some(JobKind::Deliver(render)), Ok(TaskOutput::Delivered)) => {
-                self.remove_job(job);
+                self.forget_job(job);
                 self.settle_destination(render, None);
                 Ok(())
             }
@@ -105,7 +106,7 @@ impl State {
         let Some(job) = self.jobs.get(&id).cloned() else {
             return;
         };
-        self.remove_job(id);
+        self.forget_job(id);
         let error = job.error.clone().unwrap_or_else(|| JobError {
             code: "engine_error".to_owned(),
             message: "it was cancelled".to_owned(),
@@ -116,14 +117,6 @@ impl State {
             JobKind::Ingest(asset) => self.settle_asset(asset, Err(error)),
             JobKind::Deliver(render) => self.settle_destination(render, Some(error)),
         }
-    }
-
-    /// Takes an active job away altogether.
-    pub(super) fn remove_job(&mut self, id: JobId) {
-        if let Some(job) = self.jobs.remove(&id) {
-            Self::note_place(&mut self.touched, &job);
-        }
-        self.active.remove(&id);
     }
 
     fn settle_destination(&mut self, render: JobId, error: Option<JobError>) {

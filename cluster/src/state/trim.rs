@@ -1,83 +1,95 @@
 //! Retention of everything beside jobs, by log time alone.
 
 use std::collections::BTreeSet;
+use std::ops::Bound;
+
+use imbl::OrdMap;
 
 use super::State;
 use crate::command::{Outcome, Trim};
-use crate::model::{Asset, AssetId, AssetKind, AssetStatus, DeliveryId, LogTime};
+use crate::model::{Asset, AssetId, AssetKind, AssetStatus, Day, LogTime};
 
 impl Trim {
     /// When an asset must have been settled to be kept: probes, whose answers are of no use later,
     /// as long as failed assets.
     pub fn assets_before(&self, asset: &Asset) -> LogTime {
-        match (asset.status, asset.id().kind) {
-            (AssetStatus::Failed, _) | (_, AssetKind::Probe) => self.failed_assets_before,
-            (AssetStatus::Pending | AssetStatus::Processing | AssetStatus::Ready, _) => {
-                self.assets_before
-            }
+        if is_transient(asset) {
+            self.failed_assets_before
+        } else {
+            self.assets_before
         }
+    }
+}
+
+/// Whether an asset has the retention of failed assets.
+pub(super) fn is_transient(asset: &Asset) -> bool {
+    asset.status == AssetStatus::Failed || asset.id().kind == AssetKind::Probe
+}
+
+/// The keys of the days before `day`. Reads one later day of each workspace.
+fn days_before<V>(days: &OrdMap<(String, Day), V>, day: Day) -> Vec<(String, Day)> {
+    let mut old = Vec::new();
+    let mut next = days.keys().next();
+    while let Some(key) = next {
+        let after = if key.1 < day {
+            old.push(key.clone());
+            key.clone()
+        } else {
+            (key.0.clone(), Day(u32::MAX))
+        };
+        let mut later = days.range((Bound::Excluded(after), Bound::Unbounded));
+        next = later.next().map(|(key, _)| key);
+    }
+    old
+}
+
+fn trim_days<V: Clone>(days: &mut OrdMap<(String, Day), V>, before: Day) {
+    for key in days_before(days, before) {
+        days.remove(&key);
     }
 }
 
 impl State {
     pub(super) fn trim(&mut self, trim: Trim) -> Outcome {
-        let deliveries: Vec<DeliveryId> = self
-            .deliveries
-            .values()
-            .filter(|delivery| {
-                delivery
-                    .settled_at
-                    .is_some_and(|at| at < trim.deliveries_before)
-            })
-            .map(|delivery| delivery.id)
-            .collect();
-        for id in deliveries {
+        for id in self.deliveries_settled_before(trim.deliveries_before) {
             self.deliveries.remove(&id);
         }
-        let used = self.assets_in_use();
-        let assets: Vec<AssetId> = self
-            .assets
-            .values()
-            .filter(|asset| {
-                let before = trim.assets_before(asset);
-                asset.settled_at.is_some_and(|at| at < before)
-            })
-            .map(|asset| asset.id())
-            .filter(|id| !used.contains(id))
-            .collect();
-        for id in assets {
-            self.assets.remove(&id);
+        for id in self.expired_assets(&trim) {
+            self.forget_asset(id);
         }
-        // A row must never lead to an asset that is not there.
-        let rows: Vec<_> = self
-            .asset_keys
-            .iter()
-            .filter(|(_, (asset, _, at))| {
-                !self.is_replayable(*at) || !self.assets.contains_key(asset)
-            })
-            .map(|(place, _)| place.clone())
-            .collect();
-        for place in rows {
-            self.asset_keys.remove(&place);
+        for (at, key) in self.index.asset_keys.by_age() {
+            if self.is_replayable(at) {
+                break;
+            }
+            self.asset_keys.remove(key);
         }
-        let days: Vec<_> = self
-            .usage
-            .keys()
-            .filter(|(_, day)| *day < trim.usage_before)
-            .cloned()
-            .collect();
-        for day in days {
-            self.usage.remove(&day);
-        }
-        let counts = std::mem::take(&mut self.task_counts).into_iter();
-        self.task_counts = counts
-            .filter(|((_, day), _)| *day >= trim.usage_before)
-            .collect();
-        let counters = std::mem::take(&mut self.counters).into_iter();
-        self.counters = counters
-            .filter(|((_, day), _)| *day >= trim.usage_before)
-            .collect();
+        trim_days(&mut self.usage, trim.usage_before);
+        trim_days(&mut self.task_counts, trim.usage_before);
+        trim_days(&mut self.counters, trim.usage_before);
         Outcome::Accepted
+    }
+
+    /// Whether `trim` would remove an asset, a delivery, an idempotency key or a day of renders.
+    #[doc(hidden)]
+    pub fn needs_trim(&self, trim: &Trim) -> bool {
+        let oldest_key = self.index.asset_keys.by_age().next();
+        oldest_key.is_some_and(|(at, _)| !self.is_replayable(at))
+            || !self.expired_assets(trim).is_empty()
+            || !self
+                .deliveries_settled_before(trim.deliveries_before)
+                .is_empty()
+            || !days_before(&self.usage, trim.usage_before).is_empty()
+    }
+
+    /// The only way in which an asset leaves the state. It sends no event, and leaves its files.
+    pub(super) fn forget_asset(&mut self, id: AssetId) {
+        if let Some(ingest) = self.assets.remove(&id).and_then(|asset| asset.job) {
+            self.forget_job(ingest);
+        }
+        self.open_assets.remove(&id);
+        if let Some(key) = self.index.asset_keys.of(id) {
+            self.asset_keys.remove(key);
+        }
     }
 
     /// The assets that unfinished jobs and batches, and the retained versions of projects, use.

@@ -9,7 +9,7 @@ use std::io::{BufReader, Read, Write};
 
 use self::first::First;
 use self::second::Second;
-use super::State;
+use super::{Index, State};
 use crate::codec::{self, CodecError};
 use crate::model::Level;
 
@@ -187,5 +187,6 @@ pub(crate) fn decode_from(
         }
     }?;
     state.queues = state.queues_of_jobs();
+    *state.index = Index::of(&state);
     Ok(state)
 }

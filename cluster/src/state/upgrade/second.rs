@@ -134,6 +134,7 @@ impl From<Second> for State {
             side_effects: Vec::new(),
             queues: Queues::default(),
             touched: Vec::new(),
+            index: Box::default(),
         }
     }
 }

@@ -1,0 +1,139 @@
+//! What a job contributes to the index.
+
+use super::change::{Change, edit};
+use super::{HOUR, Index};
+use crate::model::{Delivery, EventId, JobId, JobStatus, Label, LogTime, ProjectId, Subject};
+use crate::state::{Job, State};
+
+const MINUTE: u64 = 60_000;
+
+/// The kinds of job that lists distinguish.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum JobClass {
+    /// A client's render.
+    Render,
+    /// A standalone task of this type.
+    Task(Label),
+    /// An ingest, or a copy to a destination.
+    Transfer,
+}
+
+/// The jobs that finished in one minute.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Throughput {
+    /// Completed jobs.
+    pub completed: u128,
+    /// Failed jobs.
+    pub failed: u128,
+    /// Video frames of the completed jobs.
+    pub frames: u128,
+}
+
+/// Everything about a job that the index depends on.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) struct JobEntry {
+    id: JobId,
+    workspace: String,
+    class: JobClass,
+    status: JobStatus,
+    project: Option<ProjectId>,
+    finished_at: Option<LogTime>,
+    is_purged: bool,
+    request_bytes: u64,
+    output_bytes: u64,
+    frames: u64,
+}
+
+impl JobEntry {
+    pub(super) fn of(state: &State, job: &Job) -> Self {
+        let class = match job.kind.task_type() {
+            Some(label) => JobClass::Task(label),
+            None if job.is_render() => JobClass::Render,
+            None => JobClass::Transfer,
+        };
+        let is_purged = state.is_purged(job.id);
+        let output = job.artifact.as_ref().filter(|_| !is_purged);
+        let output_bytes = output.map_or(0, |artifact| {
+            let thumbnail = artifact.thumbnail.as_ref().map_or(0, |object| object.size);
+            artifact.object.size.saturating_add(thumbnail)
+        });
+        Self {
+            id: job.id,
+            workspace: job.workspace.clone(),
+            class,
+            status: job.status,
+            project: state.project_of(job.id),
+            finished_at: job.finished_at,
+            is_purged,
+            request_bytes: job.request.size,
+            output_bytes,
+            frames: job.finished_at.map_or(0, |_| job.video_frames_done()),
+        }
+    }
+}
+
+impl Index {
+    pub(super) fn job(&mut self, change: Change, job: &JobEntry) {
+        let events = (job.id, EventId(0))..=(job.id, EventId(u128::MAX));
+        let bodies = self.event_bodies.range(events).count();
+        let requests = bodies + usize::from(job.class != JobClass::Transfer);
+        edit(&mut self.workspaces, &job.workspace, |own| {
+            change.member_at(&mut own.jobs, &(job.class, job.status), job.id.0);
+            if let Some(project) = job.project {
+                change.member_at(&mut own.project_jobs, &(project, job.status), job.id.0);
+            }
+            if let Some(at) = job.finished_at {
+                change.member(&mut own.finished_jobs, (at, job.output_bytes, job.id));
+                change.total_at(&mut own.output_bytes, &(at.0 / HOUR), job.output_bytes);
+            }
+            change.total(&mut own.purged_jobs, u64::from(job.is_purged));
+            for _ in 0..requests {
+                change.total(&mut own.request_bytes, job.request_bytes);
+            }
+        });
+        let Some(at) = job.finished_at else {
+            return;
+        };
+        edit(&mut self.throughput, &(at.0 / MINUTE), |minute| {
+            if job.status == JobStatus::Completed {
+                change.total(&mut minute.completed, 1);
+                change.total(&mut minute.frames, job.frames);
+            } else if job.status == JobStatus::Failed {
+                change.total(&mut minute.failed, 1);
+            }
+        });
+    }
+
+    /// Counts an event's body once, from its first attempt on. The jobs of `state` must be indexed already.
+    pub(super) fn event_body(&mut self, change: Change, delivery: &Delivery, state: &State) {
+        let Subject::Job(id) = delivery.event.subject else {
+            return;
+        };
+        if delivery.attempts.is_empty() {
+            return;
+        }
+        let bodies = self.event_bodies.len();
+        change.total_at(&mut self.event_bodies, &(id, delivery.event.id), 1);
+        if self.event_bodies.len() != bodies
+            && let Some(job) = state.jobs.get(&id)
+        {
+            edit(&mut self.workspaces, &job.workspace, |own| {
+                change.total(&mut own.request_bytes, job.request.size);
+            });
+        }
+    }
+}
+
+#[doc(hidden)]
+impl State {
+    /// The project that a render was made from.
+    pub fn project_of(&self, job: JobId) -> Option<ProjectId> {
+        Some(self.library.origins.get(&job)?.project?.0)
+    }
+
+    /// The jobs that finished in the minute that contains `time`.
+    pub fn throughput_at(&self, time: LogTime) -> Throughput {
+        let minute = self.index.throughput.get(&(time.0 / MINUTE));
+        minute.copied().unwrap_or_default()
+    }
+}
