@@ -2,14 +2,12 @@
 //! costs the memory of a few items, however many it has and however slowly it is read.
 
 use std::future::Future;
-use std::ops::Bound;
 
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use cluster::State;
-use cluster::model::JobId;
-use cluster::state::Job;
+use cluster::state::ListRange;
 use futures::{Stream, StreamExt, TryStreamExt};
 use serde::Serialize;
 
@@ -17,6 +15,7 @@ use super::access::Client;
 use super::context::Edge;
 use super::cursor::List;
 use super::error::ApiError;
+use super::extract::OPERATORS;
 use super::params::Params;
 
 const DEFAULT_LIMIT: usize = 20;
@@ -98,20 +97,6 @@ impl Listing {
 }
 
 impl PageRequest {
-    /// The page of `items`, which are all of the list, oldest first.
-    pub(super) fn newest<T>(
-        &self,
-        items: impl DoubleEndedIterator<Item = T>,
-        id: impl Fn(&T) -> u128,
-    ) -> Page<T> {
-        self.of(
-            items
-                .rev()
-                .skip_while(|item| self.after.is_some_and(|after| id(item) >= after)),
-            &id,
-        )
-    }
-
     /// Reads `limit` and `cursor`, of the list called `name` that belongs to `owner` and is
     /// filtered by the parameters `filters`.
     ///
@@ -141,15 +126,12 @@ impl PageRequest {
         self
     }
 
-    /// The page of those jobs, newest first, that `is_shown`. Looks at all of them where few are: see
-    /// [`Edge::in_turn`](super::context::Edge::in_turn).
-    pub(super) fn jobs(&self, state: &State, is_shown: impl Fn(&Job) -> bool) -> Page<JobId> {
-        let end = self
-            .after
-            .map_or(Bound::Unbounded, |after| Bound::Excluded(JobId(after)));
-        let jobs = state.jobs.range((Bound::Unbounded, end)).rev();
-        let shown = jobs.filter(|(_, job)| is_shown(job)).map(|(id, _)| *id);
-        self.of(shown, |id| id.0)
+    /// The records of `owner` from the start of this page on. [`OPERATORS`] see every workspace.
+    pub(super) fn range<'a>(&self, owner: &'a str) -> ListRange<'a> {
+        ListRange {
+            workspace: (owner != OPERATORS).then_some(owner),
+            before: self.after,
+        }
     }
 
     /// The page of `items`, which begin where this page does. `id` gives an item's place.

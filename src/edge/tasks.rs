@@ -6,7 +6,7 @@ use axum::http::header;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use cluster::model::{JobId, Label, TaskId};
-use cluster::state::Job;
+use cluster::state::{Job, JobClass};
 use framelane_model::speech::{SPEAK, Transcript};
 
 use crate::body::{DownloadBody, RenderBody, RenderListBody};
@@ -220,23 +220,24 @@ pub(crate) async fn list(
     let wanted = listing
         .params
         .choice("type", &TYPES.map(|name| (name, name)))?;
-    let is_listed = move |job: &Job| {
-        job.kind
-            .task_type()
-            .is_some_and(|own| wanted.is_none_or(|wanted| wanted == own.as_str()))
-            && status.is_none_or(|status| job.status == status)
+    let is_wanted = move |class: JobClass| match class {
+        JobClass::Task(own) => wanted.is_none_or(|wanted| wanted == own.as_str()),
+        JobClass::Render | JobClass::Transfer => false,
     };
     listing
         .respond(
             move |state, workspace, page| {
-                page.jobs(state, |job| job.workspace == workspace && is_listed(job))
+                page.of(
+                    state.list_jobs(page.range(workspace), status, is_wanted),
+                    |id| id.0,
+                )
             },
             move |edge, id| async move {
                 match edge
                     .state()
                     .jobs
                     .get(&id)
-                    .filter(|job| is_listed(job))
+                    .filter(|job| status.is_none_or(|status| job.status == status))
                     .cloned()
                 {
                     Some(job) => edge.describe_item(&job).await.map(Some),

@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use axum::response::Response;
-use cluster::model::{Asset, AssetKind, AssetStatus};
+use cluster::model::{Asset, AssetKind};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -107,13 +107,9 @@ pub(super) async fn assets(
     params: Params,
 ) -> Result<Response, ApiError> {
     let listing = Listing::new(edge, client, "assets", params, &[])?;
-    let filter = |asset: &Asset| {
-        asset.status == AssetStatus::Ready
-            && (has_type(asset, "video/") || has_type(asset, "audio/"))
-    };
     listing
         .respond(
-            asset_page(AssetKind::Upload, filter),
+            asset_page(AssetKind::Upload, |group| group.is_playable),
             |edge, asset| async move { Ok(Some(describe(&edge, &asset))) },
         )
         .await

@@ -9,7 +9,7 @@ use axum::extract::State;
 use axum::response::Response;
 use cluster::command::{Command, Outcome, Rejection};
 use cluster::model::{BatchId, JobId, JobKind, JobStatus, Label};
-use cluster::state::Job;
+use cluster::state::{Job, ListRange};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
@@ -148,15 +148,24 @@ pub(crate) async fn jobs(
     let workspace = params.text("workspace").map(str::to_owned);
     let select = move |edge: &Edge| {
         let state = edge.state();
-        let batch_of = |job: &Job| Some(state.library.origins.get(&job.id)?.batch?.0);
-        page.jobs(&state, |job| {
-            workspace
-                .as_ref()
-                .is_none_or(|workspace| job.workspace == *workspace)
-                && status.is_none_or(|status| job.status == status)
-                && batch.is_none_or(|batch| batch.is_some() && batch_of(job) == batch)
-                && (search.is_empty() || job.id.to_string().to_ascii_uppercase().contains(&search))
-        })
+        let range = ListRange {
+            workspace: workspace.as_deref(),
+            before: page.after,
+        };
+        let batch_of = |id: &JobId| Some(state.library.origins.get(id)?.batch?.0);
+        let ids: Box<dyn Iterator<Item = JobId> + '_> = match batch {
+            None => Box::new(state.list_jobs(range, status, |_| true)),
+            Some(None) => Box::new(std::iter::empty()),
+            Some(Some(batch)) => {
+                // Rows that a retry inherited belong to the earlier batch.
+                let rows = state.list_batch_jobs(range, status, batch);
+                Box::new(rows.filter(move |id| batch_of(id) == Some(batch)))
+            }
+        };
+        let found = ids.filter(|id| {
+            search.is_empty() || id.to_string().to_ascii_uppercase().contains(&search)
+        });
+        page.of(found, |id| id.0)
     };
     let page = edge.in_turn(OPERATORS, select).await?;
     let admitted = {

@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::extract::State;
-use cluster::model::{JobStatus, LogTime};
+use cluster::model::LogTime;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -14,8 +14,6 @@ use crate::params::Params;
 use crate::timestamp::rfc3339;
 
 const MINUTE: u64 = 60_000;
-/// A render ends within 24 hours, so none that is older has finished in the last one.
-const MAX_AGE: u64 = 25 * 60 * MINUTE;
 
 /// Queue and throughput of the cluster.
 #[derive(Debug, Serialize, ToSchema)]
@@ -32,7 +30,7 @@ pub(crate) struct OverviewBody {
 }
 
 /// The renders that finished in one minute.
-#[derive(Debug, Default, Serialize, ToSchema)]
+#[derive(Debug, Serialize, ToSchema)]
 #[schema(as = ThroughputMinute)]
 struct MinuteBody {
     /// Start of the minute.
@@ -72,28 +70,16 @@ pub(crate) async fn overview(
 
 fn throughput(state: &cluster::State, now: LogTime) -> Vec<MinuteBody> {
     let first = (now.0 / MINUTE).saturating_sub(59);
-    let empty = |minute| MinuteBody {
-        start: rfc3339(LogTime(minute * MINUTE)),
-        ..MinuteBody::default()
-    };
-    let mut minutes: Vec<_> = (first..first + 60).map(empty).collect();
-    for job in state
-        .jobs
-        .values()
-        .rev()
-        .take_while(|job| now.millis_since(job.submitted_at) < MAX_AGE)
-    {
-        let minute = job.finished_at.and_then(|at| {
-            minutes.get_mut(usize::try_from((at.0 / MINUTE).checked_sub(first)?).ok()?)
-        });
-        match (minute, job.status) {
-            (Some(minute), JobStatus::Completed) => {
-                minute.completed += 1;
-                minute.frames += job.video_frames_done();
-            }
-            (Some(minute), JobStatus::Failed) => minute.failed += 1,
-            _ => {}
+    let saturate = |total: u128| u64::try_from(total).unwrap_or(u64::MAX);
+    let describe = |minute: u64| {
+        let start = LogTime(minute * MINUTE);
+        let totals = state.throughput_at(start);
+        MinuteBody {
+            start: rfc3339(start),
+            completed: saturate(totals.completed),
+            failed: saturate(totals.failed),
+            frames: saturate(totals.frames),
         }
-    }
-    minutes
+    };
+    (first..first + 60).map(describe).collect()
 }

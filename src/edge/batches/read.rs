@@ -18,7 +18,7 @@ use crate::access::{Cost, Standing, would_admit};
 use crate::body::{ProjectRefBody, RenderErrorBody, WarningBody, status_schema};
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
-use crate::extract::{Caller, OPERATORS};
+use crate::extract::Caller;
 use crate::pages::Listing;
 use crate::params::Params;
 use crate::pool::detached;
@@ -151,10 +151,7 @@ impl Edge {
 
     async fn batch_body(&self, batch: &RenderBatch, details: Details) -> BatchBody {
         let new = &batch.new;
-        let count = |status| {
-            u32::try_from(batch.rows.values().filter(|row| row.1 == status).count())
-                .unwrap_or(u32::MAX)
-        };
+        let count = |status| u32::try_from(batch.count_rows(status)).unwrap_or(u32::MAX);
         let (processing, ended) = (count(JobStatus::Processing), batch.completed + batch.failed);
         let cancelled = if batch.status.is_terminal() {
             new.rows - ended
@@ -336,16 +333,8 @@ async fn page(listing: Listing) -> Result<Response, ApiError> {
     listing
         .respond(
             move |state, workspace, page| {
-                let own = state
-                    .library
-                    .batches
-                    .values()
-                    .filter(|batch| workspace == OPERATORS || batch.new.workspace == workspace);
-                page.newest(
-                    own.filter(|batch| status.is_none_or(|status| batch.status == status))
-                        .cloned(),
-                    |batch| batch.new.id.0,
-                )
+                let batches = state.list_batches(page.range(workspace), status);
+                page.of(batches.cloned(), |batch| batch.new.id.0)
             },
             |edge, batch| async move {
                 let details = edge

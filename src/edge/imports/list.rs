@@ -2,7 +2,8 @@
 
 use axum::extract::State;
 use axum::response::Response;
-use cluster::model::{Asset, AssetKind, AssetStatus};
+use cluster::model::{AssetKind, AssetStatus};
+use cluster::state::AssetGroup;
 
 use super::body::ImportListBody;
 use crate::asset_pages::asset_page;
@@ -43,7 +44,7 @@ pub(crate) async fn list(
 ) -> Result<Response, ApiError> {
     let listing = Listing::new(edge, client, "imports", params, &["status"])?;
     let status = listing.params.choice("status", &STATUSES)?;
-    let filter = move |asset: &Asset| status.is_none_or(|status| asset.status == status);
+    let filter = move |group: AssetGroup| status.is_none_or(|status| group.status == status);
     listing
         .respond(
             asset_page(AssetKind::Import, filter),

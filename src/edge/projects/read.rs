@@ -290,14 +290,7 @@ pub(crate) async fn list(
 ) -> Result<Response, ApiError> {
     Listing::new(edge, client, "projects", params, &[])?
         .respond(
-            |state, workspace, page| {
-                let own = state
-                    .library
-                    .projects
-                    .values()
-                    .filter(|project| project.workspace == workspace);
-                page.newest(own.map(|project| project.id), |id| id.0)
-            },
+            |state, workspace, page| page.of(state.list_projects(page.range(workspace)), |id| id.0),
             |edge, id| detached(list_item(edge, id)),
         )
         .await

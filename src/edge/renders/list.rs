@@ -1,10 +1,9 @@
 //! `GET /v1/renders`: the workspace's renders, newest first, page by page.
 
-use std::collections::BTreeSet;
-
 use axum::extract::State;
 use axum::response::Response;
-use cluster::model::{BatchId, ProjectId};
+use cluster::model::{BatchId, JobId, ProjectId};
+use cluster::state::JobClass;
 
 use crate::body::RenderListBody;
 use crate::context::Edge;
@@ -64,25 +63,23 @@ pub(crate) async fn list(
     listing
         .respond(
             move |state, workspace, page| {
-                let rows = batch
-                    .and_then(|id| state.library.batches.get(&id))
-                    .into_iter()
-                    .flat_map(|batch| batch.rows.values());
-                let rows: BTreeSet<_> = rows.map(|(job, _)| job).collect();
-                page.jobs(state, |job| {
-                    !is_ingesting
-                        && job.workspace == workspace
-                        && job.is_render()
-                        && status.is_none_or(|status| job.status == status)
-                        && (batch.is_none() || rows.contains(&job.id))
-                        && (project.is_none()
-                            || project
-                                == state
-                                    .library
-                                    .origins
-                                    .get(&job.id)
-                                    .and_then(|origin| Some(origin.project?.0)))
-                })
+                let range = page.range(workspace);
+                let ids: Box<dyn Iterator<Item = JobId> + '_> = match (batch, project) {
+                    _ if is_ingesting => Box::new(std::iter::empty()),
+                    (Some(batch), _) => {
+                        let rows = state.list_batch_jobs(range, status, batch);
+                        Box::new(rows.filter(move |id| {
+                            project.is_none() || state.project_of(*id) == project
+                        }))
+                    }
+                    (None, Some(project)) => {
+                        Box::new(state.list_project_jobs(range, status, project))
+                    }
+                    (None, None) => {
+                        Box::new(state.list_jobs(range, status, |class| class == JobClass::Render))
+                    }
+                };
+                page.of(ids, |id| id.0)
             },
             move |edge, id| async move {
                 let job = edge.state().jobs.get(&id).cloned();

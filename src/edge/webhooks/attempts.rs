@@ -5,10 +5,11 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::response::Response;
 use cluster::model::{Delivery, DeliveryStatus, EndpointId, Subject};
+use cluster::state::{DeliveryGroup, ListRange};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::body::{STATUSES, goes_to, next_attempt, status_name};
+use super::body::{STATUSES, next_attempt, status_name};
 use super::{WebhookId, endpoint};
 use crate::context::Edge;
 use crate::error::{ApiError, ErrorBody};
@@ -100,11 +101,15 @@ pub(crate) async fn attempts(
     let status = params.choice("status", &STATUSES)?;
     let select = move |edge: &Edge| {
         let state = edge.state();
+        let range = ListRange {
+            workspace: Some(endpoint.workspace.as_str()),
+            // The cursor's own delivery may have rows left.
+            before: page.after.map(|position| (position >> 4) + 1),
+        };
         let rows = state
-            .deliveries
-            .values()
-            .rev()
-            .filter(|delivery| goes_to(delivery, &endpoint))
+            .list_deliveries(range, |group| {
+                group.endpoint == Some(id) && status.is_none_or(|status| has_row(group, status))
+            })
             .flat_map(Row::all)
             .filter(|row| page.after.is_none_or(|after| row.position() < after))
             .filter(|row| status.is_none_or(|status| row.status() == status));
@@ -120,6 +125,16 @@ pub(crate) async fn attempts(
         async move { Ok(Some(body)) }
     })
     .await
+}
+
+/// Whether each delivery of `group` has a row with this [`Row::status`].
+fn has_row(group: DeliveryGroup, status: DeliveryStatus) -> bool {
+    match status {
+        _ if !group.has_success && !group.has_failure => group.status == status,
+        DeliveryStatus::Delivered => group.has_success,
+        DeliveryStatus::Failed => group.has_failure,
+        DeliveryStatus::Pending | DeliveryStatus::Dropped => false,
+    }
 }
 
 /// A delivery and an index into its attempts.

@@ -1,6 +1,5 @@
 //! The log of deliveries, of one endpoint and of the workspace, and trying one again.
 
-use std::ops::Bound;
 use std::sync::Arc;
 
 use axum::extract::State;
@@ -8,7 +7,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use axum::{Extension, Json};
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::{Delivery, DeliveryId, DeliveryStatus};
+use cluster::model::{Delivery, DeliveryStatus, EndpointId};
 
 use super::body::{DeliveryBody, DeliveryListBody, STATUSES, goes_to};
 use super::{DeliveryOf, WebhookId, endpoint};
@@ -47,8 +46,14 @@ pub(crate) async fn deliveries(
     let (standing, workspace) = (client.standing(), client.workspace);
     let endpoint = endpoint(&edge.state(), &workspace, id)?;
     let list = format!("deliveries of {id}");
-    let is_meant = move |delivery: &Delivery| goes_to(delivery, &endpoint);
-    page(edge, standing, &workspace, (&list, params), is_meant).await
+    page(
+        edge,
+        standing,
+        &workspace,
+        (&list, params),
+        Some(endpoint.id),
+    )
+    .await
 }
 
 /// List the workspace's deliveries, newest first.
@@ -76,9 +81,7 @@ pub(crate) async fn all_deliveries(
     params: Params,
 ) -> Result<Response, ApiError> {
     let (standing, workspace) = (client.standing(), client.workspace);
-    let owner = workspace.clone();
-    let is_meant = move |delivery: &Delivery| delivery.workspace == owner;
-    page(edge, standing, &workspace, ("deliveries", params), is_meant).await
+    page(edge, standing, &workspace, ("deliveries", params), None).await
 }
 
 /// List the webhook deliveries of every workspace, newest first.
@@ -97,32 +100,28 @@ pub(crate) async fn admin_deliveries(
     Extension(standing): Extension<Standing>,
     params: Params,
 ) -> Result<Response, ApiError> {
-    page(edge, standing, OPERATORS, ("deliveries", params), |_| true).await
+    page(edge, standing, OPERATORS, ("deliveries", params), None).await
 }
 
-/// The page of those deliveries that `is_meant` names.
+/// The page of a workspace's deliveries, or of those to one `endpoint`.
 async fn page(
     edge: Edge,
     standing: Standing,
     workspace: &str,
     (list, params): (&str, Params),
-    is_meant: impl Fn(&Delivery) -> bool + Send + 'static,
+    endpoint: Option<EndpointId>,
 ) -> Result<Response, ApiError> {
     let params = params.only(&["limit", "cursor", "status"])?;
     let page = PageRequest::read(list, workspace, &params, &["status"])?;
     let status = params.choice("status", &STATUSES)?;
-    let end = page
-        .after
-        .map_or(Bound::Unbounded, |after| Bound::Excluded(DeliveryId(after)));
+    let owner = workspace.to_owned();
     let select = move |edge: &Edge| {
         let state = edge.state();
         let shown = state
-            .deliveries
-            .range((Bound::Unbounded, end))
-            .rev()
-            .map(|(_, delivery)| delivery)
-            .filter(|delivery| is_meant(delivery))
-            .filter(|delivery| status.is_none_or(|status| delivery.status == status))
+            .list_deliveries(page.range(&owner), |group| {
+                (endpoint.is_none() || group.endpoint == endpoint)
+                    && status.is_none_or(|status| group.status == status)
+            })
             .map(Arc::clone);
         page.of(shown, |delivery: &Arc<Delivery>| delivery.id.0)
     };

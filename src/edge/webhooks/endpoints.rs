@@ -1,13 +1,12 @@
 //! Reading, listing, removing and trying endpoints.
 
-use std::collections::BTreeMap;
 use std::time::Instant;
 
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::{Endpoint, EndpointId, LogTime, Target};
+use cluster::model::Endpoint;
 
 use super::body::{TestBody, WebhookBody, WebhookListBody};
 use super::{WebhookId, endpoint};
@@ -38,8 +37,7 @@ pub(crate) async fn list(
         let state = edge.state();
         let endpoints = state.endpoints.values();
         let own = endpoints.filter(|endpoint| endpoint.workspace == owner);
-        let latest = last_attempts(&state, &owner);
-        own.map(|endpoint| WebhookBody::of(endpoint, latest.get(&endpoint.id).copied()))
+        own.map(|endpoint| WebhookBody::of(endpoint, state.last_attempt(endpoint)))
             .collect()
     };
     let data = edge.in_turn(&workspace, list).await?;
@@ -71,32 +69,12 @@ pub(crate) async fn read(
 ) -> Result<Json<WebhookBody>, ApiError> {
     params.only(&[])?;
     let endpoint = endpoint(&edge.state(), &workspace, id)?;
-    describe(&edge, endpoint).await.map(Json)
+    Ok(Json(describe(&edge, &endpoint)))
 }
 
-/// An endpoint with the time of its latest attempt, which takes a scan of the delivery log.
-pub(super) async fn describe(edge: &Edge, endpoint: Endpoint) -> Result<WebhookBody, ApiError> {
-    let workspace = endpoint.workspace.clone();
-    let scan = move |edge: &Edge| {
-        let latest = last_attempts(&edge.state(), &endpoint.workspace);
-        WebhookBody::of(&endpoint, latest.get(&endpoint.id).copied())
-    };
-    edge.in_turn(&workspace, scan).await
-}
-
-/// Start time of the latest logged attempt for each of the workspace's endpoints.
-fn last_attempts(state: &cluster::State, workspace: &str) -> BTreeMap<EndpointId, LogTime> {
-    let mut latest = BTreeMap::new();
-    for delivery in state.deliveries.values() {
-        if delivery.workspace == workspace
-            && let Target::Endpoint(id) = delivery.target
-            && let Some(attempt) = delivery.attempts.last()
-        {
-            let time = latest.entry(id).or_insert(attempt.at);
-            *time = attempt.at.max(*time);
-        }
-    }
-    latest
+/// An endpoint with the time of its latest attempt.
+pub(super) fn describe(edge: &Edge, endpoint: &Endpoint) -> WebhookBody {
+    WebhookBody::of(endpoint, edge.state().last_attempt(endpoint))
 }
 
 /// Delete a webhook endpoint.

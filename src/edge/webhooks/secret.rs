@@ -46,7 +46,7 @@ pub(crate) async fn rotate(
     let sealed = edge.parts.sealer.seal(&secret);
     if edge.config().is_hosted() {
         let endpoint = endpoint(&edge.state(), &workspace, id)?;
-        let body = describe(&edge, endpoint).await?;
+        let body = describe(&edge, &endpoint);
         replace_workspace_secret(&edge, &workspace, sealed).await?;
         return Ok(Json(body.with_secret(text_of(&secret))));
     }
@@ -72,7 +72,7 @@ pub(crate) async fn rotate(
             (endpoint.secret.current == sealed).then(|| endpoint.clone())
         })
         .await?;
-    let body = describe(&edge, endpoint).await?;
+    let body = describe(&edge, &endpoint);
     Ok(Json(body.with_secret(text_of(&secret))))
 }
 
