@@ -2,14 +2,14 @@
 //! taken in, and drops what retention no longer keeps, the log of webhooks among it. Works on the
 //! leader; a lost round is made up for by the next.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use actors::ports::{Clock, Coordinator};
 use cluster::State;
-use cluster::command::{Command, Retention as Ages, Trim};
-use cluster::model::{Asset, AssetId, AssetKind, AssetStatus, DeliveryId, Level, LogTime};
+use cluster::command::{Command, Retention as Ages};
+use cluster::model::{Asset, AssetId, AssetStatus, DeliveryId, Level, LogTime};
 use cluster::state::ARRIVED_KEPT_MILLIS;
 use tokio_util::sync::CancellationToken;
 
@@ -45,10 +45,10 @@ pub(super) struct AssetJanitor {
     store: Arc<dyn ObjectStore>,
     retention: Retention,
     round: u64,
-    /// Settled uploads whose bytes are gone already.
-    cleaned: BTreeSet<AssetId>,
-    /// The same, once their links had ended.
-    done: BTreeSet<AssetId>,
+    /// Uploads were cleaned for each of their deadlines before this time.
+    cleaned_before: LogTime,
+    /// The later deadlines for which they were.
+    cleaned: BTreeSet<(LogTime, AssetId)>,
     /// Whether it was looked up which uploads have bytes, when this process began to lead.
     has_listed: bool,
     uploads: Sweep,
@@ -68,8 +68,8 @@ impl AssetJanitor {
             store,
             retention: settings.retention.clone(),
             round: 0,
+            cleaned_before: LogTime(0),
             cleaned: BTreeSet::new(),
-            done: BTreeSet::new(),
             has_listed: false,
             uploads: Sweep::new("uploads"),
             bodies: Sweep::new("event_bodies"),
@@ -98,15 +98,10 @@ impl AssetJanitor {
     /// The copy that renders use is elsewhere: what arrived is not needed any more. What came
     /// late, by a link that still worked, goes in a second turn.
     async fn clean(&mut self, state: &State, now: LogTime) {
-        let is_over = |since: LogTime| now.millis_since(since) >= GRACE_MILLIS;
-        let uploads = state.assets.values();
-        let mut due: Vec<(AssetId, bool)> = uploads
-            .filter(|asset| asset.id().kind == AssetKind::Upload)
-            .filter(|asset| asset.settled_at.is_some_and(is_over))
-            .map(|asset| (asset.id(), is_over(asset.expires_at)))
-            .filter(|(id, ends_late)| {
-                (*ends_late && !self.done.contains(id)) || !self.cleaned.contains(id)
-            })
+        let mut due: Vec<(LogTime, AssetId)> = state
+            .upload_deadlines(self.cleaned_before)
+            .take_while(|(at, _)| now.millis_since(*at) >= GRACE_MILLIS)
+            .filter(|deadline| !self.cleaned.contains(deadline))
             .collect();
         if !self.has_listed && !due.is_empty() {
             let listed = match self.store.children(keys::UPLOADS).await {
@@ -116,32 +111,31 @@ impl AssetJanitor {
                     return;
                 }
             };
-            due.retain(|(id, ends_late)| {
+            due.retain(|(at, id)| {
                 let has_bytes = listed.contains(&id.to_string());
                 if !has_bytes {
-                    self.note_cleaned(*id, *ends_late);
+                    self.cleaned.insert((*at, *id));
                 }
                 has_bytes
             });
             self.has_listed = true;
         }
-        let prefixes: Vec<_> = due.iter().map(|(id, _)| keys::upload_prefix(*id)).collect();
-        let removed = self.uploads.delete_prefixes(&*self.store, prefixes).await;
-        for (id, ends_late) in due {
+        let prefixes: BTreeSet<_> = due.iter().map(|(_, id)| keys::upload_prefix(*id)).collect();
+        let removed = self
+            .uploads
+            .delete_prefixes(&*self.store, Vec::from_iter(prefixes))
+            .await;
+        // Deadlines that are added from now on are at the log's time or later.
+        let mut cleaned_before = now.minus_millis(GRACE_MILLIS).min(state.now);
+        for (at, id) in due {
             if removed.contains_key(&keys::upload_prefix(id)) {
-                self.note_cleaned(id, ends_late);
+                self.cleaned.insert((at, id));
+            } else {
+                cleaned_before = cleaned_before.min(at);
             }
         }
-        let is_known = |id: &AssetId| state.assets.contains_key(id);
-        self.cleaned.retain(is_known);
-        self.done.retain(is_known);
-    }
-
-    fn note_cleaned(&mut self, id: AssetId, ends_late: bool) {
-        self.cleaned.insert(id);
-        if ends_late {
-            self.done.insert(id);
-        }
+        self.cleaned_before = cleaned_before;
+        self.cleaned.retain(|(at, _)| *at >= cleaned_before);
     }
 
     async fn trim(&self, state: &State, now: LogTime) {
@@ -154,7 +148,7 @@ impl AssetJanitor {
         };
         let trim = ages.trim_at(now);
         let bodies = event_bodies::settled_before(state, trim.deliveries_before);
-        if has_old(state, &trim) {
+        if state.needs_trim(&trim) {
             self.propose(Command::Retain(ages)).await;
         }
         event_bodies::remove(&self.bodies, bodies, &*self.coordinator, &*self.store).await;
@@ -185,43 +179,7 @@ impl AssetJanitor {
 /// Settled deliveries that the log of each workspace has beyond [`LOGGED`], oldest first; of all
 /// at most [`FORGOTTEN`].
 fn beyond_log(state: &State) -> Vec<DeliveryId> {
-    if state.deliveries.len() <= LOGGED {
-        return Vec::new();
-    }
-    let mut logs: BTreeMap<&str, Vec<(LogTime, DeliveryId)>> = BTreeMap::new();
-    for delivery in state.deliveries.values() {
-        if let Some(settled) = delivery.settled_at {
-            let log = logs.entry(&delivery.workspace).or_default();
-            log.push((settled, delivery.id));
-        }
-    }
-    let beyond = logs.into_values().flat_map(|mut log| {
-        log.sort_unstable();
-        let excess = log.len().saturating_sub(LOGGED);
-        log.into_iter().take(excess).map(|(_, id)| id)
-    });
-    beyond.take(FORGOTTEN).collect()
-}
-
-/// Whether trimming would drop anything: an entry of the log each minute without effect is too
-/// much.
-fn has_old(state: &State, trim: &Trim) -> bool {
-    let used = state.assets_in_use();
-    let is_old = |asset: &Arc<Asset>| {
-        let before = trim.assets_before(asset);
-        asset.settled_at.is_some_and(|at| at < before) && !used.contains(&asset.id())
-    };
-    state.assets.values().any(is_old)
-        || state.deliveries.values().any(|delivery| {
-            delivery
-                .settled_at
-                .is_some_and(|at| at < trim.deliveries_before)
-        })
-        || state
-            .asset_keys
-            .values()
-            .any(|(_, _, at)| !state.is_replayable(*at))
-        || state.usage.keys().any(|(_, day)| *day < trim.usage_before)
+    state.deliveries_beyond(LOGGED).take(FORGOTTEN).collect()
 }
 
 fn open(state: &State) -> impl Iterator<Item = &Arc<Asset>> {
@@ -248,8 +206,8 @@ mod tests {
     use actors::ports::Leadership;
     use cluster::command::{Outcome, Stamped};
     use cluster::model::{
-        Digest, Endpoint, EndpointId, EventKind, JobId, LogIndex, ObjectKey, ObjectRef, RanTime,
-        Sealed, Secret, Submission,
+        AssetKind, Digest, Endpoint, EndpointId, EventKind, JobId, LogIndex, ObjectKey, ObjectRef,
+        RanTime, Sealed, Secret, Submission,
     };
 
     use super::super::janitor::tests::{Log, NOW, Still, apply_at, new_asset, world};
@@ -328,6 +286,53 @@ mod tests {
             .filter(|one| one.workspace == "few");
         assert_eq!(few.count(), 9);
     }
+
+    #[tokio::test]
+    async fn an_upload_is_cleaned_once_after_it_settles_and_once_after_its_url_expires() {
+        let directory = tempfile::tempdir().unwrap();
+        let store = Arc::new(LocalStore::open(directory.path().join("objects")).unwrap());
+        let mut state = world();
+        let asset = AssetId {
+            kind: AssetKind::Upload,
+            ulid: 1,
+        };
+        apply_at(
+            &mut state,
+            NOW.0,
+            Command::CreateAsset(new_asset(asset, "w")),
+        );
+        let workspace = "w".to_owned();
+        apply_at(
+            &mut state,
+            NOW.0,
+            Command::AbandonAsset { asset, workspace },
+        );
+        let log = Arc::new(Log::new(state.clone()));
+        let mut janitor = AssetJanitor::new(
+            log,
+            Arc::new(Still(NOW)),
+            store.clone(),
+            &Settings::default(),
+        );
+        let key = ObjectKey(format!("{}content", keys::upload_prefix(asset)));
+        let expiry = state.assets[&asset].expires_at;
+        for (now, is_removed) in [
+            (NOW.plus_millis(GRACE_MILLIS - 1), false),
+            (NOW.plus_millis(GRACE_MILLIS), true),
+            (expiry.plus_millis(GRACE_MILLIS - 1), false),
+            (expiry.plus_millis(GRACE_MILLIS), true),
+            (expiry.plus_millis(GRACE_MILLIS + 1), false),
+        ] {
+            store.put(key.clone(), "x".into()).await.unwrap();
+            janitor.clean(&state, now).await;
+            assert_eq!(
+                store.head(&key).await.unwrap().is_none(),
+                is_removed,
+                "{now:?}"
+            );
+        }
+    }
+
     #[tokio::test]
     async fn the_leader_drops_abandoned_uploads_by_their_age() {
         const DAY: u64 = 86_400_000;

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use actors::ports::Coordinator;
 use cluster::State;
-use cluster::model::{LogTime, ObjectKey, Subject};
+use cluster::model::{DeliveryId, Event, LogTime, ObjectKey, Subject};
 
 use crate::store::sweep::Sweep;
 use crate::store::{ObjectStore, StoreError, keys};
@@ -14,9 +14,9 @@ use crate::store::{ObjectStore, StoreError, keys};
 /// The bodies of events with a delivery that was settled before `time`.
 pub(super) fn settled_before(state: &State, time: LogTime) -> BTreeSet<ObjectKey> {
     state
-        .deliveries
-        .values()
-        .filter(|delivery| delivery.settled_at.is_some_and(|at| at < time))
+        .deliveries_settled_before(time)
+        .iter()
+        .filter_map(|id| state.deliveries.get(id))
         .map(|delivery| keys::event_body(delivery.event.id))
         .collect()
 }
@@ -33,12 +33,10 @@ pub(super) async fn remove(
     }
     // Read after the bodies were found: one is only ever written for a delivery that is there.
     let state = coordinator.state();
-    let needed: BTreeSet<ObjectKey> = state
-        .deliveries
-        .values()
-        .map(|delivery| keys::event_body(delivery.event.id))
+    let unneeded = bodies
+        .into_iter()
+        .filter(|body| event_of(&state, body).is_none())
         .collect();
-    let unneeded = bodies.difference(&needed).cloned().collect();
     sweep.delete(store, unneeded).await.len()
 }
 
@@ -54,21 +52,22 @@ pub(super) async fn remove_renewable(
     store: &dyn ObjectStore,
 ) -> Result<usize, StoreError> {
     let kept = store.list(keys::EVENT_BODIES).await?;
-    if kept.is_empty() {
-        return Ok(0);
-    }
-    let renewable: BTreeSet<ObjectKey> = state
-        .deliveries
-        .values()
-        .filter(|delivery| match delivery.event.subject {
-            Subject::Job(job) => state.jobs.contains_key(&job),
-            Subject::Asset(_) | Subject::Batch(_) => false,
-        })
-        .map(|delivery| keys::event_body(delivery.event.id))
-        .collect();
+    let is_renewable = |event: Event| match event.subject {
+        Subject::Job(job) => state.jobs.contains_key(&job),
+        Subject::Asset(_) | Subject::Batch(_) => false,
+    };
     let kept = kept.into_iter().map(|listed| listed.key);
-    let bodies = kept.filter(|body| renewable.contains(body)).collect();
+    let bodies = kept
+        .filter(|body| event_of(state, body).is_some_and(is_renewable))
+        .collect();
     Ok(sweep.delete(store, bodies).await.len())
+}
+
+/// The event of `body`, if it still has a delivery. The IDs of its deliveries directly follow its own.
+fn event_of(state: &State, body: &ObjectKey) -> Option<Event> {
+    let id = keys::event_of(body)?;
+    let (_, delivery) = state.deliveries.range(DeliveryId(id.0)..).next()?;
+    (delivery.event.id == id).then_some(delivery.event)
 }
 
 #[cfg(test)]
@@ -79,8 +78,8 @@ mod tests {
     use bytes::Bytes;
     use cluster::command::{Command, Outcome, Stamped};
     use cluster::model::{
-        AssetId, AssetKind, Delivery, DeliveryId, DeliveryStatus, Digest, Event, EventId,
-        EventKind, JobId, LogIndex, ObjectRef, RanTime, Seq, Submission, Target,
+        AssetId, AssetKind, Delivery, DeliveryStatus, Digest, EventId, EventKind, JobId, LogIndex,
+        ObjectRef, RanTime, Seq, Submission, Target,
     };
     use futures::future::BoxFuture;
     use tokio::sync::watch;
@@ -147,6 +146,8 @@ mod tests {
         ] {
             state.deliveries.insert(one.id, one);
         }
+        // Decoding indexes them.
+        let mut state = cluster::state::decode(&cluster::state::encode(&state).unwrap()).unwrap();
         let old = settled_before(&state, LogTime(6));
         assert_eq!(old.len(), 2);
         assert!(settled_before(&state, LogTime(5)).is_empty());

@@ -22,10 +22,9 @@ pub(super) mod tests;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::ports::{Clock, Coordinator};
+use actors::ports::{Clock, Coordinator, ProposeError};
 use cluster::command::{Command, Retention};
 use cluster::model::{JobId, LogTime};
-use cluster::state::Job;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -47,6 +46,9 @@ const ORPHANS_EVERY: Duration = Duration::from_secs(3600);
 
 /// How long an idempotency key is remembered (docs/api.md).
 const IDEMPOTENCY: Duration = Duration::from_secs(24 * 3600);
+
+/// Records that one log entry expires, roughly. Other commands wait while it is applied.
+const EXPIRY_STEP: usize = 1_000;
 
 /// Cleans up.
 pub(super) struct Janitor {
@@ -126,32 +128,23 @@ impl Janitor {
         let now = self.clock.log_time();
         let state = self.coordinator.state();
         let jobs_before = before(now, self.jobs);
-        let expired: Vec<JobId> = state
-            .jobs
-            .values()
-            .filter(|job| ended_before(job, jobs_before))
-            .map(|job| job.id)
+        let (job_times, expired): (Vec<LogTime>, Vec<JobId>) = state
+            .finished_within(LogTime(0)..jobs_before)
+            .into_iter()
+            .unzip();
+        let key_times: Vec<LogTime> = state
+            .idempotency_times()
+            .take_while(|at| *at < before(now, IDEMPOTENCY))
             .collect();
-        // The rows go first: a row without its files could be asked for, files without a
-        // row are only removed twice. What is too old is decided where it is applied.
-        let retain = Command::Retain(Retention {
-            idempotency: millis(IDEMPOTENCY),
-            jobs: millis(self.jobs),
-            ..Retention::NONE
-        });
-        let has_old_keys = state
-            .idempotency
-            .values()
-            .any(|(_, _, at)| *at < before(now, IDEMPOTENCY));
-        let has_old_batches = state
-            .library
-            .batches
-            .values()
-            .any(|batch| batch.finished_at.is_some_and(|at| at < jobs_before));
-        if !has_old_keys && !has_old_batches && expired.is_empty() {
+        if expired.is_empty()
+            && key_times.is_empty()
+            && state.batches_finished_before(jobs_before).is_empty()
+        {
             return;
         }
-        if let Err(error) = self.coordinator.propose(retain).await {
+        // The rows go first: a row without its files could be asked for, files without a
+        // row are only removed twice.
+        if let Err(error) = self.expire(&job_times, &key_times).await {
             tracing::debug!(%error, "failed to commit the retention sweep");
             return;
         }
@@ -163,6 +156,36 @@ impl Janitor {
             .collect();
         // Those that fail are retried as orphans.
         self.sweep.delete_prefixes(&*self.store, prefixes).await;
+    }
+
+    /// Expires the jobs and idempotency keys with these sorted times, [`EXPIRY_STEP`] of each in one entry. Commands
+    /// carry ages, never below the retention, so this node's clock cannot expire anything early.
+    async fn expire(
+        &self,
+        job_times: &[LogTime],
+        key_times: &[LogTime],
+    ) -> Result<(), ProposeError> {
+        let steps = job_times.len().max(key_times.len()).div_ceil(EXPIRY_STEP);
+        if steps > 1 {
+            // The steps' ages count from the log time, which stands still in an idle cluster.
+            self.coordinator
+                .propose(Command::Retain(Retention::NONE))
+                .await?;
+        }
+        for step in 1..=steps.max(1) {
+            let now = self.coordinator.state().now;
+            let age = |times: &[LogTime], retention: Duration| {
+                let first_kept = times.get(step * EXPIRY_STEP);
+                millis(retention).max(first_kept.map_or(0, |at| now.millis_since(*at)))
+            };
+            let retention = Retention {
+                idempotency: age(key_times, IDEMPOTENCY),
+                jobs: age(job_times, self.jobs),
+                ..Retention::NONE
+            };
+            self.coordinator.propose(Command::Retain(retention)).await?;
+        }
+        Ok(())
     }
 }
 
@@ -183,8 +206,4 @@ fn before(now: LogTime, age: Duration) -> LogTime {
 /// An age as commands carry it.
 pub(super) fn millis(age: Duration) -> u64 {
     u64::try_from(age.as_millis()).unwrap_or(u64::MAX)
-}
-
-fn ended_before(job: &Job, time: LogTime) -> bool {
-    job.finished_at.is_some_and(|finished| finished < time)
 }

@@ -2,7 +2,6 @@
 //! that neither a restart nor another leader starts from the beginning.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 use std::time::Duration;
 
 use cluster::State;
@@ -76,7 +75,7 @@ impl EndedRenders {
         // Beside a store that is older than the log, the mark can be later than all that ended.
         let from = from.min(state.now);
         let due = before(now, self.age);
-        self.pending.extend(ended_within(state, from..due));
+        self.pending.extend(state.finished_within(from..due));
         // Renders that end from now on end at the log's time or later.
         let selected_before = due.min(state.now).max(from);
         self.selected_before = Some(selected_before);
@@ -117,14 +116,6 @@ impl EndedRenders {
         };
         Ok(LogTime(text.parse().unwrap_or(0)))
     }
-}
-
-/// The jobs that ended within `times`, each with its end.
-pub(super) fn ended_within(state: &State, times: Range<LogTime>) -> Vec<(LogTime, JobId)> {
-    let jobs = state.jobs.values();
-    jobs.filter_map(|job| Some((job.finished_at?, job.id)))
-        .filter(move |(at, _)| times.contains(at))
-        .collect()
 }
 
 impl Files {

@@ -26,7 +26,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::before;
 use super::deletions::Deletions;
-use super::ended::{Files, ended_within};
+use super::ended::Files;
 use super::overuse::to_be_failed;
 use super::segments::Segments;
 use super::sources::{Lists, Sources};
@@ -195,7 +195,8 @@ impl Relief {
     async fn remove_working_files(&mut self, state: &State) -> bool {
         let age = self.attempt_files.saturating_add(2 * super::ROUND);
         let since = before(self.clock.log_time(), age);
-        let ended: Vec<JobId> = ended_within(state, since..LogTime(u64::MAX))
+        let ended: Vec<JobId> = state
+            .finished_within(since..LogTime(u64::MAX))
             .into_iter()
             .map(|(_, job)| job)
             .filter(|job| !state.jobs[job].is_transfer() && !self.relieved.contains(job))

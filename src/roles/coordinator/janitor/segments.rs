@@ -7,7 +7,6 @@ use cluster::State;
 use cluster::model::{JobId, LogTime};
 
 use super::before;
-use super::ended::ended_within;
 use crate::roles::coordinator::source_marks::marker;
 use crate::settings::Settings;
 use crate::store::sweep::Sweep;
@@ -46,7 +45,7 @@ impl Segments {
         state: &State,
     ) -> Result<(), StoreError> {
         let since = self.checked_until.max(before(state.now, LOOK_BACK));
-        for (_, id) in ended_within(state, since.plus_millis(1)..LogTime(u64::MAX)) {
+        for (_, id) in state.finished_within(since.plus_millis(1)..LogTime(u64::MAX)) {
             let job = &state.jobs[&id];
             if job
                 .error

@@ -36,11 +36,10 @@ impl SpeechSweep {
     }
 
     fn due(&self, state: &State) -> BTreeSet<String> {
-        let purged = state.deletions.purged.keys();
-        purged
-            .filter_map(|id| state.jobs.get(id))
-            .filter(|job| !self.swept.contains(&job.workspace))
-            .map(|job| job.workspace.clone())
+        state
+            .workspaces_with_purges()
+            .filter(|workspace| !self.swept.contains(*workspace))
+            .map(str::to_owned)
             .collect()
     }
 }
@@ -67,8 +66,8 @@ async fn remove_once(
 }
 
 fn jobs_of(state: &State, workspace: &str) -> Vec<JobId> {
-    let jobs = state.jobs.values();
-    jobs.filter(|job| job.workspace == workspace && !job.is_transfer())
+    let jobs = state.jobs_of(workspace);
+    jobs.filter(|job| !job.is_transfer())
         .map(|job| job.id)
         .collect()
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Mutex;
 
-use actors::ports::{Leadership, ProposeError};
+use actors::ports::Leadership;
 use bytes::Bytes;
 use cluster::State;
 use cluster::command::{Grant, Outcome, Report, Round, Stamped};
@@ -32,6 +32,8 @@ const FINGERPRINT: Fingerprint = Fingerprint(Digest([0; 32]));
 /// Applies what is proposed at once.
 pub(in crate::roles) struct Log {
     state: Mutex<State>,
+    /// The number of jobs after each proposal.
+    job_counts: Mutex<Vec<usize>>,
     pub(in crate::roles) leadership: watch::Sender<Leadership>,
 }
 
@@ -40,6 +42,7 @@ impl Log {
     pub(in crate::roles) fn new(state: State) -> Self {
         Self {
             state: Mutex::new(state),
+            job_counts: Mutex::default(),
             leadership: watch::Sender::new(Leadership::Leader { term: 2 }),
         }
     }
@@ -48,6 +51,8 @@ impl Log {
 impl Coordinator for Log {
     fn propose(&self, command: Command) -> BoxFuture<'static, Result<Outcome, ProposeError>> {
         let outcome = apply_at(&mut self.state.lock().unwrap(), NOW.0, command);
+        let jobs = self.state().jobs.len();
+        self.job_counts.lock().unwrap().push(jobs);
         async { Ok(outcome) }.boxed()
     }
 
@@ -287,4 +292,26 @@ async fn renders_are_dropped_by_their_age_and_not_by_the_clock_of_who_cleans() {
     janitor.round().await.unwrap();
     let jobs: Vec<JobId> = log.state().jobs.keys().copied().collect();
     assert_eq!(jobs, [young]);
+}
+
+#[tokio::test]
+async fn a_backlog_expires_in_steps_within_one_round() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = Arc::new(LocalStore::open(directory.path().join("objects")).unwrap());
+    let mut state = world();
+    for job in (0..2_100).map(JobId) {
+        apply(&mut state, Command::SubmitJob(submission(job, "w")));
+        let workspace = "w".to_owned();
+        apply(&mut state, Command::CancelJob { job, workspace });
+    }
+    let log = Arc::new(Log::new(state));
+    let janitor = Janitor::new(
+        log.clone(),
+        Arc::new(Still(NOW)),
+        store,
+        Arc::new(Counted::new(log.clone())),
+        &Settings::default(),
+    );
+    janitor.retain().await;
+    assert_eq!(*log.job_counts.lock().unwrap(), [2_100, 1_100, 100, 0]);
 }
