@@ -143,6 +143,15 @@ groups:
           summary: "Object store requests fail"
           description: "Check the bucket, its credentials, and free disk space."
 
+      - alert: FramelaneTooManyRecords
+        expr: max by (job) (framelane_retained_jobs) > 3000000
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The cluster retains {{ $value | humanize }} job records; 3 million are supported"
+          description: "Lower retention.jobs. Memory, snapshots and startup time grow with the records."
+
       - alert: FramelaneDeletionOverdue
         expr: max by (job, kind) (framelane_deletion_overdue_seconds) > 600
         for: 5m

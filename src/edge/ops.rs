@@ -216,6 +216,7 @@ fn gauge(edge: &Edge) {
     let queued = state.active.len().saturating_sub(processing);
     metrics::queue(queued, processing, longest_wait(&state, edge.now()));
     metrics::applied_index(state.applied.0);
+    metrics::retained_jobs(state.jobs.len());
     metrics::webhooks_pending(state.due.len());
     let (mut slots, mut busy, mut live) = (0, 0, 0);
     let sights = edge.parts.observer.nodes();

@@ -57,6 +57,7 @@ const CONNECTIONS: &str = "framelane_http_connections_open";
 const CONNECTIONS_REFUSED: &str = "framelane_http_connections_refused_total";
 const LONG_POLLS: &str = "framelane_long_polls_waiting";
 const LIMITED_WITHOUT_REDIS: &str = "framelane_rate_limits_without_redis_total";
+const RETAINED_JOBS: &str = "framelane_retained_jobs";
 const WEBHOOKS: &str = "framelane_webhook_attempts_total";
 const WEBHOOKS_PENDING: &str = "framelane_webhook_deliveries_pending";
 
@@ -170,6 +171,7 @@ fn describe() {
         LIMITED_WITHOUT_REDIS,
         "Rate limit checks that fell back from Redis to this server's share of the rate"
     );
+    describe_gauge!(RETAINED_JOBS, "Job records in memory, finished or not");
     describe_counter!(WEBHOOKS, "Webhook delivery attempts, by outcome");
     describe_gauge!(WEBHOOKS_PENDING, "Pending webhook deliveries");
 }
@@ -302,6 +304,12 @@ pub fn webhook(status: Option<u16>) {
     if outcome != "delivered" {
         operations::loop_item_failed("deliveries");
     }
+}
+
+/// The number of job records in the state.
+pub fn retained_jobs(count: usize) {
+    #[expect(clippy::cast_precision_loss, reason = "a count for people to read")]
+    gauge!(RETAINED_JOBS).set(count as f64);
 }
 
 /// How many webhooks are still to be taken.
