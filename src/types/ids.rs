@@ -113,7 +113,7 @@ counter! {
 
 impl Level {
     /// The newest level that this build supports.
-    pub const NEWEST: Self = Self(15);
+    pub const NEWEST: Self = Self(16);
 
     /// The first level with auxiliary tasks and the costs of attempts.
     pub const STAGES: Self = Self(13);
@@ -123,6 +123,9 @@ impl Level {
 
     /// The first level at which a row of a batch can be erased.
     pub const ERASURE: Self = Self(15);
+
+    /// The first level with workspace statuses, quota overrides and restricted keys.
+    pub const WORKSPACES: Self = Self(16);
 
     /// The level, if this build supports it.
     ///

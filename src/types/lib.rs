@@ -20,6 +20,7 @@ mod stage;
 mod task;
 mod ulids;
 mod webhook;
+mod workspace;
 
 pub use access::{ApiKey, Day, DayUsage, is_workspace_name};
 pub use asset::{
@@ -48,6 +49,8 @@ pub use webhook::{
     Delivery, DeliveryAttempt, DeliveryLease, DeliveryStatus, Disabled, Endpoint, Event, EventKind,
     Sealed, Secret, Subject, Target,
 };
+#[doc(hidden)]
+pub use workspace::{KeyRestrictions, KeyScope, QuotaOverrides, WorkspaceChange, WorkspaceStatus};
 
 /// The first bytes of an excerpt, version 1: some byte ranges of a longer file. Big-endian `u64`s follow: that file's
 /// length, then the offset and length of each range before its bytes.

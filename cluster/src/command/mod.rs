@@ -29,9 +29,9 @@ pub use webhooks::{DeliveryResult, DeliveryRound, DeliveryVerdict, Resealed};
 
 use crate::model::{
     Admission, ApiKey, Arrival, AssetId, BatchId, DeliveryId, Endpoint, EndpointId, EventKind,
-    Generation, Incarnation, JobError, JobId, KeyId, Label, Level, LogIndex, LogTime, NewAsset,
-    NewBatch, NewRender, NodeId, NodeInfo, NodeState, ObjectKey, Origin, ProjectId, ProjectVersion,
-    Registration, Sealed, Seq, Submission, TaskKind,
+    Generation, Incarnation, JobError, JobId, KeyId, KeyRestrictions, Label, Level, LogIndex,
+    LogTime, NewAsset, NewBatch, NewRender, NodeId, NodeInfo, NodeState, ObjectKey, Origin,
+    ProjectId, ProjectVersion, Registration, Sealed, Seq, Submission, TaskKind, WorkspaceChange,
 };
 
 /// A change of the replicated state.
@@ -270,6 +270,27 @@ pub enum Command {
         /// The indices and renders of the erased rows, which count as cancelled.
         erased: Vec<(u32, JobId)>,
     },
+    /// Creates an API key with a scope or an expiry.
+    CreateRestrictedKey {
+        /// The new key.
+        key: ApiKey,
+        /// Its limits.
+        restrictions: KeyRestrictions,
+    },
+    /// Sets the last use of these keys to the time of the commit. Unknown keys are ignored.
+    RecordKeyUse(Vec<KeyId>),
+    /// Suspends or resumes a workspace, and merges its quota overrides.
+    UpdateWorkspace {
+        /// The workspace.
+        workspace: String,
+        /// What changes.
+        change: WorkspaceChange,
+    },
+    /// Starts the erasure of a suspended workspace, and removes its keys, overrides and webhooks.
+    EraseWorkspace {
+        /// The workspace.
+        workspace: String,
+    },
 }
 
 impl Command {
@@ -284,6 +305,9 @@ impl Command {
                 | Self::CreateAsset(_)
                 | Self::AssetArrived { .. }
                 | Self::CreateKey(_)
+                | Self::CreateRestrictedKey { .. }
+                | Self::UpdateWorkspace { .. }
+                | Self::EraseWorkspace { .. }
                 | Self::CreateWorkspaceKey { .. }
                 | Self::RotateWorkspaceSecret { .. }
                 | Self::CreateEndpoint(_)
@@ -354,6 +378,10 @@ impl Command {
             Self::AdmitTask(..) | Self::MeteredRound(..) => Level::STAGES..=Level::NEWEST,
             Self::EraseRow { .. } | Self::RetryBatch { .. } => Level::ERASURE..=Level::NEWEST,
             Self::AdmitTranscription(_) => Level(11)..=Level::NEWEST,
+            Self::CreateRestrictedKey { .. }
+            | Self::RecordKeyUse(_)
+            | Self::UpdateWorkspace { .. }
+            | Self::EraseWorkspace { .. } => Level::WORKSPACES..=Level::NEWEST,
             Self::CreateEndpoint(endpoint)
                 if endpoint
                     .events

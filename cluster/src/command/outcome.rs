@@ -162,4 +162,10 @@ pub enum Rejection {
     /// This unfinished batch uses the asset.
     #[error("asset is used by {0}")]
     AssetInBatch(BatchId),
+    /// The workspace must be suspended before it is erased.
+    #[error("workspace is active")]
+    WorkspaceActive,
+    /// A workspace that is erasing or erased gets no new record or key, and one that is erasing cannot be updated.
+    #[error("workspace is being erased, or has been erased")]
+    WorkspaceErased,
 }

@@ -1,14 +1,15 @@
 //! API keys: made, ended, found by what a client sends.
 
 use super::State;
+use super::workspaces::set;
 use crate::command::{Outcome, Rejection};
-use crate::model::{ApiKey, Digest, KeyId};
+use crate::model::{ApiKey, Digest, KeyId, KeyRestrictions, LogTime};
 
 /// A workspace with this many keys cannot create another.
 pub const MAX_WORKSPACE_KEYS: usize = 100;
 
 impl State {
-    pub(super) fn create_key(&mut self, mut key: ApiKey) -> Outcome {
+    pub(super) fn create_key(&mut self, mut key: ApiKey, restrictions: KeyRestrictions) -> Outcome {
         if let Some(known) = self.keys.get(&key.id) {
             return if known.digest == key.digest {
                 Outcome::Accepted
@@ -17,6 +18,7 @@ impl State {
             };
         }
         key.created_at = self.now;
+        set(&mut self.tenants.restrictions, key.id, restrictions);
         self.key_digests.insert(key.digest, key.id);
         self.keys.insert(key.id, key);
         Outcome::Accepted
@@ -36,7 +38,27 @@ impl State {
             }
             self.key_roots.insert(key.id, self.rate_limit_key(creator));
         }
-        self.create_key(key)
+        self.create_key(key, self.key_restrictions(creator))
+    }
+
+    /// The scope and expiry of a key.
+    pub fn key_restrictions(&self, key: KeyId) -> KeyRestrictions {
+        let restrictions = self.tenants.restrictions.get(&key);
+        restrictions.copied().unwrap_or_default()
+    }
+
+    /// When a use of the key was last recorded.
+    pub fn key_last_used(&self, key: KeyId) -> Option<LogTime> {
+        self.tenants.last_used.get(&key).copied()
+    }
+
+    pub(super) fn record_key_use(&mut self, keys: &[KeyId]) -> Outcome {
+        for key in keys {
+            if self.keys.contains_key(key) {
+                self.tenants.last_used.insert(*key, self.now);
+            }
+        }
+        Outcome::Accepted
     }
 
     /// The key whose rate limit `key` counts against. That key may have been revoked.
@@ -49,6 +71,8 @@ impl State {
             Some(key) => {
                 self.key_digests.remove(&key.digest);
                 self.key_roots.remove(&key.id);
+                self.tenants.restrictions.remove(&key.id);
+                self.tenants.last_used.remove(&key.id);
                 Outcome::Accepted
             }
             None => Outcome::Rejected(Rejection::UnknownKey),

@@ -44,6 +44,7 @@ mod trim;
 mod upgrade;
 mod usage;
 mod view;
+mod workspaces;
 
 #[cfg(test)]
 mod tests;
@@ -70,18 +71,20 @@ pub use submit::IDEMPOTENCY_WINDOW_MILLIS;
 pub use tally::Tally;
 pub use upgrade::{decode, encode};
 pub(crate) use upgrade::{decode_from, encode_into};
+pub use usage::UsageRow;
 
 use index::Index;
 use journal::Journal;
 pub use journal::{AttemptEnd, JobEvent};
 use queues::Place;
 use side_effects::SideEffect;
+use workspaces::Tenants;
 
 use crate::command::{Command, Outcome, Rejection, Stamped};
 use crate::model::{
     Admission, ApiKey, Asset, AssetId, Boot, Day, DayUsage, Delivery, DeliveryId, Digest, Endpoint,
-    EndpointId, Epoch, JobId, JobKind, KeyId, Label, Level, LogIndex, LogTime, NodeId, NodeInfo,
-    RanTime, Secret,
+    EndpointId, Epoch, JobId, JobKind, KeyId, KeyRestrictions, Label, Level, LogIndex, LogTime,
+    NodeId, NodeInfo, RanTime, Secret,
 };
 
 /// Applied state. Fields are readable so that the scheduler's pure core and the edge can
@@ -153,6 +156,9 @@ pub struct State {
     /// The purged renders whose rows were erased. Snapshots append it from level 15 on.
     #[serde(skip)]
     pub(crate) erased: OrdMap<JobId, ()>,
+    /// Workspace statuses, quota overrides, and the restrictions and last use of keys. Snapshots append it from level 16 on.
+    #[serde(skip)]
+    pub(crate) tenants: Tenants,
     /// Recent events, for observers.
     #[serde(skip)]
     pub(crate) journal: Journal,
@@ -237,13 +243,21 @@ impl State {
             Command::AssetArrived { asset, arrival } => self.asset_arrived(asset, arrival),
             Command::AbandonAsset { asset, workspace } => self.abandon_asset(asset, &workspace),
             Command::ExpireUploads => self.expire_uploads(),
-            Command::CreateKey(key) => self.create_key(key),
+            Command::CreateKey(key) => self.create_key(key, KeyRestrictions::default()),
             Command::CreateWorkspaceKey { key, creator } => self.create_workspace_key(key, creator),
             Command::RotateWorkspaceSecret {
                 workspace,
                 secret,
                 overlap_millis,
             } => self.rotate_workspace_secret(workspace, secret, overlap_millis),
+            Command::CreateRestrictedKey { key, restrictions } => {
+                self.create_key(key, restrictions)
+            }
+            Command::RecordKeyUse(keys) => self.record_key_use(&keys),
+            Command::UpdateWorkspace { workspace, change } => {
+                self.update_workspace(workspace, change)
+            }
+            Command::EraseWorkspace { workspace } => self.erase_workspace(&workspace),
             Command::RevokeKey { key } => self.revoke_key(key),
             Command::CreateEndpoint(endpoint) => self.create_endpoint(endpoint),
             Command::DeleteEndpoint {

@@ -1,6 +1,9 @@
 //! What each workspace had rendered, by day.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::{Bound, RangeInclusive};
+
+use imbl::OrdMap;
 
 use super::State;
 use crate::model::{Day, DayUsage, Epoch, JobId, Label, Level};
@@ -8,7 +11,67 @@ use crate::model::{Day, DayUsage, Epoch, JobId, Label, Level};
 /// How long a repeated report is recognised. A node repeats it until a leader has confirmed it.
 const REPEAT_WINDOW_MILLIS: u64 = 3_600_000;
 
+/// The usage of one workspace on one day (UTC).
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct UsageRow {
+    /// The day.
+    pub day: Day,
+    /// The workspace.
+    pub workspace: String,
+    /// Completed renders.
+    pub usage: DayUsage,
+    /// Completed tasks.
+    pub tasks: u64,
+    /// Named counters.
+    pub counters: BTreeMap<Label, u64>,
+}
+
+/// The workspaces in a map, with one lookup for each.
+fn workspaces_in<V>(map: &OrdMap<(String, Day), V>) -> impl Iterator<Item = &str> {
+    let firsts = std::iter::successors(map.keys().next(), move |(workspace, _)| {
+        let last = (workspace.clone(), Day(u32::MAX));
+        let mut later = map.range((Bound::Excluded(last), Bound::Unbounded));
+        later.next().map(|(key, _)| key)
+    });
+    firsts.map(|(workspace, _)| workspace.as_str())
+}
+
 impl State {
+    pub(super) fn workspaces_with_usage(&self) -> BTreeSet<&str> {
+        workspaces_in(&self.usage)
+            .chain(workspaces_in(&self.task_counts))
+            .chain(workspaces_in(&self.counters))
+            .collect()
+    }
+
+    /// The usage of one workspace or of all, by day and then by name, without idle days.
+    pub fn daily_usage(&self, workspace: Option<&str>, days: RangeInclusive<Day>) -> Vec<UsageRow> {
+        let (first, last) = days.into_inner();
+        let names = match workspace {
+            _ if first > last => BTreeSet::new(),
+            Some(name) => BTreeSet::from([name]),
+            None => self.workspaces_with_usage(),
+        };
+        let mut keys = BTreeSet::<&(String, Day)>::new();
+        for name in names {
+            let range = (name.to_owned(), first)..=(name.to_owned(), last);
+            keys.extend(self.usage.range(range.clone()).map(|(key, _)| key));
+            keys.extend(self.task_counts.range(range.clone()).map(|(key, _)| key));
+            keys.extend(self.counters.range(range).map(|(key, _)| key));
+        }
+        let row = |key: &(String, Day)| UsageRow {
+            day: key.1,
+            workspace: key.0.clone(),
+            usage: self.usage.get(key).copied().unwrap_or_default(),
+            tasks: self.task_counts.get(key).copied().unwrap_or_default(),
+            counters: self.counters.get(key).cloned().unwrap_or_default(),
+        };
+        let mut rows: Vec<UsageRow> = keys.into_iter().map(row).collect();
+        rows.sort_by_key(|row| row.day);
+        rows
+    }
+
     pub(super) fn count_render(&mut self, job: JobId, day: Day) {
         let Some(job) = self.jobs.get(&job) else {
             return;
