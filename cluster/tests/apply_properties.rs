@@ -123,7 +123,7 @@ proptest! {
                 let has_receiver = job.webhook_url.is_some()
                     || before.endpoints.values().any(|endpoint| endpoint.disabled.is_none());
                 let is_event = job.is_render() && job.status != now.status && has_receiver
-                    && after.sends_events(*id);
+                    && after.sends_events(*id) && !after.workspace_status(&job.workspace).is_closed();
                 let is_announced = after.deliveries.values().any(|delivery| {
                     delivery.event.subject == Subject::Job(*id)
                         && delivery.event.kind == EventKind::of_status(now.status)

@@ -15,7 +15,7 @@ use std::path::PathBuf;
 use cluster::State;
 use cluster::codec;
 use cluster::command::{Command, Stamped};
-use cluster::model::{Day, Level, LogIndex};
+use cluster::model::{Day, Level, LogIndex, WorkspaceStatus};
 use cluster::state::Deletion;
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
@@ -118,6 +118,21 @@ fn write(path: &PathBuf, level: Level) {
                 .any(|job| !job.stages.is_empty() && has_costs(job))
                 && !state.counters_since("acme", Day(0)).is_empty();
         }
+        if level == Level::WORKSPACES {
+            let status = state.workspace_status("acme");
+            is_typical = match kept.len() {
+                0 | 1 => {
+                    status == WorkspaceStatus::Suspended
+                        && state.quota_overrides("acme").render_minutes.is_some()
+                }
+                2 | 3 => status == WorkspaceStatus::Erasing && !state.jobs.is_empty(),
+                4 | 5 => status == WorkspaceStatus::Erased,
+                _ => state
+                    .keys
+                    .keys()
+                    .any(|key| state.key_last_used(*key).is_some()),
+            };
+        }
         if is_typical && state.level == level {
             let snapshot = cluster::state::encode(&state).expect("a state encodes");
             kept.push((entries, snapshot));
@@ -142,7 +157,7 @@ fn read(level: Level) -> Vec<Kept> {
 
 #[test]
 fn a_log_of_an_earlier_level_replays_to_the_snapshot_of_its_time() {
-    for level in (0..=5).chain([8, 9, 10, 11, 12, 13, 14, 15]).map(Level) {
+    for level in (0..=5).chain(8..=16).map(Level) {
         let kept = read(level);
         assert_eq!(kept.len(), count(level));
         for (number, (entries, snapshot)) in kept.into_iter().enumerate() {

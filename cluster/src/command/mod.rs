@@ -12,6 +12,7 @@ mod retention;
 mod round;
 mod stamped;
 mod webhooks;
+mod workspace_erasure;
 
 use std::ops::RangeInclusive;
 
@@ -26,6 +27,8 @@ pub use round::{AttemptCost, Grant, Release, ReleaseCause, Report, Round};
 pub use stamped::Stamped;
 pub(crate) use stamped::WithoutRan;
 pub use webhooks::{DeliveryResult, DeliveryRound, DeliveryVerdict, Resealed};
+#[doc(hidden)]
+pub use workspace_erasure::{ErasureStep, RecordId};
 
 use crate::model::{
     Admission, ApiKey, Arrival, AssetId, BatchId, DeliveryId, Endpoint, EndpointId, EventKind,
@@ -291,6 +294,13 @@ pub enum Command {
         /// The workspace.
         workspace: String,
     },
+    /// A step of the leader in the erasure of a workspace. It sends no events.
+    ContinueErasure {
+        /// The workspace.
+        workspace: String,
+        /// The step.
+        step: ErasureStep,
+    },
 }
 
 impl Command {
@@ -348,6 +358,7 @@ impl Command {
                 | Self::ExpireUploads
                 | Self::Reseal(_)
                 | Self::ForgetNodes(_)
+                | Self::ContinueErasure { .. }
                 | Self::FinishDeletions(_)
         )
     }
@@ -381,6 +392,7 @@ impl Command {
             Self::CreateRestrictedKey { .. }
             | Self::RecordKeyUse(_)
             | Self::UpdateWorkspace { .. }
+            | Self::ContinueErasure { .. }
             | Self::EraseWorkspace { .. } => Level::WORKSPACES..=Level::NEWEST,
             Self::CreateEndpoint(endpoint)
                 if endpoint

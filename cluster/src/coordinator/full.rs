@@ -21,13 +21,20 @@ pub(super) fn may_use_reserve(command: &Command) -> bool {
         | Command::FinishDeletions(_)
         | Command::ExpireUploads
         | Command::CreateKey(_)
+        | Command::CreateRestrictedKey { .. }
         | Command::CreateWorkspaceKey { .. }
         | Command::RevokeKey { .. }
         | Command::DeleteEndpoint { .. }
+        | Command::StopBatch { .. }
+        | Command::PurgeBatch { .. }
+        | Command::DeleteProject { .. }
+        | Command::EraseWorkspace { .. }
+        | Command::ContinueErasure { .. }
         | Command::Trim(_)
         | Command::Retain(_)
         | Command::ForgetDeliveries(_)
         | Command::ForgetNodes(_) => true,
+        Command::UpdateWorkspace { change, .. } => change.suspended == Some(true),
         // Grants and leases alone begin something.
         Command::Batch(batch) => !batch.reports.is_empty() || !batch.releases.is_empty(),
         Command::Round(round) | Command::MeteredRound(round, _) => {
@@ -44,6 +51,7 @@ mod tests {
     use crate::command::{DeliveryRound, Grant, Release, ReleaseCause, Round};
     use crate::model::{
         Digest, Epoch, Fingerprint, Generation, Incarnation, JobId, NodeId, TaskKind, TaskRef,
+        WorkspaceChange,
     };
 
     #[test]
@@ -74,5 +82,14 @@ mod tests {
         let (job, generation) = (JobId(1), Generation(1));
         assert!(!may_use_reserve(&Command::Replan { job, generation }));
         assert!(may_use_reserve(&Command::ExpireUploads));
+        for is_suspended in [false, true] {
+            let workspace = "acme".to_owned();
+            let change = WorkspaceChange {
+                suspended: Some(is_suspended),
+                ..WorkspaceChange::default()
+            };
+            let update = Command::UpdateWorkspace { workspace, change };
+            assert_eq!(may_use_reserve(&update), is_suspended);
+        }
     }
 }

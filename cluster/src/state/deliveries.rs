@@ -17,7 +17,7 @@ const MAX_ATTEMPTS: usize = 10;
 const ERROR_LEN: usize = 160;
 
 impl State {
-    /// Writes one delivery for every receiver of an event, if it has any.
+    /// Writes one delivery for every receiver of an event, unless its workspace is being erased.
     pub(super) fn announce(
         &mut self,
         workspace: &str,
@@ -39,7 +39,7 @@ impl State {
                 .map(|endpoint| Target::Endpoint(endpoint.id))
                 .collect(),
         };
-        if targets.is_empty() {
+        if targets.is_empty() || self.workspace_status(workspace).is_closed() {
             return;
         }
         let event = Event {

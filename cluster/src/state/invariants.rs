@@ -9,6 +9,7 @@ use super::reopen::MAX_REOPENS;
 use super::{HISTORY_LEN, Index, Job, State, Task, TaskPhase};
 use crate::model::{
     AssetStatus, Boot, DeliveryStatus, Epoch, Generation, JobKind, JobStatus, TaskKind,
+    WorkspaceStatus,
 };
 
 /// A state that no history leads to.
@@ -112,7 +113,51 @@ pub(super) fn check_records(state: &State) -> Result<(), Violation> {
     }
     check_assets(state)?;
     check_deliveries(state)?;
+    check_tenants(state)?;
     check_batches(state)
+}
+
+fn check_tenants(state: &State) -> Result<(), Violation> {
+    let tenants = &state.tenants;
+    for id in tenants.restrictions.keys().chain(tenants.last_used.keys()) {
+        require(
+            state.keys.contains_key(id),
+            "a restricted or used key exists",
+            id,
+        )?;
+    }
+    let keys = state.keys.values().filter(|key| !key.is_admin);
+    let idempotency = state
+        .idempotency
+        .keys()
+        .chain(state.asset_keys.keys())
+        .chain(state.library.keys.keys());
+    let owners = keys
+        .map(|key| &key.workspace)
+        .chain(idempotency.map(|(workspace, ..)| workspace))
+        .chain(state.endpoints.values().map(|endpoint| &endpoint.workspace))
+        .chain(
+            state
+                .deliveries
+                .values()
+                .map(|delivery| &delivery.workspace),
+        )
+        .chain(state.secrets.keys());
+    for workspace in owners {
+        require(
+            !state.workspace_status(workspace).is_closed(),
+            "an erasure starts by removing keys and webhooks",
+            workspace,
+        )?;
+    }
+    for workspace in state.workspaces_in_status(WorkspaceStatus::Erased) {
+        require(
+            state.records_of(&workspace).next().is_none(),
+            "an erased workspace has no records",
+            &workspace,
+        )?;
+    }
+    Ok(())
 }
 
 fn check_batches(state: &State) -> Result<(), Violation> {

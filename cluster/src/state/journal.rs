@@ -3,6 +3,7 @@
 //! A job drops its tasks in the command that ends it, so comparing states would miss its last attempts. The journal is
 //! local to a process: it is not in snapshots, and no command reads it.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
@@ -64,6 +65,16 @@ impl Journal {
             self.0.pop_front();
         }
         self.0.push_back((index, now, Arc::new(event)));
+    }
+
+    /// Drops the events of erased jobs.
+    pub(super) fn forget(&mut self, jobs: &BTreeSet<JobId>) {
+        let job_of = |event: &JobEvent| match event {
+            JobEvent::Accepted { job, .. } => *job,
+            JobEvent::AttemptEnded { task, .. } => task.job,
+            JobEvent::Finished(job) => job.id,
+        };
+        self.0.retain(|(.., event)| !jobs.contains(&job_of(event)));
     }
 
     /// Drops old events, and with them the last references to jobs that retention has removed.

@@ -20,6 +20,7 @@
 //! | 13 | stages of auxiliary tasks; standalone tasks of any type; usage counters; costs of attempts; uncharged restarts |
 //! | 14 | usage counts also if it is reported after its job has ended |
 //! | 15 | rows of batches are erased, and retries leave them out |
+//! | 16 | workspace statuses, quota overrides and erasure; the scope, expiry and last use of keys |
 
 use super::State;
 use crate::command::{Outcome, Rejection};

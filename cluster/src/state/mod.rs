@@ -44,6 +44,7 @@ mod trim;
 mod upgrade;
 mod usage;
 mod view;
+mod workspace_erasure;
 mod workspaces;
 
 #[cfg(test)]
@@ -201,6 +202,9 @@ impl State {
         if !stamped.command.levels().contains(&self.level) {
             return Outcome::Rejected(Rejection::WrongLevel);
         }
+        if self.adds_to_closed_workspace(&stamped.command) {
+            return Outcome::Rejected(Rejection::WorkspaceErased);
+        }
         let outcome = match stamped.command {
             Command::SubmitJob(submission) => {
                 let admission = Admission {
@@ -258,6 +262,7 @@ impl State {
                 self.update_workspace(workspace, change)
             }
             Command::EraseWorkspace { workspace } => self.erase_workspace(&workspace),
+            Command::ContinueErasure { workspace, step } => self.continue_erasure(workspace, step),
             Command::RevokeKey { key } => self.revoke_key(key),
             Command::CreateEndpoint(endpoint) => self.create_endpoint(endpoint),
             Command::DeleteEndpoint {

@@ -13,4 +13,5 @@ mod levels;
 mod rendering;
 mod stages;
 mod submitting;
+mod workspaces;
 pub(in crate::state) mod world;

@@ -9,6 +9,8 @@ mod level_10;
 mod level_15;
 #[path = "outputs.rs"]
 mod outputs;
+#[path = "tenants.rs"]
+mod tenants;
 
 use actions::{Action, any_action};
 use cluster::State;
@@ -72,7 +74,13 @@ impl Step {
     /// The command this step is, met with `state`.
     pub(crate) fn command(&self, state: &State) -> Stamped {
         let at = LogTime(state.now.0.saturating_add_signed(i64::from(self.later)));
-        let command = match self.action {
+        let action = if self.advances_erasure(state) {
+            Action::Workspace
+        } else {
+            self.action
+        };
+        let command = match action {
+            Action::Workspace => self.manage_workspace(state),
             Action::Submit => self.submit(state.level),
             Action::Grant => round(state, vec![], vec![], vec![self.grant(state)]),
             Action::ReportDone => round(state, vec![self.report(state, true)], vec![], vec![]),

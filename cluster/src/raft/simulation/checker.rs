@@ -10,7 +10,7 @@ use sha2::{Digest as _, Sha256};
 use super::run_rules::RunRules;
 use super::time_rules::TimeRules;
 use crate::codec;
-use crate::command::{Outcome, Stamped};
+use crate::command::{Command, ErasureStep, Outcome, Stamped};
 use crate::model::{Digest, Epoch, RunNumber};
 use crate::raft::{Reply, TypeConfig};
 use crate::state::{State, invariants};
@@ -71,6 +71,8 @@ pub(super) struct Counts {
     pub(super) runs: u64,
     /// Such runs that it was given again, because an answer had not reached it.
     pub(super) runs_again: u64,
+    /// Erasures that a client saw finish.
+    pub(super) erasures: u64,
 }
 
 impl Counts {
@@ -90,6 +92,7 @@ impl Counts {
         self.settled_clocks += other.settled_clocks;
         self.runs += other.runs;
         self.runs_again += other.runs_again;
+        self.erasures += other.erasures;
     }
 }
 
@@ -214,6 +217,10 @@ impl Checker {
     /// A client was answered.
     pub(super) fn answered(&mut self, stamped: &Stamped, outcome: &Outcome) {
         self.counts.answers += 1;
+        if let Command::ContinueErasure { step, .. } = &stamped.command {
+            self.counts.erasures +=
+                u64::from(*step == ErasureStep::Finish && *outcome == Outcome::Accepted);
+        }
         let reply = digest(&Reply(Some(outcome.clone())));
         let command = digest(stamped);
         let places = self.commands.get(&command).cloned().unwrap_or_default();

@@ -76,6 +76,7 @@ fn nothing_that_was_answered_is_lost_whatever_goes_wrong() {
             "{counts:#?}"
         );
         assert!(counts.answers > seeds.end * 50, "{counts:#?}");
+        assert!(counts.erasures > 0, "{counts:#?}");
         assert!(counts.runs_again > seeds.end / 2, "{counts:#?}");
         assert!(counts.settled_clocks > seeds.end / 2, "{counts:#?}");
     }

@@ -38,8 +38,10 @@ const WITH_TASK_COUNTS: u8 = 7;
 const WITH_STAGES: u8 = 8;
 /// Encoding version of level 14: the same, followed by [`State::counted`].
 const WITH_COUNTED: u8 = 9;
-/// Encoding version from level 15 on: the same, followed by [`State::erased`].
+/// Encoding version of level 15: the same, followed by [`State::erased`].
 const WITH_ERASED: u8 = 10;
+/// Encoding version from level 16 on: the same, followed by [`State::tenants`].
+const WITH_TENANTS: u8 = 11;
 
 /// Encodes a state for a snapshot.
 ///
@@ -107,7 +109,11 @@ pub(crate) fn encode_into(state: &State, writer: &mut impl Write) -> Result<(), 
             if level < Level::ERASURE {
                 return codec::encode_version_into(&with_counted, WITH_COUNTED, writer);
             }
-            codec::encode_version_into(&(with_counted, &state.erased), WITH_ERASED, writer)
+            let with_erased = (with_counted, &state.erased);
+            if level < Level::WORKSPACES {
+                return codec::encode_version_into(&with_erased, WITH_ERASED, writer);
+            }
+            codec::encode_version_into(&(with_erased, &state.tenants), WITH_TENANTS, writer)
         }
     }
 }
@@ -179,6 +185,14 @@ pub(crate) fn decode_from(
                     |((earlier, counted), erased)| State {
                         counted,
                         erased,
+                        ..with_stages(earlier)
+                    },
+                ),
+                WITH_TENANTS => codec::decode_payload_from(reader, length).map(
+                    |(((earlier, counted), erased), tenants)| State {
+                        counted,
+                        erased,
+                        tenants,
                         ..with_stages(earlier)
                     },
                 ),
