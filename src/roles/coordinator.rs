@@ -183,7 +183,7 @@ pub(crate) fn serve_others(
     internal.open(nodes, known, reports, previews);
 }
 
-/// Starts what the leader does beside scheduling: it sweeps, makes room, looks for uploads, and seals
+/// Starts what the leader does beside scheduling: it sweeps, erases, makes room, looks for uploads, and seals
 /// secrets anew. Every coordinator runs it, and does nothing while another one leads.
 pub(crate) fn start_duties(
     settings: &Settings,
@@ -200,6 +200,13 @@ pub(crate) fn start_duties(
         Arc::clone(&port),
         Arc::clone(clock),
         Arc::clone(store),
+        settings,
+    );
+    let eraser = janitor::Eraser::new(
+        Arc::clone(&port),
+        Arc::clone(store),
+        Arc::clone(&fetcher),
+        barrier.clone(),
         settings,
     );
     let relief = janitor::Relief::new(
@@ -223,6 +230,7 @@ pub(crate) fn start_duties(
         tokio::spawn(assets::run(assets, stop.clone())),
         tokio::spawn(uploads),
         tokio::spawn(resealing),
+        tokio::spawn(eraser.run(stop.clone())),
         tokio::spawn(janitor::run_relief(relief, stop.clone())),
         tokio::spawn(janitor::run(janitor, stop.clone())),
     ]

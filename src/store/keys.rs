@@ -38,6 +38,12 @@ pub fn version_of(key: &ObjectKey) -> Option<u32> {
     key.0.rsplit_once('/')?.1.split_once('-')?.0.parse().ok()
 }
 
+/// The prefix of one batch's objects.
+#[doc(hidden)]
+pub fn batch_prefix(batch: BatchId) -> String {
+    format!("{BATCHES}{batch}/")
+}
+
 /// The template and rows of a batch.
 pub fn batch_input(batch: BatchId) -> ObjectKey {
     ObjectKey(format!("{BATCHES}{batch}/input.json"))
@@ -275,6 +281,12 @@ pub(crate) fn indexed_source(index: &ObjectKey) -> Option<(Digest, ObjectKey)> {
 
 /// Where the segment cache is.
 pub const SEGMENTS: &str = "segments/";
+
+/// The prefix of a workspace's cached segments, audio, speech and faces.
+#[doc(hidden)]
+pub fn cache_prefix(workspace: &str) -> String {
+    format!("{SEGMENTS}{workspace}/")
+}
 
 /// The index and the data of a segment cache entry.
 pub(crate) fn cached_segment(workspace: &str, key: impl std::fmt::Display) -> [ObjectKey; 2] {

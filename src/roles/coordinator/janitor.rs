@@ -9,6 +9,7 @@
 
 mod deletions;
 mod ended;
+mod erasure;
 #[cfg(test)]
 mod late_purges;
 mod overuse;
@@ -28,6 +29,7 @@ use cluster::model::{JobId, LogTime};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+pub(super) use erasure::Eraser;
 pub(super) use relief::{Relief, run as run_relief};
 
 use self::ended::{EndedRenders, Files};

@@ -28,9 +28,10 @@ const LOOP_FAILURES: &str = "framelane_loop_failures_total";
 const DELETION_OVERDUE: &str = "framelane_deletion_overdue_seconds";
 
 /// The background loops over stored items.
-const LOOPS: [&str; 11] = [
+const LOOPS: [&str; 12] = [
     "retention",
     "deletions",
+    "erasure",
     "eviction",
     "relief",
     "orphans",

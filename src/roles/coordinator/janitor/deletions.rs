@@ -252,8 +252,8 @@ impl Sources {
 
     /// Deletes the files of uploads and imports that failed, expired or were purged, and those of superseded attempts.
     /// `stored` was listed before `state` was read, and a settled or deleted asset never changes again, so no such file
-    /// can come back into use.
-    pub(super) async fn delete_unowned(&self, stored: &[Listed], state: &State) {
+    /// can come back into use. Returns how many could not be deleted.
+    pub(super) async fn delete_unowned(&self, stored: &[Listed], state: &State) -> usize {
         let is_unowned = |key: &&ObjectKey| {
             keys::owner_of(key).is_some_and(|owner| {
                 let ingested = state
@@ -270,7 +270,9 @@ impl Sources {
             .filter(is_unowned)
             .cloned()
             .collect();
-        self.deletions.sweep.delete(&*self.store, unowned).await;
+        let count = unowned.len();
+        let deleted = self.deletions.sweep.delete(&*self.store, unowned).await;
+        count - deleted.len()
     }
 
     /// Deletes the shared sources of assets that did not become ready, and the markers of all finished ingests. `markers` were
@@ -295,7 +297,7 @@ impl Sources {
     }
 
     /// Deletes `sources`, unless an asset owns them.
-    async fn delete_sources(
+    pub(super) async fn delete_sources(
         &mut self,
         sources: &[&ObjectRef],
         state: &State,

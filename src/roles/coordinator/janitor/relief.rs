@@ -25,15 +25,13 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::before;
-use super::deletions::Deletions;
 use super::ended::Files;
 use super::overuse::to_be_failed;
 use super::segments::Segments;
-use super::sources::{Lists, Sources};
+use super::sources::Sources;
 use crate::roles::coordinator::event_bodies;
 use crate::roles::coordinator::orphans::Barrier;
 use crate::roles::coordinator::rounds::{Rounds, leads};
-use crate::roles::coordinator::source_marks::SourceMarks;
 use crate::settings::Settings;
 use crate::store::fetch::Fetcher;
 use crate::store::sweep::Sweep;
@@ -79,17 +77,13 @@ impl Relief {
         barrier: Arc<dyn Barrier>,
         settings: &Settings,
     ) -> Self {
-        let sources = Sources {
-            coordinator: Arc::clone(&coordinator),
-            store: Arc::clone(&store),
+        let sources = Sources::new(
+            Arc::clone(&coordinator),
+            Arc::clone(&store),
             fetcher,
             barrier,
-            most: settings.cache.max_bytes.as_u64(),
-            marks: SourceMarks::default(),
-            lists: Lists::new(),
-            eviction: Sweep::new("eviction"),
-            deletions: Deletions::new(),
-        };
+            settings,
+        );
         Self {
             coordinator,
             clock,

@@ -7,6 +7,7 @@ use cluster::State;
 use cluster::model::{JobId, LogTime};
 
 use super::before;
+use super::erasure::delete_late_entries;
 use crate::roles::coordinator::source_marks::marker;
 use crate::settings::Settings;
 use crate::store::sweep::Sweep;
@@ -70,6 +71,6 @@ impl Segments {
             "segment",
             segment_cache::trim_with(&self.sweep, store, self.max_bytes, used_since).await?,
         );
-        Ok(())
+        delete_late_entries(&self.sweep, store, state).await
     }
 }

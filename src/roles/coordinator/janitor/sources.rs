@@ -16,6 +16,7 @@ use cluster::state::Job;
 use super::deletions::Deletions;
 use crate::roles::coordinator::orphans::Barrier;
 use crate::roles::coordinator::source_marks::{Mark, SourceMarks};
+use crate::settings::Settings;
 use crate::store::fetch::{Fetcher, Needs};
 use crate::store::sweep::Sweep;
 use crate::store::{ObjectStore, StoreError, blocks, fail_fast, keys};
@@ -39,6 +40,26 @@ pub(super) struct Sources {
 pub(super) type Lists = BTreeMap<JobId, (Epoch, Vec<ObjectRef>)>;
 
 impl Sources {
+    pub(super) fn new(
+        coordinator: Arc<dyn Coordinator>,
+        store: Arc<dyn ObjectStore>,
+        fetcher: Arc<Fetcher>,
+        barrier: Arc<dyn Barrier>,
+        settings: &Settings,
+    ) -> Self {
+        Self {
+            coordinator,
+            store,
+            fetcher,
+            barrier,
+            most: settings.cache.max_bytes.as_u64(),
+            marks: SourceMarks::default(),
+            lists: Lists::new(),
+            eviction: Sweep::new("eviction"),
+            deletions: Deletions::new(),
+        }
+    }
+
     /// Removes sources that are not needed, as far as there are too many or the disk is short of
     /// room, and the files that clients have deleted.
     pub(super) async fn trim(&mut self) -> Result<(), StoreError> {
@@ -76,7 +97,7 @@ impl Sources {
         self.lists.get(&job).map_or(&[], |(_, listed)| listed)
     }
 
-    async fn read_lists(&mut self, state: &State) {
+    pub(super) async fn read_lists(&mut self, state: &State) {
         let begun = state.queues.begun().filter_map(|id| state.jobs.get(&id));
         let fetches: BTreeMap<JobId, Epoch> = begun
             .filter_map(|job| Some((job.id, job.fetched_by()?.epoch)))
