@@ -1,20 +1,23 @@
 //! `/v1/api-keys` of the hosted dialect: a workspace manages its own keys.
 
-use axum::Json;
+use std::sync::Arc;
+
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
+use axum::{Extension, Json};
 use cluster::model::{ApiKey, KeyId};
 use cluster::state::MAX_WORKSPACE_KEYS;
 use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use super::access::draw_key;
+use super::access::{Creator, ScopeName, draw_key};
 use super::admin::violation;
 use super::context::Edge;
 use super::error::{ApiError, Code, ErrorBody};
 use super::extract::{Caller, JsonBody, Workspace};
 use super::params::Params;
+use super::request_log::LogFields;
 use super::timestamp::rfc3339;
 use crate::composition::{Violation, ViolationCode};
 
@@ -36,7 +39,12 @@ pub(crate) struct KeyBody {
     /// Creation time.
     #[schema(format = DateTime)]
     created_at: String,
-    /// Always null: use is not recorded.
+    /// What the key may do.
+    scope: ScopeName,
+    /// Expiry time; null if the key does not expire.
+    #[schema(format = DateTime)]
+    expires_at: Option<String>,
+    /// Time of the last use, to within an hour; null if none is recorded.
     #[schema(format = DateTime)]
     last_used_at: Option<String>,
     /// Always null: revoked keys are not listed.
@@ -92,7 +100,7 @@ pub(super) async fn list(
 /// Create an API key for the workspace.
 ///
 /// Only this response contains the secret. The request needs a key even on a server that requires none.
-/// The new key shares that key's rate limit.
+/// The new key shares that key's rate limit and expiry.
 #[utoipa::path(post, path = "/v1/api-keys", tag = "workspace",
     operation_id = "create_workspace_key",
     request_body = NewKeyBody,
@@ -110,15 +118,16 @@ pub(super) async fn create(
     State(edge): State<Edge>,
     Caller(client): Caller,
     params: Params,
+    Extension(log): Extension<Arc<LogFields>>,
     body: JsonBody,
 ) -> Result<(StatusCode, Json<KeyBody>), ApiError> {
     params.only(&[])?;
     // The first key turns on authentication, which would lock the operator out.
-    if client.key.is_none() {
+    let Some(creator) = client.key else {
         let message =
             "Creating an API key needs a key. Create the first with `framelane keys create`.";
         return Err(ApiError::new(Code::Unauthorized, message));
-    }
+    };
     let judged = body.judge(&edge, &client.workspace, |json| {
         validate(json.value()).map_err(ApiError::validation)
     });
@@ -128,14 +137,13 @@ pub(super) async fn create(
         return Err(too_many_keys());
     }
     // A key that was revoked while the body arrived must not create its own replacement.
-    if !client.standing().holds(&edge) {
-        return Err(ApiError::revoked());
-    }
+    client.standing().check(&edge, &edge.state())?;
     let new = draw_key(Some(client.workspace), request.name);
-    let stored = edge.create_key(new.kept, client.key).await?;
+    log.set_new_key(new.kept.id);
+    let stored = edge.create_key(new.kept, Creator::Key(creator)).await?;
     let body = KeyBody {
         key: Some(new.text),
-        ..describe(&stored)
+        ..describe(&edge.state(), &stored)
     };
     Ok((StatusCode::CREATED, Json(body)))
 }
@@ -194,12 +202,13 @@ async fn keys_of(edge: &Edge, workspace: &str) -> Result<Vec<KeyBody>, ApiError>
     let scan = move |edge: &Edge| {
         let state = edge.state();
         let keys = state.keys.values().filter(|key| belongs_to(key, &owner));
-        keys.map(describe).collect::<Vec<_>>()
+        keys.map(|key| describe(&state, key)).collect::<Vec<_>>()
     };
     edge.in_turn(workspace, scan).await
 }
 
-fn describe(key: &ApiKey) -> KeyBody {
+fn describe(state: &cluster::State, key: &ApiKey) -> KeyBody {
+    let restrictions = state.key_restrictions(key.id);
     let (prefix, _) = key.hint.split_once('…').unwrap_or_default();
     KeyBody {
         id: key.id.to_string(),
@@ -207,7 +216,9 @@ fn describe(key: &ApiKey) -> KeyBody {
         key_prefix: prefix.to_owned(),
         hint: key.hint.clone(),
         created_at: rfc3339(key.created_at),
-        last_used_at: None,
+        scope: restrictions.scope.into(),
+        expires_at: restrictions.expires_at.map(rfc3339),
+        last_used_at: state.key_last_used(key.id).map(rfc3339),
         revoked_at: None,
         key: None,
     }

@@ -8,14 +8,14 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 use actors::ports::{Clock, Coordinator};
 use axum::http::{HeaderMap, Uri, header, uri};
 use cluster::State;
-use cluster::command::{Command, Outcome};
+use cluster::command::{Command, Outcome, Rejection};
 use cluster::model::JobId;
 use cluster::state::Job;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use ulid::Ulid;
 
-use super::access::{ComingAsset, ComingRender, Limiter, Reservations};
+use super::access::{ComingAsset, ComingRender, Limiter, Reservations, UsedKeys};
 use super::admin::{self, JobMemory};
 use super::batches::Inputs;
 use super::body_memory::BodyMemory;
@@ -96,6 +96,8 @@ pub struct Shared {
     pub(super) watchers: Watchers,
     /// Counts the changes of API keys that this process saw.
     pub(super) key_changes: watch::Sender<u64>,
+    /// The keys whose use has yet to be recorded.
+    pub(super) used_keys: UsedKeys,
     /// Holds clients to a rate, where there is one.
     pub(super) limiter: Option<Limiter>,
     /// What the render nodes offered, and when.
@@ -169,6 +171,7 @@ impl Edge {
             high_water: HighWater::new(),
             watchers: Watchers::default(),
             key_changes: watch::channel(0).0,
+            used_keys: UsedKeys::default(),
             offers: Default::default(),
             coming_renders: Reservations::new(),
             coming_assets: Reservations::new(),
@@ -257,14 +260,17 @@ impl Shared {
     }
 
     /// Proposes `command` and measures how long its commit takes.
-    pub(super) async fn propose(
-        &self,
-        command: Command,
-    ) -> Result<Outcome, actors::ports::ProposeError> {
+    ///
+    /// # Errors
+    /// 503 without an outcome, and 403 if the workspace's erasure started first.
+    pub(super) async fn propose(&self, command: Command) -> Result<Outcome, ApiError> {
         let begun = Instant::now();
         let outcome = self.parts.coordinator.propose(command).await;
         metrics::commit(begun.elapsed(), outcome.is_ok());
-        outcome
+        match outcome? {
+            Outcome::Rejected(Rejection::WorkspaceErased) => Err(ApiError::suspended()),
+            outcome => Ok(outcome),
+        }
     }
 
     /// Waits until applied state here holds everything that was committed before the call.
@@ -318,10 +324,7 @@ impl Shared {
         };
         match tokio::time::timeout(CATCH_UP, wait).await {
             Ok(Some(found)) => Ok(found),
-            Ok(None) | Err(_) => Err(ApiError::new(
-                Code::CommitUnknown,
-                "The change is committed but has not reached this server yet.",
-            )),
+            Ok(None) | Err(_) => Err(ApiError::not_applied()),
         }
     }
 

@@ -18,7 +18,7 @@ impl Edge {
         command: Command,
     ) -> Result<Outcome, ApiError> {
         self.require_level(operation, *command.levels().start())?;
-        Ok(self.propose(command).await?)
+        self.propose(command).await
     }
 
     /// A 503 below the level `needed`.

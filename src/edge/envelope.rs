@@ -1,5 +1,5 @@
-//! The outermost layer: names the request, measures it, and writes every error as the one
-//! envelope, whatever layer made it.
+//! The outermost layer: names the request, measures and logs it, and writes every error as the
+//! one envelope, whatever layer made it.
 
 use std::time::Instant;
 
@@ -12,6 +12,7 @@ use tracing::Instrument;
 use ulid::Ulid;
 
 use super::error::ApiError;
+use super::request_log::RequestLog;
 use crate::telemetry::metrics;
 
 /// The header that names a request.
@@ -28,7 +29,7 @@ const MAX_REQUEST_ID: usize = 128;
 pub(super) struct Verbatim;
 
 /// Names the request, runs it and finishes its response.
-pub(super) async fn finish(request: Request, next: Next) -> Response {
+pub(super) async fn finish(mut request: Request, next: Next) -> Response {
     let request_id = request_id(request.headers());
     let route = request
         .extensions()
@@ -37,6 +38,7 @@ pub(super) async fn finish(request: Request, next: Next) -> Response {
     let method = metrics::Method::of(request.method());
     let span = tracing::info_span!("request", request_id, %route, method = method.as_str());
     let begun = Instant::now();
+    let mut log = RequestLog::start(&mut request, &request_id, &route);
 
     let uri = request.uri().path_and_query();
     let is_too_long = uri.is_some_and(|uri| uri.as_str().len() > MAX_URI);
@@ -53,6 +55,7 @@ pub(super) async fn finish(request: Request, next: Next) -> Response {
     if let Ok(value) = HeaderValue::from_str(&request_id) {
         response.headers_mut().insert(REQUEST_ID, value);
     }
+    log.set_status(response.status());
     metrics::http_request(&route, method, response.status(), begun.elapsed());
     response
 }

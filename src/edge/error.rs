@@ -57,6 +57,8 @@ codes! {
     QuotaExceeded => PAYMENT_REQUIRED, "quota_exceeded";
     /// What was presented does not allow this.
     Forbidden => FORBIDDEN, "forbidden";
+    /// The workspace is suspended or erased.
+    WorkspaceSuspended => FORBIDDEN, "workspace_suspended";
     /// There is no such thing.
     NotFound => NOT_FOUND, "not_found";
     /// The thing does not take this method.
@@ -210,6 +212,22 @@ impl ApiError {
     /// The key that the client was let in by is no more.
     pub(crate) fn revoked() -> Self {
         Self::new(Code::Unauthorized, "Invalid or revoked API key.")
+    }
+
+    /// The workspace is suspended or erased.
+    pub(crate) fn suspended() -> Self {
+        Self::new(
+            Code::WorkspaceSuspended,
+            "The workspace is suspended. Contact the operator of this server.",
+        )
+    }
+
+    /// This server lags behind a commit that it has made.
+    pub(crate) fn not_applied() -> Self {
+        Self::new(
+            Code::CommitUnknown,
+            "The change is committed but has not reached this server yet.",
+        )
     }
 
     /// The object store does not answer at the moment.

@@ -10,7 +10,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header}
 use axum::response::{IntoResponse, Response};
 use cluster::model::{Asset, AssetId, BatchId, JobId, LogTime, ObjectRef};
 
-use super::access::NO_CONNECTION;
+use super::access::{NO_CONNECTION, ensure_active};
 use super::batches::archive;
 use super::context::{Edge, Shared};
 use super::error::{ApiError, Code, ErrorBody};
@@ -61,7 +61,7 @@ struct Served {
             headers(("Content-Range" = String))),
         (status = 304, description = "Not modified"),
         (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 403, body = ErrorBody, description = "`forbidden`: the URL has expired or its signature is invalid"),
+        (status = 403, body = ErrorBody, description = "`forbidden`: the URL has expired or its signature is invalid; `workspace_suspended`"),
         (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 410, body = ErrorBody, description = "`artifact_expired`"),
         (status = 416, body = ErrorBody, description = "`range_not_satisfiable`"),
@@ -183,6 +183,7 @@ async fn respond(
     method: &Method,
     headers: &HeaderMap,
 ) -> Result<Response, ApiError> {
+    ensure_active(&edge.state(), &served.workspace)?;
     // A download takes as long as its client likes.
     let place = edge
         .places

@@ -48,6 +48,7 @@ mod probes;
 mod projects;
 mod range;
 mod renders;
+mod request_log;
 mod router;
 mod serve;
 mod shares;
@@ -69,7 +70,11 @@ use framelane_store as store;
 use framelane_telemetry as telemetry;
 use framelane_webhook as webhook;
 
+#[doc(hidden)]
+pub use access::record_key_use;
 pub use access::{DrawnKey, Quota, RedisAddress, RedisError, WorkspaceQuota, draw_key};
+#[doc(hidden)]
+pub use admin::restricted_key_description;
 pub use admin::{key_description, remember_jobs};
 #[doc(hidden)]
 pub use batches::{delete_erased, feed_batches};

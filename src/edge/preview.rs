@@ -447,7 +447,7 @@ pub(super) fn judge(
     });
     if is_dry {
         let cost = match &judged {
-            Ok((_, _, expanded)) if edge.config().quota.strict => {
+            Ok((_, _, expanded)) if edge.quota_of(workspace).strict => {
                 Outline::of(expanded.json.value()).as_ref().map(Cost::of)
             }
             _ => None,

@@ -137,7 +137,7 @@ pub(crate) async fn create(
         }
         tokio::select! {
             () = edge.parts.draining.cancelled() => return Err(draining()),
-            () = standing.ended(edge.clone()) => return Err(ApiError::revoked()),
+            error = standing.ended(edge.clone()) => return Err(error),
             () = tokio::time::sleep(LOOK_EVERY) => {}
         }
     }

@@ -111,6 +111,7 @@ fn client_routes(edge: &Edge) -> OpenApiRouter<Edge> {
         keyed.routes(routes!(webhooks::deliveries))
     };
     let keyed = keyed
+        .route_layer(from_fn_with_state(edge.clone(), access::scoped))
         .route_layer(from_fn_with_state(edge.clone(), access::meter))
         .route_layer(from_fn_with_state(edge.clone(), access::hold))
         .route_layer(from_fn_with_state(edge.clone(), access::current));
@@ -160,6 +161,10 @@ fn guarded_admin_routes(edge: &Edge) -> OpenApiRouter<Edge> {
         .routes(routes!(admin::actors))
         .routes(routes!(admin::keys, admin::create_key))
         .routes(routes!(admin::revoke_key))
+        .routes(routes!(admin::workspaces::list))
+        .routes(routes!(admin::workspaces::read, admin::workspaces::update))
+        .routes(routes!(admin::workspaces::erase))
+        .routes(routes!(admin::usage::daily))
         .route_layer(from_fn_with_state(edge.clone(), admin::guard))
         .merge(console::ADMIN.routes().into())
 }

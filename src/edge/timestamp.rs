@@ -1,6 +1,6 @@
 //! Log time as clients read it: RFC 3339, UTC, milliseconds.
 
-use cluster::model::LogTime;
+use cluster::model::{Day, LogTime};
 
 const MILLIS_PER_DAY: u64 = 86_400_000;
 
@@ -15,6 +15,23 @@ pub(crate) fn rfc3339(time: LogTime) -> String {
         seconds / 60 % 60,
         seconds % 60,
     )
+}
+
+/// `None` unless `text` is an RFC 3339 time from 1970 on.
+pub(crate) fn parse_rfc3339(text: &str) -> Option<LogTime> {
+    let time = chrono::DateTime::parse_from_rfc3339(text).ok()?;
+    u64::try_from(time.timestamp_millis()).ok().map(LogTime)
+}
+
+/// `day` like `2026-02-28`.
+pub(crate) fn date(day: Day) -> String {
+    let (year, month, day) = civil(u64::from(day.0));
+    format!("{year:04}-{month:02}-{day:02}")
+}
+
+/// The inverse of [`date`].
+pub(crate) fn parse_date(text: &str) -> Option<Day> {
+    parse_rfc3339(&format!("{text}T00:00:00Z")).map(Day::of)
 }
 
 /// Start and exclusive end of the calendar month (UTC) that contains `time`.

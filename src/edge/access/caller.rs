@@ -7,16 +7,20 @@ use axum::extract::ConnectInfo;
 use axum::http::header;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue};
-use cluster::model::{ApiKey, KeyId};
+use cluster::State;
+use cluster::model::{ApiKey, KeyId, KeyScope};
 
 use super::open::{check_names, is_direct};
-use super::standing::Standing;
+use super::scope::check_scope;
+use super::standing::{Standing, ensure_active};
 use super::token::digest;
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
+use crate::extract::OPERATORS;
+use crate::request_log::LogFields;
 
 /// The workspace of those who need no key.
-const OPEN_WORKSPACE: &str = "default";
+pub(super) const OPEN_WORKSPACE: &str = "default";
 
 /// A client of /v1.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -25,12 +29,18 @@ pub(crate) struct Client {
     pub(crate) workspace: String,
     /// The key it showed; none in open mode.
     pub(crate) key: Option<KeyId>,
+    /// What it may do.
+    pub(crate) scope: KeyScope,
 }
 
 impl Client {
     /// By what it was let in.
     pub(crate) fn standing(&self) -> Standing {
-        Standing { key: self.key }
+        match self.key {
+            Some(key) => Standing::Key(key),
+            None if self.workspace == OPERATORS => Standing::OpenOperator,
+            None => Standing::OpenClient,
+        }
     }
 }
 
@@ -38,8 +48,12 @@ impl Standing {
     /// An operator as the reader of a list. Its workspace is no valid name.
     pub(crate) fn as_operator(self) -> Client {
         Client {
-            workspace: crate::extract::OPERATORS.to_owned(),
-            key: self.key,
+            workspace: OPERATORS.to_owned(),
+            key: match self {
+                Self::Key(key) => Some(key),
+                Self::OpenClient | Self::OpenOperator => None,
+            },
+            scope: KeyScope::Read,
         }
     }
 }
@@ -47,10 +61,10 @@ impl Standing {
 /// The client that sent a request to /v1.
 ///
 /// # Errors
-/// 401 without a good key where one is needed, 403 for an admin key and for a stranger on an
-/// open listener.
+/// 401 without a good key where one is needed, 403 for an admin key, a suspended workspace and a
+/// stranger on an open listener.
 pub(crate) fn client(edge: &Edge, parts: &Parts) -> Result<Client, ApiError> {
-    if let Some(key) = shown(edge, &parts.headers)? {
+    if let Some((key, scope)) = authenticate(edge, parts)? {
         if key.is_admin {
             return Err(ApiError::new(
                 Code::Forbidden,
@@ -60,6 +74,7 @@ pub(crate) fn client(edge: &Edge, parts: &Parts) -> Result<Client, ApiError> {
         return Ok(Client {
             workspace: key.workspace,
             key: Some(key.id),
+            scope,
         });
     }
     if !is_open(edge) {
@@ -69,9 +84,12 @@ pub(crate) fn client(edge: &Edge, parts: &Parts) -> Result<Client, ApiError> {
         ));
     }
     check_names(edge.config(), &parts.headers, &parts.uri)?;
+    LogFields::set_caller(parts, Some(OPEN_WORKSPACE), None);
+    ensure_active(&edge.state(), OPEN_WORKSPACE)?;
     Ok(Client {
         workspace: OPEN_WORKSPACE.to_owned(),
         key: None,
+        scope: KeyScope::Full,
     })
 }
 
@@ -79,11 +97,12 @@ pub(crate) fn client(edge: &Edge, parts: &Parts) -> Result<Client, ApiError> {
 /// the server is open and on loopback.
 ///
 /// # Errors
-/// 401 without a good key, 403 for a workspace's key and for strangers.
+/// 401 without a good key, 403 for a workspace's key, an insufficient scope and strangers.
 pub(crate) fn operator(edge: &Edge, parts: &Parts) -> Result<Standing, ApiError> {
-    if let Some(key) = shown(edge, &parts.headers)? {
+    if let Some((key, scope)) = authenticate(edge, parts)? {
         if key.is_admin {
-            return Ok(Standing { key: Some(key.id) });
+            check_scope(parts, scope)?;
+            return Ok(Standing::Key(key.id));
         }
         return Err(ApiError::new(
             Code::Forbidden,
@@ -103,7 +122,7 @@ pub(crate) fn operator(edge: &Edge, parts: &Parts) -> Result<Standing, ApiError>
         ));
     }
     check_names(edge.config(), &parts.headers, &parts.uri)?;
-    Ok(Standing { key: None })
+    Ok(Standing::OpenOperator)
 }
 
 /// Whether /v1 needs no key now.
@@ -112,8 +131,23 @@ pub(super) fn is_open(edge: &Edge) -> bool {
     edge.config().access.is_open(has_keys)
 }
 
+/// The request's key and its scope, if it has a key. Notes the key's use.
+fn authenticate(edge: &Edge, parts: &Parts) -> Result<Option<(ApiKey, KeyScope)>, ApiError> {
+    // One state for all lookups: a key that is revoked between two of them would have no restrictions.
+    let state = edge.state();
+    let Some(key) = shown(&state, &parts.headers)? else {
+        return Ok(None);
+    };
+    let workspace = (!key.is_admin).then_some(key.workspace.as_str());
+    LogFields::set_caller(parts, workspace, Some(key.id));
+    Standing::Key(key.id).check(edge, &state)?;
+    edge.used_keys.note(&state, key.id, edge.now());
+    let scope = state.key_restrictions(key.id).scope;
+    Ok(Some((key, scope)))
+}
+
 /// The key that was sent, if one was.
-fn shown(edge: &Edge, headers: &HeaderMap) -> Result<Option<ApiKey>, ApiError> {
+fn shown(state: &State, headers: &HeaderMap) -> Result<Option<ApiKey>, ApiError> {
     let mut values = headers.get_all(header::AUTHORIZATION).iter();
     let Some(value) = values.next() else {
         return Ok(None);
@@ -122,7 +156,7 @@ fn shown(edge: &Edge, headers: &HeaderMap) -> Result<Option<ApiKey>, ApiError> {
     let (Some(token), None) = (bearer(value), values.next()) else {
         return refused("`Authorization` must be given once, as `Bearer` and an API key.");
     };
-    match edge.state().key_of(&digest(token)) {
+    match state.key_of(&digest(token)) {
         Some(key) => Ok(Some(key.clone())),
         None => Err(ApiError::revoked()),
     }
@@ -130,7 +164,7 @@ fn shown(edge: &Edge, headers: &HeaderMap) -> Result<Option<ApiKey>, ApiError> {
 
 /// Whether the request shows a key that is known here, or no key at all.
 pub(super) fn is_known(edge: &Edge, headers: &HeaderMap) -> bool {
-    shown(edge, headers).is_ok()
+    shown(&edge.state(), headers).is_ok()
 }
 
 fn bearer(value: &HeaderValue) -> Option<&str> {

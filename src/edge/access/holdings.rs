@@ -89,7 +89,7 @@ pub(crate) async fn reserve_body(
     announced: Option<u64>,
 ) -> Result<Option<(Reserved<ComingAsset>, u64)>, ApiError> {
     let workspace = asset.new.workspace.clone();
-    let Some(most) = edge.config().quota.bytes_of(&workspace) else {
+    let Some(most) = edge.quota_of(&workspace).bytes else {
         return Ok(None);
     };
     let (id, owner) = (asset.id(), workspace.clone());
@@ -117,7 +117,7 @@ pub(crate) async fn reserve_body(
 /// # Errors
 /// 402 when it may not.
 pub(crate) fn within_bytes(edge: &Edge, workspace: &str) -> Result<(), ApiError> {
-    if edge.config().quota.bytes_of(workspace).is_none() {
+    if edge.quota_of(workspace).bytes.is_none() {
         return Ok(());
     }
     let holdings = Holdings {
@@ -137,7 +137,7 @@ impl Holdings {
             .select(|coming| coming.workspace == workspace);
         let state = edge.state();
         let mut holdings = Self::default();
-        if edge.config().quota.bytes_of(workspace).is_some() {
+        if edge.quota_of(workspace).bytes.is_some() {
             holdings.bytes = stored(edge, &state, workspace);
         }
         let open = state
@@ -198,7 +198,7 @@ impl Holdings {
     /// Whether the workspace may keep `more` bytes. Where nobody knows how many there will be, `more`
     /// is 0: then a workspace that is below the line may cross it.
     fn admit_bytes(self, edge: &Edge, workspace: &str, more: u64) -> Result<(), ApiError> {
-        let Some(most) = edge.config().quota.bytes_of(workspace) else {
+        let Some(most) = edge.quota_of(workspace).bytes else {
             return Ok(());
         };
         let (bytes, assumed, taken) = (self.bytes, self.assumed(most), self.taken(most));

@@ -1,25 +1,43 @@
 //! Commits the creation and revocation of API keys.
 
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::{ApiKey, KeyId, Level};
+use cluster::model::{ApiKey, KeyId, KeyRestrictions, Level};
 
 use crate::api_keys::too_many_keys;
 use crate::context::Edge;
-use crate::error::ApiError;
+use crate::error::{ApiError, Code};
+
+/// Who creates a key.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Creator {
+    Operator(KeyRestrictions),
+    /// A workspace key, whose restrictions the new key inherits.
+    Key(KeyId),
+}
 
 impl Edge {
-    /// Commits a new key, and returns it as stored. `creator` is the workspace key that asked for it, if one did.
+    /// Commits a new key, and returns it as stored.
     pub(crate) async fn create_key(
         &self,
         key: ApiKey,
-        creator: Option<KeyId>,
+        creator: Creator,
     ) -> Result<ApiKey, ApiError> {
         let (id, is_admin) = (key.id, key.is_admin);
-        let command = match creator.filter(|_| self.state().level >= Level(9)) {
-            Some(creator) => Command::CreateWorkspaceKey { key, creator },
-            None => Command::CreateKey(key),
+        let command = match creator {
+            Creator::Key(creator) if self.state().level >= Level(9) => {
+                Command::CreateWorkspaceKey { key, creator }
+            }
+            Creator::Operator(restrictions) if restrictions != KeyRestrictions::default() => {
+                self.require_level("create a key with a scope or an expiry", Level::WORKSPACES)?;
+                Command::CreateRestrictedKey { key, restrictions }
+            }
+            _ => Command::CreateKey(key),
         };
-        match self.propose(command).await? {
+        let outcome = self.propose(command).await.map_err(|error| match error.code() {
+Code::WorkspaceSuspended => ApiError::new(Code::InvalidState, "Cannot create the key: the workspace is erasing or erased. Resume it once it is erased."),
+_ => error,
+});
+        match outcome? {
             Outcome::Accepted => {}
             Outcome::Rejected(Rejection::UnknownKey) => return Err(ApiError::revoked()),
             Outcome::Rejected(Rejection::EnoughKeys) => return Err(too_many_keys()),
@@ -30,7 +48,7 @@ impl Edge {
         }
         let kept = self.once(|state| state.keys.get(&id).cloned()).await?;
         tracing::info!(key = %id, workspace = kept.workspace, is_admin, "API key created");
-        if creator.is_none() {
+        if matches!(creator, Creator::Operator(_)) {
             self.warn_of_shared_destinations();
         }
         Ok(kept)

@@ -14,7 +14,7 @@ use crate::error::{ApiError, Code};
 use crate::store::Purpose;
 
 /// Days that a quota is for, today included.
-const DAYS: u32 = 30;
+pub(crate) const DAYS: u32 = 30;
 
 pub(super) const MILLIS_PER_MINUTE: u64 = 60_000;
 
@@ -44,11 +44,39 @@ pub struct WorkspaceQuota {
     pub provider_characters: Option<u64>,
 }
 
-impl Quota {
+/// The quotas that apply to one workspace. `None` is unlimited.
+#[derive(Debug)]
+pub(crate) struct EffectiveQuota {
+    pub(crate) render_minutes: Option<u64>,
+    pub(crate) bytes: Option<u64>,
+    pub(crate) provider_characters: Option<u64>,
+    pub(crate) strict: bool,
+}
+
+impl Shared {
+    /// The workspace's quotas: an operator's overrides, or else the settings.
+    pub(crate) fn quota_of(&self, workspace: &str) -> EffectiveQuota {
+        let settings = &self.config().quota;
+        let overrides = self.state().quota_overrides(workspace);
+        let limit =
+            |own: Option<u64>, setting: Option<u64>| own.or(setting).filter(|limit| *limit > 0);
+        EffectiveQuota {
+            render_minutes: limit(overrides.render_minutes, settings.minutes_of(workspace)),
+            bytes: limit(overrides.bytes, settings.bytes_of(workspace)),
+            provider_characters: limit(
+                overrides.provider_characters,
+                settings.characters_of(workspace),
+            ),
+            strict: settings.strict,
+        }
+    }
+}
+
+impl EffectiveQuota {
     /// Whether `cost` would be rejected even if the workspace had used nothing.
-    pub(crate) fn never_admits(&self, workspace: &str, cost: Cost) -> bool {
-        let minutes = self.minutes_of(workspace).unwrap_or(u64::MAX);
-        let characters = self.characters_of(workspace).unwrap_or(u64::MAX);
+    pub(crate) fn never_admits(&self, cost: Cost) -> bool {
+        let minutes = self.render_minutes.unwrap_or(u64::MAX);
+        let characters = self.provider_characters.unwrap_or(u64::MAX);
         self.strict
             && (cost.millis > minutes.saturating_mul(MILLIS_PER_MINUTE)
                 || cost.provider_characters > characters)
@@ -105,23 +133,25 @@ impl Quota {
         };
         Err(ApiError::new(Code::QuotaExceeded, message))
     }
+}
 
+impl Quota {
     /// The minutes of `workspace`; none: no limit.
-    pub(crate) fn minutes_of(&self, workspace: &str) -> Option<u64> {
+    fn minutes_of(&self, workspace: &str) -> Option<u64> {
         let own = self.workspaces.get(workspace);
         let own = own.and_then(|own| own.render_minutes);
         Some(own.unwrap_or(self.render_minutes)).filter(|minutes| *minutes > 0)
     }
 
     /// The provider characters of `workspace`; none: no limit.
-    pub(super) fn characters_of(&self, workspace: &str) -> Option<u64> {
+    fn characters_of(&self, workspace: &str) -> Option<u64> {
         let own = self.workspaces.get(workspace);
         let own = own.and_then(|own| own.provider_characters);
         Some(own.unwrap_or(self.provider_characters)).filter(|characters| *characters > 0)
     }
 
     /// The bytes of `workspace`; none: no limit.
-    pub(super) fn bytes_of(&self, workspace: &str) -> Option<u64> {
+    fn bytes_of(&self, workspace: &str) -> Option<u64> {
         let own = self.workspaces.get(workspace);
         let own = own.and_then(|own| own.bytes);
         Some(own.unwrap_or(self.bytes)).filter(|bytes| *bytes > 0)
@@ -175,7 +205,7 @@ pub(super) fn stored(edge: &Shared, state: &State, workspace: &str) -> u64 {
 }
 
 /// Files of renders that ended before this are gone.
-fn artifacts_before(edge: &Shared) -> LogTime {
+pub(crate) fn artifacts_before(edge: &Shared) -> LogTime {
     let artifacts = edge.config().artifacts.as_millis();
     let artifacts = u64::try_from(artifacts).unwrap_or(u64::MAX);
     LogTime(edge.now().0.saturating_sub(artifacts))
@@ -188,14 +218,14 @@ pub(super) fn finished_millis(state: &State, now: LogTime, workspace: &str) -> u
 }
 
 /// Characters that providers have spoken for the workspace in the days that a quota is for.
-pub(super) fn spoken_characters(state: &State, now: LogTime, workspace: &str) -> u64 {
+pub(crate) fn spoken_characters(state: &State, now: LogTime, workspace: &str) -> u64 {
     let counters = state.counters_since(workspace, first_day(Day::of(now), DAYS));
     counters.get(&PROVIDER_CHARACTERS).copied().unwrap_or(0)
 }
 
 /// A 402 if `seconds` more of video would exceed the workspace's quota.
 pub(crate) fn within_minutes(edge: &Shared, workspace: &str, seconds: f64) -> Result<(), ApiError> {
-    let Some(minutes) = edge.config().quota.minutes_of(workspace) else {
+    let Some(minutes) = edge.quota_of(workspace).render_minutes else {
         return Ok(());
     };
     let left = minutes
@@ -212,7 +242,7 @@ pub(crate) fn within_minutes(edge: &Shared, workspace: &str, seconds: f64) -> Re
 }
 
 /// The first of `days` days of which `today` is the last.
-pub(super) fn first_day(today: Day, days: u32) -> Day {
+pub(crate) fn first_day(today: Day, days: u32) -> Day {
     Day(today.0.saturating_sub(days.saturating_sub(1)))
 }
 

@@ -71,7 +71,7 @@ pub(crate) async fn strict_rejection(
     workspace: &str,
     cost: Cost,
 ) -> Result<Option<ApiError>, ApiError> {
-    if !edge.config().quota.strict {
+    if !edge.quota_of(workspace).strict {
         return Ok(None);
     }
     let Err(error) = would_admit(edge, workspace, cost).await else {
@@ -91,7 +91,7 @@ async fn if_admitted<T: Send + 'static>(
     then: fn(&Edge, ComingRender) -> T,
 ) -> Result<T, ApiError> {
     let workspace = wanted.workspace.clone();
-    let known = match edge.config().quota.minutes_of(&workspace) {
+    let known = match edge.quota_of(&workspace).render_minutes {
         Some(_) => planned_millis(edge, &workspace).await?,
         None => BTreeMap::new(),
     };
@@ -148,8 +148,8 @@ fn admits(
                 .is_none_or(|row| keys.insert((&row.scope, &row.key)))
         })
         .collect();
-    let quota = &edge.config().quota;
-    if let Some(minutes) = quota.minutes_of(&wanted.workspace) {
+    let quota = edge.quota_of(&wanted.workspace);
+    if let Some(minutes) = quota.render_minutes {
         let millis_of = |job: &Job| {
             let remembered = || edge.details.planned_millis(job.id);
             let reserved = reserved.get(&job.id).map(|other| other.cost.millis);
@@ -185,7 +185,7 @@ fn admits(
 
 /// The quota of provider characters, if `wanted` needs any.
 fn character_limit(edge: &Edge, wanted: &ComingRender) -> Option<u64> {
-    let limit = edge.config().quota.characters_of(&wanted.workspace);
+    let limit = edge.quota_of(&wanted.workspace).provider_characters;
     limit.filter(|_| wanted.cost.provider_characters > 0)
 }
 

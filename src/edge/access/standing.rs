@@ -1,35 +1,74 @@
-//! Whether those who were let in still may be: what they opened ends with their key, and what
-//! was opened without one ends with the first key.
+//! Whether a caller is still authorised. A long request ends when its key is revoked or expires, when its workspace is
+//! suspended or, if it had no key, when the first key is created.
 
-use cluster::model::KeyId;
+use std::time::Duration;
 
-use super::caller::is_open;
+use cluster::State;
+use cluster::model::{KeyId, WorkspaceStatus};
+
+use super::caller::{OPEN_WORKSPACE, is_open};
 use crate::context::Edge;
+use crate::error::{ApiError, Code};
+use crate::timestamp::rfc3339;
 
-/// By what a client or an operator was let in.
+/// How often a waiting request checks for expiry and suspension.
+const RECHECK: Duration = Duration::from_secs(1);
+
+/// How a client or an operator was authenticated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Standing {
-    /// The key that was shown; `None` while the server is open.
-    pub(super) key: Option<KeyId>,
+pub(crate) enum Standing {
+    Key(KeyId),
+    /// A client of a server without keys.
+    OpenClient,
+    /// An operator of a server without keys.
+    OpenOperator,
 }
 
 impl Standing {
-    /// Whether it still lets them in.
-    pub(crate) fn holds(self, edge: &Edge) -> bool {
-        match self.key {
-            Some(key) => edge.state().keys.contains_key(&key),
-            None => is_open(edge),
+    /// The 401 or 403 that the caller gets in `state`.
+    pub(crate) fn check(self, edge: &Edge, state: &State) -> Result<(), ApiError> {
+        let key = match self {
+            Self::Key(id) => state.keys.get(&id).ok_or_else(ApiError::revoked)?,
+            _ if !is_open(edge) => return Err(ApiError::revoked()),
+            Self::OpenClient => return ensure_active(state, OPEN_WORKSPACE),
+            Self::OpenOperator => return Ok(()),
+        };
+        if let Some(expiry) = state.key_restrictions(key.id).expires_at
+            && expiry <= edge.now()
+        {
+            let message = format!("The API key expired at {}.", rfc3339(expiry));
+            return Err(ApiError::new(Code::Unauthorized, message));
         }
+        if key.is_admin {
+            return Ok(());
+        }
+        ensure_active(state, &key.workspace)
     }
 
-    /// Waits until the client is no longer admitted.
-    pub(crate) async fn ended(self, edge: Edge) {
+    /// Whether the caller is still authorised.
+    pub(crate) fn holds(self, edge: &Edge) -> bool {
+        self.check(edge, &edge.state()).is_ok()
+    }
+
+    /// Waits until the caller is no longer authorised, and returns the reason.
+    pub(crate) async fn ended(self, edge: Edge) -> ApiError {
         let mut changes = edge.key_changes.subscribe();
-        while self.holds(&edge) {
-            if changes.changed().await.is_err() {
-                // The sender of changes is gone: the process ends.
-                std::future::pending::<()>().await;
+        loop {
+            if let Err(error) = self.check(&edge, &edge.state()) {
+                return error;
+            }
+            tokio::select! {
+                Ok(()) = changes.changed() => {}
+                () = tokio::time::sleep(RECHECK) => {}
             }
         }
+    }
+}
+
+/// A 403 if the workspace is suspended or erased.
+pub(crate) fn ensure_active(state: &State, workspace: &str) -> Result<(), ApiError> {
+    match state.workspace_status(workspace) {
+        WorkspaceStatus::Active => Ok(()),
+        _ => Err(ApiError::suspended()),
     }
 }

@@ -15,10 +15,10 @@ use crate::extract::Workspace;
 use crate::params::Params;
 use crate::timestamp::{calendar_month, rfc3339};
 
-const DEFAULT_DAYS: u32 = 30;
+pub(crate) const DEFAULT_DAYS: u32 = 30;
 
 /// As long as usage is kept.
-const MAX_DAYS: u32 = 400;
+pub(crate) const MAX_DAYS: u32 = 400;
 
 const MILLIS_PER_DAY: u64 = 86_400_000;
 
@@ -116,6 +116,7 @@ pub(crate) async fn usage(
     let (used, bytes_stored) = edge.in_turn(&workspace, look).await?;
     let start = LogTime(u64::from(first.0) * MILLIS_PER_DAY);
     let counters = edge.state().counters_since(&workspace, first);
+    let quota = edge.quota_of(&workspace);
     Ok(Json(UsageBody {
         period: format!("{days}d"),
         from: rfc3339(start),
@@ -125,9 +126,9 @@ pub(crate) async fn usage(
         bytes_out: used.output_bytes,
         bytes_stored,
         quota: QuotaBody {
-            render_minutes: edge.config().quota.minutes_of(&workspace),
-            bytes: edge.config().quota.bytes_of(&workspace),
-            provider_characters: edge.config().quota.characters_of(&workspace),
+            render_minutes: quota.render_minutes,
+            bytes: quota.bytes,
+            provider_characters: quota.provider_characters,
         },
         period_start: rfc3339(start),
         period_end: rfc3339(end),
@@ -138,7 +139,7 @@ pub(crate) async fn usage(
             .map(|(name, total)| (name.into(), total))
             .collect(),
         egress_bytes: used.output_bytes,
-        render_minutes_limit: edge.config().quota.minutes_of(&workspace),
+        render_minutes_limit: quota.render_minutes,
         workspace,
     }))
 }
@@ -155,7 +156,7 @@ fn days(period: &str) -> Option<u32> {
     clippy::cast_precision_loss,
     reason = "thousandths of minutes are far below 2 to the power of 53"
 )]
-fn minutes(millis: u64) -> f64 {
+pub(crate) fn minutes(millis: u64) -> f64 {
     let thousandths = (millis * 1000 + MILLIS_PER_MINUTE / 2) / MILLIS_PER_MINUTE;
     thousandths as f64 / 1000.0
 }

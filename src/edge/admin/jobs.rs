@@ -28,6 +28,7 @@ use crate::high_water::Reached;
 use crate::pages::PageRequest;
 use crate::params::Params;
 use crate::renders::{end, submit_again};
+use crate::request_log::LogFields;
 use crate::status;
 use crate::timestamp::rfc3339;
 
@@ -312,6 +313,7 @@ pub(crate) async fn change_job(
     State(edge): State<Edge>,
     RenderId(id): RenderId,
     params: Params,
+    Extension(log): Extension<Arc<LogFields>>,
     body: JsonBody,
 ) -> Result<JsonResponse<JobBody>, ApiError> {
     params.only(&[])?;
@@ -320,6 +322,7 @@ pub(crate) async fn change_job(
         priority_of(&json).map_err(ApiError::validation)
     });
     let priority = judged.await?;
+    log.set_patch(&serde_json::json!({"priority": priority}));
     match edge
         .propose(Command::SetPriority { job: id, priority })
         .await?

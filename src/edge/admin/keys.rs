@@ -2,22 +2,25 @@
 //! answer that creates it.
 
 use std::str::FromStr;
+use std::sync::Arc;
 
+use axum::Extension;
 use axum::Json as JsonResponse;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
-use cluster::model::{ApiKey, KeyId};
+use cluster::model::{ApiKey, KeyId, KeyRestrictions, KeyScope, LogTime};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use crate::access::draw_key;
+use crate::access::{Creator, ScopeName, draw_key};
 use crate::composition::{Json, Violation, ViolationCode};
 use crate::context::Edge;
 use crate::error::{ApiError, ErrorBody};
 use crate::extract::{JsonBody, OPERATORS};
 use crate::params::Params;
-use crate::timestamp::rfc3339;
+use crate::request_log::LogFields;
+use crate::timestamp::{parse_rfc3339, rfc3339};
 use cluster::model::is_workspace_name;
 
 const DEFAULT_WORKSPACE: &str = "default";
@@ -43,6 +46,14 @@ pub(crate) struct KeyBody {
     /// Creation time.
     #[schema(format = DateTime)]
     created_at: String,
+    /// What the key may do.
+    scope: ScopeName,
+    /// Expiry time; null if the key does not expire.
+    #[schema(format = DateTime)]
+    expires_at: Option<String>,
+    /// Time of the last use, to within an hour; null if none is recorded.
+    #[schema(format = DateTime)]
+    last_used_at: Option<String>,
     /// The secret key. Returned only on creation.
     #[serde(skip_serializing_if = "Option::is_none")]
     key: Option<String>,
@@ -72,6 +83,13 @@ pub(crate) struct NewKeyBody {
     /// Create an admin key instead of a workspace key.
     #[serde(default)]
     admin: Option<bool>,
+    /// What the key may do; `full` if omitted. An admin key cannot have `write`.
+    #[serde(default)]
+    scope: Option<ScopeName>,
+    /// Expiry time, in the future. If omitted, the key does not expire.
+    #[serde(default)]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    expires_at: Option<LogTime>,
 }
 
 /// A revoked API key.
@@ -96,7 +114,18 @@ pub(crate) async fn keys(
     params: Params,
 ) -> Result<JsonResponse<KeyListBody>, ApiError> {
     params.only(&[])?;
-    let data = edge.state().keys.values().map(describe).collect();
+    let state = edge.state();
+    let data = state
+        .keys
+        .values()
+        .map(|key| {
+            describe(
+                key,
+                state.key_restrictions(key.id),
+                state.key_last_used(key.id),
+            )
+        })
+        .collect();
     Ok(JsonResponse(KeyListBody { data }))
 }
 
@@ -110,29 +139,39 @@ pub(crate) async fn keys(
         (status = 201, body = KeyBody, description = "The key, shown this once"),
         (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`"),
         (status = 408, body = ErrorBody, description = "`request_timeout`"),
+        (status = 409, body = ErrorBody, description = "`invalid_state`: the workspace is erasing or erased"),
         (status = 413, body = ErrorBody, description = "`body_too_large`"),
         (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
         (status = 422, body = ErrorBody, description = "`validation_failed`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`"),
+        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `not_ready`"),
     ))]
 pub(crate) async fn create_key(
     State(edge): State<Edge>,
+    Extension(log): Extension<Arc<LogFields>>,
     params: Params,
     body: JsonBody,
 ) -> Result<(StatusCode, JsonResponse<KeyBody>), ApiError> {
     params.only(&[])?;
-    let judged = body.judge(&edge, OPERATORS, |json| {
-        wanted(&json).map_err(ApiError::validation)
+    let now = edge.now();
+    let judged = body.judge(&edge, OPERATORS, move |json| {
+        wanted(&json, now).map_err(ApiError::validation)
     });
     let wanted = judged.await?;
     let is_admin = wanted.admin.unwrap_or(false);
     let workspace = wanted.workspace;
     let workspace = (!is_admin).then(|| workspace.unwrap_or_else(|| DEFAULT_WORKSPACE.to_owned()));
     let drawn = draw_key(workspace, wanted.name.unwrap_or_default());
-    let kept = edge.create_key(drawn.kept, None).await?;
+    let restrictions = KeyRestrictions {
+        scope: wanted.scope.map_or(KeyScope::Full, KeyScope::from),
+        expires_at: wanted.expires_at,
+    };
+    log.set_new_key(drawn.kept.id);
+    let kept = edge
+        .create_key(drawn.kept, Creator::Operator(restrictions))
+        .await?;
     let body = KeyBody {
         key: Some(drawn.text),
-        ..describe(&kept)
+        ..describe(&kept, restrictions, None)
     };
     Ok((StatusCode::CREATED, JsonResponse(body)))
 }
@@ -163,7 +202,7 @@ pub(crate) async fn revoke_key(
     }))
 }
 
-fn describe(key: &ApiKey) -> KeyBody {
+fn describe(key: &ApiKey, restrictions: KeyRestrictions, last_used: Option<LogTime>) -> KeyBody {
     KeyBody {
         id: key.id.to_string(),
         workspace: (!key.is_admin).then(|| key.workspace.clone()),
@@ -171,18 +210,30 @@ fn describe(key: &ApiKey) -> KeyBody {
         admin: key.is_admin,
         hint: key.hint.clone(),
         created_at: rfc3339(key.created_at),
+        scope: restrictions.scope.into(),
+        expires_at: restrictions.expires_at.map(rfc3339),
+        last_used_at: last_used.map(rfc3339),
         key: None,
     }
 }
 
-/// A key as the API shows it, without the secret.
+/// An unrestricted, unused key as the API shows it, without the secret.
 pub fn key_description(key: &ApiKey) -> Value {
+    restricted_key_description(key, KeyRestrictions::default(), None)
+}
+
+/// Any key as the API shows it, without the secret.
+pub fn restricted_key_description(
+    key: &ApiKey,
+    restrictions: KeyRestrictions,
+    last_used: Option<LogTime>,
+) -> Value {
     // A body of strings and flags serialises.
-    serde_json::to_value(describe(key)).unwrap_or_default()
+    serde_json::to_value(describe(key, restrictions, last_used)).unwrap_or_default()
 }
 
 /// What the body asks for, or everything that is wrong with it.
-fn wanted(json: &Json) -> Result<NewKeyBody, Vec<Violation>> {
+fn wanted(json: &Json, now: LogTime) -> Result<NewKeyBody, Vec<Violation>> {
     let Value::Object(fields) = json.value() else {
         let message = "The body must be an object.";
         return Err(vec![violation("", ViolationCode::Type, message)]);
@@ -192,10 +243,12 @@ fn wanted(json: &Json) -> Result<NewKeyBody, Vec<Violation>> {
         workspace: None,
         name: None,
         admin: None,
+        scope: None,
+        expires_at: None,
     };
     for (field, value) in fields {
         let problem = match (field.as_str(), value) {
-            ("workspace" | "name" | "admin", Value::Null) => None,
+            ("workspace" | "name" | "admin" | "scope" | "expires_at", Value::Null) => None,
             ("workspace", Value::String(name)) if is_workspace_name(name) => {
                 wanted.workspace = Some(name.clone());
                 None
@@ -216,11 +269,30 @@ fn wanted(json: &Json) -> Result<NewKeyBody, Vec<Violation>> {
                 wanted.admin = Some(*admin);
                 None
             }
-            ("workspace" | "name", _) => Some((ViolationCode::Type, "Expected a string.")),
+            ("scope", Value::String(_)) => {
+                wanted.scope = ScopeName::deserialize(value).ok();
+                let message = "`scope` must be `full`, `write` or `read`.";
+                wanted
+                    .scope
+                    .is_none()
+                    .then_some((ViolationCode::Enum, message))
+            }
+            ("expires_at", Value::String(text)) => {
+                wanted.expires_at = parse_rfc3339(text).filter(|expiry| *expiry > now);
+                let message =
+                    "`expires_at` must be a future RFC 3339 time, like `2040-01-31T12:00:00Z`.";
+                wanted
+                    .expires_at
+                    .is_none()
+                    .then_some((ViolationCode::Range, message))
+            }
+            ("workspace" | "name" | "scope" | "expires_at", _) => {
+                Some((ViolationCode::Type, "Expected a string."))
+            }
             ("admin", _) => Some((ViolationCode::Type, "`admin` must be true or false.")),
             _ => Some((
                 ViolationCode::UnknownField,
-                "Unknown field; expected `workspace`, `name` or `admin`.",
+                "Unknown field; expected `workspace`, `name`, `admin`, `scope` or `expires_at`.",
             )),
         };
         violations.extend(problem.map(|(code, message)| violation(field, code, message)));
@@ -228,6 +300,10 @@ fn wanted(json: &Json) -> Result<NewKeyBody, Vec<Violation>> {
     if wanted.admin == Some(true) && wanted.workspace.is_some() {
         let message = "`workspace` is not allowed for an admin key.";
         violations.push(violation("workspace", ViolationCode::Conflict, message));
+    }
+    if wanted.admin == Some(true) && wanted.scope == Some(ScopeName::Write) {
+        let message = "`scope` must be `full` or `read` for an admin key.";
+        violations.push(violation("scope", ViolationCode::Conflict, message));
     }
     if violations.is_empty() {
         Ok(wanted)
@@ -240,7 +316,7 @@ fn is_key_name(name: &str) -> bool {
     name.chars().count() <= MAX_NAME && !name.chars().any(char::is_control)
 }
 
-/// A violation in a request to create a key.
+/// A violation in a request about a key or a workspace.
 pub(crate) fn violation(path: &str, code: ViolationCode, message: &str) -> Violation {
     Violation {
         path: path.to_owned(),

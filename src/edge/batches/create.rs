@@ -394,7 +394,7 @@ async fn exceeded_quota(
     seconds: f64,
     cost: Cost,
 ) -> Result<Option<ApiError>, ApiError> {
-    if edge.config().quota.strict {
+    if edge.quota_of(workspace).strict {
         return strict_rejection(edge, workspace, cost).await;
     }
     let owner = workspace.to_owned();

@@ -158,9 +158,9 @@ async fn fail_if_lasting(edge: &Edge, batch: &RenderBatch, error: &ApiError) {
         Code::ValidationFailed | Code::Internal | Code::ArtifactExpired => true,
         // Failing cancels the rows in progress, whose speech may be paid for.
         Code::QuotaExceeded if batch.running.is_empty() => {
-            let quota = &edge.config().quota;
+            let quota = edge.quota_of(&batch.new.workspace);
             let row = edge.inputs.next_rows.get(batch);
-            row.is_some_and(|row| quota.never_admits(&batch.new.workspace, row.cost))
+            row.is_some_and(|row| quota.never_admits(row.cost))
         }
         _ => false,
     };

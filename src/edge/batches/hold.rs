@@ -4,7 +4,7 @@
 //! hold up only the batches that would add more of them.
 
 use cluster::State;
-use cluster::model::{JobStatus, NodeState};
+use cluster::model::{JobStatus, NodeState, WorkspaceStatus};
 use cluster::state::RenderBatch;
 
 use crate::access::{awaits_provider, awaits_stage, will_call_provider};
@@ -13,9 +13,10 @@ use crate::context::Edge;
 /// A workspace's unfinished rows: twice the cluster's slots, but at least this many.
 const MIN_WINDOW: usize = 16;
 
-/// Why a batch's next row has to wait for other rows.
+/// Why a batch's next row has to wait.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Hold {
+    Suspended,
     FirstRow,
     Capacity,
     EarlierBatch,
@@ -26,6 +27,7 @@ impl Hold {
     /// The `waiting_reason`.
     pub(super) fn name(self) -> &'static str {
         match self {
+            Self::Suspended => "suspended",
             Self::FirstRow => "first_row",
             Self::Capacity => "capacity",
             Self::EarlierBatch => "earlier_batch",
@@ -101,13 +103,16 @@ pub(crate) fn rows_awaiting_capacity(edge: &Edge, state: &State, batch: &RenderB
         return 0;
     }
     match hold(edge, state, batch) {
-        None | Some(Hold::FirstRow | Hold::SpeechProvider) => 0,
+        None | Some(Hold::Suspended | Hold::FirstRow | Hold::SpeechProvider) => 0,
         Some(Hold::Capacity | Hold::EarlierBatch) => waiting_rows(batch),
     }
 }
 
-/// Why the batch's next row has to wait for other rows, if it does.
+/// Why the batch's next row has to wait, if it does.
 pub(super) fn hold(edge: &Edge, state: &State, batch: &RenderBatch) -> Option<Hold> {
+    if state.workspace_status(&batch.new.workspace) != WorkspaceStatus::Active {
+        return Some(Hold::Suspended);
+    }
     // Concurrent cache misses would each render the segments that all rows share.
     if batch.completed == 0 && !batch.running.is_empty() {
         return Some(Hold::FirstRow);

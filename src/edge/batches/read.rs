@@ -51,7 +51,7 @@ pub(crate) struct BatchBody {
     #[schema(minimum = 0, maximum = 1)]
     progress: f64,
     /// Why the next row is not submitted yet: `first_row`, `capacity`, `earlier_batch`, `speech_provider`,
-    /// `quota_exceeded`, `queue_full` or `storage_full`.
+    /// `quota_exceeded`, `queue_full`, `storage_full` or `suspended`.
     /// `provider_unavailable` or `provider_rate_limited` while a speech provider refuses the calls of its rows.
     waiting_reason: Option<String>,
     /// Row counts.
@@ -216,8 +216,9 @@ impl Edge {
             return None;
         }
         let held = || hold(self, &self.state(), batch);
-        let depends_on_row = details.calls_providers || self.config().quota.strict;
+        let depends_on_row = details.calls_providers || self.quota_of(&batch.new.workspace).strict;
         let admitted = match held() {
+            Some(hold @ Hold::Suspended) => return Some(hold.name()),
             Some(hold) if hold == Hold::FirstRow || !depends_on_row => return Some(hold.name()),
             _ if depends_on_row => {
                 let edge = self.clone();
@@ -272,7 +273,7 @@ pub(crate) async fn read(
             () = finished => {}
             () = tokio::time::sleep(Duration::from_secs(wait)) => {}
             () = edge.parts.draining.cancelled() => {}
-            () = client.standing().ended(edge.clone()) => return Err(ApiError::revoked()),
+            error = client.standing().ended(edge.clone()) => return Err(error),
         }
     }
     Ok(Json(

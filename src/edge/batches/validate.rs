@@ -162,8 +162,8 @@ impl Totals {
                 .into_iter()
                 .map(|(asset, _)| asset),
         );
-        let quota = &edge.config().quota;
-        if (quota.strict || quota.minutes_of(workspace).is_some())
+        let quota = edge.quota_of(workspace);
+        if (quota.strict || quota.render_minutes.is_some())
             && let Some(outline) = Outline::of(expanded.json.value())
         {
             self.seconds += outline.planned_seconds;

@@ -54,6 +54,10 @@ pub(super) fn add(operation: &mut Value) {
             "workspace_key": {"workspace": "default", "name": "website"},
         }),
         "create_workspace_key" => json!({"named": {"name": "website"}}),
+        "update_workspace" => json!({
+            "set_quota": {"overrides": {"render_minutes": 50, "bytes": null}},
+            "suspend": {"status": "suspended"},
+        }),
         "update_job" => json!({"raise_priority": {"priority": 5}}),
         _ => return,
     };

@@ -108,7 +108,7 @@ impl Document {
             {"name": "capabilities", "description": "Supported features and limits"},
             {"name": "documents", "description": "API reference and schemas"},
             {"name": "operations", "description": "Health checks and metrics"},
-            {"name": "admin", "description": "API keys, jobs, nodes and Raft membership"},
+            {"name": "admin", "description": "Workspaces, API keys, jobs, nodes and Raft membership"},
         ]);
         // The admin listener has neither webhooks nor the schemas of their payloads.
         if document["paths"].get("/v1/webhooks").is_some() {

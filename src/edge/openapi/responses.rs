@@ -73,7 +73,7 @@ pub(super) fn complete(path: &str, operation: &mut Value) {
         implied.extend([Code::Unauthorized, Code::Forbidden]);
     }
     if needs_workspace_key {
-        implied.extend([Code::RateLimited, Code::NoLeader]);
+        implied.extend([Code::WorkspaceSuspended, Code::RateLimited, Code::NoLeader]);
     }
     for code in implied {
         let response = responses.entry(code.status().as_str()).or_insert(json!({}));

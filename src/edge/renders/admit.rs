@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use actors::ports::ProposeError;
 use axum::body::Bytes;
 use cluster::command::{Command, Outcome, Rejection};
 use cluster::model::{
@@ -148,15 +147,15 @@ impl Edge {
         let outcome = self.propose(command).await;
         let is_unused = match &outcome {
             Ok(outcome) => !matches!(outcome, Outcome::Submitted(_) | Outcome::Accepted),
-            // It was refused before it was proposed.
-            Err(error) => matches!(error, ProposeError::DiskFull),
+            // Neither can be committed later.
+            Err(error) => matches!(error.code(), Code::StorageFull | Code::WorkspaceSuspended),
         };
         for key in keys.iter().filter(|_| is_unused) {
             if let Err(error) = self.parts.store.delete(key).await {
                 tracing::warn!(%key, %error, "failed to delete an unused stored request");
             }
         }
-        Ok(outcome?)
+        outcome
     }
 }
 

@@ -141,7 +141,7 @@ struct Follower {
     edge: Edge,
     standing: Standing,
     /// Ready once the client is let in no more.
-    refused: BoxFuture<'static, ()>,
+    refused: BoxFuture<'static, ApiError>,
     watch: Watch,
     seen: LogIndex,
     pending: VecDeque<Event>,
@@ -201,7 +201,7 @@ impl Follower {
     async fn wait(&mut self) {
         tokio::select! {
             biased;
-            () = &mut self.refused => self.next = Next::End,
+            _ = &mut self.refused => self.next = Next::End,
             changed = self.watch.job.changed() => {
                 self.next = if changed.is_ok() { Next::Job } else { Next::End };
             }

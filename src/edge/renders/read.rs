@@ -72,7 +72,7 @@ pub(crate) async fn read_job(
 /// The job once it has ended, the time is over or this process drains.
 ///
 /// # Errors
-/// 401 once the client's key is revoked.
+/// 401 once the client's key is revoked or expires, 403 once its workspace is suspended.
 async fn ended(
     edge: &Edge,
     client: &Client,
@@ -89,7 +89,7 @@ async fn ended(
         _ = has_ended => {}
         () = tokio::time::sleep(wait) => {}
         () = edge.parts.draining.cancelled() => {}
-        () = client.standing().ended(edge.clone()) => return Err(ApiError::revoked()),
+        error = client.standing().ended(edge.clone()) => return Err(error),
     }
     edge.state()
         .jobs

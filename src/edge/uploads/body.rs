@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use cluster::model::{Asset, AssetStatus};
+use cluster::model::{Asset, AssetStatus, KeyScope};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -33,7 +33,7 @@ pub(crate) struct UploadBody {
     /// URL to use in compositions; valid immediately.
     #[schema(format = "uri")]
     pub(crate) source_url: String,
-    /// Signed URL for sending the whole file, while pending.
+    /// Signed URL for sending the whole file, while pending. Null for a `read` key.
     #[schema(format = "uri")]
     pub(crate) upload_url: Option<String>,
     /// HTTP method for `upload_url`: always `PUT`.
@@ -42,7 +42,7 @@ pub(crate) struct UploadBody {
     pub(crate) headers: BTreeMap<&'static str, String>,
     /// Size in bytes of every part but the last, for a multipart upload.
     pub(crate) part_size: Option<u64>,
-    /// Parts of a pending multipart upload; an alternative to `upload_url`. Null in lists.
+    /// Parts of a pending multipart upload; an alternative to `upload_url`. Null in lists, and for a `read` key.
     pub(crate) parts: Option<Vec<PartBody>>,
     /// Deadline for receiving the file, after which the upload fails.
     #[schema(format = DateTime)]
@@ -54,6 +54,17 @@ pub(crate) struct UploadBody {
     pub(crate) probe: Option<ProbeBody>,
     /// Failure reason.
     pub(crate) error: Option<AssetErrorBody>,
+}
+
+impl UploadBody {
+    /// Removes the writable URLs unless `scope` may write.
+    pub(super) fn for_scope(mut self, scope: KeyScope) -> Self {
+        if scope < KeyScope::Write {
+            self.upload_url = None;
+            self.parts = None;
+        }
+        self
+    }
 }
 
 /// A part of an upload.

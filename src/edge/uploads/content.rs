@@ -16,7 +16,7 @@ use super::body::UploadBody;
 use super::links::Piece;
 use super::read::{is_pending, settled, unexpected};
 use super::receive::{BodyLength, announced, receive};
-use crate::access::reserve_body;
+use crate::access::{ensure_active, reserve_body};
 use crate::composition::ContentType;
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
@@ -49,7 +49,7 @@ const NO_PLACE: &str =
         (status = 200, body = UploadBody, description = "The upload, now processing"),
         (status = 400, body = ErrorBody, description = "`invalid_parameter`: invalid query or truncated body"),
         (status = 402, body = ErrorBody, description = "`quota_exceeded`: an upload without a declared size exceeds the storage quota"),
-        (status = 403, body = ErrorBody, description = "`forbidden`: the URL has expired or its signature is invalid"),
+        (status = 403, body = ErrorBody, description = "`forbidden`: the URL has expired or its signature is invalid; `workspace_suspended`"),
         (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 408, body = ErrorBody, description = "`request_timeout`: the transfer rate was too low for 30 seconds"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the file was already received, or the upload failed"),
@@ -120,8 +120,12 @@ pub(crate) async fn content(
             Err(ApiError::not_found("upload"))
         }
         Ok(other) => Err(unexpected(id, &other)),
+        Err(error) if error.code() == Code::WorkspaceSuspended => {
+            discard(&edge, &key).await;
+            Err(error)
+        }
         // It may be committed yet, whatever the error: then these bytes are the upload's.
-        Err(error) => Err(error.into()),
+        Err(error) => Err(error),
     }
 }
 
@@ -145,7 +149,7 @@ pub(crate) async fn content(
     responses(
         (status = 204, description = "The part is stored"),
         (status = 400, body = ErrorBody, description = "`invalid_parameter`: invalid query or truncated body"),
-        (status = 403, body = ErrorBody, description = "`forbidden`: the URL has expired or its signature is invalid"),
+        (status = 403, body = ErrorBody, description = "`forbidden`: the URL has expired or its signature is invalid; `workspace_suspended`"),
         (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 408, body = ErrorBody, description = "`request_timeout`: the transfer rate was too low for 30 seconds"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the upload is complete or failed"),
@@ -204,6 +208,7 @@ fn admitted(
     edge.refuse_if_draining()?;
     let asset = edge.state().assets.get(&id).cloned();
     let asset = asset.ok_or_else(|| ApiError::not_found("upload"))?;
+    ensure_active(&edge.state(), &asset.new.workspace)?;
     if !is_pending(&asset) {
         return Err(settled(&asset, "sent again"));
     }

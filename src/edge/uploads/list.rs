@@ -43,13 +43,17 @@ pub(crate) async fn list(
     Caller(client): Caller,
     params: Params,
 ) -> Result<Response, ApiError> {
+    let scope = client.scope;
     let listing = Listing::new(edge, client, "uploads", params, &["status"])?;
     let status = listing.params.choice("status", &STATUSES)?;
     let filter = move |group: AssetGroup| status.is_none_or(|status| group.status == status);
     listing
         .respond(
             asset_page(AssetKind::Upload, filter),
-            |edge, asset| async move { edge.describe_upload_item(&asset).await.map(Some) },
+            move |edge, asset| async move {
+                let upload = edge.describe_upload_item(&asset).await?;
+                Ok(Some(upload.for_scope(scope)))
+            },
         )
         .await
 }

@@ -10,7 +10,7 @@ use super::body::UploadBody;
 use crate::assets::{UploadId, status_name};
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
-use crate::extract::Workspace;
+use crate::extract::{Caller, Workspace};
 use crate::params::Params;
 use crate::store::keys;
 
@@ -33,12 +33,12 @@ use crate::store::keys;
 )]
 pub(crate) async fn read(
     State(edge): State<Edge>,
-    Workspace(workspace): Workspace,
+    Caller(client): Caller,
     UploadId(id): UploadId,
     params: Params,
 ) -> Result<Json<UploadBody>, ApiError> {
     params.only(&[])?;
-    let mut asset = edge.asset(&workspace, id)?;
+    let mut asset = edge.asset(&client.workspace, id)?;
     let (store, coordinator) = (&edge.parts.store, &edge.parts.coordinator);
     match notice_arrival(store.as_ref(), coordinator.as_ref(), &asset).await {
         Ok(true) => asset = edge.asset_caught_up(id, |asset| !is_pending(asset)).await?,
@@ -46,7 +46,8 @@ pub(crate) async fn read(
         // The next request looks again; the upload is as it was.
         Err(error) => tracing::warn!(%id, %error, "failed to check whether an upload has arrived"),
     }
-    Ok(Json(edge.describe_upload(&asset).await?))
+    let upload = edge.describe_upload(&asset).await?;
+    Ok(Json(upload.for_scope(client.scope)))
 }
 
 /// Complete a multipart upload.

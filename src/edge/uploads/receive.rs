@@ -12,6 +12,7 @@ use futures::stream::{self, BoxStream};
 
 use super::pace::Pace;
 use super::read::{is_pending, settled};
+use crate::access::ensure_active;
 use crate::composition::{Violation, ViolationCode};
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
@@ -154,8 +155,9 @@ impl Incoming {
     }
 
     fn check_pending(&self) -> Result<(), ApiError> {
-        match self.edge.state().assets.get(&self.upload) {
-            Some(asset) if is_pending(asset) => Ok(()),
+        let state = self.edge.state();
+        match state.assets.get(&self.upload) {
+            Some(asset) if is_pending(asset) => ensure_active(&state, &asset.new.workspace),
             Some(asset) => Err(settled(asset, "sent again")),
             None => Err(ApiError::not_found("upload")),
         }

@@ -14,7 +14,7 @@ use futures::TryStreamExt;
 
 use self::contents::Contents;
 use super::rows::MAX_LINK_TTL;
-use crate::access::NO_CONNECTION;
+use crate::access::{NO_CONNECTION, ensure_active};
 use crate::body::DownloadBody;
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
@@ -144,6 +144,7 @@ pub(crate) async fn serve(
         .filter(|batch| batch.status.is_terminal())
         .ok_or_else(|| ApiError::new(Code::ArtifactExpired, "The batch has expired."))?;
     let workspace = &batch.new.workspace;
+    ensure_active(&edge.state(), workspace)?;
     let connection = edge.places.requests.admit(workspace, NO_CONNECTION)?;
     let place = edge.places.archives.admit(workspace, TOO_MANY)?;
     let contents = Contents::of(edge, &batch, on_expired).await?;
