@@ -13,14 +13,14 @@ use serde_json::{Value, json};
 use super::world::{World, composition, id_of, post};
 
 /// Routes of /v1 that need no key.
-const PUBLIC: [&str; 3] = [
+pub(super) const PUBLIC: [&str; 3] = [
     "/v1/capabilities",
     "/v1/uploads/{id}/content",
     "/v1/uploads/{id}/parts/{number}",
 ];
 
 /// Every operation that the document has under `prefix`: method and path.
-fn operations(world: &World, prefix: &str) -> Vec<(String, String)> {
+pub(super) fn operations(world: &World, prefix: &str) -> Vec<(String, String)> {
     let paths = world.document()["paths"].as_object().unwrap();
     paths
         .iter()

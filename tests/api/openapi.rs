@@ -113,7 +113,7 @@ async fn every_json_body_has_examples_that_the_server_accepts() {
         assert!(content["examples"].is_object(), "{path} has no example");
         for (name, example) in entries(&content["examples"]) {
             let mut body = example["value"].clone();
-            let (world, mut uri) = (World::new(), path.clone());
+            let (world, mut uri) = (World::new(), path.replace("{name}", "films"));
             if path.starts_with("/v1/projects/") {
                 uri = path.replace("/v1/projects/{id}", &project(&world, &template()).await);
             }

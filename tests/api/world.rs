@@ -249,6 +249,17 @@ impl World {
 
     /// A request with an API key, or without one.
     pub(crate) async fn ask(&self, method: &str, uri: &str, key: Option<&str>) -> Answer {
+        self.ask_with(method, uri, key, &json!({})).await
+    }
+
+    /// The same with a body.
+    pub(crate) async fn ask_with(
+        &self,
+        method: &str,
+        uri: &str,
+        key: Option<&str>,
+        body: &Value,
+    ) -> Answer {
         let mut request = Request::builder().method(method).uri(uri);
         if let Some(key) = key {
             request = request.header("authorization", format!("Bearer {key}"));
@@ -256,8 +267,12 @@ impl World {
         if matches!(method, "POST" | "PATCH") {
             request = request.header("content-type", "application/json");
         }
-        self.send(request.body(Body::from("{}")).expect("a request"))
-            .await
+        self.send(
+            request
+                .body(Body::from(body.to_string()))
+                .expect("a request"),
+        )
+        .await
     }
 
     /// A key of `workspace`, or without one an admin key.
