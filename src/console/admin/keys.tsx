@@ -2,22 +2,48 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { type Key, type KeyList, request, setApiKey } from "../shared/api";
 import { Alert, Badge, CopyButton } from "../shared/components";
-import { dateTime } from "../shared/format";
+import { dateTime, plural } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
+import { Controls } from "./access";
 import { Card, Loaded, Table } from "./layout";
+
+const DAY_MS = 86_400_000;
+const LIFETIME_DAYS = [1, 7, 30, 90, 365];
+const SCOPES: Record<string, string> = {
+  full: "A full key can use every route of its API.",
+  write: "A write key cannot purge, delete projects, or use the routes of webhooks and API keys.",
+  read: "A read key cannot create, change or delete anything.",
+};
+
+function expiry({ expires_at }: Key): JSX.Element {
+  if (!expires_at) return <span class="muted">Never</span>;
+  const time = dateTime(expires_at);
+  return <span title={time}>{Date.parse(expires_at) <= Date.now() ? <Badge state="expired" /> : time}</span>;
+}
 
 export function Keys(): JSX.Element {
   const keys = usePoll<KeyList>("admin/v1/keys");
   const action = useAction(keys.reload);
   const [created, setCreated] = useState("");
-  const [scope, setScope] = useState("workspace");
-  // The first key closes an open server. A workspace key would lock the operator out.
+  const [api, setApi] = useState("workspace");
+  const [scope, setScope] = useState("full");
+  const [days, setDays] = useState(0);
+  // The first key closes an open server. A workspace key or a restricted one would lock the operator out.
   const isFirst = keys.data?.data.length === 0;
-  const admin = isFirst || scope === "admin";
+  const admin = isFirst || api === "admin";
+
+  function selectApi(api: string): void {
+    setApi(api);
+    // Admin keys have no `write` scope. The narrower one replaces it.
+    if (api === "admin" && scope === "write") setScope("read");
+  }
 
   function create(event: JSX.TargetedSubmitEvent<HTMLFormElement>): void {
     event.preventDefault();
     const fields = Object.fromEntries(new FormData(event.currentTarget));
+    // Defaults are omitted, because an older edge rejects these fields.
+    if (!isFirst && scope !== "full") fields.scope = scope;
+    if (!isFirst && days > 0) fields.expires_at = new Date(Date.now() + days * DAY_MS).toISOString();
     action.run(async () => {
       const { key } = await request<{ key: string }>("POST", "admin/v1/keys", { ...fields, admin });
       if (isFirst) setApiKey(key);
@@ -34,31 +60,57 @@ export function Keys(): JSX.Element {
         <>
           <Card title="New key">
             <form class="row" onSubmit={create}>
-              <label class="field grow">
-                Name
-                <input name="name" maxLength={100} />
-              </label>
-              <label class="field">
-                Scope
-                <select
-                  value={admin ? "admin" : scope}
-                  disabled={isFirst}
-                  onChange={(event) => setScope(event.currentTarget.value)}
-                >
-                  <option value="workspace">Client API</option>
-                  <option value="admin">Admin API</option>
-                </select>
-              </label>
-              {!admin && (
-                <label class="field">
-                  Workspace
-                  <input name="workspace" required defaultValue="default" />
+              <Controls>
+                <label class="field grow">
+                  Name
+                  <input name="name" maxLength={100} />
                 </label>
-              )}
-              <button class="primary" disabled={action.isBusy}>
-                Create key
-              </button>
+                <label class="field">
+                  API
+                  <select
+                    value={admin ? "admin" : api}
+                    disabled={isFirst}
+                    onChange={(event) => selectApi(event.currentTarget.value)}
+                  >
+                    <option value="workspace">Client API</option>
+                    <option value="admin">Admin API</option>
+                  </select>
+                </label>
+                {!admin && (
+                  <label class="field">
+                    Workspace
+                    <input name="workspace" required defaultValue="default" />
+                  </label>
+                )}
+                {!isFirst && (
+                  <>
+                    <label class="field">
+                      Scope
+                      <select value={scope} onChange={(event) => setScope(event.currentTarget.value)}>
+                        <option value="full">Full</option>
+                        <option value="write" disabled={admin}>
+                          Write
+                        </option>
+                        <option value="read">Read</option>
+                      </select>
+                    </label>
+                    <label class="field">
+                      Expires
+                      <select value={days} onChange={(event) => setDays(Number(event.currentTarget.value))}>
+                        <option value={0}>Never</option>
+                        {LIFETIME_DAYS.map((days) => (
+                          <option value={days}>In {plural(days, "day")}</option>
+                        ))}
+                      </select>
+                    </label>
+                  </>
+                )}
+                <button class="primary" disabled={action.isBusy}>
+                  Create key
+                </button>
+              </Controls>
             </form>
+            <small class="muted">{isFirst ? "The first key is an admin key with full access." : SCOPES[scope]}</small>
             {created && (
               <div class="notice good row" role="status">
                 This key is shown only once: <code class="grow">{created}</code>
@@ -73,12 +125,18 @@ export function Keys(): JSX.Element {
             columns={{
               Key: (key) => <code>{key.hint}</code>,
               Name: (key) => key.name,
-              Workspace: (key) => key.workspace ?? <Badge state="admin" />,
+              Workspace: (key) =>
+                key.workspace ? <a href={`#/workspaces/${key.workspace}`}>{key.workspace}</a> : <Badge state="admin" />,
+              Scope: (key) => <Badge state={key.scope} />,
               Created: (key) => dateTime(key.created_at),
+              "Last used": (key) => (key.last_used_at ? dateTime(key.last_used_at) : "–"),
+              Expires: expiry,
               Action: (key) => (
-                <button class="danger" onClick={() => revoke(key)}>
-                  Revoke
-                </button>
+                <Controls>
+                  <button class="danger" onClick={() => revoke(key)}>
+                    Revoke
+                  </button>
+                </Controls>
               ),
             }}
           />

@@ -5,6 +5,7 @@ import "../shared/base.css";
 import { Empty } from "../shared/components";
 import { usePoll } from "../shared/hooks";
 import { Brand, KeyGate, SessionButtons } from "../shared/session";
+import { ReadOnly, useHasReadOnlyKey } from "./access";
 import { Actors } from "./actors";
 import { Batches } from "./batches";
 import { Deliveries } from "./deliveries";
@@ -14,17 +15,20 @@ import { Overview } from "./overview";
 import { QuorumBanner, RaftGroup } from "./raft";
 import { RenderDetail } from "./render";
 import { Renders } from "./renders";
+import { WorkspaceDetail, Workspaces } from "./workspaces";
 import "./style.css";
+import "./workspaces.css";
 import type { Raft } from "../shared/api";
 
 const PAGES = [
   { path: "", title: "Overview", shortcut: "o", View: Overview },
-  { path: "renders", title: "Renders", shortcut: "r", View: Renders },
+  { path: "renders", title: "Renders", shortcut: "r", View: Renders, Detail: RenderDetail },
   { path: "batches", title: "Batches", shortcut: "b", View: Batches },
   { path: "deliveries", title: "Webhooks", shortcut: "w", View: Deliveries },
   { path: "nodes", title: "Nodes", shortcut: "n", View: Nodes },
   { path: "actors", title: "Actors", shortcut: "a", View: Actors },
   { path: "raft", title: "Raft", shortcut: "f", View: RaftGroup },
+  { path: "workspaces", title: "Workspaces", shortcut: "s", View: Workspaces, Detail: WorkspaceDetail },
   { path: "keys", title: "API keys", shortcut: "k", View: Keys },
 ];
 
@@ -46,6 +50,7 @@ function Console(): JSX.Element {
   const [, path = "", id] = route.split("/");
   const page = PAGES.find((page) => page.path === path);
   const raft = usePoll<Raft>("admin/v1/raft");
+  const isReadOnly = useHasReadOnlyKey();
   useEffect(() => {
     const navigate = (): void => setHash(location.hash);
     navigate();
@@ -69,18 +74,21 @@ function Console(): JSX.Element {
       </nav>
       <main class="stack">
         <QuorumBanner raft={raft} />
-        {path === "renders" && id ? (
-          <RenderDetail key={id} id={id} />
-        ) : (
-          <>
-            <h1>{page?.title ?? "Not found"}</h1>
-            {page ? (
-              <page.View raft={raft} query={new URLSearchParams(query)} />
-            ) : (
-              <Empty>There is no such page.</Empty>
-            )}
-          </>
-        )}
+        {isReadOnly && <p class="notice muted">Your admin key is read-only, so changes are disabled.</p>}
+        <ReadOnly.Provider value={isReadOnly}>
+          {page?.Detail && id ? (
+            <page.Detail key={id} id={id} query={new URLSearchParams(query)} />
+          ) : (
+            <>
+              <h1>{page?.title ?? "Not found"}</h1>
+              {page ? (
+                <page.View raft={raft} query={new URLSearchParams(query)} />
+              ) : (
+                <Empty>There is no such page.</Empty>
+              )}
+            </>
+          )}
+        </ReadOnly.Provider>
       </main>
     </div>
   );

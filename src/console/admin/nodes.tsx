@@ -3,6 +3,7 @@ import { request } from "../shared/api";
 import { Alert, Badge } from "../shared/components";
 import { bytes } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
+import { Controls } from "./access";
 import { Loaded, Table } from "./layout";
 import type { NodeList, Node } from "../shared/api";
 
@@ -62,7 +63,11 @@ export function Nodes(): JSX.Element {
               Cache: (node) => bytes(node.cache_bytes),
               Version: (node) => node.version,
               Action: (node) =>
-                ACTIONS[node.state] && <button onClick={() => change(node)}>{ACTIONS[node.state]}</button>,
+                ACTIONS[node.state] && (
+                  <Controls>
+                    <button onClick={() => change(node)}>{ACTIONS[node.state]}</button>
+                  </Controls>
+                ),
             }}
           />
         )}

@@ -4,6 +4,7 @@ import { Alert, Badge, CopyButton, Empty, Player, Problems, Progress } from "../
 import { bytes, dateTime, duration, plural } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
 import { OTHER_PAGE } from "../shared/session";
+import { Controls } from "./access";
 import { Gantt } from "./gantt";
 import { Card, Loaded, Stat } from "./layout";
 import { elapsed, waitingReason } from "./renders";
@@ -29,32 +30,34 @@ export function RenderDetail({ id }: { id: string }): JSX.Element {
             <span class="grow" role="status">
               <Badge state={job.status} />
             </span>
-            {isActive(job.status) ? (
-              <>
-                <label class="row">
-                  Priority
-                  <select
-                    value={job.priority}
-                    onChange={(event) =>
-                      action.run(() => request("PATCH", path, { priority: Number(event.currentTarget.value) }))
-                    }
-                  >
-                    {PRIORITIES.map((priority) => (
-                      <option value={priority}>{priority}</option>
-                    ))}
-                  </select>
-                </label>
-                <button class="danger" disabled={action.isBusy} onClick={cancel}>
-                  Cancel
-                </button>
-              </>
-            ) : (
-              job.status !== "completed" && (
-                <button class="primary" disabled={action.isBusy} onClick={() => action.run(retry)}>
-                  Retry
-                </button>
-              )
-            )}
+            <Controls>
+              {isActive(job.status) ? (
+                <>
+                  <label class="row">
+                    Priority
+                    <select
+                      value={job.priority}
+                      onChange={(event) =>
+                        action.run(() => request("PATCH", path, { priority: Number(event.currentTarget.value) }))
+                      }
+                    >
+                      {PRIORITIES.map((priority) => (
+                        <option value={priority}>{priority}</option>
+                      ))}
+                    </select>
+                  </label>
+                  <button class="danger" disabled={action.isBusy} onClick={cancel}>
+                    Cancel
+                  </button>
+                </>
+              ) : (
+                job.status !== "completed" && (
+                  <button class="primary" disabled={action.isBusy} onClick={() => action.run(retry)}>
+                    Retry
+                  </button>
+                )
+              )}
+            </Controls>
           </header>
           <Alert error={action.error} />
           <Alert error={job.error} />

@@ -2,7 +2,7 @@
 import { redo, undo, undoDepth } from "@codemirror/commands";
 import { type JSX, render } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { type Render, apiKey, request } from "../shared/api";
+import { type Render, apiKey, download, request } from "../shared/api";
 import "../shared/base.css";
 import { Alert, CopyButton, Progress } from "../shared/components";
 import { useAction, usePoll, useSessionState } from "../shared/hooks";
@@ -23,7 +23,7 @@ import { type Opened, Projects } from "./projects";
 import { timeOf } from "./proofs";
 import type { Proof } from "./ranking";
 import { Result } from "./result";
-import { type BatchInput, type Rows, download, withSamples } from "./rows";
+import { type BatchInput, type Rows, withSamples } from "./rows";
 import "./style.css";
 import { addFile, sampleFile } from "./upload";
 import { rowValues, sharedValues, valuesOf } from "./values";

@@ -26,10 +26,6 @@ export function firstText({ variables }: Composition, values?: Values | null): s
   return texts.map(([name]) => asText(values?.[name])).find(Boolean) ?? "";
 }
 
-export function download(content: Blob, name: string): void {
-  Object.assign(document.createElement("a"), { href: URL.createObjectURL(content), download: name }).click();
-}
-
 /** Replaces the paths of the examples' media with uploads. All other bytes stay, as the server detects the encoding. */
 export async function withSamples(file: File, onProgress: OnProgress): Promise<Rows> {
   const parts: BlobPart[] = [];

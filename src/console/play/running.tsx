@@ -5,6 +5,7 @@ import {
   type BatchRow,
   type BatchRowList,
   type Download,
+  download,
   isActive,
   reachableUrl,
   request,
@@ -13,7 +14,7 @@ import {
 import { Alert, Badge, Progress, RowCounts, Thumbnail } from "../shared/components";
 import { useAction, usePoll } from "../shared/hooks";
 import type { Composition } from "./composition";
-import { download, firstText } from "./rows";
+import { firstText } from "./rows";
 
 /** The output's file name. Until there is one, or if it is only the render's ID, the row's first text. */
 function labelOf({ values, render }: Pick<BatchRow, "values" | "render">, template: Composition): string {

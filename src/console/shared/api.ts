@@ -95,6 +95,10 @@ export async function request<T>(
   return (await (await send(method, path, body, options)).json()) as T;
 }
 
+export function download(content: Blob, name: string): void {
+  Object.assign(document.createElement("a"), { href: URL.createObjectURL(content), download: name }).click();
+}
+
 export function asApiError(error: unknown): ApiError {
   return error instanceof ApiError ? error : new ApiError(error instanceof Error ? error.message : String(error));
 }

@@ -11,6 +11,10 @@ export function bytes(count: number): string {
   return `${Number((count / 1024 ** power).toFixed(1))} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
 }
 
+export function decimal(amount: number): string {
+  return amount.toLocaleString(undefined, { maximumFractionDigits: amount < 100 ? 2 : 0 });
+}
+
 export function dateTime(timestamp: string): string {
   return new Date(timestamp).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "medium" });
 }

@@ -7,6 +7,41 @@ export type Actor = {
   restarts: number;
   state: { [key: string]: unknown };
 };
+export type AdminUsage = { data: AdminUsageDay[] };
+export type AdminUsageDay = {
+  bytes_out: number;
+  counters: { [key: string]: number };
+  date: string;
+  output_ms: number;
+  renders: number;
+  tasks: number;
+  workspace: string;
+};
+export type AdminWorkspace = {
+  keys: number;
+  name: string;
+  overrides: QuotaOverrides;
+  quota: AdminWorkspaceQuota;
+  status: string;
+  usage: AdminWorkspaceUsage;
+};
+export type AdminWorkspaceList = { data: AdminWorkspace[] };
+export type QuotaOverrides = {
+  bytes?: number | null;
+  provider_characters?: number | null;
+  render_minutes?: number | null;
+};
+export type AdminWorkspaceQuota = {
+  bytes?: number | null;
+  provider_characters?: number | null;
+  render_minutes?: number | null;
+};
+export type AdminWorkspaceUsage = {
+  bytes_stored: number;
+  provider_characters: number;
+  render_minutes: number;
+  renders: number;
+};
 export type AssetError = { code: string; message: string };
 export type Attempt = {
   attempt: number;
@@ -137,13 +172,17 @@ export type JobList = { data: Job[]; has_more: boolean; next_cursor?: string | n
 export type Key = {
   admin: boolean;
   created_at: string;
+  expires_at?: string | null;
   hint: string;
   id: string;
   key?: string | null;
+  last_used_at?: string | null;
   name: string;
+  scope: KeyScope;
   workspace?: string | null;
 };
 export type KeyList = { data: Key[] };
+export type KeyScope = "full" | "write" | "read";
 export type Node = {
   address: string;
   backend?: string | null;

@@ -1,14 +1,9 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { expect } from "@playwright/test";
-import { MARKUP, audit, post, test, title } from "./fixtures";
+import { MARKUP, audit, post, signIn, test, title } from "./fixtures";
 
 test.use({ provoked: /status of 40[13]|ERR_CONNECTION|ERR_EMPTY_RESPONSE/ });
-
-async function signIn(page, key) {
-  await page.getByLabel(/^(Admin|API) key$/).fill(key);
-  await page.getByRole("button", { name: "Continue" }).click();
-}
 
 test("keys are created, required and revoked, and a lost server is reported", async ({ page, server }) => {
   await page.goto("/admin#/keys");

@@ -1,17 +1,9 @@
 import { expect } from "@playwright/test";
 import { startedAttempts } from "../admin/bars";
-import { MARKUP, audit, expectPlayback, post, test, title } from "./fixtures";
+import { MARKUP, audit, expectPlayback, finished, post, test, title } from "./fixtures";
 
 // On its own listener, the console's origin differs from that of the output URLs.
 test.use({ settings: { FRAMELANE__ADMIN__LISTEN: "127.0.0.1:0" } });
-
-async function finished(request, composition) {
-  const { id } = await post(request, "/v1/renders", composition);
-  for (;;) {
-    const render = await (await request.get(`/v1/renders/${id}?wait=20`)).json();
-    if (!["queued", "processing"].includes(render.status)) return render;
-  }
-}
 
 test("a node is drained, and a render is followed, cancelled and retried", async ({ page, request, server }) => {
   await page.goto(`${server.console}/#/nodes`);

@@ -84,6 +84,19 @@ export async function post(request, path, data) {
   return (await request.post(path, { data, failOnStatusCode: true })).json();
 }
 
+export async function finished(request, composition) {
+  const { id } = await post(request, "/v1/renders", composition);
+  for (;;) {
+    const render = await (await request.get(`/v1/renders/${id}?wait=20`)).json();
+    if (!["queued", "processing"].includes(render.status)) return render;
+  }
+}
+
+export async function signIn(page, key) {
+  await page.getByLabel(/^(Admin|API) key$/).fill(key);
+  await page.getByRole("button", { name: "Continue" }).click();
+}
+
 export function title(fields = {}) {
   return {
     width: 320,
