@@ -9,9 +9,9 @@ use cluster::State;
 use cluster::backup::Backup;
 use cluster::command::{Command, Outcome, Rejection};
 use cluster::coordinator::{Coordinator, propose_through};
-use cluster::model::{ApiKey, KeyId};
+use cluster::model::{ApiKey, KeyId, KeyRestrictions};
 
-use crate::edge::DrawnKey;
+use crate::edge::{DrawnKey, restricted_key_description};
 use crate::internal::{Client, Credentials, Handshake};
 use crate::roles::coordinator::{InternalLink, advertised, open_alone, wait_for_cluster};
 use crate::settings::Settings;
@@ -74,6 +74,30 @@ impl KeyStore {
         propose(&self.coordinator, drawn).await
     }
 
+    /// Like [`Self::create`], with a scope or an expiry. Opening the directory has raised its level.
+    pub(crate) async fn create_restricted(
+        &self,
+        drawn: DrawnKey,
+        restrictions: KeyRestrictions,
+    ) -> anyhow::Result<String> {
+        let command = Command::CreateRestrictedKey {
+            key: drawn.kept,
+            restrictions,
+        };
+        check_created(self.coordinator.propose(command).await?)?;
+        Ok(drawn.text)
+    }
+
+    /// A key as the API shows it.
+    pub(crate) fn describe(&self, key: &ApiKey) -> serde_json::Value {
+        let state = self.coordinator.state();
+        restricted_key_description(
+            key,
+            state.key_restrictions(key.id),
+            state.key_last_used(key.id),
+        )
+    }
+
     /// Ends a key. Gives whether there was one.
     ///
     /// # Errors
@@ -103,8 +127,14 @@ impl KeyStore {
 
 /// Commits a key that was drawn and gives its text.
 pub(super) async fn propose(coordinator: &dyn Port, drawn: DrawnKey) -> anyhow::Result<String> {
-    match coordinator.propose(Command::CreateKey(drawn.kept)).await? {
-        Outcome::Accepted => Ok(drawn.text),
+    check_created(coordinator.propose(Command::CreateKey(drawn.kept)).await?)?;
+    Ok(drawn.text)
+}
+
+fn check_created(outcome: Outcome) -> anyhow::Result<()> {
+    match outcome {
+        Outcome::Accepted => Ok(()),
+        Outcome::Rejected(rejection) => bail!("failed to store the API key: {rejection}"),
         other => bail!("failed to store the API key: {other:?}"),
     }
 }
@@ -127,10 +157,8 @@ pub async fn create_in_cluster(
     let client = Client::new(credentials, handshake.clone());
     let link = InternalLink::new(&client, &handshake, &settings.cluster);
     let command = Command::CreateKey(drawn.kept);
-    match propose_through(&link, &address, &command).await? {
-        Outcome::Accepted => Ok(Some(drawn.text)),
-        other => bail!("failed to store the API key: {other:?}"),
-    }
+    check_created(propose_through(&link, &address, &command).await?)?;
+    Ok(Some(drawn.text))
 }
 
 fn made(data_dir: &Path) -> anyhow::Result<PathBuf> {

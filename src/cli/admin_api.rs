@@ -2,12 +2,15 @@
 
 use std::time::Duration;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
+use bytes::Bytes;
 use clap::Args;
-use reqwest::Method;
+use reqwest::header::CONTENT_TYPE;
+use reqwest::{Method, Response};
 use serde_json::Value;
 
 use super::ConfigFlags;
+use crate::settings::is_workspace_name;
 
 /// How long a server may take to answer.
 const TIMEOUT: Duration = Duration::from_secs(100);
@@ -52,18 +55,37 @@ impl AdminCall {
         body: Option<Value>,
         print: impl FnOnce(&Value),
     ) -> anyhow::Result<Value> {
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()
-            .context("failed to start the async runtime")?;
         let path = format!("/admin/v1{path}");
-        let answer = runtime.block_on(self.server.api()?.ask(method, &path, body))?;
+        let answer = runtime()?.block_on(self.server.api()?.ask(method, &path, body))?;
         if self.json {
             outln!("{answer}");
         } else {
             print(&answer);
         }
         Ok(answer)
+    }
+
+    /// The CSV file at a path below `/admin/v1`.
+    pub(super) fn get_csv(&self, path: &str) -> anyhow::Result<Bytes> {
+        let api = self.server.api()?;
+        runtime()?.block_on(api.get_csv(&format!("/admin/v1{path}")))
+    }
+}
+
+pub(super) fn runtime() -> anyhow::Result<tokio::runtime::Runtime> {
+    tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()
+        .context("failed to start the async runtime")
+}
+
+pub(super) fn workspace_name(text: &str) -> Result<String, &'static str> {
+    if is_workspace_name(text) {
+        Ok(text.to_owned())
+    } else {
+        Err(
+            "a workspace name must be 1 to 63 characters from a-z, 0-9, _ and -, starting with a letter or digit",
+        )
     }
 }
 
@@ -108,6 +130,31 @@ impl AdminApi {
         path: &str,
         body: Option<Value>,
     ) -> anyhow::Result<Value> {
+        let response = self.send(method, path, body).await?;
+        self.json(response).await
+    }
+
+    async fn get_csv(&self, path: &str) -> anyhow::Result<Bytes> {
+        let response = self.send(Method::GET, path, None).await?;
+        let content_type = response.headers().get(CONTENT_TYPE);
+        let is_csv = content_type.is_some_and(|value| value.as_bytes().starts_with(b"text/csv"));
+        ensure!(is_csv, "{} did not respond with CSV", self.base);
+        Ok(response.bytes().await?)
+    }
+
+    async fn json(&self, response: Response) -> anyhow::Result<Value> {
+        let status = response.status();
+        serde_json::from_slice(&response.bytes().await?)
+            .with_context(|| format!("{} responded with {status} and no JSON", self.base))
+    }
+
+    /// A 2xx response, or an error with the server's reason.
+    async fn send(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<Value>,
+    ) -> anyhow::Result<Response> {
         let timeout = if method == Method::GET {
             READ_TIMEOUT
         } else if path.starts_with("/admin/v1/raft/members?") {
@@ -130,13 +177,10 @@ impl AdminApi {
             .await
             .with_context(|| format!("failed to connect to {}", self.base))?;
         let status = answer.status();
-        let bytes = answer.bytes().await?;
-        let body: Value = serde_json::from_slice(&bytes)
-            .with_context(|| format!("{} responded with {status} and no JSON", self.base))?;
         if status.is_success() {
-            return Ok(body);
+            return Ok(answer);
         }
-        let message = super::api::ApiError(body);
+        let message = super::api::ApiError(self.json(answer).await?);
         if status.as_u16() == 401 && self.admin_key.is_none() {
             bail!("set FRAMELANE_ADMIN_KEY to an admin key: {message}");
         }

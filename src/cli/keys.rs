@@ -2,17 +2,22 @@
 //! directory, on the directory itself. So a key can be made before anything listens.
 
 use std::process::ExitCode;
+use std::time::{Duration, UNIX_EPOCH};
 
-use anyhow::{Context, ensure};
-use clap::{Args, Subcommand};
-use cluster::model::KeyId;
+use anyhow::{Context, bail, ensure};
+use clap::{Args, Subcommand, ValueEnum};
+use cluster::model::{KeyId, KeyRestrictions, KeyScope, LogTime};
+use humantime_serde::re::humantime::parse_duration;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::admin_api::{AdminApi, ServerChoice};
+use super::admin_api::{AdminApi, ServerChoice, printable, runtime, workspace_name};
 use crate::app::keys::{KeyStore, create_in_cluster};
-use crate::edge::{DrawnKey, draw_key, key_description};
-use crate::settings::{Role, Settings, is_workspace_name};
+use crate::edge::{DrawnKey, draw_key, key_description, restricted_key_description};
+use crate::settings::{Role, Settings};
+
+/// 100 years, which keeps an expiry within the range of RFC 3339.
+const MAX_LIFETIME: Duration = Duration::from_secs(36_525 * 86_400);
 
 #[derive(Debug, Args)]
 pub(super) struct KeysCall {
@@ -34,6 +39,12 @@ enum What {
         /// Create an admin key, which can access /admin but no workspace.
         #[arg(long)]
         admin: bool,
+        /// What the key may do.
+        #[arg(long, value_enum, default_value_t = Scope::Full)]
+        scope: Scope,
+        /// Lifetime, such as `12h` or `90days`. Default: the key does not expire.
+        #[arg(long = "expires-in", value_name = "DURATION", value_parser = expiry)]
+        expires_at: Option<LogTime>,
         #[command(flatten)]
         place: Place,
     },
@@ -49,6 +60,16 @@ enum What {
         #[command(flatten)]
         place: Place,
     },
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+enum Scope {
+    /// Everything.
+    Full,
+    /// All but purging, deleting projects, and managing webhooks and keys. Not for admin keys.
+    Write,
+    /// Only requests that change nothing.
+    Read,
 }
 
 /// Where the keys are.
@@ -72,20 +93,33 @@ enum Keys {
 }
 
 pub(super) fn run(call: &KeysCall) -> anyhow::Result<ExitCode> {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .context("failed to start the async runtime")?;
-    runtime.block_on(async {
+    runtime()?.block_on(async {
         match &call.what {
             What::Create {
                 workspace,
                 name,
                 admin,
+                scope,
+                expires_at,
                 place,
             } => {
                 let workspace = (!admin).then_some(workspace.as_str());
-                create(workspace, name, place).await
+                let scope = match scope {
+                    Scope::Full => KeyScope::Full,
+                    Scope::Write if *admin => {
+                        errln!(
+                            "error: --scope write cannot be used with --admin: use full or read"
+                        );
+                        return Ok(ExitCode::from(2));
+                    }
+                    Scope::Write => KeyScope::Write,
+                    Scope::Read => KeyScope::Read,
+                };
+                let restrictions = KeyRestrictions {
+                    scope,
+                    expires_at: *expires_at,
+                };
+                create(workspace, name, restrictions, place).await
             }
             What::List { place } => list(place).await,
             What::Revoke { id, place } => revoke(*id, place).await,
@@ -93,15 +127,26 @@ pub(super) fn run(call: &KeysCall) -> anyhow::Result<ExitCode> {
     })
 }
 
-async fn create(workspace: Option<&str>, name: &str, place: &Place) -> anyhow::Result<ExitCode> {
+async fn create(
+    workspace: Option<&str>,
+    name: &str,
+    restrictions: KeyRestrictions,
+    place: &Place,
+) -> anyhow::Result<ExitCode> {
     let drawn = || draw_key(workspace.map(str::to_owned), name.to_owned());
+    let body = match workspace {
+        Some(workspace) => json!({"workspace": workspace, "name": name}),
+        None => json!({"admin": true, "name": name}),
+    };
+    let is_restricted = restrictions != KeyRestrictions::default();
     let made = match place.keys()? {
+        // Never as a member: only the API checks that every coordinator can decode the command.
+        Keys::Server(server) if is_restricted => {
+            let wanted = restricted_key_description(&drawn().kept, restrictions, None);
+            create_restricted(&server, body, &wanted).await?
+        }
         Keys::Server(_) if let Some(made) = in_cluster(drawn(), place).await? => made,
         Keys::Server(server) => {
-            let body = match workspace {
-                Some(workspace) => json!({"workspace": workspace, "name": name}),
-                None => json!({"admin": true, "name": name}),
-            };
             server
                 .ask(Method::POST, "/admin/v1/keys", Some(body))
                 .await?
@@ -110,11 +155,15 @@ async fn create(workspace: Option<&str>, name: &str, place: &Place) -> anyhow::R
             let drawn = drawn();
             let id = drawn.kept.id;
             let store = KeyStore::open(&settings).await?;
-            let created = store.create(drawn).await;
-            let kept = store.find(id);
+            let created = if is_restricted {
+                store.create_restricted(drawn, restrictions).await
+            } else {
+                store.create(drawn).await
+            };
+            let kept = store.find(id).map(|key| store.describe(&key));
             store.close().await;
             let text = created?;
-            let mut made = key_description(&kept.context("failed to store the API key")?);
+            let mut made = kept.context("failed to store the API key")?;
             made["key"] = json!(text);
             errln!(
                 "no server is running on `{}`: wrote the key to the data directory",
@@ -134,8 +183,37 @@ async fn create(workspace: Option<&str>, name: &str, place: &Place) -> anyhow::R
         Some(workspace) => errln!("{}: API key for workspace {workspace}", text("id")),
         None => errln!("{}: admin key", text("id")),
     }
+    if is_restricted {
+        errln!("{}", restriction_columns(&made));
+    }
     errln!("Save the key now: it is not shown again.");
     Ok(ExitCode::SUCCESS)
+}
+
+/// Adds the restrictions of `wanted` to the request, and returns the key only if the response confirms them.
+async fn create_restricted(
+    server: &AdminApi,
+    mut body: Value,
+    wanted: &Value,
+) -> anyhow::Result<Value> {
+    let fields = ["scope", "expires_at"];
+    for field in fields {
+        body[field] = wanted[field].clone();
+    }
+    let created = server
+        .ask(Method::POST, "/admin/v1/keys", Some(body))
+        .await
+        .context("failed to create a key with a scope or an expiry")?;
+    if fields.iter().all(|&field| created[field] == wanted[field]) {
+        return Ok(created);
+    }
+    let id = printable(&created["id"]);
+    let cause = "the server ignored --scope or --expires-in";
+    server
+        .ask(Method::DELETE, &format!("/admin/v1/keys/{id}"), None)
+        .await
+        .with_context(|| format!("{cause}, and revoking {id} failed"))?;
+    bail!("{cause}, so {id} was revoked: upgrade the server")
 }
 
 /// Makes a key without one, as a member of the server's cluster: if no server and no admin key is
@@ -172,7 +250,7 @@ async fn list(place: &Place) -> anyhow::Result<ExitCode> {
         Keys::Directory(settings) if !KeyStore::exists(&settings) => json!({"data": []}),
         Keys::Directory(settings) => {
             let store = KeyStore::open(&settings).await?;
-            let keys: Vec<Value> = store.list().iter().map(key_description).collect();
+            let keys: Vec<Value> = store.list().iter().map(|key| store.describe(key)).collect();
             store.close().await;
             json!({"data": keys})
         }
@@ -185,7 +263,11 @@ async fn list(place: &Place) -> anyhow::Result<ExitCode> {
         let text = |field: &str| key[field].as_str().unwrap_or_default();
         let whose = key["workspace"].as_str().unwrap_or("(admin)");
         let (id, hint, made, name) = (text("id"), text("hint"), text("created_at"), text("name"));
-        outln!("{id}  {hint:<10}  {made}  {whose:<16}  {name}");
+        let restrictions = restriction_columns(key);
+        let used = printable(&key["last_used_at"]);
+        outln!(
+            "{id}  {hint:<10}  {made}  {whose:<16}  {name:<16}  {restrictions:<44} last_used={used}"
+        );
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -235,14 +317,22 @@ impl Place {
     }
 }
 
-fn workspace_name(text: &str) -> Result<String, &'static str> {
-    if is_workspace_name(text) {
-        Ok(text.to_owned())
-    } else {
-        Err(
-            "a workspace name must be 1 to 63 characters from a-z, 0-9, _ and -, starting with a letter or digit",
-        )
-    }
+/// An older server omits both fields, and its keys are unrestricted.
+fn restriction_columns(key: &Value) -> String {
+    let scope = key["scope"].as_str().unwrap_or("full");
+    let expiry = key["expires_at"].as_str().unwrap_or("never");
+    format!("scope={scope:<5} expires={expiry}")
+}
+
+/// The end of a lifetime that starts now.
+fn expiry(text: &str) -> anyhow::Result<LogTime> {
+    let lifetime = parse_duration(text)?;
+    ensure!(
+        (Duration::from_secs(1)..=MAX_LIFETIME).contains(&lifetime),
+        "expected a duration from 1s to 100years"
+    );
+    let since_epoch = UNIX_EPOCH.elapsed()? + lifetime;
+    Ok(LogTime(since_epoch.as_millis().try_into()?))
 }
 
 #[cfg(test)]

@@ -43,6 +43,7 @@ mod transcribe;
 mod validate;
 mod values;
 mod version;
+mod workspaces;
 
 use std::fmt::Arguments;
 use std::io::{self, Write as _};
@@ -162,6 +163,8 @@ enum Command {
     },
     /// Create, list and revoke API keys.
     Keys(keys::KeysCall),
+    /// List, limit, suspend and erase workspaces, and export their usage.
+    Workspaces(workspaces::WorkspacesCall),
     /// Manage coordinators, mTLS certificates and backups.
     Cluster(cluster::ClusterCall),
     /// List and drain render nodes.
@@ -297,6 +300,7 @@ pub fn run_with_commit(commit: Option<&str>) -> ExitCode {
             flags,
         } => report(gallery::run(&clip, &output, &only, &flags)),
         Command::Keys(call) => report(keys::run(&call)),
+        Command::Workspaces(call) => report(workspaces::run(&call)),
         Command::Cluster(call) => report(cluster::run(&call)),
         Command::Nodes(call) => report(nodes::run(&call)),
         Command::Jobs(call) => report(jobs::run(&call)),

@@ -69,3 +69,4 @@ mod upgrade;
 mod uploads;
 mod waiting;
 mod webhooks;
+mod workspaces_cli;
