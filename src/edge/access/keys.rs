@@ -33,11 +33,15 @@ impl Edge {
             }
             _ => Command::CreateKey(key),
         };
-        let outcome = self.propose(command).await.map_err(|error| match error.code() {
-Code::WorkspaceSuspended => ApiError::new(Code::InvalidState, "Cannot create the key: the workspace is erasing or erased. Resume it once it is erased."),
-_ => error,
-});
-        match outcome? {
+        let outcome = match self.propose(command).await {
+            Err(error) if error.code() == Code::WorkspaceSuspended => {
+                let message = "Cannot create the key: the workspace is erasing or erased. \
+                    Resume it once its status is `erased`.";
+                return Err(ApiError::new(Code::InvalidState, message));
+            }
+            outcome => outcome?,
+        };
+        match outcome {
             Outcome::Accepted => {}
             Outcome::Rejected(Rejection::UnknownKey) => return Err(ApiError::revoked()),
             Outcome::Rejected(Rejection::EnoughKeys) => return Err(too_many_keys()),
