@@ -74,7 +74,10 @@ impl Journal {
             JobEvent::AttemptEnded { task, .. } => task.job,
             JobEvent::Finished(job) => job.id,
         };
-        self.0.retain(|(.., event)| !jobs.contains(&job_of(event)));
+        let events = std::mem::take(&mut self.0).into_iter();
+        self.0 = events
+            .filter(|(.., event)| !jobs.contains(&job_of(event)))
+            .collect();
     }
 
     /// Drops old events, and with them the last references to jobs that retention has removed.

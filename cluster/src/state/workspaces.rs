@@ -49,12 +49,8 @@ impl State {
     /// The workspaces that have a key, a record, usage, a status or an override.
     pub fn workspace_names(&self) -> BTreeSet<&str> {
         let keys = self.keys.values().filter(|key| !key.is_admin);
-        let projects = self.library.projects.values();
-        let batches = self.library.batches.values();
         let mut names: BTreeSet<&str> = keys
             .map(|key| &key.workspace)
-            .chain(projects.map(|project| &project.workspace))
-            .chain(batches.map(|batch| &batch.new.workspace))
             .chain(self.endpoints.values().map(|endpoint| &endpoint.workspace))
             .chain(self.secrets.keys())
             .chain(self.tenants.statuses.keys())

@@ -11,6 +11,7 @@ use crate::model::{
     Incarnation, JobError, JobId, JobKind, JobStatus, KeyId, Level, LogIndex, LogTime, NodeId,
     NodeInfo, ObjectRef, RanTime, RunNumber, Secret, Seq, TaskKind,
 };
+use crate::state::workspaces::Tenants;
 use crate::state::{Deletions, Job, Journal, PlanState, Queues, State, Tally, Task, TaskPhase};
 
 /// The state of level 0.
@@ -131,6 +132,7 @@ impl From<Second> for State {
             counted: OrdMap::new(),
             erased: OrdMap::new(),
             journal: Journal::default(),
+            tenants: Tenants::default(),
             side_effects: Vec::new(),
             queues: Queues::default(),
             touched: Vec::new(),
