@@ -69,4 +69,5 @@ mod upgrade;
 mod uploads;
 mod waiting;
 mod webhooks;
+mod workspaces;
 mod workspaces_cli;

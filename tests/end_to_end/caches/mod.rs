@@ -114,7 +114,7 @@ async fn roles(common: NodeOptions) -> Result<(NodeOptions, NodeOptions)> {
 }
 
 /// The files below a directory, which may be missing or changing.
-fn files(directory: &Path) -> Vec<PathBuf> {
+pub(super) fn files(directory: &Path) -> Vec<PathBuf> {
     let paths = std::fs::read_dir(directory)
         .into_iter()
         .flatten()

@@ -252,3 +252,102 @@ pub(super) async fn delete_late_entries(
     }
     Ok(())
 }
+
+#[cfg(test)]
+mod tests {
+    use cluster::model::{Admission, JobId, NewRender, TaskKind, TaskOutput, WorkspaceChange};
+
+    use super::super::segments::Segments;
+    use super::super::sources::tests::source;
+    use super::super::tests::{Counted, Log, apply, done, submission, world};
+    use super::*;
+    use crate::store::LocalStore;
+    use crate::store::fetch::{FetchLimits, Guard};
+
+    #[tokio::test]
+    async fn another_workspace_keeps_what_it_uses_and_late_entries_are_deleted() {
+        let mut state = world();
+        let running = JobId(1);
+        let admission = Admission {
+            submission: submission(running, "ab"),
+            assets: Vec::new(),
+            webhook_url: None,
+            has_destination: false,
+        };
+        apply(
+            &mut state,
+            Command::AdmitRender(NewRender {
+                admission,
+                has_remote_sources: true,
+            }),
+        );
+        let fetch = done(&mut state, running, TaskKind::Fetch, TaskOutput::Fetched);
+        let change = WorkspaceChange {
+            suspended: Some(true),
+            ..WorkspaceChange::default()
+        };
+        apply(
+            &mut state,
+            Command::UpdateWorkspace {
+                workspace: "a".to_owned(),
+                change,
+            },
+        );
+        apply(
+            &mut state,
+            Command::EraseWorkspace {
+                workspace: "a".to_owned(),
+            },
+        );
+
+        let directory = tempfile::tempdir().unwrap();
+        let store = Arc::new(LocalStore::open(directory.path().join("objects")).unwrap());
+        let entry = |workspace| ObjectKey(keys::cache_prefix(workspace) + "entry.bin");
+        let shared = source(1);
+        let of_expired_job = source(2);
+        for key in [&shared.key, &of_expired_job.key, &entry("ab")] {
+            store.put(key.clone(), "x".into()).await.unwrap();
+        }
+        let validators = directory.path().join("sources.json");
+        let fetcher = Fetcher::new(
+            store.clone(),
+            Guard::new(true),
+            FetchLimits::default(),
+            &validators,
+        );
+        let log = Arc::new(Log::new(state));
+        let barrier = Arc::new(Counted::new(log.clone()));
+        let settings = Settings::default();
+        let mut eraser = Eraser::new(
+            log.clone(),
+            store.clone(),
+            Arc::new(fetcher.unwrap()),
+            barrier,
+            &settings,
+        );
+        eraser
+            .sources
+            .lists
+            .insert(running, (fetch, vec![shared.clone()]));
+        // Longer than a tick of the file system's clock.
+        tokio::time::sleep(Duration::from_millis(20)).await;
+        eraser.round().await;
+        eraser.progress.get_mut("a").unwrap().not_before = Instant::now();
+        eraser.round().await;
+        assert_eq!(log.state().workspace_status("a"), WorkspaceStatus::Erased);
+
+        store.put(entry("a"), "x".into()).await.unwrap();
+        Segments::new(&settings)
+            .trim(&*store, &log.state())
+            .await
+            .unwrap();
+        for (key, is_kept) in [
+            (shared.key, true),
+            (of_expired_job.key, false),
+            (entry("ab"), true),
+            (entry("a"), false),
+        ] {
+            assert_eq!(store.head(&key).await.unwrap().is_some(), is_kept, "{key}");
+        }
+    }
+}
