@@ -38,12 +38,6 @@ pub fn version_of(key: &ObjectKey) -> Option<u32> {
     key.0.rsplit_once('/')?.1.split_once('-')?.0.parse().ok()
 }
 
-/// The prefix of one batch's objects.
-#[doc(hidden)]
-pub fn batch_prefix(batch: BatchId) -> String {
-    format!("{BATCHES}{batch}/")
-}
-
 /// The template and rows of a batch.
 pub fn batch_input(batch: BatchId) -> ObjectKey {
     ObjectKey(format!("{BATCHES}{batch}/input.json"))
