@@ -55,6 +55,17 @@ async fn workspaces_are_listed_by_name_with_their_usage() {
 }
 
 #[tokio::test]
+async fn a_workspace_with_only_a_configured_quota_is_listed() {
+    let world = World::with(|config| {
+        let quota = config.quota.workspaces.entry("default".into()).or_default();
+        quota.render_minutes = Some(5);
+    });
+    let list = world.get("/admin/v1/workspaces").await.json();
+    assert_eq!(list["data"][0]["quota"]["render_minutes"], 5);
+    assert_eq!(world.get(DEFAULT).await.json(), list["data"][0]);
+}
+
+#[tokio::test]
 async fn overrides_are_merged_and_take_precedence_over_the_settings() {
     let world = World::with(|config| config.quota.bytes = 1);
     world.complete(world.submit().await, b"video").await;

@@ -1,6 +1,6 @@
 //! `/admin/v1/workspaces`: listing, quotas, suspension and erasure.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use axum::extract::{Path, State};
@@ -89,7 +89,7 @@ pub(crate) async fn list(
     let select = |edge: &Edge| {
         let state = edge.state();
         let totals = Totals::of(edge, &state);
-        let names = state.workspace_names().into_iter();
+        let names = known_names(edge, &state).into_iter();
         let data = names
             .map(|name| describe(edge, &state, &totals, name))
             .collect();
@@ -113,7 +113,7 @@ pub(crate) async fn read(
 ) -> Result<Json<WorkspaceBody>, ApiError> {
     params.only(&[])?;
     let wanted = name.clone();
-    let exists = move |edge: &Edge| edge.state().workspace_names().contains(wanted.as_str());
+    let exists = move |edge: &Edge| known_names(edge, &edge.state()).contains(wanted.as_str());
     if !edge.in_turn(OPERATORS, exists).await? {
         return Err(ApiError::not_found("workspace"));
     }
@@ -189,6 +189,13 @@ pub(crate) async fn erase(
     };
     commit(&edge, "erase the workspace", command).await?;
     Ok((StatusCode::ACCEPTED, respond(&edge, name).await?))
+}
+
+/// The workspaces of the state, and those that have only a quota in the settings.
+fn known_names<'a>(edge: &'a Edge, state: &'a cluster::State) -> BTreeSet<&'a str> {
+    let mut names = state.workspace_names();
+    names.extend(edge.config().quota.workspaces.keys().map(String::as_str));
+    names
 }
 
 /// Commits `command`, and waits until this server has applied it.
