@@ -169,7 +169,7 @@ pub(crate) fn serve_others(
         .inventories()
         .read_fonts_with(Box::new(move |request| {
             let store = Arc::clone(&store);
-            Box::pin(async move {
+            crate::worker::host::offload(async move {
                 let composition = crate::worker::host::stored_composition(&*store, &request).await;
                 composition
                     .map(|composition| composition.font_families())

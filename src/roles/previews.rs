@@ -21,7 +21,7 @@ use crate::edge::Previewer;
 use crate::internal::Client;
 use crate::settings::Role;
 use crate::worker::failure;
-use crate::worker::host::{Preview, PreviewError, PreviewRequest, Previews};
+use crate::worker::host::{Preview, PreviewError, PreviewRequest, Previews, offload};
 use crate::worker::order;
 
 /// Pause before a leader that did not answer is asked again for requests.
@@ -49,7 +49,7 @@ pub(crate) struct RelayedPreviews {
 impl Previewer for RelayedPreviews {
     fn draw(&self, request: PreviewRequest) -> BoxFuture<'static, Result<Preview, PreviewError>> {
         let way = self.clone();
-        async move {
+        offload(async move {
             if let Some((own, node)) = &way.own
                 && takes_work(&way.log, *node)
             {
@@ -61,8 +61,7 @@ impl Previewer for RelayedPreviews {
                 Relayed::Busy => Err(PreviewError::Busy),
                 Relayed::Unavailable => Err(PreviewError::Unavailable),
             }
-        }
-        .boxed()
+        })
     }
 
     fn wants_node(&self) -> BoxFuture<'static, bool> {
@@ -213,7 +212,7 @@ pub(crate) async fn draw_for_others(
         match taken {
             Taken::Request(number, request) => {
                 let (own, source) = (own.clone(), source.clone());
-                drawing.spawn(async move {
+                drawing.spawn(offload(async move {
                     let drawn = match order::decode(&request) {
                         Ok(request) => own.0.draw(request).await,
                         Err(error) => Err(engine(&error).into()),
@@ -222,7 +221,7 @@ pub(crate) async fn draw_for_others(
                         Ok(answer) => source.answer(Drawn { number, answer }).await,
                         Err(problem) => tracing::error!(problem, "failed to forward a preview"),
                     }
-                });
+                }));
             }
             Taken::Nothing => {}
             Taken::NotLeading => {

@@ -25,6 +25,7 @@ use self::placement::Needs;
 use crate::internal::require;
 use crate::roles::ClusterLog;
 use crate::settings::Role;
+use crate::worker::host::offload;
 
 /// Takes a preview request of an edge, answers with a [`Relayed`].
 pub(crate) const DRAW: &str = "/preview/draw";
@@ -304,10 +305,14 @@ fn leading(place: &OnceLock<RelayPlace>) -> Option<&PreviewRelay> {
 }
 
 async fn draw(State(place): State<Arc<OnceLock<RelayPlace>>>, body: Bytes) -> Answer {
-    encoded(&match leading(&place) {
-        Some(relay) => relay.draw(body).await,
-        None => Relayed::Unavailable,
+    // Placement walks the composition, and this listener shares its threads with Raft.
+    offload(async move {
+        encoded(&match leading(&place) {
+            Some(relay) => relay.draw(body).await,
+            None => Relayed::Unavailable,
+        })
     })
+    .await
 }
 
 async fn demand(State(place): State<Arc<OnceLock<RelayPlace>>>) -> Answer {
@@ -322,7 +327,7 @@ async fn take(State(place): State<Arc<OnceLock<RelayPlace>>>, body: Bytes) -> An
 }
 
 async fn drawn(State(place): State<Arc<OnceLock<RelayPlace>>>, body: Bytes) -> Answer {
-    let drawn = codec::decode(&body);
+    let drawn: Result<Drawn, _> = offload(async move { codec::decode(&body) }).await;
     let drawn = drawn.map_err(|error| (StatusCode::BAD_REQUEST, error.to_string()))?;
     encoded(&place.get().is_some_and(|place| place.relay.answer(drawn)))
 }

@@ -25,14 +25,18 @@ pub(super) async fn run(
     input: &[u8],
     timeout: Duration,
 ) -> Result<Vec<u8>, String> {
-    let mut child = tokio::process::Command::new(program)
+    let mut command = tokio::process::Command::new(program);
+    command
         .env_clear()
         .envs([NO_TELEMETRY])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
-        .kill_on_drop(true)
-        .spawn()
+        .kill_on_drop(true);
+    // The kernel kills the engine when the thread that started it exits, which an idle blocking thread does.
+    let mut child = tokio::spawn(async move { command.spawn() })
+        .await
+        .unwrap_or_else(|error| Err(std::io::Error::other(error)))
         .map_err(|error| format!("failed to start `{}`: {error}", program.display()))?;
     let stdin = child.stdin.take();
     let stdout = bounded(child.stdout.take(), MAX_OUTPUT);

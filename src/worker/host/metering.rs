@@ -11,6 +11,7 @@ use cluster::model::CostMeter;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 
+use super::offload::offload;
 use crate::media::cpu_time;
 use crate::store::traffic;
 
@@ -58,15 +59,15 @@ impl Drop for Active {
     }
 }
 
-/// `work`, whose traffic and CPU time are added to `meter`.
-pub(super) fn metered<T: 'static>(
+/// Runs `work` off the async threads, and adds its traffic and CPU time to `meter`.
+pub(super) fn metered<T: Send + 'static>(
     meter: CostMeter,
     work: impl Future<Output = T> + Send + 'static,
 ) -> BoxFuture<'static, T> {
     let work = work.boxed();
     async move {
         let _active = Active::start(meter.clone());
-        traffic::metered(meter, work).await
+        offload(traffic::metered(meter, work)).await
     }
     .boxed()
 }

@@ -17,6 +17,7 @@ mod ingest;
 mod metering;
 mod mixed;
 mod needs;
+mod offload;
 mod plan_bytes;
 mod previews;
 mod publish;
@@ -52,6 +53,8 @@ use futures::future::BoxFuture;
 pub use auxiliary::auxiliary_labels;
 pub use deliver::Bucket;
 pub use framelane_model::preview::{Preview, PreviewError, PreviewRequest};
+#[doc(hidden)]
+pub use offload::offload;
 pub use previews::{FetchedPreview, Previews};
 #[doc(hidden)]
 pub use segment_cache::SegmentCache;
@@ -311,7 +314,8 @@ impl TaskHost for Host {
         run: &[Assignment],
         progress: Arc<AtomicU64>,
     ) -> BoxFuture<'static, Option<SourceDownload>> {
-        sources::missing(Arc::clone(&self.shared), run.to_vec(), progress).boxed()
+        let shared = Arc::clone(&self.shared);
+        offload(sources::missing(shared, run.to_vec(), progress))
     }
 
     fn inventory(&self) -> BoxFuture<'static, Inventory> {
