@@ -21,24 +21,19 @@ use super::error::{ApiError, Code};
 use super::extract::{Accepts, JsonBody};
 use super::memory::parsed_size;
 use super::pool::offload;
+use super::shares::Share;
 
 pub(super) fn routes(edge: Edge, api: Router) -> Router {
     let serve = async move |State(edge): State<Edge>, request: Request| {
         let (parts, body) = request.into_parts();
         check_origin(&edge, &parts)?;
         let workspace = access::client(&edge, &parts)?.workspace;
+        let mut memory = reserve(&edge, &workspace, &parts).await;
         let body = JsonBody::read(&edge, &parts, body, Accepts::Json).await?;
-        let size = body.size();
-        let _memory = if size > SMALL {
-            Some(
-                edge.memory
-                    .messages
-                    .take(&workspace, parsed_size(size))
-                    .await,
-            )
-        } else {
-            None
-        };
+        memory = memory.filter(|_| body.size() > SMALL);
+        if let Some(memory) = &mut memory {
+            memory.shrink_to(parsed_size(body.size()));
+        }
         let body = Body::from(body.into_bytes());
         let backend = InProcess {
             edge,
@@ -57,6 +52,21 @@ pub(super) fn routes(edge: Edge, api: Router) -> Router {
         .route_layer(from_fn_with_state(edge.clone(), access::hold))
         .route_layer(from_fn_with_state(edge.clone(), access::latest))
         .with_state(edge)
+}
+
+/// Reserves a large message's memory before its body is read. Otherwise, waiting messages would hold the body memory that
+/// the running ones need for their calls to `/v1`.
+async fn reserve(edge: &Edge, workspace: &str, parts: &Parts) -> Option<Share> {
+    let limit = edge.config().limits.body_bytes;
+    let declared = parts.headers.get(header::CONTENT_LENGTH);
+    let size = declared
+        .and_then(|length| length.to_str().ok()?.parse::<usize>().ok())
+        .unwrap_or(limit);
+    if size <= SMALL || size > limit {
+        return None;
+    }
+    let messages = &edge.memory.messages;
+    Some(messages.take(workspace, parsed_size(size)).await)
 }
 
 /// Rejects the pages of other sites, with or without a key.

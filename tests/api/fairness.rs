@@ -190,3 +190,18 @@ async fn readers_share_one_copy_of_the_rows_after_a_restart() {
         .json();
     assert_eq!(json.as_array().unwrap().len(), 100);
 }
+
+#[tokio::test]
+async fn waiting_mcp_messages_leave_body_memory_to_the_running_one() {
+    let world = World::with(|config| config.limits.body_bytes = 2 << 20);
+    let key = world.key(Some("a"));
+    let params = json!({"name": "create_project", "arguments": {"name": "padded"}});
+    let call = json!({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params});
+    // One of these runs at a time, and 16 fill the workspace's body memory.
+    let large = call.to_string() + &" ".repeat(1300 << 10);
+    let requests = Vec::from_iter((0..20).map(|_| start(&world, &key, "/mcp", &large)));
+    for request in requests {
+        assert_eq!(status(request).await, 200);
+    }
+    assert_eq!(world.coordinator.state().library.projects.len(), 20);
+}
