@@ -130,7 +130,7 @@ pub(super) fn run(call: &WorkspacesCall) -> anyhow::Result<ExitCode> {
         }
         What::Show(target) => target.send(Method::GET, None)?,
         What::Quota { overrides, target } => {
-            target.update(json!({"overrides": overrides.fields()}))?
+            target.update(json!({"overrides": overrides.fields()}))?;
         }
         What::Suspend(target) => target.update(json!({"status": "suspended"}))?,
         What::Resume(target) => target.update(json!({"status": "active"}))?,

@@ -1,5 +1,4 @@
 //! `/admin/v1/workspaces` and `/admin/v1/usage`.
-#![expect(clippy::unwrap_used, reason = "a test may panic")]
 
 use std::sync::Arc;
 use std::time::Duration;

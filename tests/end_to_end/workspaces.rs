@@ -17,7 +17,7 @@ use futures::future::try_join_all;
 use serde_json::{Value, json};
 
 use super::caches::files;
-use super::observe::{TIMEOUT, metric, wait_until};
+use super::observe::{metric, wait_until};
 use crate::support::server::{node, shared_turn};
 
 const MARKER: &str = "Quetzalcoatl";
