@@ -99,7 +99,9 @@ fn a_state_is_written_in_the_shape_of_its_level() {
         (&World::of_level(Level(10)).state, 6),
         (&World::of_level(Level(12)).state, 7),
         (&World::of_level(Level(13)).state, 8),
-        (&new.state, 9),
+        (&World::of_level(Level(14)).state, 9),
+        (&World::of_level(Level(15)).state, 10),
+        (&new.state, 11),
     ] {
         let bytes = encode(state).unwrap();
         assert_eq!(bytes[1], version);
