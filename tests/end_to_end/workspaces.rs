@@ -137,13 +137,12 @@ async fn plant(client: &Client, origin: &Origin, receiver: &Receiver) -> Result<
 
     let upload = create_upload(client, MARKER).await?;
     put_image(client, &upload["upload_url"], MARKER).await?;
-    let import = send(
-        client,
-        "POST",
-        "/v1/imports",
-        json!({"url": source("import")?}),
-    )
-    .await?;
+    let import = client
+        .make("/v1/imports", &json!({"url": source("import")?}))
+        .await?;
+    let import = format!("/v1/imports/{import}");
+    until_status(client, &import, "ready").await?;
+    let import = get(client, &import).await?;
     let download = source("render")?;
     let images = [
         text(&upload["source_url"])?,

@@ -105,7 +105,7 @@ async fn a_workspace_is_limited_suspended_erased_and_billed() -> Result<()> {
     cli.fails("workspaces show films", "not_found").await?;
     cli.fails(
         "workspaces usage --from yesterday --csv",
-        "invalid_parameter",
+        "`from` must be a date",
     )
     .await?;
     cli.fails("workspaces erase default --yes", "409").await?;
