@@ -53,8 +53,15 @@ pub(crate) fn report(
 async fn report_disk(label: &'static str, path: PathBuf, stop: CancellationToken) {
     let mut rounds = Rounds::new(INTERVAL, stop);
     while rounds.next().await {
-        let path = path.clone();
-        let measured = tokio::task::spawn_blocking(move || DiskSpace::of(&path)).await;
+        let mut path = path.clone();
+        let measure = move || {
+            // The cache is created on first use.
+            if label == "cache" && !path.exists() {
+                path.pop();
+            }
+            DiskSpace::of(&path)
+        };
+        let measured = tokio::task::spawn_blocking(measure).await;
         let space = measured.ok().and_then(Result::ok);
         metrics::disk(
             label,

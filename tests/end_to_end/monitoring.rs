@@ -206,7 +206,7 @@ async fn renders_attempts_and_worker_deaths_are_logged_and_counted() -> Result<(
     }
     cli(&server, &format!("nodes drain {node}")).await?;
     assert_eq!(metric(&server, "nodes_ready").await?, 0);
-    for directory in ["data", "raft", "scratch", "objects"] {
+    for directory in ["data", "raft", "scratch", "cache", "objects"] {
         let labels = format!("{{directory={directory:?}}}");
         let free = metric(&server, &format!("disk_free_bytes{labels}")).await?;
         let size = metric(&server, &format!("disk_size_bytes{labels}")).await?;
