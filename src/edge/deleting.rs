@@ -27,7 +27,7 @@ impl Edge {
         if level < needed {
             let message = format!(
                 "Cannot {operation}: the cluster is at level {level}, and this needs level {needed}. \
-                 Retry once every server has been upgraded."
+                 The level rises within 30 s after every coordinator and edge has been upgraded."
             );
             return Err(ApiError::new(Code::NotReady, &message).with_detail(
                 "level",
