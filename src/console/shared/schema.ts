@@ -26,11 +26,6 @@ export type AdminWorkspace = {
   usage: AdminWorkspaceUsage;
 };
 export type AdminWorkspaceList = { data: AdminWorkspace[] };
-export type QuotaOverrides = {
-  bytes?: number | null;
-  provider_characters?: number | null;
-  render_minutes?: number | null;
-};
 export type AdminWorkspaceQuota = {
   bytes?: number | null;
   provider_characters?: number | null;
@@ -253,6 +248,11 @@ export type ProjectSummary = {
   output_format?: string | null;
   transition_count: number;
   width?: number | null;
+};
+export type QuotaOverrides = {
+  bytes?: number | null;
+  provider_characters?: number | null;
+  render_minutes?: number | null;
 };
 export type Raft = {
   applied_index: number;
