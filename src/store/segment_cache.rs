@@ -153,15 +153,20 @@ pub(crate) async fn purge_listed(
         .filter(|object| object.key.0.starts_with(&prefix))
         .map(|object| object.key.clone())
         .collect();
+    let mut result = Ok(());
     for chunk in markers.chunks(PURGE_CHUNK) {
         let entries: Vec<_> = chunk
             .iter()
             .flat_map(|marker| keys::cached_segment(workspace, &marker.0[prefix.len()..]))
             .collect();
-        store.delete_all(&entries).await?;
-        store.delete_all(chunk).await?;
+        let mut deleted = store.delete_all(&entries).await;
+        // A retry finds the entries by their markers.
+        if deleted.is_ok() {
+            deleted = store.delete_all(chunk).await;
+        }
+        result = result.and(deleted);
     }
-    Ok(())
+    result
 }
 
 /// Evicts entries, least recently used first, until the rest fit `max_bytes`, none was last used before `used_since` by

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use actors::ports::Coordinator as _;
 use cluster::command::Command;
-use cluster::model::{JobError, JobId, Level};
+use cluster::model::{Epoch, JobError, JobId, Level, TaskKind};
 use framelane::store::{ObjectStore as _, keys};
 use serde_json::json;
 
@@ -193,4 +193,19 @@ async fn stored_erased_rows_of_format_1_open() {
     let rows = world.get(&format!("{batch}/rows")).await.json();
     assert_eq!(rows["data"][0]["erased"], true);
     assert_eq!(rows["data"][1]["values"]["a"], 1);
+}
+
+#[tokio::test]
+async fn an_undeletable_output_keeps_no_text() {
+    let world = World::new();
+    let (batch, jobs) = finished_batch(&world).await;
+    let output = keys::attempt(jobs[2], TaskKind::Join, Epoch(1), "mp4");
+    world
+        .store
+        .put(output.clone(), "video".into())
+        .await
+        .unwrap();
+    *world.store.undeletable.lock().unwrap() = Some(output);
+    assert_has(&post(&world, &erasure(jobs[2])).await, 503, "");
+    assert_eq!(names(&world, &batch).await, ["Anabel", "Chloe"]);
 }

@@ -35,6 +35,8 @@ pub(crate) struct MemoryStore {
     pub(crate) used: AtomicU64,
     /// Objects below this prefix cannot be read.
     pub(crate) unreadable: Mutex<Option<&'static str>>,
+    /// Deleting this object fails.
+    pub(crate) undeletable: Mutex<Option<ObjectKey>>,
     /// Bytes of the objects that were read whole.
     pub(crate) bytes_read: AtomicUsize,
     /// Bytes of the streamed reads.
@@ -58,6 +60,7 @@ impl MemoryStore {
             is_short: AtomicBool::new(false),
             used: AtomicU64::new(0),
             unreadable: Mutex::default(),
+            undeletable: Mutex::default(),
             bytes_read: AtomicUsize::new(0),
             bytes_streamed: AtomicUsize::new(0),
             stall: Mutex::default(),
@@ -255,6 +258,14 @@ impl ObjectStore for MemoryStore {
 
     fn delete<'a>(&'a self, key: &'a ObjectKey) -> BoxFuture<'a, Result<(), StoreError>> {
         async move {
+            let undeletable = self
+                .undeletable
+                .lock()
+                .expect("no test panics in here")
+                .clone();
+            if undeletable.as_ref() == Some(key) {
+                return Err(StoreError::Io(std::io::ErrorKind::PermissionDenied.into()));
+            }
             self.objects
                 .lock()
                 .expect("no test panics in here")

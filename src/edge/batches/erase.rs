@@ -54,8 +54,9 @@ pub(crate) async fn erase_row(edge: &Edge, job: &Job) -> Result<(), ApiError> {
             .await?;
     }
     drop(turn);
-    finish_purge(edge, job, outcome).await?;
-    Ok(delete_erased(&*edge.parts.store, &edge.state(), id, &[render]).await?)
+    let purged = finish_purge(edge, job, outcome).await;
+    let deleted = delete_erased(&*edge.parts.store, &edge.state(), id, &[render]).await;
+    purged.and(deleted.map_err(ApiError::from))
 }
 
 async fn replace_input(
@@ -116,7 +117,7 @@ fn version_of(key: &ObjectKey) -> u32 {
 /// repeat, also with an older `state`.
 ///
 /// # Errors
-/// When the store fails.
+/// The store's first error, after every listed object has been attempted.
 pub async fn delete_erased(
     store: &dyn ObjectStore,
     state: &State,
@@ -124,10 +125,15 @@ pub async fn delete_erased(
     jobs: &[JobId],
 ) -> Result<(), StoreError> {
     let mut unwanted: Vec<ObjectKey> = Vec::new();
+    let mut errors: Vec<StoreError> = Vec::new();
     if let Some(batch) = state.library.batches.get(&id) {
         let input = &batch.new.input.key;
         let details = batch.new.details.as_ref().map(|details| &details.key);
-        for object in store.list(&keys::batch_prefix(id)).await? {
+        let objects = store.list(&keys::batch_prefix(id)).await;
+        let objects = objects
+            .map_err(|error| errors.push(error))
+            .unwrap_or_default();
+        for object in objects {
             // A later version may be about to be committed.
             let is_replaced = object.key != *input && version_of(&object.key) <= version_of(input);
             if (batch.is_purged || is_replaced) && details != Some(&object.key) {
@@ -137,13 +143,16 @@ pub async fn delete_erased(
     }
     for &job in jobs {
         if state.is_erased(job) {
-            let objects = store.list(&keys::job_prefix(job)).await?;
+            let objects = store.list(&keys::job_prefix(job)).await;
+            let objects = objects
+                .map_err(|error| errors.push(error))
+                .unwrap_or_default();
             let stored = objects.into_iter().map(|object| object.key);
             unwanted.extend(stored.filter(|key| JobObject::of(job, key) == JobObject::Record));
         }
     }
-    if unwanted.is_empty() {
-        return Ok(());
+    if !unwanted.is_empty() {
+        errors.extend(store.delete_all(&unwanted).await.err());
     }
-    store.delete_all(&unwanted).await
+    errors.into_iter().next().map_or(Ok(()), Err)
 }

@@ -107,17 +107,22 @@ async fn describe_purged(edge: &Edge, id: JobId) -> Result<Json<RenderBody>, Api
 /// repeat.
 ///
 /// # Errors
-/// When the store fails.
+/// The store's first error, after every step has been attempted.
 pub async fn purge_render(
     store: &dyn ObjectStore,
     level: Level,
     workspace: &str,
     job: JobId,
 ) -> Result<(), StoreError> {
-    store::purge::render(store, workspace, job).await?;
+    let deleted = store::purge::render(store, workspace, job).await;
     if level < Level(9) {
-        return Ok(());
+        return deleted;
     }
+    let replaced = replace_request(store, job).await;
+    deleted.and(replaced)
+}
+
+async fn replace_request(store: &dyn ObjectStore, job: JobId) -> Result<(), StoreError> {
     let key = keys::composition(job);
     let bytes = match store.get(&key).await {
         Err(StoreError::NotFound(_)) => return Ok(()),

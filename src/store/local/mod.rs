@@ -355,7 +355,9 @@ impl ObjectStore for LocalStore {
         self.blocking(move |shared| {
             let directory = ObjectKey(prefix.trim_end_matches('/').to_owned());
             let path = shared.path(&directory)?;
-            fine_if_missing(fs::remove_dir_all(&path).map(|()| shared.prune_above(&path)))
+            let removed = fs::remove_dir_all(&path).map(|()| shared.prune_above(&path));
+            fine_if_missing(removed)
+                .inspect_err(|_| remove_remaining(&path, &|file| fs::remove_file(file)))
         })
     }
 }
@@ -381,6 +383,20 @@ impl Shared {
             return Err(StoreError::NotFound(key.clone()));
         }
         Ok(self.root.join(relative))
+    }
+}
+
+/// Attempts every file below `directory`, after [`fs::remove_dir_all`] has stopped at an error that the caller returns.
+fn remove_remaining(directory: &Path, remove_file: &dyn Fn(&Path) -> io::Result<()>) {
+    let Ok(entries) = fs::read_dir(directory) else {
+        return;
+    };
+    for entry in entries.flatten() {
+        if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+            remove_remaining(&entry.path(), remove_file);
+        } else {
+            drop(remove_file(&entry.path()));
+        }
     }
 }
 

@@ -127,3 +127,24 @@ async fn children_are_the_directories_right_below() {
     children.sort();
     assert_eq!(children, ["a", "b"]);
 }
+
+#[tokio::test]
+async fn an_undeletable_file_keeps_no_other() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = LocalStore::open(directory.path()).unwrap();
+    let names = ["jobs/a", "jobs/b/c", "jobs/b/d", "jobs/e"];
+    for stuck in names {
+        for name in names {
+            store.put(key(name), "x".into()).await.unwrap();
+        }
+        // Permissions do not stop root.
+        remove_remaining(&directory.path().join("jobs"), &|file| {
+            if file.ends_with(stuck) {
+                return Err(io::ErrorKind::PermissionDenied.into());
+            }
+            fs::remove_file(file)
+        });
+        let left = store.list("jobs/").await.unwrap();
+        assert_eq!(left.len(), 1, "{stuck}");
+    }
+}

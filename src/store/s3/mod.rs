@@ -444,8 +444,9 @@ impl ObjectStore for S3Store {
                 return self.delete_below(prefix).await;
             }
             let used = format!("{USED}{prefix}");
-            futures::try_join!(self.delete_below(prefix), self.delete_below(&used))?;
-            Ok(())
+            let (objects, markers) =
+                futures::join!(self.delete_below(prefix), self.delete_below(&used));
+            objects.and(markers)
         }
         .boxed()
     }

@@ -185,17 +185,20 @@ impl Sources {
             }
         }
         let jobs: Vec<JobId> = parts.workspaces.keys().copied().collect();
-        let work = |job: JobId| purge_job(store, level, &parts.workspaces[&job], job);
-        let purged = sweep.each("purge", jobs, work).await;
+        let work = |job: JobId| purge_render(store, level, &parts.workspaces[&job], job);
+        let purged = sweep.each("purge", jobs.clone(), work).await;
+        let list = |job: JobId| downloads_of(store, job);
+        let listed = sweep.each("list downloads", jobs, list).await;
         let mut sources = Vec::new();
         for &(index, job) in &parts.renders {
-            if let Some(downloads) = purged.get(&job) {
+            if let Some(downloads) = listed.get(&job) {
                 sources.extend(
                     downloads
                         .iter()
                         .map(|source| (index, source.clone(), Some(job))),
                 );
-            } else {
+            }
+            if !purged.contains_key(&job) || !listed.contains_key(&job) {
                 remainder.failed.insert((index, Some(job)));
             }
         }
@@ -336,14 +339,8 @@ impl Sources {
     }
 }
 
-/// Purges a render, and returns the downloads that it made. Their sizes are not recorded.
-async fn purge_job(
-    store: &dyn ObjectStore,
-    level: Level,
-    workspace: &str,
-    job: JobId,
-) -> Result<Vec<ObjectRef>, StoreError> {
-    purge_render(store, level, workspace, job).await?;
+/// The downloads that a render made. Their sizes are not recorded.
+async fn downloads_of(store: &dyn ObjectStore, job: JobId) -> Result<Vec<ObjectRef>, StoreError> {
     let objects = store.list(&keys::job_prefix(job)).await?;
     let digests = objects
         .iter()

@@ -112,7 +112,13 @@ impl Eraser {
                 .delete_prefixes(&*self.sources.store, prefixes)
                 .await;
             records.retain(|record| deleted.contains_key(&prefix_of(*record)));
-            if !records.is_empty() {
+            if records.is_empty() {
+                // A file that cannot be deleted must not keep the cached segments and speech.
+                let cache = vec![keys::cache_prefix(workspace)];
+                self.sweep
+                    .delete_prefixes(&*self.sources.store, cache)
+                    .await;
+            } else {
                 self.commit(workspace, ErasureStep::Forget(records)).await;
             }
             return false;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use chaos::s3::{Operation, S3Server, Trouble};
 use cluster::model::{BatchId, LogTime};
 
+use super::super::sources::tests::source;
 use super::super::tests::world;
 use super::races::store_in;
 use super::tests::janitor_of;
@@ -103,4 +104,28 @@ async fn a_row_that_fails_keeps_its_batch_queued_and_is_retried_alone() {
     assert_eq!(janitor.store.list(keys::JOBS).await.unwrap(), []);
     assert!(janitor.coordinator.state().deletions.queued.is_empty());
     assert!(janitor.deletions.failing_since.is_empty());
+}
+
+#[tokio::test]
+async fn an_undeletable_output_keeps_neither_the_request_nor_the_downloads() {
+    let (_directory, server, janitor) = purged_batch().await;
+    let job = JobId(1);
+    let marker = keys::source_use(job, source(1).sha256);
+    janitor.store.put(marker, "x".into()).await.unwrap();
+    server.deny(Operation::Delete, &format!("jobs/{job}/0.mp4"));
+    let state = janitor.coordinator.state();
+    let parts = Parts::of(&state, &BTreeSet::new());
+    let mut remainder = Remainder::default();
+    let downloads = janitor
+        .purge_files(&parts, state.level, &mut remainder)
+        .await;
+    assert_eq!(downloads.len(), 1);
+    assert_eq!(
+        remainder.failed,
+        BTreeSet::from([(state.applied, Some(job))])
+    );
+    assert_eq!(
+        janitor.store.head(&keys::composition(job)).await.unwrap(),
+        None
+    );
 }
