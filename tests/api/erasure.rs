@@ -209,3 +209,47 @@ async fn an_undeletable_output_keeps_no_text() {
     assert_has(&post(&world, &erasure(jobs[2])).await, 503, "");
     assert_eq!(names(&world, &batch).await, ["Anabel", "Chloe"]);
 }
+
+#[tokio::test]
+async fn a_row_erased_after_it_was_inherited_leaves_the_archive_and_later_retries() {
+    let world = World::new();
+    let (batch, jobs) = finished_batch(&world).await;
+    let heir = path_of(&post(&world, &format!("{batch}/retry")).await);
+    for job in unfinished(&world, 2).await {
+        world.complete(job, b"video").await;
+    }
+    for job in &jobs[..2] {
+        assert_has(&post(&world, &erasure(*job)).await, 200, "");
+    }
+    // This also downloads the archive.
+    assert_eq!(names(&world, &heir).await, ["Anabel", "Boris", "Chloe"]);
+
+    let retry = path_of(&post(&world, &format!("{heir}/retry")).await);
+    assert_eq!(world.get(&retry).await.json()["status"], "completed");
+    let prefix = keys::batch_prefix(retry["/v1/batches/".len()..].parse().unwrap());
+    let mut text = String::new();
+    for object in world.store.list(&prefix).await.unwrap() {
+        let bytes = world.store.get(&object.key).await.unwrap();
+        text.push_str(&String::from_utf8_lossy(&bytes));
+    }
+    assert!(text.contains("Boris") && !text.contains("Anabel"), "{text}");
+}
+
+#[tokio::test]
+async fn an_erasure_with_a_lost_input_names_a_remedy_that_works() {
+    let world = World::new();
+    let (batch, jobs) = finished_batch(&world).await;
+    let input = keys::batch_input(batch["/v1/batches/".len()..].parse().unwrap());
+    world.store.delete(&input).await.unwrap();
+    assert_has(
+        &post(&world, &erasure(jobs[2])).await,
+        410,
+        "Purge the batch, then erase",
+    );
+    assert_has(&post(&world, &format!("{batch}/purge")).await, 200, "");
+    assert_has(
+        &post(&world, &erasure(jobs[2])).await,
+        200,
+        "erased with its row",
+    );
+}

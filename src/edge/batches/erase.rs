@@ -3,13 +3,15 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use cluster::State;
 use cluster::command::{Command, InputReplacement, Outcome, Rejection};
-use cluster::model::{BatchId, JobId, Level, ObjectKey};
+use cluster::model::{BatchId, JobId, Level, NewBatch, ObjectKey};
 use cluster::state::{Job, RenderBatch};
 
+use super::Details;
 use super::create::keys_of;
-use super::stored::{subject, without_row};
+use super::stored::{subject, without_rows};
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
 use crate::projects::{encode, lost, read_error};
@@ -47,6 +49,10 @@ pub(crate) async fn erase_row(edge: &Edge, job: &Job) -> Result<(), ApiError> {
             };
             edge.propose(command).await?
         }
+        Err(error) if error.code() == Code::ArtifactExpired => {
+            let remedy = " Nothing was purged. Purge the batch, then erase the row again.";
+            return Err(error.reworded(|message| message.push_str(remedy)));
+        }
         outcome => outcome?,
     };
     if outcome == Outcome::Accepted {
@@ -72,17 +78,8 @@ async fn replace_input(
     let store = &edge.parts.store;
     let bytes = store.get(&old.input.key).await;
     let bytes = bytes.map_err(|error| read_error(error, &subject(old)))?;
-    let shared = Arc::clone(old);
-    let rewrite = move || without_row(&bytes, &shared, row);
-    let (input, row_name) = edge.reads.run(&old.workspace, rewrite).await??;
     let mut details = edge.batch_details(&batch).await?;
-    // Only the warnings of an expansion quote values.
-    let start = format!("first in {row_name}: ");
-    for warning in &mut details.warnings {
-        if warning.message.starts_with(&start) {
-            warning.message = format!("{start}the message was erased with its row");
-        }
-    }
+    let input = remove_cells(edge, old, bytes, &mut details, vec![row]).await?;
     let version = version_of(&old.input.key) + 1;
     let [input_key, details_key] = keys::batch_version(old.id, version, edge.fresh_ulid().0);
     // First, so that a restore finds the details of every input.
@@ -106,6 +103,29 @@ async fn replace_input(
         Outcome::Rejected(Rejection::StaleVersion) => Err(lost(&subject(old))),
         outcome => Ok(outcome),
     }
+}
+
+/// Returns `input` without the cells of `rows`, and removes the messages that may quote them from `details`.
+pub(super) async fn remove_cells(
+    edge: &Edge,
+    batch: &Arc<NewBatch>,
+    input: Bytes,
+    details: &mut Details,
+    rows: Vec<u32>,
+) -> Result<Bytes, ApiError> {
+    let shared = Arc::clone(batch);
+    let rewrite = move || without_rows(&input, &shared, &rows);
+    let (input, row_names) = edge.reads.run(&batch.workspace, rewrite).await??;
+    for row_name in row_names {
+        // Only the warnings of an expansion quote values.
+        let start = format!("first in {row_name}: ");
+        for warning in &mut details.warnings {
+            if warning.message.starts_with(&start) {
+                warning.message = format!("{start}the message was erased with its row");
+            }
+        }
+    }
+    Ok(input)
 }
 
 /// The number of erasures before an object of a batch.

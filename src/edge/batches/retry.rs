@@ -10,6 +10,7 @@ use cluster::state::RenderBatch;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 
 use super::create::{keys_of, respond, store};
+use super::erase::remove_cells;
 use super::read::{BatchBody, completed_rows};
 use super::stored::subject;
 use super::{CONCURRENT_ROWS, OVERHEAD_BYTES};
@@ -77,15 +78,25 @@ async fn propose_copy(
     let workspace = &batch.new.workspace;
     let bytes = size_of_object(&batch.new.input) + OVERHEAD_BYTES;
     let _memory = edge.memory.new_rows.take(workspace, bytes).await;
-    let (input, index) = edge.whole_input(&batch.new).await?;
-    let details = edge.batch_details(&batch).await?;
+    let (mut input, index) = edge.whole_input(&batch.new).await?;
+    let mut details = edge.batch_details(&batch).await?;
     let mut inherited = rows_with_outputs(edge, &batch).await?;
-    inherited.retain(|(row, _)| !index.is_erased(*row));
-    // The input knows them also after their renders have expired, or an older backup was restored.
+    // An output may be missing because another edge has just erased its row.
+    edge.catch_up().await?;
+    let state = edge.state();
+    // The input knows erased rows also after their renders have expired, but not those erased after it inherited them.
+    let is_erased = |&(row, job): &(u32, JobId)| index.is_erased(row) || state.is_erased(job);
+    inherited.retain(|row| !is_erased(row));
     let mut erased = Vec::from_iter(batch.rows.iter().map(|(row, (job, _))| (*row, *job)));
-    erased.retain(|(row, _)| index.is_erased(*row));
+    erased.retain(is_erased);
     if !erased.is_empty() {
         edge.require_level("retry a batch with erased rows", Level::ERASURE)?;
+    }
+    let mut with_cells = Vec::from_iter(erased.iter().map(|(row, _)| *row));
+    with_cells.retain(|row| !index.is_erased(*row));
+    if !with_cells.is_empty() {
+        let _turn = edge.memory.erasures.take(workspace, 1).await;
+        input = remove_cells(edge, &batch.new, input, &mut details, with_cells).await?;
     }
     let id = BatchId(edge.fresh_ulid().0);
     let (input, details) = store(edge, workspace, id, input, &details).await?;

@@ -52,20 +52,21 @@ pub(super) fn subject(batch: &NewBatch) -> String {
     format!("the template and rows of {}", batch.id)
 }
 
-/// An input without the cells and file name of the row at `index`, and what messages call that row.
-pub(super) fn without_row(
+/// An input without the cells and file names of the rows at `indices`, and what messages call those rows.
+pub(super) fn without_rows(
     bytes: &[u8],
     batch: &NewBatch,
-    index: u32,
-) -> Result<(Bytes, String), ApiError> {
+    indices: &[u32],
+) -> Result<(Bytes, Vec<String>), ApiError> {
     let mut input = RawInput::of(bytes, batch)?;
-    input.file_names.remove(&index);
-    let text = input.table.rows[index as usize].take();
-    let row = text.and_then(|text| serde_json::from_str::<Row>(text.get()).ok());
-    Ok((
-        encode(&input)?,
-        row.unwrap_or_default().name(index as usize),
-    ))
+    let mut names = Vec::new();
+    for &index in indices {
+        input.file_names.remove(&index);
+        let text = input.table.rows[index as usize].take();
+        let row = text.and_then(|text| serde_json::from_str::<Row>(text.get()).ok());
+        names.push(row.unwrap_or_default().name(index as usize));
+    }
+    Ok((encode(&input)?, names))
 }
 
 /// A JSON value within an input.

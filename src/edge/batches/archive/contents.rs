@@ -123,7 +123,9 @@ impl Contents {
     ) -> Result<Self, ApiError> {
         let input = edge.index(batch.new.id).await?;
         let mut completed = completed_rows(batch);
-        completed.retain(|(row, _)| !input.is_erased(*row));
+        // The erasure of an inherited row does not change this batch's input.
+        let state = edge.state();
+        completed.retain(|(row, job)| !input.is_erased(*row) && !state.is_erased(*job));
         let mut found = stream::iter(completed.clone())
             .map(|(index, id)| Output::find(edge.clone(), id, index, batch.new.rows))
             .buffered(CONCURRENT_ROWS);
