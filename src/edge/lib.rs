@@ -77,7 +77,7 @@ pub use access::{DrawnKey, Quota, RedisAddress, RedisError, WorkspaceQuota, draw
 pub use admin::restricted_key_description;
 pub use admin::{key_description, remember_jobs};
 #[doc(hidden)]
-pub use batches::{delete_erased, feed_batches};
+pub use batches::{delete_erased, erased_rows, feed_batches};
 pub use changes::publish_changes;
 pub use config::{Access, EdgeConfig, EdgeLimits, SigningKey};
 pub use context::{Edge, Parts};

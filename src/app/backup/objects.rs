@@ -7,10 +7,12 @@ use std::sync::Arc;
 use bytes::Bytes;
 use cluster::State;
 use cluster::backup::{BackupObjects, BackupWriter};
-use cluster::model::{AssetKind, ObjectKey, ObjectRef, Project};
+use cluster::command::{Command, InputReplacement, Outcome, Stamped};
+use cluster::model::{AssetKind, Level, LogIndex, ObjectKey, ObjectRef, Project};
+use cluster::state::RenderBatch;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 
-use crate::edge::assets_of_version;
+use crate::edge::{assets_of_version, erased_rows};
 use crate::roles::storage;
 use crate::settings::Settings;
 use crate::store::{ObjectStore, StoreError, digest, keys};
@@ -99,7 +101,8 @@ pub(super) async fn restore(
         }
     }
     lost.sort_unstable();
-    let mut losses = Vec::new();
+    // First, because it applies commands, and direct edits leave the state's index stale until it is loaded again.
+    let mut losses = adopt_erasures(store, state).await?;
     for (id, project) in state.library.projects.clone() {
         let mut project = Arc::unwrap_or_clone(project);
         if let Some(loss) = reconcile(store, state, &mut project, &lost).await? {
@@ -116,16 +119,21 @@ pub(super) async fn restore(
             state.library.projects.insert(id, Arc::new(project));
         }
     }
-    adopt_erasures(store, state).await?;
     losses.extend(missing_objects(store, state).await?);
     Ok(losses)
 }
 
-/// Gives each finished batch its newest stored input. An erasure since the backup has deleted the one that `state` names.
-async fn adopt_erasures(store: &dyn ObjectStore, state: &mut State) -> Result<(), StoreError> {
+/// Gives each finished batch its newest stored input, because an erasure since the backup has deleted the one that `state`
+/// names, and repeats those erasures. Returns a line for each that it cannot repeat.
+async fn adopt_erasures(
+    store: &dyn ObjectStore,
+    state: &mut State,
+) -> Result<Vec<String>, StoreError> {
+    let mut losses = Vec::new();
+    let mut adopted = Vec::new();
     let mut rewritten = store.list(keys::BATCHES).await?;
     rewritten.retain(|object| keys::version_of(&object.key).is_some());
-    for (id, mut batch) in state.library.batches.clone() {
+    for (id, batch) in state.library.batches.clone() {
         let inputs = rewritten.iter().filter_map(|object| {
             let version = keys::version_of(&object.key)?;
             let [input, details] = keys::batch_version(id, version, keys::ulid_of(&object.key)?);
@@ -138,13 +146,69 @@ async fn adopt_erasures(store: &dyn ObjectStore, state: &mut State) -> Result<()
             && Some(version) > keys::version_of(&batch.new.input.key)
             && let Some(input) = reference(store, input).await?
         {
-            let new = Arc::make_mut(&mut Arc::make_mut(&mut batch).new);
-            new.input = input;
-            new.details = reference(store, details).await?;
-            state.library.batches.insert(id, batch);
+            let content = store.get(&input.key).await?;
+            match erased_rows(&content, &batch.new) {
+                Some(rows) => losses.extend(erase_renders(state, &batch, &rows)),
+                None => losses.push(format!(
+                    "{id} of workspace {}: its template and rows are damaged; purge it and repeat its erasures",
+                    batch.new.workspace
+                )),
+            }
+            adopted.push((id, input, reference(store, details).await?));
         }
     }
-    Ok(())
+    for (id, input, details) in adopted {
+        if let Some(batch) = state.library.batches.get_mut(&id) {
+            let new = Arc::make_mut(&mut Arc::make_mut(batch).new);
+            new.input = input;
+            new.details = details;
+        }
+    }
+    Ok(losses)
+}
+
+/// Purges the batch's own renders of `rows` and erases their texts. Returns a line for each rejection.
+fn erase_renders(state: &mut State, batch: &RenderBatch, rows: &[u32]) -> Vec<String> {
+    // The cluster that erased them had reached this level.
+    apply(state, Command::RaiseLevel(Level::ERASURE));
+    let new = &batch.new;
+    let mut losses = Vec::new();
+    for &row in rows {
+        let Some(&(job, _)) = batch.rows.get(&row) else {
+            continue;
+        };
+        let origin = state.library.origins.get(&job);
+        if origin.and_then(|origin| origin.batch) != Some((new.id, row)) {
+            continue;
+        }
+        let unchanged = InputReplacement {
+            previous: new.input.key.clone(),
+            input: new.input.clone(),
+            details: new.details.clone(),
+        };
+        let command = Command::EraseRow {
+            job,
+            workspace: new.workspace.clone(),
+            replacement: (!batch.is_purged).then_some(unchanged),
+        };
+        if let Outcome::Rejected(reason) = apply(state, command) {
+            losses.push(format!(
+                "{job} of workspace {}: failed to erase its record ({reason}); erase its row again",
+                new.workspace
+            ));
+        }
+    }
+    losses
+}
+
+/// Applies a command as the next log entry, at the time of the backup.
+fn apply(state: &mut State, command: Command) -> Outcome {
+    let stamped = Stamped {
+        at: state.now,
+        ran: None,
+        command,
+    };
+    state.apply(LogIndex(state.applied.0 + 1), stamped)
 }
 
 async fn reference(
@@ -278,8 +342,9 @@ async fn missing_objects(
 
 #[cfg(test)]
 mod tests {
-    use cluster::command::{Command, Stamped};
-    use cluster::model::{BatchId, JobId, Level, LogIndex, LogTime, NewBatch};
+    use cluster::model::{
+        Admission, BatchId, JobError, JobId, LogTime, NewBatch, NewRender, Origin, Submission,
+    };
 
     use super::*;
     use crate::store::LocalStore;
@@ -322,5 +387,75 @@ mod tests {
             assert_eq!((&batch.input, &batch.details), (&input, &Some(details)));
             assert!(missing_objects(&store, &restored).await.unwrap().is_empty());
         }
+    }
+
+    #[tokio::test]
+    async fn the_renders_of_rows_erased_since_a_backup_are_purged_and_lose_their_texts() {
+        const BATCH: BatchId = BatchId(1);
+        const INPUT: &str = r#"[1,{"document":{},"values":{},"priority":0,"base":"",
+            "table":{"columns":[],"rows":[null,{},null]}}]"#;
+        let directory = tempfile::tempdir().unwrap();
+        let store = LocalStore::open(directory.path()).unwrap();
+        let original = store
+            .put(keys::batch_input(BATCH), "rows".into())
+            .await
+            .unwrap();
+        let [key, _] = keys::batch_version(BATCH, 2, 5);
+        store.put(key, INPUT.into()).await.unwrap();
+        let new = NewBatch {
+            id: BATCH,
+            workspace: "w".into(),
+            input: original.clone(),
+            details: None,
+            rows: 3,
+            project: None,
+            assets: Vec::new(),
+            webhook_url: None,
+            row_events: false,
+            inherited: Vec::new(),
+            idempotency: None,
+        };
+        let mut state = State::default();
+        state.level = Level::LATE_USAGE;
+        apply(&mut state, Command::CreateBatch(new));
+        let jobs = [7, 8, 9].map(JobId);
+        for (row, job) in (0..).zip(jobs) {
+            let submission = Submission {
+                job,
+                workspace: "w".into(),
+                priority: 0,
+                request: original.clone(),
+                idempotency: None,
+            };
+            let admission = Admission {
+                submission,
+                assets: Vec::new(),
+                webhook_url: None,
+                has_destination: false,
+            };
+            let render = NewRender {
+                admission,
+                has_remote_sources: false,
+            };
+            let origin = Origin {
+                project: None,
+                batch: Some((BATCH, row)),
+            };
+            apply(&mut state, Command::AdmitFrom(render, origin));
+            let error = JobError {
+                code: format!("error_{row}"),
+                message: format!("person {row}"),
+                path: None,
+            };
+            apply(&mut state, Command::FailJob { job, error });
+        }
+
+        assert!(adopt_erasures(&store, &mut state).await.unwrap().is_empty());
+        assert_eq!(jobs.map(|job| state.is_purged(job)), [true, false, true]);
+        assert_eq!(state.deletions.queued.len(), 2);
+        let snapshot = cluster::state::encode(&state).unwrap();
+        let text = String::from_utf8_lossy(&snapshot);
+        let kept = ["person 0", "person 1", "person 2"].map(|name| text.contains(name));
+        assert_eq!(kept, [false, true, false]);
     }
 }

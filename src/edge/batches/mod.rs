@@ -31,6 +31,7 @@ pub(super) use erase::erase_row;
 pub use feed::feed_batches;
 pub(super) use hold::rows_awaiting_capacity;
 pub(super) use inputs::Inputs;
+pub use stored::erased_rows;
 
 use crate::composition::Warning;
 use crate::context::Edge;

@@ -69,6 +69,16 @@ pub(super) fn without_rows(
     Ok((encode(&input)?, names))
 }
 
+/// The indices of the rows that a stored input has erased; `None` if it cannot be parsed.
+pub fn erased_rows(bytes: &[u8], batch: &NewBatch) -> Option<Vec<u32>> {
+    let index = Index::of(bytes, batch).ok()?;
+    Some(
+        (0..batch.rows)
+            .filter(|row| index.is_erased(*row))
+            .collect(),
+    )
+}
+
 /// A JSON value within an input.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Part {
