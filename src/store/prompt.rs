@@ -197,12 +197,11 @@ impl ObjectStore for PromptStore {
         in_time(fail_fast(&*self.0).delete(key))
     }
 
-    /// Stops after a chunk that fails, because a client is waiting.
+    /// Stops after a chunk that times out, because a client is waiting.
     fn delete_all<'a>(&'a self, keys: &'a [ObjectKey]) -> BoxFuture<'a, Result<(), StoreError>> {
         async move {
             let mut result = Ok(());
             for chunk in keys.chunks(DELETES_PER_LIMIT) {
-                // Only a timeout skips the remaining chunks.
                 let attempt = fail_fast(&*self.0).delete_all(chunk).map(Ok).boxed();
                 let deleted = in_time(attempt).await?;
                 result = result.and(deleted);
