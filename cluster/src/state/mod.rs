@@ -61,7 +61,7 @@ pub use deletions::{Deletion, Deletions};
 pub use endpoints::MAX_ENDPOINTS;
 pub use fail::{MAX_FAILURES, MAX_LOSSES};
 #[doc(hidden)]
-pub use index::{AssetGroup, DeliveryGroup, JobClass, ListRange, Throughput};
+pub use index::{AssetGroup, DeliveryGroup, JobClass, ListRange};
 pub use job::{HISTORY_LEN, Job, PlanState, Task, TaskPhase, Tasks};
 pub use keys::MAX_WORKSPACE_KEYS;
 pub use projects::Library;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use cluster::State;
 use cluster::command::Trim;
 use cluster::model::*;
-use cluster::state::{ARRIVED_KEPT_MILLIS, JobClass, ListRange, Throughput};
+use cluster::state::{ARRIVED_KEPT_MILLIS, JobClass, ListRange};
 
 const WORKSPACES: [&str; 2] = ["acme", "other"];
 const STATUSES: [JobStatus; 5] = [
@@ -263,21 +263,6 @@ fn ages(state: &State, time: LogTime) {
         sorted(state.expired_assets(&trim)),
         assets.filter(|id| !used.contains(id)),
     );
-
-    let mut minute = Throughput::default();
-    for job in state.jobs.values() {
-        if job
-            .finished_at
-            .is_some_and(|at| at.0 / 60_000 == time.0 / 60_000)
-        {
-            minute.failed += u128::from(job.status == JobStatus::Failed);
-            if job.status == JobStatus::Completed {
-                minute.completed += 1;
-                minute.frames += u128::from(job.video_frames_done());
-            }
-        }
-    }
-    assert_eq!(state.throughput_at(time), minute);
 }
 
 fn asset_bytes(state: &State, asset: &Asset) -> u64 {

@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::extract::State;
-use cluster::model::LogTime;
+use cluster::model::{JobStatus, LogTime};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -30,7 +30,7 @@ pub(crate) struct OverviewBody {
 }
 
 /// The renders that finished in one minute.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Default, Serialize, ToSchema)]
 #[schema(as = ThroughputMinute)]
 struct MinuteBody {
     /// Start of the minute.
@@ -70,16 +70,24 @@ pub(crate) async fn overview(
 
 fn throughput(state: &cluster::State, now: LogTime) -> Vec<MinuteBody> {
     let first = (now.0 / MINUTE).saturating_sub(59);
-    let saturate = |total: u128| u64::try_from(total).unwrap_or(u64::MAX);
-    let describe = |minute: u64| {
-        let start = LogTime(minute * MINUTE);
-        let totals = state.throughput_at(start);
-        MinuteBody {
-            start: rfc3339(start),
-            completed: saturate(totals.completed),
-            failed: saturate(totals.failed),
-            frames: saturate(totals.frames),
-        }
+    let empty = |minute| MinuteBody {
+        start: rfc3339(LogTime(minute * MINUTE)),
+        ..MinuteBody::default()
     };
-    (first..first + 60).map(describe).collect()
+    let mut minutes: Vec<_> = (first..first + 60).map(empty).collect();
+    let finished = state.finished_within(LogTime(first * MINUTE)..LogTime((first + 60) * MINUTE));
+    for job in finished.iter().filter_map(|(_, id)| state.jobs.get(id)) {
+        let minute = job.finished_at.and_then(|at| {
+            minutes.get_mut(usize::try_from((at.0 / MINUTE).checked_sub(first)?).ok()?)
+        });
+        match (minute, job.status) {
+            (Some(minute), JobStatus::Completed) => {
+                minute.completed += 1;
+                minute.frames += job.video_frames_done();
+            }
+            (Some(minute), JobStatus::Failed) => minute.failed += 1,
+            _ => {}
+        }
+    }
+    minutes
 }

@@ -5,8 +5,6 @@ use super::{HOUR, Index};
 use crate::model::{Delivery, EventId, JobId, JobStatus, Label, LogTime, ProjectId, Subject};
 use crate::state::{Job, State};
 
-const MINUTE: u64 = 60_000;
-
 /// The kinds of job that lists distinguish.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum JobClass {
@@ -16,17 +14,6 @@ pub enum JobClass {
     Task(Label),
     /// An ingest, or a copy to a destination.
     Transfer,
-}
-
-/// The jobs that finished in one minute.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Throughput {
-    /// Completed jobs.
-    pub completed: u128,
-    /// Failed jobs.
-    pub failed: u128,
-    /// Video frames of the completed jobs.
-    pub frames: u128,
 }
 
 /// Everything about a job that the index depends on.
@@ -41,7 +28,6 @@ pub(super) struct JobEntry {
     is_purged: bool,
     request_bytes: u64,
     output_bytes: u64,
-    frames: u64,
 }
 
 impl JobEntry {
@@ -67,7 +53,6 @@ impl JobEntry {
             is_purged,
             request_bytes: job.request.size,
             output_bytes,
-            frames: job.finished_at.map_or(0, |_| job.video_frames_done()),
         }
     }
 }
@@ -89,17 +74,6 @@ impl Index {
             change.total(&mut own.purged_jobs, u64::from(job.is_purged));
             for _ in 0..requests {
                 change.total(&mut own.request_bytes, job.request_bytes);
-            }
-        });
-        let Some(at) = job.finished_at else {
-            return;
-        };
-        edit(&mut self.throughput, &(at.0 / MINUTE), |minute| {
-            if job.status == JobStatus::Completed {
-                change.total(&mut minute.completed, 1);
-                change.total(&mut minute.frames, job.frames);
-            } else if job.status == JobStatus::Failed {
-                change.total(&mut minute.failed, 1);
             }
         });
     }
@@ -129,11 +103,5 @@ impl State {
     /// The project that a render was made from.
     pub fn project_of(&self, job: JobId) -> Option<ProjectId> {
         Some(self.library.origins.get(&job)?.project?.0)
-    }
-
-    /// The jobs that finished in the minute that contains `time`.
-    pub fn throughput_at(&self, time: LogTime) -> Throughput {
-        let minute = self.index.throughput.get(&(time.0 / MINUTE));
-        minute.copied().unwrap_or_default()
     }
 }

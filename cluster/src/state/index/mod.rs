@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 use imbl::{OrdMap, OrdSet};
 
-pub use self::jobs::{JobClass, Throughput};
+pub use self::jobs::JobClass;
 pub use self::lists::ListRange;
 pub use self::records::{AssetGroup, DeliveryGroup};
 
@@ -40,8 +40,6 @@ type Groups<G> = OrdMap<G, OrdSet<u128>>;
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Index {
     pub(super) workspaces: OrdMap<String, Workspace>,
-    /// By the minute in which the jobs finished.
-    throughput: OrdMap<u64, Throughput>,
     /// The number of attempted deliveries of each event of a job. Such an event has a stored body.
     event_bodies: OrdMap<(JobId, EventId), u128>,
     finished_batches: OrdSet<(LogTime, BatchId)>,
