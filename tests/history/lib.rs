@@ -25,16 +25,28 @@ const SHORT_DAYS: u32 = 15;
 const BATCH_ROWS: u32 = 10_000;
 const RARE_RECORDS: u32 = 3;
 
-/// Takes `SEED DATA_DIR RECORDS ADDRESS`, and writes the data directory of a new cluster's first coordinator.
+#[derive(Clone, Copy)]
+enum Shape {
+    Batches,
+    Singles,
+}
+
+/// Takes `SEED DATA_DIR RECORDS ADDRESS SHAPE`, and writes the data directory of a new cluster's first coordinator.
 ///
 /// `SEED` is the data directory of a killed server, with its store in `objects`. Its oldest job is the model of all
-/// records, and must be a completed render. `films` must have the projects `current` and `retired`.
+/// records, and must be a completed render. `films` must have the projects `current` and `retired`. `SHAPE` is
+/// `batches`, or `singles` for a history without batch rows.
 ///
 /// # Errors
 /// When the seed is incomplete, a command is rejected, or a file cannot be written.
 pub async fn run(arguments: Vec<String>) -> Result<()> {
-    let [seed, data_dir, records, address] = arguments.as_slice() else {
-        bail!("usage: history-generator SEED DATA_DIR RECORDS ADDRESS");
+    let [seed, data_dir, records, address, shape] = arguments.as_slice() else {
+        bail!("usage: history-generator SEED DATA_DIR RECORDS ADDRESS SHAPE");
+    };
+    let shape = match shape.as_str() {
+        "batches" => Shape::Batches,
+        "singles" => Shape::Singles,
+        _ => bail!("SHAPE must be `batches` or `singles`, not {shape:?}"),
     };
     let records: u32 = records.parse().context("RECORDS must be an integer")?;
     ensure!(records >= DAYS, "RECORDS must be at least {DAYS}");
@@ -57,12 +69,17 @@ pub async fn run(arguments: Vec<String>) -> Result<()> {
         fs::write(store.join(keys::cleaned(files).0), cleaned_until)?;
     }
 
-    add_history(&mut Replay::new(&mut backup.state, &store)?, records, now)?;
+    add_history(
+        &mut Replay::new(&mut backup.state, &store)?,
+        records,
+        shape,
+        now,
+    )?;
     Box::pin(backup.restore(Path::new(data_dir), address)).await?;
     Ok(())
 }
 
-fn add_history(replay: &mut Replay<'_>, records: u32, now: LogTime) -> Result<()> {
+fn add_history(replay: &mut Replay<'_>, records: u32, shape: Shape, now: LogTime) -> Result<()> {
     let current = replay.project("current")?;
     let retired = replay.project("retired")?;
     let start = replay.rewind(u64::from(DAYS) * DAY);
@@ -74,7 +91,10 @@ fn add_history(replay: &mut Replay<'_>, records: u32, now: LogTime) -> Result<()
 
         let rows = count - count / 10;
         let batch_rows = rows.min(BATCH_ROWS);
-        let batches = rows / batch_rows;
+        let batches = match shape {
+            Shape::Batches => rows / batch_rows,
+            Shape::Singles => 0,
+        };
         for _ in 0..batches {
             match day % 3 {
                 0 => replay.batch("news", Origin::default(), batch_rows)?,

@@ -21,7 +21,14 @@ use crate::node::{Node, NodeOptions};
 const DAYS: u64 = 90;
 /// The smallest history that fills a page of each list: a batch of ten rows and a single render a day.
 const BASELINE_RECORDS: u64 = 11 * DAYS;
-const BYTES_PER_RECORD: u64 = 1_800;
+/// The history that measures the memory of a record alone.
+const SINGLES: History = History {
+    shape: "singles",
+    records: 200_000,
+    bytes_per_record: 1_800,
+};
+/// What a render adds as the row of a batch: its origin, and its entry among the rows.
+const BYTES_PER_ROW: u64 = 330;
 /// From a server's start until its oldest record is due to expire.
 const EXPIRY_DELAY: Duration = Duration::from_secs(60);
 
@@ -65,16 +72,16 @@ async fn run(
     );
 
     let seed = Box::pin(Seed::create(bench)).await.context("the seed")?;
-    let baseline = Box::pin(start(bench, &seed, BASELINE_RECORDS, &generate, findings)).await?;
-    let large = Box::pin(start(bench, &seed, records, &generate, findings)).await?;
-    let memory = large.node.process()?.resident_memory();
-    let added = memory.saturating_sub(baseline.node.process()?.resident_memory());
-    let per_record = added / (records - BASELINE_RECORDS);
-    findings.report("RSS per record", format!("{per_record} bytes"));
-    if scale == Scale::Full && per_record > BYTES_PER_RECORD {
-        findings.fail(format!(
-            "a record takes {per_record} bytes, over {BYTES_PER_RECORD}"
-        ));
+    let small = History::of_batches(BASELINE_RECORDS);
+    let baseline = Box::pin(start(bench, &seed, small, &generate, findings)).await?;
+    let history = History::of_batches(records);
+    if scale == Scale::Full {
+        let singles = Box::pin(start(bench, &seed, SINGLES, &generate, findings)).await?;
+        SINGLES.check_memory(&singles.node, &baseline.node, findings)?;
+    }
+    let large = Box::pin(start(bench, &seed, history, &generate, findings)).await?;
+    if scale == Scale::Full {
+        history.check_memory(&large.node, &baseline.node, findings)?;
     }
     let admin = seed.admin.at(large.node.api()?);
     let retained = findings.step("metrics", retained_jobs(&admin).await);
@@ -113,6 +120,37 @@ async fn run(
     Ok(())
 }
 
+/// What the generator writes, and the RSS that it may take.
+#[derive(Clone, Copy)]
+struct History {
+    shape: &'static str,
+    records: u64,
+    bytes_per_record: u64,
+}
+
+impl History {
+    /// Nine in ten of its records are rows.
+    fn of_batches(records: u64) -> Self {
+        Self {
+            shape: "batches",
+            records,
+            bytes_per_record: SINGLES.bytes_per_record + BYTES_PER_ROW * 9 / 10,
+        }
+    }
+
+    fn check_memory(self, server: &Node, baseline: &Node, findings: &mut Findings) -> Result<()> {
+        let memory = server.process()?.resident_memory();
+        let added = memory.saturating_sub(baseline.process()?.resident_memory());
+        let bytes = added / (self.records - BASELINE_RECORDS);
+        let name = format!("RSS per record ({})", self.shape);
+        if bytes > self.bytes_per_record {
+            findings.fail(format!("{name} is over {} bytes", self.bytes_per_record));
+        }
+        findings.report(name, format!("{bytes} bytes"));
+        Ok(())
+    }
+}
+
 /// The first server of a cluster with a history.
 struct Server {
     node: Node,
@@ -124,18 +162,19 @@ struct Server {
 async fn start(
     bench: &Bench,
     seed: &Seed,
-    records: u64,
+    History { shape, records, .. }: History,
     generate: &impl AsyncFn(Vec<String>) -> Result<()>,
     findings: &mut Findings,
 ) -> Result<Server> {
     let member = Member::new().await?;
-    let data_dir = bench.file(&format!("history-{records}"));
+    let data_dir = bench.file(&format!("history-{shape}-{records}"));
     let started = Instant::now();
     let arguments = vec![
         seed.data_dir.display().to_string(),
         data_dir.display().to_string(),
         records.to_string(),
         member.address(),
+        shape.to_owned(),
     ];
     generate(arguments).await.context("the generator")?;
     let generated = started.elapsed();
@@ -158,7 +197,7 @@ async fn start(
     let startup = started.elapsed();
     let process = node.process()?;
     findings.report(
-        format!("{records} records, generated in {generated:.0?}"),
+        format!("{records} records ({shape}), generated in {generated:.0?}"),
         format!(
             "startup {startup:.1?} ({:.1?} of CPU), snapshot {} MiB, RSS {} MiB, peak {} MiB",
             Duration::from_millis(10 * process.cpu_ticks()),
