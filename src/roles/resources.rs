@@ -56,7 +56,7 @@ async fn report_disk(label: &'static str, path: PathBuf, stop: CancellationToken
         let mut path = path.clone();
         let measure = move || {
             // The cache is created on first use.
-            if label == "cache" && !path.exists() {
+            if label == "cache" && matches!(path.try_exists(), Ok(false)) {
                 path.pop();
             }
             DiskSpace::of(&path)
