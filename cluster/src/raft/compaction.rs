@@ -38,7 +38,7 @@ const RETRY: Duration = Duration::from_secs(5);
 const KEPT_AT_LEAST: Duration = Duration::from_secs(300);
 
 /// Takes a snapshot when the log has grown enough since the last one, or most of what that one holds is gone, and purges
-/// the log. Keeps nothing behind it while the disk is full: the log goes on in the space that this frees in its file.
+/// the log. On a full disk it purges every entry that the snapshot covers, so that new entries reuse their space.
 pub(super) async fn run(
     raft: Raft,
     states: watch::Receiver<Arc<State>>,
