@@ -17,6 +17,14 @@ fn sections() -> BTreeMap<String, &'static str> {
             "templates".to_owned(),
             include_str!("../../docs/templates.md"),
         ),
+        (
+            "expressions".to_owned(),
+            include_str!("../../docs/expressions.md"),
+        ),
+        (
+            "projects".to_owned(),
+            include_str!("../../docs/projects.md"),
+        ),
         ("outputs".to_owned(), include_str!("../../docs/outputs.md")),
         ("speech".to_owned(), include_str!("../../docs/speech.md")),
         ("voices".to_owned(), include_str!("../../docs/voices.md")),
