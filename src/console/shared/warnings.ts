@@ -24,6 +24,7 @@ export const WARNING_SEVERITIES = new Map<string, "warning" | "note">([
   ["path_outside_view_box", "warning"],
   ["uneven_stroke", "warning"],
   ["qr_unscannable", "warning"],
+  ["qr_malformed", "warning"],
   ["suspicious_unit", "warning"],
   ["field_without_effect", "warning"],
   ["loudness_not_reached", "warning"],

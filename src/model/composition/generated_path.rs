@@ -13,6 +13,8 @@ pub(super) const MAX_POINTS: usize = 5000;
 const MAX_DISTANCE: f64 = 10_000.0;
 /// The quiet zone of a QR code, in modules.
 pub(crate) const QR_MARGIN: i32 = 4;
+/// The ECI assignment number of UTF-8. Without an ECI, scanners guess the encoding.
+const UTF8_ECI: u32 = 26;
 /// The longer side in pixels if both are `"auto"`, as of a primitive.
 const NATURAL_SIDE: f64 = 100.0;
 
@@ -138,9 +140,13 @@ pub(super) fn polyline(points: &[Vertex], view_box: Option<[f64; 4]>) -> Generat
 
 /// The dark modules of a QR code. The unit square and the path's bounds include the quiet zone.
 pub(super) fn qr_code(content: &str) -> Result<GeneratedPath, DataTooLong> {
+    let mut segments = QrSegment::make_segments(content);
+    if !content.is_ascii() {
+        segments.insert(0, QrSegment::make_eci(UTF8_ECI));
+    }
     let boosts_level = false;
     let code = QrCode::encode_segments_advanced(
-        &QrSegment::make_segments(content),
+        &segments,
         QrCodeEcc::Medium,
         Version::MIN,
         Version::MAX,

@@ -134,8 +134,11 @@ warning_codes! {
             cause: "A stretched `view_box` makes a stroke wider in one direction",
             remedy: "Use `shape`, or give the box and `view_box` one aspect ratio";
         QrUnscannable = "qr_unscannable", Warning,
-            cause: "A [QR code](elements/shape.md#qr-codes) is too light or too small, or its corners are cut off",
-            remedy: "Use a dark `fill`, enlarge it or shorten its text, or reduce `border_radius`";
+            cause: "A [QR code](elements/shape.md#qr-codes) is too light, too small, cut off or covered",
+            remedy: "Use a dark `fill`, enlarge or move it, shorten its text, or reduce `border_radius`";
+        QrMalformed = "qr_malformed", Warning,
+            cause: "The link or Wi-Fi, contact or email record in a [QR code](elements/shape.md#qr-codes) is malformed; it is encoded as given",
+            remedy: "Apply the `trim` filter to a link, or `qr_escape` to the values of a record";
         SuspiciousUnit = "suspicious_unit", Warning,
             cause: "A factor in a percent field (`opacity: 0.8`), a fraction in a pixel field (`x: 0.5`), or pixels in an em or fraction field (`stroke_width: 3`, `gap: 8`); the value is used as given",
             remedy: "Use the value that the message suggests";

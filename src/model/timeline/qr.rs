@@ -1,5 +1,10 @@
 //! Finds QR codes that scanners are unlikely to read.
 
+mod content;
+mod obstruction;
+#[cfg(test)]
+mod tests;
+
 use super::Timeline;
 use super::slips::Known;
 use super::visibility::evenly;
@@ -16,24 +21,52 @@ const RECOMMENDED_MODULE_PIXELS: f64 = 4.0;
 /// The least difference in luma between the modules and their white background, 0 to 1.
 const MIN_CONTRAST: f64 = 0.4;
 
-/// `known` is by element index.
-pub(super) fn warnings(timeline: &Timeline, known: &[Known]) -> Vec<Warning> {
+/// `known` is by element index. `budget` limits the elements times frames that are searched for covers.
+pub(super) fn warnings(timeline: &Timeline, known: &[Known], mut budget: usize) -> Vec<Warning> {
+    let mut warnings = Vec::new();
     let elements = timeline.composition.elements.iter();
-    elements
-        .filter(|one| one.is_visible() && known[one.index].bounds && known[one.index].time)
-        .filter_map(|element| warning(timeline, element))
-        .collect()
+    for element in elements.filter(|one| one.is_visible()) {
+        let ElementKind::Shape(shape) = &element.kind else {
+            continue;
+        };
+        if let Some(message) = shape.qr.as_deref().and_then(content::fault) {
+            let path = format!("{}.qr", element.path());
+            warnings.push(Warning::of(path, WarningCode::QrMalformed, message));
+        }
+        if let Some(modules) = shape.path_fit.and_then(|fit| fit.qr_modules)
+            && known[element.index].bounds
+            && known[element.index].time
+        {
+            warnings.extend(unscannable(
+                timeline,
+                element,
+                modules.into(),
+                known,
+                &mut budget,
+            ));
+        }
+    }
+    warnings
 }
 
-fn warning(timeline: &Timeline, element: &Element) -> Option<Warning> {
-    let ElementKind::Shape(shape) = &element.kind else {
-        return None;
-    };
-    let modules = f64::from(shape.path_fit?.qr_modules?);
+fn unscannable(
+    timeline: &Timeline,
+    element: &Element,
+    modules: f64,
+    known: &[Known],
+    budget: &mut usize,
+) -> Option<Warning> {
     let samples = evenly(timeline.frames_of_element(element)?, SAMPLES).filter_map(|frame| {
         let at = timeline.time_of(frame);
         let layer = timeline.unclipped_layer(element, at)?;
-        Some(fault(&layer, modules, output_scale(timeline, element, at)?))
+        let own = fault(&layer, modules, output_scale(timeline, element, at)?);
+        Some(own.or_else(|| {
+            let grid = obstruction::Grid::of(timeline, element, modules, at)?;
+            grid.cut_off().or_else(|| {
+                *budget = budget.checked_sub(known.len())?;
+                grid.covered(obstruction::covers(timeline, element, known, at))
+            })
+        }))
     });
     let faults: Vec<String> = samples.collect::<Option<_>>()?;
     let message = format!(

@@ -531,7 +531,7 @@ impl Survey<'_, '_> {
 }
 
 /// A rectangle of the canvas that the layer covers opaquely.
-fn solid(layer: &Layer, known: Known) -> Option<Edges> {
+pub(super) fn solid(layer: &Layer, known: Known) -> Option<Edges> {
     let decoration = layer.decoration.unwrap_or(Decoration::NONE);
     let is_plain = known.time
         && known.bounds

@@ -1,0 +1,49 @@
+//! Finds links and records that a scanner decodes, but cannot use.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+use url::Url;
+
+/// The `KEY:value;` fields of a record. A backslash escapes punctuation.
+static FIELDS: LazyLock<Option<Regex>> =
+    LazyLock::new(|| Regex::new(r"^(?:[A-Z][A-Z0-9-]*:(?:[^\\;]|\\[[:punct:]])*;)+;?$").ok());
+
+/// What is wrong with a code's text, with the remedy. It quotes nothing, because the text may hold a password.
+pub(super) fn fault(text: &str) -> Option<&'static str> {
+    let (scheme, rest) = text.trim().split_once(':')?;
+    match scheme.to_ascii_lowercase().as_str() {
+        "http" | "https" | "mailto"
+            if text.contains(|c: char| c.is_whitespace() || c.is_control()) =>
+        {
+            Some(
+                "the QR code's link contains white space or a control character; apply the trim filter, or write a space as %20",
+            )
+        }
+        "http" | "https" if !has_host(text, rest) => Some(
+            "the QR code's link has no valid host; check for an empty value or a repeated https://",
+        ),
+        // After a space, it is prose such as "WiFi: ask at the bar".
+        "wifi" | "mecard" | "matmsg"
+            if !rest.starts_with(' ') && !FIELDS.as_ref()?.is_match(rest) =>
+        {
+            Some(
+                "the QR code's text is not a list of KEY:value; fields; put a backslash before each semicolon and backslash \
+             in a value, as the qr_escape filter does",
+            )
+        }
+        "wifi" if rest.starts_with("S:;") || rest.contains(";S:;") => {
+            Some("the QR code's network name is empty; give the field S a value")
+        }
+        _ => None,
+    }
+}
+
+/// `rest` follows the scheme's colon. The URL parser alone would take the path of `https:///a` for the host.
+fn has_host(link: &str, rest: &str) -> bool {
+    let authority = rest
+        .strip_prefix("//")
+        .and_then(|rest| rest.split(['/', '?', '#']).next());
+    authority.is_some_and(|authority| !authority.is_empty() && !authority.ends_with(':'))
+        && Url::parse(link).is_ok()
+}
