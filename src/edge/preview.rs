@@ -188,6 +188,7 @@ pub(super) async fn respond(
         expanded,
         with_layout,
         is_proof,
+        output_scale,
     } = match judged {
         Judged::Findings { mut findings, cost } => {
             // Not an error: clients preview only what is valid, and previews use no quota.
@@ -229,6 +230,7 @@ pub(super) async fn respond(
         composition,
         with_layout,
         is_proof,
+        output_scale: Some(output_scale),
         assets,
         at,
         is_spread,
@@ -407,6 +409,8 @@ pub(super) struct Drawing {
     expanded: Expanded,
     with_layout: bool,
     is_proof: bool,
+    /// The requested `render_scale`. A proof or a `width` reduces that of `composition`.
+    output_scale: f64,
 }
 
 enum Frames {
@@ -488,6 +492,7 @@ pub(super) fn judge(
         Some(one) => vec![moment(&one, "at")?],
     };
     let mut at = sheet.map_or(Frames::At(at), Frames::Spread);
+    let output_scale = composition.render_scale;
     if is_proof {
         let longer_side = f64::from(composition.width.max(composition.height));
         composition.render_scale = (PROOF_SIDE / longer_side).clamp(0.1, composition.render_scale);
@@ -506,6 +511,7 @@ pub(super) fn judge(
         expanded,
         with_layout,
         is_proof,
+        output_scale,
     })))
 }
 

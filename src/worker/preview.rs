@@ -43,6 +43,8 @@ pub(super) fn preview(
         // As a film with the same pixels: the output's own moment is not the one that is asked for.
         order.composition.output_format = Container::Gif;
     }
+    let drawn_scale = order.composition.render_scale;
+    order.composition.render_scale = order.output_scale.unwrap_or(drawn_scale);
     let limits = (order.max_duration, order.max_render_pixels);
     let mut known = resolve(
         tools,
@@ -53,6 +55,7 @@ pub(super) fn preview(
         (&order.out, true),
         run,
     )?;
+    known.timeline.composition.render_scale = drawn_scale;
     if order.is_proof {
         let damaged = proof::decode_images(tools, &known, run)?;
         known.warnings.extend(damaged);

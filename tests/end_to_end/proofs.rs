@@ -104,6 +104,18 @@ async fn a_truncated_image_is_found_outside_the_frame() -> Result<()> {
 }
 
 #[tokio::test]
+async fn warnings_are_those_of_the_full_size() -> Result<()> {
+    let turn = shared_turn().await?;
+    let template = json!({"variables": {"width": {"type": "number"}}, "width": "{{width}}", "height": 1080,
+        "elements": [{"type": "shape", "qr": "a", "width": 150, "duration": 1}]});
+    write(&turn, &template, &json!([{"width": 1920}, {"width": 1921}]))?;
+    expect(&turn, BATCH, 0, "1 with warnings").await?;
+    let page = fs::read_to_string(turn.bench.file("proofs/index.html"))?;
+    assert!(page.contains("padded_to_even") && !page.contains("qr_unscannable"));
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_proof_has_its_rows_frame_and_values() -> Result<()> {
     let turn = shared_turn().await?;
     let scenes = ["#f00", "{{color}}", "#00f"].map(|color| {

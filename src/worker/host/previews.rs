@@ -156,6 +156,7 @@ impl Previews {
             with_checkerboard: request.with_checkerboard,
             with_layout: request.with_layout,
             is_proof: request.is_proof,
+            output_scale: request.output_scale,
             placeholders: request.placeholders,
             frames_done: 0,
             out: dirs.output.clone(),
