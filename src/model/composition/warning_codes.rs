@@ -113,7 +113,7 @@ warning_codes! {
             cause: "The clip ends more than 0.25 s before its `duration`",
             remedy: "Shorten `duration`, or set `loop` or `hold`";
         AudioCutOff = "audio_cut_off", Warning,
-            cause: "A scene, or the output's last visual element, ends before a voice-over does. Audio counts as a voice-over if it has `speech`, or if others duck under it. In a scene, or while a visual element lasts until `\"end\"`, so does audio with neither a fade-out nor a low `volume`",
+            cause: "A scene, or the output's last visual element, ends before a voice-over does. Audio counts as a voice-over if it has `speech`, or if others duck under it. In a scene, or while a visual element lasts until `\"end\"` or has `hold` without a `duration`, so does audio with neither a fade-out nor a low `volume`",
             remedy: "Remove the scene's `duration`, or set the composition's `duration` to `{\"until\": ID}`";
         AudioMuted = "audio_muted", Warning,
             cause: "Audio is muted where `speed` changes or is outside 0.25 to 4",

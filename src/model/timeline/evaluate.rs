@@ -265,6 +265,15 @@ impl Timeline {
                 source: source()?.digest,
                 frame: self.source_frame(element, video, at)?,
             },
+            ElementKind::Image(image)
+                if image.plays_once == Some(true) && source()?.info.moves() =>
+            {
+                let frames = &source()?.info.video.as_ref()?.frames;
+                Content::Video {
+                    source: source()?.digest,
+                    frame: frames.nearest(at - element.common().time)?,
+                }
+            }
             ElementKind::Image(_) => picture(source()?, at - element.common().time)?,
             ElementKind::Text(_) => {
                 let Written { style, lines, .. } = self.written(element, at)?;

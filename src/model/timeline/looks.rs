@@ -224,6 +224,7 @@ fn keep_seeding_fields(value: &mut Value, name: &str) {
         "flex",
         "may_be_image",
         "hold",
+        "plays_once",
         "handles",
         "transcript_source",
         "language",

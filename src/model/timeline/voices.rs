@@ -16,14 +16,17 @@ impl Timeline {
     }
 
     /// The audio elements that are probably meant to play to their end: speech, those that other audio ducks under, and those with
-    /// no sign of being music in a scene or beside a visual that lasts until `"end"`.
+    /// no sign of being music in a scene or beside a visual that lasts or holds until the end.
     pub(super) fn leading_audio(&self) -> Vec<usize> {
         let composition = &self.composition;
         let has_duration = composition.duration.is_some() || composition.relative_end.is_some();
         let visible = || composition.elements.iter().filter(|one| one.is_visible());
         let is_open = |one: &Element| one.common().relative_duration == Some(RelativeDuration::End);
-        let has_open_visual = visible()
-            .any(|one| one.common().parent.is_none() && one.visual().is_some() && is_open(one));
+        let has_open_visual = visible().any(|one| {
+            one.common().parent.is_none()
+                && one.visual().is_some()
+                && (is_open(one) || one.has_open_hold())
+        });
         let triggers: Vec<&String> = visible()
             .filter_map(|one| one.clip()?.duck.as_ref())
             .flat_map(|duck| &duck.under)

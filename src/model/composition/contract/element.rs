@@ -59,6 +59,8 @@ object! {
         fit: Fit, or "\"contain\"" = Choice::<Fit>::NEW;
         /// With `fit: "contain"`, `blur` fills the rest of the box with a blurred copy.
         letterbox: Letterbox, or "\"none\"" = Choice::<Letterbox>::NEW;
+        /// The `hold` of the media element that it comes from: an animation stays on its last frame.
+        plays_once: bool, optional = Computed::<bool>(None);
     } including {
         /// When it is there.
         common: Common [Change::required("duration")];

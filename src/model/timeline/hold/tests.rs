@@ -72,6 +72,34 @@ fn a_scene_lasts_for_the_longer_of_clip_and_voice() {
 }
 
 #[test]
+fn a_voice_that_outlasts_a_top_level_hold_is_reported() {
+    for (fields, expected) in [
+        (json!({}), "audio_cut_off [1]"),
+        (json!({"volume": 20}), ""),
+        (json!({"out_point": 3}), ""),
+    ] {
+        check(
+            &json!({"elements": [held(json!({})), media("audio", fields)]}),
+            expected,
+        );
+    }
+}
+
+#[test]
+fn an_animated_image_holds_instead_of_looping() {
+    for (hold, expected) in [(true, 9), (false, 5)] {
+        let mut gif = video(16, 9, frames(0, 10, 10));
+        gif.container = "gif".into();
+        let body = json!({"elements": [media("media", json!({"duration": 3, "hold": hold}))]});
+        let timeline = timeline(&body, vec![gif]);
+        assert_eq!(shown(&timeline, 16), [5]);
+        assert_eq!(shown(&timeline, 76), [expected]);
+        let (request, _) = validate(&Json::new(body), &Limits::default()).unwrap();
+        assert!(timeline.is_of(request));
+    }
+}
+
+#[test]
 fn animations_span_the_hold() {
     let keys =
         json!([{"time": 0, "value": 0}, {"time": 2, "value": 50}, {"time": "100%", "value": 100}]);
