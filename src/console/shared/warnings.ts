@@ -12,6 +12,7 @@ export const WARNING_SEVERITIES = new Map<string, "warning" | "note">([
   ["element_after_end", "warning"],
   ["element_off_canvas", "warning"],
   ["element_hidden", "warning"],
+  ["mask_ends_early", "warning"],
   ["background_visible", "warning"],
   ["backdrop_uncovered", "warning"],
   ["text_off_canvas", "warning"],

@@ -100,6 +100,9 @@ warning_codes! {
         ElementHidden = "element_hidden", Warning,
             cause: "Opaque video, images or rectangles cover the element for its whole duration, it never overlaps its [mask](elements/masks.md), or its crop keyframes leave nothing",
             remedy: "Raise its `z_index`; see the [stacking order](elements/README.md#stacking-order)";
+        MaskEndsEarly = "mask_ends_early", Warning,
+            cause: "A [mask](elements/masks.md#timing) ends before its element, which is hidden from then on",
+            remedy: "Lengthen the mask, as with `hold`, or shorten the element";
         BackgroundVisible = "background_visible", Warning,
             cause: "Full-frame footage or scenes end, and leave the default background with at most their overlays and captions",
             remedy: "Lengthen the element or close the gap; set `background_color` if it is intended";
@@ -143,7 +146,7 @@ warning_codes! {
             cause: "A factor in a percent field (`opacity: 0.8`), a fraction in a pixel field (`x: 0.5`), or pixels in an em or fraction field (`stroke_width: 3`, `gap: 8`); the value is used as given",
             remedy: "Use the value that the message suggests";
         FieldWithoutEffect = "field_without_effect", Warning,
-            cause: "A stroke, border, shadow or text background field lacks a field that it depends on (as `border_color` needs `border_width`), a motion or a keyframe is outside its element's time, a first keyframe has an `easing`, a `localized` counter has its own separator, or keyframes, a backdrop filter, a blend mode or a waveform have no input",
+            cause: "A stroke, border, shadow or text background field lacks a field that it depends on (as `border_color` needs `border_width`), a motion or a keyframe is outside its element's time, a first keyframe has an `easing`, a `localized` counter has its own separator, an alpha mask is an opaque video, image or gradient, or keyframes, a backdrop filter, a blend mode or a waveform have no input",
             remedy: "Change the field that the message names";
         LoudnessNotReached = "loudness_not_reached", Warning,
             cause: "The audio cannot reach [`encoding.loudness`](outputs.md#loudness)",

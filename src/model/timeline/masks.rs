@@ -1,5 +1,7 @@
 //! Masked elements: their node in a frame, and the holds of their masks.
 
+pub(super) mod lints;
+
 use std::collections::BTreeMap;
 use std::ops::Range;
 

@@ -90,6 +90,7 @@ impl Timeline {
         warnings.extend(measured.filter_map(|element| self.shrunk_text(element)));
         warnings.extend(visible().filter_map(|element| self.uneven_stroke(element)));
         warnings.extend(super::qr::warnings(self, known, budget));
+        warnings.extend(super::masks::lints::warnings(self, known));
         warnings.extend(super::flex::clipping::warnings(self, known));
         warnings.extend(self.overflow_warnings(known));
         let mut contrast = super::contrast::Survey::new(self, known);

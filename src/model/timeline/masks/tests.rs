@@ -7,6 +7,7 @@ use crate::composition::{Json, Limits, Outline, validate};
 use crate::scene::{Evaluated, Scene};
 use crate::timeline::layout_warnings;
 use crate::timeline::testing::{Lines, frames, try_resolve, video};
+use crate::timeline::warning_tests::check;
 
 fn with(mut object: Value, fields: &Value) -> Value {
     for (name, value) in fields.as_object().unwrap() {
@@ -207,7 +208,10 @@ fn warnings_know_what_a_mask_shows() {
             pair(&inverted, &json!({"x": -900})),
             "elements[1] element_off_canvas",
         ),
-        (json!({"elements": [masked, short_mask]}), ""),
+        (
+            json!({"elements": [masked, short_mask]}),
+            "elements[0].mask field_without_effect, elements[0].mask mask_ends_early",
+        ),
         (
             json!({"elements": [shape(&inverted)]}),
             "elements[0].mask_mode field_without_effect",
@@ -225,6 +229,44 @@ fn warnings_know_what_a_mask_shows() {
                 .map(|one| format!("{} {}", one.path, one.code)),
         );
         assert_eq!(found.join(", "), expected, "{body}");
+    }
+}
+
+#[test]
+fn opaque_mattes_and_short_reveals_are_reported() {
+    let opaque = "field_without_effect [0].mask";
+    let early = "mask_ends_early [0].mask 30..60";
+    let exit = json!([{"type": "fade", "reversed": true}]);
+    let short = json!({"duration": 1});
+    for (mode, mask, expected) in [
+        ("alpha", clip(&json!({"duration": 2})), opaque),
+        ("alpha_inverted", clip(&json!({"duration": 2})), opaque),
+        ("alpha", clip(&json!({"type": "image", "duration": 2})), ""),
+        (
+            "alpha",
+            shape(&json!({"fill": "linear-gradient(black, white)"})),
+            opaque,
+        ),
+        (
+            "alpha",
+            shape(&json!({"fill": "linear-gradient(transparent, white)"})),
+            "",
+        ),
+        ("luminance", clip(&short), early),
+        (
+            "luminance",
+            clip(&json!({"out_point": 1, "hold": true})),
+            "",
+        ),
+        ("luminance_inverted", clip(&short), ""),
+        ("alpha", shape(&short), early),
+        ("alpha", shape(&json!({"duration": 1, "motion": exit})), ""),
+    ] {
+        let element = shape(&json!({"mask": "m", "mask_mode": mode}));
+        check(
+            &json!({"elements": [element, with(mask, &json!({"id": "m"}))]}),
+            expected,
+        );
     }
 }
 
