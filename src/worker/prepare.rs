@@ -54,6 +54,11 @@ impl TextMeasure for Counted<'_> {
         self.1.advance(1);
         self.0.baseline(style, width)
     }
+
+    fn overshoot(&self, style: &TextStyle, width: f64) -> f64 {
+        self.1.advance(1);
+        self.0.overshoot(style, width)
+    }
 }
 
 /// Probes the sources of a composition and resolves it. `limits`: of its length, and of frames times pixels. A preview

@@ -49,6 +49,26 @@ fn a_right_to_left_line_opens_with_its_first_word_at_the_right_edge() {
 }
 
 #[test]
+fn an_automatic_height_cuts_off_no_glyph() {
+    let ink_height = |element: Value| {
+        let [_, top, _, bottom] = frame(&canvas(&[element]), 0).ink();
+        bottom - top
+    };
+    for fields in [
+        json!({"text": "علي"}),
+        json!({"text": "Ẫg", "leading": 0.9}),
+        json!({"text": "gy", "stroke_color": "red", "stroke_width": 0.3}),
+    ] {
+        let line = with(ticker(&fields), &json!({"font_size": 40, "width": 200}));
+        let whole = ink_height(with(line.clone(), &json!({"height": 100})));
+        for element in [json!({"type": "box", "elements": [line]}), line] {
+            // A baseline is rounded to a whole pixel.
+            assert!(ink_height(element).abs_diff(whole) <= 1, "{fields}");
+        }
+    }
+}
+
+#[test]
 fn an_automatic_direction_follows_the_text() {
     for (text, direction, speed) in [
         ("• 24 أخبار BBC", "auto", -30),

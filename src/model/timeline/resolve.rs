@@ -92,6 +92,11 @@ pub trait TextMeasure {
     fn baseline(&self, style: &TextStyle, _width: f64) -> f64 {
         style.font_size * (style.leading / 2.0 + 0.3)
     }
+
+    /// Pixels by which glyphs and their outline extend above or below the lines, whichever is more. The default is 0.
+    fn overshoot(&self, _style: &TextStyle, _width: f64) -> f64 {
+        0.0
+    }
 }
 
 /// Why a composition and its sources don't fit together; a render failure of API.md §4.

@@ -232,6 +232,10 @@ pub(super) fn reserve_margins(
     // The line height has room for an outline.
     let outline = style.outline().unwrap_or(0.0) / 2.0 * style.font_size;
     (style.x_inset, style.y_inset) = (x.max(outline), y);
+    if style.marquee.is_some() {
+        // It is clipped to its box. Whole pixels keep the line where it is.
+        style.y_inset = y.max(measure.overshoot(style, width).ceil());
+    }
 }
 
 /// The width of a box that fits `lines` with their insets.

@@ -8,6 +8,7 @@ mod fonts;
 mod glyph_cache;
 mod layout;
 mod lines;
+mod overshoot;
 mod paint;
 mod parts;
 mod raster;
@@ -304,6 +305,13 @@ impl TextMeasure for TextEngine {
     fn baseline(&self, style: &TextStyle, width: f64) -> f64 {
         let State { fonts, plans, .. } = &mut *self.state();
         layout::lay_out(fonts, plans, style, width).baseline
+    }
+
+    fn overshoot(&self, style: &TextStyle, width: f64) -> f64 {
+        let State { fonts, plans, .. } = &mut *self.state();
+        let block = layout::lay_out(fonts, plans, style, width);
+        let outline = style.outline().unwrap_or(0.0) / 2.0 * style.font_size;
+        overshoot::of(fonts, &block).map_or(0.0, |pixels| (pixels + outline).max(0.0))
     }
 }
 
