@@ -8,6 +8,7 @@ use icu_locale_core::langid;
 use icu_normalizer::ComposingNormalizerBorrowed;
 use unicode_segmentation::UnicodeSegmentation as _;
 
+use super::locale::parse_locale;
 use super::{StyledWord, TextStyle, TextTransform, Word};
 
 /// A text as it is written while words of it are marked.
@@ -25,7 +26,7 @@ impl TextStyle {
     /// What is written, and where the words of `word_animation` lie in it.
     pub fn caption(&self) -> Caption<'_> {
         let mut caption = self.untransformed_caption();
-        if let Some(text) = self.text_transform.apply(&caption.text, &mut caption.words) {
+        if let Some(text) = self.convert_case(&caption.text, &mut caption.words) {
             caption.text = text.into();
         }
         caption
@@ -42,7 +43,7 @@ impl TextStyle {
         } else {
             find_styled(&text, &self.words)
         };
-        self.text_transform.apply(&text, &mut ranges);
+        self.convert_case(&text, &mut ranges);
         ranges
     }
 
@@ -83,20 +84,27 @@ impl TextStyle {
             is_own_text: false,
         }
     }
-}
 
-impl TextTransform {
     /// Converts `text`, if at all, and moves its byte `ranges` along: a character's length may change.
-    fn apply(self, text: &str, ranges: &mut [Range<usize>]) -> Option<String> {
-        let convert: fn(&str) -> String = match self {
-            Self::None => return None,
-            // The Greek rules drop the accents of Greek capitals, and equal the default for all other letters.
-            Self::Uppercase => |text| {
-                CaseMapper::new()
-                    .uppercase_to_string(text, &langid!("el"))
-                    .into_owned()
-            },
-            Self::Lowercase => str::to_lowercase,
+    fn convert_case(&self, text: &str, ranges: &mut [Range<usize>]) -> Option<String> {
+        if self.text_transform == TextTransform::None {
+            return None;
+        }
+        let locale = self.case_locale.as_deref().and_then(parse_locale);
+        let mapper = CaseMapper::new();
+        // The Greek rules drop the accents of Greek capitals, and equal the default for all other letters.
+        let upper = |text: &str| {
+            mapper
+                .uppercase_to_string(text, &langid!("el"))
+                .into_owned()
+        };
+        let convert = |text: &str| match (self.text_transform, &locale) {
+            (TextTransform::Uppercase, Some(locale)) => {
+                upper(&mapper.uppercase_to_string(text, &locale.id))
+            }
+            (TextTransform::Uppercase, None) => upper(text),
+            (_, Some(locale)) => mapper.lowercase_to_string(text, &locale.id).into_owned(),
+            (_, None) => text.to_lowercase(),
         };
         // The form of a letter depends on its neighbours; the number of graphemes that it becomes does not.
         let converted = convert(text);

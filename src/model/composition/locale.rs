@@ -17,6 +17,11 @@ pub(crate) fn parse_locale(tag: &str) -> Option<Locale> {
     Some(locale)
 }
 
+/// Whether a language converts case in its own way. Greek is absent, because its rules apply in every locale.
+pub(crate) fn has_case_rules(locale: &Locale) -> bool {
+    matches!(locale.id.language.as_str(), "az" | "hy" | "lt" | "tr")
+}
+
 /// The message for a `tag` that [`parse_locale`] rejects.
 pub(crate) fn invalid_locale(tag: &str) -> String {
     format!("must be a BCP 47 tag such as \"de-DE\", not \"{tag:.MAX_LOCALE_BYTES$}\"")

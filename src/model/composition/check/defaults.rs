@@ -8,11 +8,12 @@ use serde_json::{Value, json};
 use crate::composition::contract::text_defaults::InheritedStyle;
 use crate::composition::fields::object::{Part as _, read};
 use crate::composition::fields::report::{Report, element_at};
+use crate::composition::locale::{has_case_rules, parse_locale};
 use crate::composition::time::MediaTime;
 use crate::composition::timing_order::extending;
 use crate::composition::{
     Audio, Composition, Element, ElementKind, Fill, Fit, Length, Limits, PageBreaks, Primitive,
-    RelativeDuration, RelativeEnd, Rgba, SceneElement, Shape, Size, Text, Visual,
+    RelativeDuration, RelativeEnd, Rgba, SceneElement, Shape, Size, Text, TextTransform, Visual,
 };
 
 /// A scene with every field at its default.
@@ -25,6 +26,8 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
     // The latest visible scene of each list.
     let mut previous = BTreeMap::new();
     let canvas = (composition.width, composition.height);
+    let locale = composition.locale.as_deref().and_then(parse_locale);
+    let case_locale = locale.filter(has_case_rules);
     for index in 0..composition.elements.len() {
         let element = &composition.elements[index];
         let is_hidden = composition
@@ -76,6 +79,9 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                 }
                 if let Some(counter) = style.counter.as_mut().filter(|counter| counter.localized) {
                     counter.locale.clone_from(&composition.locale);
+                }
+                if style.text_transform != TextTransform::None {
+                    style.case_locale = case_locale.as_ref().map(ToString::to_string);
                 }
                 of_text(text, fields, canvas);
                 inherit(text, fields, inherited);

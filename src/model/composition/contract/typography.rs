@@ -127,7 +127,7 @@ object! {
         text_fit: TextFit, or "\"none\"" = Choice::<TextFit>::NEW;
         /// Smallest font size for `text_fit`, in pixels, greater than 0 and at most 8192.
         min_font_size: f64, or "8" = FONT_SIZE;
-        /// Case conversion.
+        /// Case conversion, by the rules of the composition's `locale`.
         text_transform: TextTransform, or "\"none\"" = Choice::<TextTransform>::NEW;
         /// Seconds to skip at the start of the `captions_url` file. Not allowed with `follow`.
         in_point: MediaTime, or "0" = Seconds::MOMENT;
@@ -153,6 +153,8 @@ object! {
         has_spans: bool, implied = Computed(Some(false));
         /// Repeats the text in one line that scrolls through the element's box, as a ticker.
         marquee: Marquee, optional = Nested::<Marquee>::NEW;
+        /// The composition's `locale`, if that affects `text_transform`.
+        case_locale: String, optional = Computed::<String>(None);
     }
 
     /// Word-by-word (karaoke) caption animation.

@@ -1,10 +1,11 @@
 //! The locale of an expansion.
 
+use icu_locale_core::Locale;
 use serde_json::Value;
 
 use super::Expansion;
 use crate::composition::ViolationCode;
-use crate::composition::locale::{DEFAULT_LOCALE, invalid_locale, parse_locale};
+use crate::composition::locale::{DEFAULT_LOCALE, has_case_rules, invalid_locale, parse_locale};
 use crate::template::fields::wrong_type;
 use crate::template::placeholders::Place;
 
@@ -28,17 +29,19 @@ impl Expansion<'_> {
         }
     }
 
-    /// Passes the locale on to counters. Other compositions omit it, because older nodes reject the field.
+    /// Passes the locale on to counters and case conversion. Other compositions omit it, because older nodes reject the field.
     pub(super) fn write_locale(&self, composition: &mut Value) {
-        if self.locale != DEFAULT_LOCALE && has_localized_counter(composition) {
+        if self.locale != DEFAULT_LOCALE && depends_on(&self.locale, composition) {
             composition["locale"] = self.locale.to_string().into();
         }
     }
 }
 
-fn has_localized_counter(container: &Value) -> bool {
+fn depends_on(locale: &Locale, container: &Value) -> bool {
     let mut elements = container["elements"].as_array().into_iter().flatten();
-    container["counter"]["localized"] == true || elements.any(has_localized_counter)
+    container["counter"]["localized"] == true
+        || container["text_transform"].is_string() && has_case_rules(locale)
+        || elements.any(|element| depends_on(locale, element))
 }
 
 #[cfg(test)]
@@ -57,8 +60,12 @@ mod tests {
             let ElementKind::Text(text) = element.kind else {
                 return None;
             };
-            let number = text.style.counter.map(|counter| counter.text(1.0));
-            number.or(text.style.text)
+            let written = text.style.caption().text.into_owned();
+            Some(
+                text.style
+                    .counter
+                    .map_or(written, |counter| counter.text(1.0)),
+            )
         });
         texts.collect()
     }
@@ -106,6 +113,20 @@ mod tests {
     fn an_expansion_without_a_localized_counter_has_no_locale() {
         let request = json!({"locale": "de", "variables": {}});
         assert_eq!(expand(&request, &json!({})), Ok(json!({})));
+    }
+
+    #[test]
+    fn case_conversion_follows_the_locale() {
+        for (locale, transform, text, expected) in [
+            ("tr-TR", "uppercase", "izmir ılık", "İZMİR ILIK"),
+            ("tr-TR", "lowercase", "İZMİR ILIK", "izmir ılık"),
+            ("az", "uppercase", "iki Αθήνα", "İKİ ΑΘΗΝΑ"),
+            ("de-DE", "uppercase", "izmir", "IZMIR"),
+        ] {
+            let request = json!({"locale": locale, "variables": {}, "elements": [{"type": "box", "elements": [
+                {"type": "text", "text": text, "text_transform": transform}]}]});
+            assert_eq!(texts(&request, &json!({})), [expected]);
+        }
     }
 
     #[test]
