@@ -151,6 +151,24 @@ fn the_ticker_defaults_to_the_headlines() {
 }
 
 #[test]
+fn news_decodes_the_html_of_a_feed() {
+    let story = json!({"topic": "Q&amp;A", "headline": "<b>Mayor&#8217;s</b>"});
+    let texts = shown("news", &json!({"title": "A&amp;B", "stories": [story]}));
+    assert_eq!(texts, "|A&B|•\u{2003}Mayor’s|Q&A|Mayor’s|");
+}
+
+#[test]
+fn a_headline_lasts_for_its_reading_time_in_any_script() {
+    for (headline, seconds) in [
+        ("Wildflowers return to the valley", 4.1),
+        ("政府は来年度の予算案を閣議で決定した", 5.6),
+    ] {
+        let values = json!({"title": "T", "stories": [{"headline": headline}]});
+        assert_eq!(fields("news", &values, "duration")[0], seconds);
+    }
+}
+
+#[test]
 fn text_or_its_background_follows_the_brand_color() {
     for (brand, ink, paper) in [
         ("#ffd400", "#000000", "#0a101c"),
