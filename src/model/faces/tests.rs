@@ -207,6 +207,46 @@ fn the_camera_holds_on_one_person() {
 }
 
 #[test]
+fn a_larger_face_that_crosses_the_frame_is_never_the_subject() {
+    const ASPECT: f64 = 16.0 / 9.0;
+    let subject = face(0.25, 0.2);
+    // The passer-by enters at `edge` at the time `start`, and hides the subject within `reach`.
+    let check = |height: f64, edge: f64, start: f64, reach: f64| {
+        let detect = |sample: i32| {
+            let progress = (f64::from(sample) / 5.0 - start) / 1.5;
+            let x = (edge - progress).abs();
+            if !(0.0..1.0).contains(&progress) {
+                vec![subject]
+            } else if (x - subject.centre[0]).abs() < reach {
+                vec![face(x, height)]
+            } else {
+                vec![face(x, height), subject]
+            }
+        };
+        for length in [15, 30] {
+            let samples = Vec::from_iter((0..length).map(detect));
+            let chosen = tracks::subject(&tracks::people(&samples, ASPECT), samples.len(), ASPECT);
+            let mut followed = Vec::from_iter(chosen.into_iter().flatten());
+            followed.dedup();
+            assert_eq!(
+                followed,
+                [subject],
+                "{height} {edge} {start} {reach} {length}"
+            );
+        }
+    };
+    for height in [0.25, 0.3, 0.45] {
+        for edge in [0.0, 1.0] {
+            for start in [0.61, 0.67, 0.74] {
+                for reach in [0.0, 0.1, 0.2] {
+                    check(height, edge, start, reach);
+                }
+            }
+        }
+    }
+}
+
+#[test]
 fn the_camera_moves_smoothly_and_jumps_only_at_cuts() {
     let x = |n: f64| {
         if n < 600.0 {

@@ -26,6 +26,16 @@ const MAX_OVERLAP: usize = 2 * SECOND;
 const MAX_SHIFT: f64 = 1.0;
 /// Samples by which the detector may lose a face before that reaches an edge.
 pub(super) const LEAD: f64 = 2.0;
+/// The distance in face heights, plus the relative change of height, within which a face has stayed in its position.
+const MAX_DRIFT: f64 = 0.3;
+/// Samples in which a walking person may be in one position.
+const MAX_DWELL: usize = 3;
+/// Samples for which a passer-by may hide a face.
+const MAX_HIDDEN: usize = 2 * SECOND;
+/// Samples within which a passer-by crosses the frame.
+const MAX_CROSSING: usize = 3 * SECOND;
+/// The prominence of a passer-by, relative to that of someone who stays for as long.
+const PASSING_WEIGHT: f64 = 0.25;
 
 /// One person: indices of samples, in order, with the face in each.
 pub(super) type Track = Vec<(usize, Face)>;
@@ -33,9 +43,14 @@ pub(super) type Track = Vec<(usize, Face)>;
 /// The people in the `samples` of a shot, the most prominent first. `aspect` is the frame's width over its height.
 pub(super) fn people(samples: &[Vec<Face>], aspect: f64) -> Vec<Track> {
     let weight = |track: &Track| {
+        let factor = if is_passing(track) {
+            PASSING_WEIGHT
+        } else {
+            1.0
+        };
         track
             .iter()
-            .map(|(_, face)| face.size[1] * face.score)
+            .map(|(_, face)| factor * face.size[1] * face.score)
             .sum::<f64>()
     };
     let mut tracks = link(samples, aspect);
@@ -45,6 +60,22 @@ pub(super) fn people(samples: &[Vec<Face>], aspect: f64) -> Vec<Track> {
     });
     tracks.sort_by(|one, other| weight(other).total_cmp(&weight(one)));
     tracks
+}
+
+/// Whether someone enters the frame on one side, and soon leaves it on the other.
+fn is_passing(track: &Track) -> bool {
+    let ([first, _, later, ..], [.., earlier, _, last]) = (&track[..], &track[..]) else {
+        return false;
+    };
+    let ends = [
+        extrapolated(later, first, first.0 as f64 - LEAD),
+        extrapolated(earlier, last, last.0 as f64 + LEAD),
+    ];
+    last.0 - first.0 < MAX_CROSSING
+        && ends.iter().any(|end| end.centre[0] < end.size[0] / 2.0)
+        && ends
+            .iter()
+            .any(|end| end.centre[0] > 1.0 - end.size[0] / 2.0)
 }
 
 /// The face to follow in each sample of a shot that has `length` of them.
@@ -57,7 +88,7 @@ pub(super) fn subject(people: &[Track], length: usize, aspect: f64) -> Vec<Optio
             .iter()
             .filter(|(index, _)| chosen[*index].is_some())
             .count();
-        let is_bystander = together * 10 > track.len();
+        let is_bystander = together * 10 > track.len() || is_passing(track);
         let overlaps_briefly = together <= MAX_OVERLAP.min(track.len() / 2);
         for gap in gaps(&chosen) {
             let [first, end] =
@@ -154,8 +185,67 @@ fn moves_on(from: &(usize, Face), to: &(usize, Face), samples: &[Vec<Face>], asp
     faces.any(|face| distance(face, &expected, aspect) < tolerance)
 }
 
+/// Tells a face that passes in front of someone from that person's own motion.
+struct Occlusions<'a> {
+    samples: &'a [Vec<Face>],
+    /// For each sample, the faces that are only briefly in their position.
+    walking: Vec<Vec<Face>>,
+    aspect: f64,
+}
+
+impl<'a> Occlusions<'a> {
+    fn new(samples: &'a [Vec<Face>], aspect: f64) -> Self {
+        let mut occlusions = Self {
+            samples,
+            walking: Vec::new(),
+            aspect,
+        };
+        for (index, faces) in samples.iter().enumerate() {
+            let mut walking = faces.clone();
+            walking.retain(|face| {
+                let mut sightings = occlusions
+                    .around(index)
+                    .filter(|other| occlusions.shows(*other, face));
+                sightings.nth(MAX_DWELL).is_none()
+            });
+            occlusions.walking.push(walking);
+        }
+        occlusions
+    }
+
+    fn around(&self, index: usize) -> Range<usize> {
+        index.saturating_sub(MAX_HIDDEN)..self.samples.len().min(index + MAX_HIDDEN + 1)
+    }
+
+    fn is_unmoved(&self, one: &Face, other: &Face) -> bool {
+        distance(one, other, self.aspect) + size_ratio(one, other) - 1.0 <= MAX_DRIFT
+    }
+
+    fn shows(&self, index: usize, face: &Face) -> bool {
+        self.samples[index]
+            .iter()
+            .any(|other| self.is_unmoved(face, other))
+    }
+
+    /// Whether `face`, in sample `index`, is someone else's: the person of `track` was still, is soon in the same position
+    /// again, and is seen there while such a face walks by.
+    fn is_passer_by(&self, track: &Track, index: usize, face: &Face) -> bool {
+        let own = &track[track.len() - 1].1;
+        let mut recent = track.iter().rev().take(MAX_DWELL);
+        let is_similar =
+            |walker: &Face| !self.is_unmoved(own, walker) && size_ratio(face, walker) <= MAX_RATIO;
+        let shows_both =
+            |other: usize| self.walking[other].iter().any(is_similar) && self.shows(other, own);
+        !self.is_unmoved(own, face)
+            && recent.all(|(_, earlier)| self.is_unmoved(own, earlier))
+            && (index + 1..self.around(index).end).any(|later| self.shows(later, own))
+            && self.around(index).any(shows_both)
+    }
+}
+
 /// A track never expires: someone who turns away is found at the same position again.
 fn link(samples: &[Vec<Face>], aspect: f64) -> Vec<Track> {
+    let occlusions = Occlusions::new(samples, aspect);
     let mut tracks: Vec<Track> = Vec::new();
     for (index, faces) in samples.iter().enumerate() {
         let mut links = Vec::new();
@@ -179,7 +269,10 @@ fn link(samples: &[Vec<Face>], aspect: f64) -> Vec<Track> {
                 let is_stride = index - seen <= MAX_BLURRED + 1
                     && distance * face.size[1] <= MAX_STRIDE
                     && (is_alone || moves_on(&(*seen, *last), &(index, *face), samples, aspect));
-                if (distance <= MAX_DISTANCE || is_stride) && ratio <= MAX_RATIO {
+                if (distance <= MAX_DISTANCE || is_stride)
+                    && ratio <= MAX_RATIO
+                    && !occlusions.is_passer_by(&tracks[track], index, face)
+                {
                     let staleness = if index - seen > SECOND {
                         MAX_DISTANCE / 2.0
                     } else {
