@@ -10,6 +10,7 @@ use crate::token::Token;
 static STREETS: Table = Table::new("streets");
 static DIRECTIONS: Table = Table::new("directions");
 static STATES: Table = Table::new("states");
+static STATE_NAMES: Table = Table::new("state names");
 static STREET_CUES: Table = Table::new("before a street");
 
 /// The most words in the name of a street.
@@ -111,6 +112,26 @@ pub(super) fn state(reader: &mut Reader<'_>) -> Option<()> {
     } else {
         follows_city || (follows_name && has_zip)
     })
+}
+
+/// The digits of `Texas 78701` or `TX 78701`, unlike those of "in Texas 12500 homes".
+pub(super) fn zip_after_state(reader: &mut Reader<'_>) -> Option<()> {
+    require(reader.is(0, |zip| zip.is_number() && !zip.text.ends_with("000")))?;
+    let last = reader.peek(-1)?.text;
+    require(
+        STATE_NAMES.contains(last)
+            || reader.is(-2, |first| {
+                STATE_NAMES.contains(&format!("{} {last}", first.text))
+            })
+            || STATES
+                .get(last)
+                .is_some_and(|state| !state.has_flag("ambiguous")),
+    )?;
+    zip_code(reader)?;
+    // An adjective may precede the noun: "12500 new homes".
+    let is_count = reader.is(0, Token::is_lower_case)
+        && (0..2).any(|offset| reader.is_in(offset, &quantity::COUNTED));
+    require(!is_count && !unit::is_next(reader))
 }
 
 fn zip_code(reader: &mut Reader<'_>) -> Option<()> {

@@ -1,14 +1,15 @@
-//! Fractions, ratings and ratios.
+//! Fractions, ratings, ratios, and other numbers with a slash or a colon between them.
 
 use super::number::Number;
-use super::quantity;
-use super::unit;
+use super::{quantity, range_end, unit};
 use crate::numbers::{self, Count};
-use crate::reader::{Reader, require};
+use crate::reader::{MAX_GROUPS, OPENERS, Reader, require};
 use crate::table::Table;
 
 static CHARACTERS: Table = Table::new("fraction characters");
 static RATING_CUES: Table = Table::new("near a rating");
+static RATIO_CUES: Table = Table::new("near a ratio");
+static ASPECT_RATIOS: Table = Table::new("aspect ratios");
 static HALVED: Table = Table::new("after half");
 
 struct Fraction {
@@ -91,27 +92,103 @@ fn article(noun: &str) -> &'static str {
     }
 }
 
-/// `4.5/5`, `rated 4/5`, `16:9`, `120/80 mmHg`.
-pub(super) fn ratio(reader: &mut Reader<'_>) -> Option<()> {
+/// `16:9` and `odds of 7:2` are ratios. Any other pair, such as `Corinthians 13:4-7`, is only its numbers.
+pub(super) fn colon_pair(reader: &mut Reader<'_>) -> Option<()> {
     let start = reader.fork();
     let first = Number::take(reader)?;
-    let separator = reader.infix("/:")?;
+    reader.infix(":")?;
     let second = Number::take(reader)?;
     require(!reader.could(|next| next.group("/:")) && !start.is_one_of(-1, "/"))?;
-    let link = if separator == ":" {
-        "to"
-    } else if reader.is_word(0, "mmHg") || (-3..0).any(|offset| start.is_word(offset, "pressure")) {
-        "over"
+    let has_cue = (-3..0).any(|offset| start.is_in(offset, &RATIO_CUES))
+        || (0..2).any(|offset| reader.is_in(offset, &RATIO_CUES));
+    let is_usual = first.integer() == Some(1)
+        || second.integer() == Some(1)
+        || start.could(|next| next.entry(&ASPECT_RATIOS));
+    let previous = if start.is_one_of(-1, ".") { -2 } else { -1 };
+    let follows_name = start.is(previous, |word| {
+        word.is_capitalised() && !OPENERS.contains(word.text)
+    });
+    if has_cue || (is_usual && !follows_name) {
+        reader.say(format!(
+            "{} to {}",
+            first.words(reader),
+            second.words(reader)
+        ));
     } else {
-        let has_cue = start.follows(&RATING_CUES) || reader.is_in(0, &RATING_CUES);
-        let is_scale = match second.integer()? {
-            5 => matches!(first.integer(), None | Some(5)),
-            10 | 100 => !unit::is_next(reader) && !reader.is_word(0, "of"),
-            _ => false,
+        reader.say(in_sequence(reader, &[first, second]));
+        if reader.is_joined() {
+            range_end(reader, last_verse);
+        }
+    }
+    reader.attempt(|reader| unit::read(reader, Count::Many));
+    Some(())
+}
+
+/// The end of `13:4-7` or `1:1-2:3`.
+fn last_verse(reader: &mut Reader<'_>) -> Option<()> {
+    let parts = separated(reader, ":")?;
+    reader.say(in_sequence(reader, &parts));
+    Some(())
+}
+
+/// `50/30/20`, `128/256/512GB`, and two shares of a hundred: `80/20`.
+pub(super) fn shares(reader: &mut Reader<'_>) -> Option<()> {
+    require(!reader.is_one_of(-1, "/") && !reader.could(Fraction::take))?;
+    let parts = separated(reader, "/")?;
+    require(match &parts[..] {
+        [_] => false,
+        [first, second] => first.integer()?.checked_add(second.integer()?) == Some(100),
+        _ => true,
+    })?;
+    require(!reader.is_one_of(0, "/="))?;
+    reader.say(in_sequence(reader, &parts));
+    reader.attempt(|reader| unit::read(reader, Count::Many));
+    Some(())
+}
+
+/// Takes one or more numbers with a `separator` between them.
+fn separated<'a>(reader: &mut Reader<'a>, separator: &str) -> Option<Vec<Number<'a>>> {
+    let mut parts = vec![Number::take(reader)?];
+    parts.extend((0..MAX_GROUPS).map_while(|_| {
+        reader.attempt(|reader| {
+            reader.infix(separator)?;
+            Number::take(reader)
+        })
+    }));
+    Some(parts)
+}
+
+/// The words of consecutive numbers. A comma separates two that would sound like one: "twenty, three".
+fn in_sequence(reader: &Reader<'_>, parts: &[Number<'_>]) -> String {
+    let mut words = Vec::from_iter(parts.iter().map(|part| part.words(reader)));
+    for (spoken, [part, next]) in words.iter_mut().zip(parts.array_windows::<2>()) {
+        if part.decimals.is_some() || part.whole.ends_with(&"0".repeat(next.whole.len())) {
+            spoken.push(',');
+        }
+    }
+    words.join(" ")
+}
+
+/// `4.5/5`, `rated 4/5`, `120/80 mmHg`.
+pub(super) fn rating(reader: &mut Reader<'_>) -> Option<()> {
+    let start = reader.fork();
+    let first = Number::take(reader)?;
+    reader.infix("/")?;
+    let second = Number::take(reader)?;
+    require(!reader.could(|next| next.group("/:")) && !start.is_one_of(-1, "/"))?;
+    let link =
+        if reader.is_word(0, "mmHg") || (-3..0).any(|offset| start.is_word(offset, "pressure")) {
+            "over"
+        } else {
+            let has_cue = start.follows(&RATING_CUES) || reader.is_in(0, &RATING_CUES);
+            let is_scale = match second.integer()? {
+                5 => matches!(first.integer(), None | Some(5)),
+                10 | 100 => !unit::is_next(reader) && !reader.is_word(0, "of"),
+                _ => false,
+            };
+            require((has_cue || is_scale) && first.value() <= second.value())?;
+            "out of"
         };
-        require((has_cue || is_scale) && first.value() <= second.value())?;
-        "out of"
-    };
     reader.say(format!(
         "{} {link} {}",
         first.words(reader),

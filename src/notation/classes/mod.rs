@@ -2,6 +2,7 @@
 
 mod abbreviation;
 mod address;
+mod age;
 mod date;
 mod digit_string;
 mod fraction;
@@ -23,6 +24,7 @@ const CLASSES: &[Class] = &[
     date::numeric_dates,
     digit_string::telephone,
     time::times,
+    address::zip_after_state,
     address::street_address,
     date::named_dates,
     date::weekdays,
@@ -33,7 +35,10 @@ const CLASSES: &[Class] = &[
     digit_string::groups,
     quantity::ordinals,
     quantity::height,
-    fraction::ratio,
+    age::with_gender,
+    fraction::colon_pair,
+    fraction::rating,
+    fraction::shares,
     quantity::quantity,
     address::state,
     address::street,

@@ -2,7 +2,7 @@
 
 use super::money::{self, CURRENCIES, currency_suffix};
 use super::number::{Number, scale, starts_word};
-use super::{fraction, range_end, time, unit};
+use super::{age, fraction, range_end, time, unit};
 use crate::numbers::{self, Count};
 use crate::reader::{APOSTROPHES, DASHES, MAX_GROUPS, Reader, require};
 use crate::table::{Entry, Table};
@@ -183,7 +183,7 @@ fn measurement(
         reader.say("plus");
         count = Count::Many;
     }
-    if context.is_attribute {
+    if context.is_attribute || age::has_singular_unit(reader, start) {
         count = Count::One;
     }
     if start.is_in(-1, &HOURS) && reader.suffix("m").is_some() {
@@ -237,15 +237,20 @@ fn is_year(reader: &Reader<'_>, start: &Reader<'_>, number: &Number<'_>) -> bool
         && (precedes_name || !unit::is_next(&end))
 }
 
-/// Whether a scale follows a number without a currency. A letter may also be a unit or part of a name: `100m`, `4K`, `3M`.
+/// Whether a scale follows a number without a currency. A letter may also be a unit, part of a name, or the gender after an
+/// age: `100m`, `4K`, `3M`, `32M`.
 fn is_scaled(reader: &Reader<'_>, number: &Number<'_>) -> bool {
     let is_counted = reader.is_in(1, &COUNTED)
         || reader.is_one_of(1, "+")
         || (reader.is_one_of(1, DASHES) && reader.is_in(4, &COUNTED));
+    let is_range_or_rate = reader.is(-2, |dash| dash.is_joined && dash.is_one_of(DASHES))
+        || (reader.is_one_of(1, DASHES) && reader.is(2, Token::is_number))
+        || (reader.is_one_of(1, "/") && reader.is(2, Token::is_word));
+    let may_be_age = matches!(number.integer(), Some(13..=99)) && !is_range_or_rate;
     match reader.peek(0).map_or("", |token| token.text) {
         "mm" | "MM" | "t" | "mil" => false,
         "m" | "b" | "T" => is_counted,
-        "M" => is_counted || number.integer() != Some(3),
+        "M" => is_counted || (number.integer() != Some(3) && !may_be_age),
         "k" | "K" => is_counted || !matches!(number.integer(), Some(..=24 | 1000..)),
         "B" => is_counted || number.decimals.is_some(),
         _ => true,

@@ -145,7 +145,7 @@ fn spoken_forms(words: &[text::Word], items: usize) -> Vec<String> {
             form.push(' ');
         }
         form.push_str(&word.text);
-        form.extend(word.mark);
+        form.extend(word.spoken_mark());
     }
     forms
 }

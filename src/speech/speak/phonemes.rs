@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use super::text::{Word, ends_sentence};
+use super::text::Word;
 
 /// Of an utterance, counted in its single words. It bounds memory; Kokoro fails above 510, and eSpeak NG truncates long clauses.
 const MAX_SYMBOLS: usize = 250;
@@ -14,7 +14,7 @@ const MAX_SYMBOLS: usize = 250;
 const MAX_WORD_CHARACTERS: usize = 48;
 const MAX_WORD_SYMBOLS: usize = 200;
 
-/// The input of one run of the model: a sentence, or a part of a long one.
+/// The input of one run of the model: a sentence, or a part of one that is long or has a dash.
 #[derive(Default)]
 pub(super) struct Utterance {
     pub(super) symbols: Vec<char>,
@@ -55,7 +55,7 @@ pub(super) fn utterances(
         }
     }
     let mut utterances = Vec::new();
-    for mut rest in spoken.split_inclusive(|part| part.word.mark.is_some_and(ends_sentence)) {
+    for mut rest in spoken.split_inclusive(|part| part.word.ends_utterance()) {
         while !rest.is_empty() {
             let (words, others) = rest.split_at(fitting(rest));
             utterances.push(utterance(words, phonemise));
@@ -129,7 +129,7 @@ fn utterance(words: &[Isolated], phonemise: &mut Phonemise<'_>) -> Utterance {
             utterance
                 .words
                 .push((part.word.item, start..utterance.symbols.len()));
-            utterance.mark = part.word.mark;
+            utterance.mark = part.word.spoken_mark();
         }
         utterance.symbols.extend(utterance.mark);
     }
@@ -235,6 +235,25 @@ mod tests {
             assert_eq!(String::from_iter(&first.symbols), symbols);
             assert_eq!(Vec::from_iter(found).join("|"), words);
             assert_eq!(missing.len(), unread);
+        }
+    }
+
+    #[test]
+    fn a_dash_ends_the_utterance_with_a_comma() {
+        for script in [
+            "error—it",
+            "error — it",
+            "error – it",
+            "error - it",
+            "error--it",
+            "(error) — it",
+        ] {
+            let (utterances, _) = spoken(script);
+            let texts = utterances
+                .iter()
+                .map(|utterance| String::from_iter(&utterance.symbols));
+            assert_eq!(Vec::from_iter(texts), ["error,", "it"], "{script}");
+            assert_eq!(utterances[0].mark, Some(','), "{script}");
         }
     }
 

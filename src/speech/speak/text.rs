@@ -26,16 +26,19 @@ const MARKUP: &[(&str, &str)] = &[
 const PUNCTUATION: &[(&str, &str)] = &[
     // An ellipsis ends the utterance, because a voice may not pause at a comma.
     (r"\.{2,}", " . "),
-    (r"(^|\s)[-–(](\s)|—|-{2,}", "$1, $2"),
+    (r"(^|\s)[-–](\s)|—|-{2,}", "$1— $2"),
+    (r"(^|\s)\((\s)", "$1, $2"),
     (r"(\s)\(|\)(\s)", "$1, $2"),
     (r"([,;!?])(\p{L})", "$1 $2"),
     // Decoration, which eSpeak NG would name. U+200C is part of Persian spelling.
     (
-        r"[^\p{L}\p{M}\p{N}\p{Sc}\s.,:;!?'%‰&+=@/°§×÷±\u{200c}-]",
+        r"[^\p{L}\p{M}\p{N}\p{Sc}\s.,:;!?—'%‰&+=@/°§×÷±\u{200c}-]",
         " ",
     ),
 ];
-const MARKS: [char; 6] = ['.', '!', '?', ',', ';', ':'];
+/// The mark of any dash between clauses. It sounds like a comma, but ends the utterance, so that every voice pauses.
+const DASH: char = '—';
+const MARKS: [char; 7] = ['.', '!', '?', ',', ';', ':', DASH];
 
 /// Abbreviations that do not end a sentence.
 const TITLES: &str = "Mr Mrs Ms Prof Mt Gen Gov Sen Rev Capt Lt Sgt Sra Srta Dra Mme Mlle Sig Dott Nr vs cf ca bzw f.eks bl.a t.ex p.ex p.ej";
@@ -81,13 +84,23 @@ pub(super) struct Word {
 }
 
 impl Word {
-    /// Keeps the first mark, unless only a later one ends the sentence.
+    /// Keeps the first mark, unless only a later one ends the sentence or the utterance.
     pub(super) fn punctuate(&mut self, marks: impl IntoIterator<Item = char>) {
         self.mark = self
             .mark
             .into_iter()
             .chain(marks)
-            .min_by_key(|mark| !ends_sentence(*mark));
+            .min_by_key(|mark| (!ends_sentence(*mark), *mark != DASH));
+    }
+
+    pub(super) fn ends_utterance(&self) -> bool {
+        self.mark
+            .is_some_and(|mark| mark == DASH || ends_sentence(mark))
+    }
+
+    /// The mark that the voice gets.
+    pub(super) fn spoken_mark(&self) -> Option<char> {
+        self.mark.map(|mark| if mark == DASH { ',' } else { mark })
     }
 }
 
@@ -145,6 +158,10 @@ pub(super) fn words(items: &[String], voice: &str) -> (Vec<Word>, BTreeSet<usize
     }
     for (pattern, replacement) in PUNCTUATION {
         rewrite(&mut text, pattern, replacement);
+    }
+    if language != "en" {
+        // A dash may be within a clause, as where it replaces the Russian "is".
+        text = text.replace(DASH, ",");
     }
     (split(&text, language), unread)
 }
@@ -223,7 +240,10 @@ fn split(text: &str, language: &str) -> Vec<Word> {
         let body = token.trim_end_matches(|last| MARKS.contains(&last) || "'-\n".contains(last));
         let mut marks = &token[body.len()..];
         let body = body.trim_start_matches(['\'', ',', ':', ';', '!', '?']);
-        if marks.starts_with(".,") || next.is_some_and(|next| is_abbreviation(body, next)) {
+        if marks.starts_with(".,")
+            || marks.starts_with(".—")
+            || next.is_some_and(|next| is_abbreviation(body, next))
+        {
             marks = marks.trim_start_matches('.');
         }
         let previous = words.last().map_or("", |word| word.text.as_str());
@@ -269,7 +289,7 @@ fn is_abbreviation(word: &str, next: &str) -> bool {
     let is_initials = word
         .split('.')
         .all(|part| part.chars().count() == 1 && part.starts_with(is_letter));
-    let opener = next.split(['\'', ',']).next().unwrap_or(next);
+    let opener = next.split(['\'', ',', DASH]).next().unwrap_or(next);
     is_in(TITLES, word) || ((is_initials || is_in(ABBREVIATIONS, word)) && !opens_sentence(opener))
 }
 

@@ -171,7 +171,7 @@ async fn a_misreading_is_cached_with_its_warning_and_older_recordings_are_not_us
         assert_eq!(counter(&api, "voice_characters").await?, 3);
     }
 
-    // The name that 98efc75b gave it.
+    // The name that 6c4bc567 gave it.
     for source in server
         .data_dir()
         .join("objects/segments/default/speech-2")
@@ -181,7 +181,7 @@ async fn a_misreading_is_cached_with_its_warning_and_older_recordings_are_not_us
             let path = entry?.path();
             std::fs::rename(
                 &path,
-                path.to_string_lossy().replace("/voice-2-", "/voice-1-"),
+                path.to_string_lossy().replace("/voice-3-", "/voice-2-"),
             )?;
         }
     }

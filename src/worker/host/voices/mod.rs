@@ -101,7 +101,7 @@ enum Speaker<'a> {
 
 impl Speaker<'_> {
     /// The start of the names of local voices' cached recordings. The number rises when the same request and model give other audio.
-    const LOCAL_ENTRIES: &'static str = "voice-2-";
+    const LOCAL_ENTRIES: &'static str = "voice-3-";
     /// The same for providers. With another number, every text would be paid for again.
     const PROVIDER_ENTRIES: &'static str = "voice-1-";
 
