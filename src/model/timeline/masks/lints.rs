@@ -34,7 +34,7 @@ fn opaque_matte(
     let remedy = match element.visual()?.mask_mode {
         MaskMode::Alpha => "luminance",
         MaskMode::AlphaInverted => "luminance_inverted",
-        MaskMode::Luminance | MaskMode::LuminanceInverted => return None,
+        _ => return None,
     };
     // A rectangle of one colour is meant as a window.
     if matches!(&mask.kind, ElementKind::Shape(shape) if matches!(shape.fill, Fill::Solid(_))) {
