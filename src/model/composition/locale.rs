@@ -6,12 +6,13 @@ use isolang::Language;
 pub(crate) const DEFAULT_LOCALE: Locale = locale!("en-US");
 const MAX_LOCALE_BYTES: usize = 64;
 
-/// A BCP 47 tag of an ISO 639 language. ICU4X would silently use its root locale for a mistake such as `jp`.
+/// A BCP 47 tag of an ISO 639 language, also with the underscore of POSIX.
+/// ICU4X would silently use its root locale for a mistake such as `jp`.
 pub(crate) fn parse_locale(tag: &str) -> Option<Locale> {
     if tag.len() > MAX_LOCALE_BYTES {
         return None;
     }
-    let locale: Locale = tag.parse().ok()?;
+    let locale: Locale = tag.replace('_', "-").parse().ok()?;
     let language = locale.id.language.as_str();
     Language::from_639_1(language).or_else(|| Language::from_639_3(language))?;
     Some(locale)

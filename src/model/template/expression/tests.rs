@@ -123,7 +123,7 @@ fn the_locale_is_checked_and_may_be_an_enum() {
     }
     for (locale, message) in [
         (json!("jp"), "BCP 47"),
-        (json!("de_DE"), "BCP 47"),
+        (json!("de DE"), "BCP 47"),
         (json!(5), "a string"),
         (json!("{{name}}!"), "BCP 47"),
     ] {
