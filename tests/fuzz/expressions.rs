@@ -23,12 +23,12 @@ const GRAMMAR: [(char, &str); 4] = [
            S|title;S|capitalize;S|striptags;S|trim(S);S|replace(S,S);S|replace(S,S,N);S|truncate(N);S|truncate(N,true,S,N);\
            S|initials;S|initials(N);N|currency('jpy',N);N|plural(zero=e,other='#');'<b>&amp';'3/5/26';'25 mar 2026 14:30';\
            S|date('long');S|date(order='dmy');S|date('short','mdy');S|date(order=S);S|date('full');S|time;N|duration;S|reverse;\
-           S|contrast_color",
+           S|contrast_color;S|qr_escape;d;d",
     ),
     (
         'L',
         "l;[];[N,N];[S,A];L[N:];L[N:N:N];S|list;l|map(attribute='n');l|map(attribute='t');L|selectattr('n','eq',N);L|rejectattr('n','none');(L or L);\
-           S|graphemes;L|map('length');range(N);range(N,N,N);L|sort;L|sort(A,A);l|sort(attribute='t');L|reverse;L|ticks;L|ticks(N)",
+           S|graphemes;S|split;S|split(S,N);L|unique;l|selectattr('t','lt',S);L|map('length');range(N);range(N,N,N);L|sort;L|sort(A,A);l|sort(attribute='t');L|reverse;L|ticks;L|ticks(N)",
     ),
 ];
 const LOCALES: [&str; 6] = [
@@ -81,6 +81,7 @@ pub fn expansions(bytes: &[u8]) {
     let mut variables = json!({"t": {"type": "text"}, "n": {"type": "number", "default": null}});
     variables["l"] = json!({"type": "list", "fields": variables});
     variables["e"] = json!({"type": "enum", "options": ["a"], "default": "a"});
+    variables["d"] = json!({"type": "date", "default": "2026-03-05T14:30Z"});
     variables["u"] = json!({"type": "url", "default": null});
     for source in [String::from_utf8_lossy(first).into_owned(), derive(first)] {
         let placeholder = format!("{{{{ {source} }}}}");

@@ -62,7 +62,7 @@ impl ComputedPaths {
             for outer in enclosing.iter().rev() {
                 element = json!({"type": "scene", "let": outer["let"], "if": outer["if"], "unless": outer["unless"], "repeat": outer["repeat"], "elements": [element]});
             }
-            let formula = json!({"variables": variables, "values": original["values"], "let": original["let"], "locale": original["locale"], "elements": [element]});
+            let formula = json!({"variables": variables, "values": original["values"], "let": original["let"], "locale": original["locale"], "time_zone": original["time_zone"], "elements": [element]});
             let variable = format!("_local_path_{}", fields.len() + 1);
             let list = repeat["over"].as_str().unwrap_or_default();
             let (storage, expression) = match repeats.len() {

@@ -90,6 +90,12 @@ export function Swatch({ name, variable, value, onChange }: FieldProps): JSX.Ele
   );
 }
 
+/** The placeholders of required fields that have no example. A date picker would not take months or offsets. */
+const NOTATIONS = new Map([
+  ["date", "YYYY-MM-DD"],
+  ["duration", "mm:ss"],
+]);
+
 /** An empty field means the default. */
 function Field({ name, variable, value, onChange }: FieldProps): JSX.Element {
   const { type, options, description, example, default: fallback } = variable;
@@ -110,7 +116,8 @@ function Field({ name, variable, value, onChange }: FieldProps): JSX.Element {
   }
   const choices = type === "boolean" ? ["true", "false"] : Array.isArray(options) && options;
   const props = { id, value: typed && Number(typed) === value ? typed : asText(value), onInput };
-  const hints = { required: fallback === undefined, placeholder: asText(fallback === undefined ? example : fallback) };
+  const required = fallback === undefined;
+  const hints = { required, placeholder: asText(required ? (example ?? NOTATIONS.get(type)) : fallback) };
   let control = <input {...props} {...hints} inputMode={type === "number" ? "decimal" : "text"} />;
   // An input would drop line breaks.
   if (type === "text") control = <textarea {...props} {...hints} rows={1} dir="auto" />;

@@ -77,10 +77,14 @@ fn add_templates(schema: &mut Map<String, Value>, definitions: &mut Map<String, 
     schema["properties"]["variables"] = field(
         object(),
         "Makes the composition a template. Declarations by name, each with a `type`: `text`, `number`, `boolean`, \
-         `color`, `url`, `enum` or `list`. Strings then refer to them as `{{name}}`, or in Jinja expressions.",
+         `date`, `duration`, `color`, `url`, `enum` or `list`. Strings then refer to them as `{{name}}`, or in Jinja expressions.",
     );
     schema["properties"]["values"] =
         field(object(), "Values of the template's variables, by name.");
+    schema["properties"]["time_zone"] = field(
+        json!(["string", "null"]),
+        "In a template: the IANA time zone, such as `Europe/Berlin`, to which `date` and `time` convert timestamps with an offset.",
+    );
     let names = field(
         object(),
         r#"In a template: names for expressions, as in `{"total": "price * count"}`."#,

@@ -168,6 +168,10 @@ impl Template {
             if items.is_null() {
                 *items = json!([]);
             }
+            if items.get("csv").is_some() {
+                let message = "cannot set one field of a list that is given as CSV text";
+                return Err(vec![violation(&path, ViolationCode::Conflict, message)]);
+            }
             // Other types are reported when the template is expanded.
             if let Value::Array(items) = items {
                 items.resize(items.len().max(number), json!({}));
@@ -180,7 +184,7 @@ impl Template {
     }
 }
 
-fn normalised(header: &str) -> String {
+pub(super) fn normalised(header: &str) -> String {
     header
         .trim()
         .to_lowercase()
@@ -199,7 +203,12 @@ pub(super) fn undecorated(header: &str) -> String {
 /// Whether a header or key is probably a misspelling of a variable.
 pub(super) fn is_near(header: &str, variable: &str) -> bool {
     let name = normalised(header.split('.').next().unwrap_or_default());
-    name.len().abs_diff(variable.len()) <= 32
+    // Short words with another initial are different words: `lap` and `gap`, `alt` and `lat`.
+    let is_other_word = name.len() == 3
+        && variable.len() == 3
+        && name.chars().next() != variable.to_lowercase().chars().next();
+    !is_other_word
+        && name.len().abs_diff(variable.len()) <= 32
         && strsim::osa_distance(&name, &variable.to_lowercase())
             <= variable.len().div_ceil(6).min(variable.len() / 3)
 }
@@ -227,7 +236,7 @@ pub(super) fn target<'a>(variables: &'a Variables, header: &str) -> Option<Targe
         .trim()
         .parse()
         .ok()
-        .filter(|number| (1..=MAX_ITEMS).contains(number))?;
+        .filter(|number| (1..=fields.max_items().max(MAX_ITEMS)).contains(number))?;
     Some(Target {
         list: Some((variable, number)),
         variable: find(fields, parts.next()?)?,
@@ -368,7 +377,10 @@ pub(super) fn values_of<'a>(
         }
         let is_text = matches!(kind, Kind::Text { .. });
         let cell = if is_text { cell } else { cell.trim() };
-        if cell.is_empty() {
+        if cell.is_empty()
+            || matches!(kind, Kind::Number { .. } | Kind::Duration { .. })
+                && notation::is_missing(cell)
+        {
             unchecked.extend(column.is_checkbox.then_some(target));
             continue;
         }

@@ -46,7 +46,7 @@ impl Column {
         let value = converted.as_ref().unwrap_or(value);
         let size = match kind {
             Kind::Text { .. } => Some(value.as_str().unwrap_or_default().chars().count() as f64),
-            Kind::Number { .. } => value.as_f64(),
+            Kind::Number { .. } | Kind::Duration { .. } => value.as_f64(),
             Kind::List(fields) => {
                 let items = value.as_array().map(Vec::as_slice).unwrap_or_default();
                 for item in items.iter().filter_map(Value::as_object) {
@@ -54,7 +54,7 @@ impl Column {
                 }
                 Some(items.len() as f64)
             }
-            Kind::Boolean | Kind::Color | Kind::Url | Kind::Enum(_) => return,
+            Kind::Date { .. } | Kind::Boolean | Kind::Color | Kind::Url | Kind::Enum(_) => return,
         };
         let Some(size) = size else {
             self.has_gap = true;
@@ -96,7 +96,7 @@ impl Extremes {
                 kind,
                 size: cell.size,
             };
-            let is_number = matches!(variable.kind, Kind::Number { .. });
+            let is_number = matches!(variable.kind, Kind::Number { .. } | Kind::Duration { .. });
             if min.size < max.size || column.has_gap {
                 let kind = if is_number { "largest" } else { "longest" };
                 self.maxima.push(extreme(max, kind));

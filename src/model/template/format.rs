@@ -4,7 +4,7 @@ use fixed_decimal::{Decimal, Sign, SignedRoundingMode, UnsignedRoundingMode};
 use icu_datetime::fieldsets::enums::{
     CalendarPeriodFieldSet, CompositeDateTimeFieldSet, DateFieldSet,
 };
-use icu_datetime::fieldsets::{E, M, MD, T, YMD, YMDE};
+use icu_datetime::fieldsets::{E, M, MD, T, Y, YM, YMD, YMDE};
 use icu_datetime::input::{Date, DateTime, Time};
 use icu_datetime::{FixedCalendarDateTimeFormatter, NoCalendarFormatter};
 use icu_decimal::DecimalFormatter;
@@ -41,9 +41,12 @@ pub(super) fn parse_date_style(style: &str) -> Result<CompositeDateTimeFieldSet,
         "EEEE" => Ok(day(DateFieldSet::E(E::long()))),
         "MMM" => Ok(period(CalendarPeriodFieldSet::M(M::medium()))),
         "MMMM" => Ok(period(CalendarPeriodFieldSet::M(M::long()))),
+        "y" => Ok(period(CalendarPeriodFieldSet::Y(Y::medium()))),
+        "yMMM" => Ok(period(CalendarPeriodFieldSet::YM(YM::medium()))),
+        "yMMMM" => Ok(period(CalendarPeriodFieldSet::YM(YM::long()))),
         "MMMd" => Ok(day(DateFieldSet::MD(MD::medium()))),
         _ => Err(format!(
-            "the style must be 'short', 'medium', 'long', 'full', 'EEE', 'EEEE', 'MMM', 'MMMM' or 'MMMd', not '{style:.32}'"
+            "the style must be 'short', 'medium', 'long', 'full', 'EEE', 'EEEE', 'MMM', 'MMMM', 'MMMd', 'y', 'yMMM' or 'yMMMM', not '{style:.32}'"
         )),
     }
 }
@@ -142,6 +145,29 @@ pub(super) fn percent(locale: &Locale, ratio: f64, decimals: i16) -> Result<Stri
             .format(&value)
             .to_string(),
     })
+}
+
+/// The smallest calendar unit that a date names.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Precision {
+    Year,
+    Month,
+    Day,
+}
+
+impl Precision {
+    /// The nearest style that invents no day or month.
+    pub(super) fn limit(self, style: &str) -> Result<&str, String> {
+        match (self, style) {
+            (Self::Year | Self::Month, "EEE" | "EEEE") | (Self::Year, "MMM" | "MMMM") => Err(
+                format!("the style '{style}' needs a day or month that the date does not have"),
+            ),
+            (Self::Year, _) => parse_date_style(style).map(|_| "y"),
+            (Self::Month, "short" | "medium" | "MMMd") => Ok("yMMM"),
+            (Self::Month, "long" | "full") => Ok("yMMMM"),
+            _ => Ok(style),
+        }
+    }
 }
 
 /// A Gregorian date. It is displayed as in ISO 8601.

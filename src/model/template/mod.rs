@@ -6,6 +6,8 @@ mod budget;
 mod built_in_tests;
 mod cells;
 mod csv_rows;
+#[cfg(test)]
+mod date_tests;
 mod definitions;
 mod edit;
 mod expand;
@@ -16,8 +18,13 @@ mod file_names;
 mod format;
 #[cfg(test)]
 mod graphics_tests;
+mod groups;
+mod item_columns;
 mod json_rows;
 mod links;
+#[cfg(test)]
+mod list_tests;
+mod list_values;
 mod masks;
 mod notation;
 mod number_uses;
@@ -143,10 +150,12 @@ impl Template {
             Some(Value::Object(values)) => values,
             Some(other) => return Err(vec![wrong_type("values", "an object", &other)]),
         };
-        if let Some(fields) = body.as_object_mut()
-            && fields.get("locale").is_some_and(Value::is_null)
-        {
-            fields.shift_remove("locale");
+        for name in ["locale", "time_zone"] {
+            if let Some(fields) = body.as_object_mut()
+                && fields.get(name).is_some_and(Value::is_null)
+            {
+                fields.shift_remove(name);
+            }
         }
         if dialect != Dialect::Native && body.is_object() && body["dialect"].is_null() {
             body["dialect"] = dialect.name().into();
@@ -223,15 +232,20 @@ impl Template {
             template: self,
             given: &given,
         };
-        let mut number_warnings = Vec::new();
-        let localized = reader.localized(declared, &given, "values", &mut number_warnings);
+        let mut value_warnings = Vec::new();
+        let mut lists = self.read_tables(&given, &mut value_warnings)?;
+        self.check_values(declared, &[&lists], "values", &mut value_warnings);
+        lists.extend(self.without_unrelated_keys(&given, &mut value_warnings));
+        let with_lists = [&[&lists], &given[..]].concat();
+        let localized = reader.localized(declared, &with_lists, "values", &mut value_warnings);
         let values = declared.complete(
-            &[&[&localized], &given[..]].concat(),
+            &[&[&localized], &with_lists[..]].concat(),
             missing,
             "values",
             &mut errors,
         );
         drop(localized);
+        drop(lists);
         if !errors.is_empty() {
             return Err(errors);
         }
@@ -263,7 +277,7 @@ impl Template {
             .link(&mut composition)
             .map_err(|error| vec![error])?;
         notes.warnings.extend_from_slice(&self.warnings);
-        notes.warnings.append(&mut number_warnings);
+        notes.warnings.append(&mut value_warnings);
         self.check_values(variables, &given, "values", &mut notes.warnings);
         Ok(Expanded {
             json: Json::new(composition),
@@ -313,6 +327,12 @@ impl Template {
         }
         let mut urls = Vec::new();
         if let Some(variables) = &self.variables {
+            // Expansion reports an invalid table.
+            let mut tables = self
+                .read_tables(&[&*values], &mut Vec::new())
+                .unwrap_or_default();
+            tables.retain(|name, _| variables.get(name).is_some_and(list_values::has_urls));
+            values.extend(tables);
             collect(variables, values, "", &mut urls);
         }
         urls

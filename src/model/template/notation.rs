@@ -9,6 +9,8 @@ const TRUE: &str = "true t yes y 1 on checked x ✓ ✔ ✅ wahr ja vrai oui ver
                     sann tosi prawda pravda igaz doğru истина да";
 const FALSE: &str = "false f no n 0 off unchecked falsch nein faux non falso não onwaar nee falskt falsk usann epätosi fałsz \
                      nepravda hamis yanliş yanlış ложь нет";
+/// A missing number, as databases, statistics packages and data portals export it.
+const MISSING: &str = r"null none nil na n/a n.a. <na> nan \N . .. - -- – —";
 /// Thousands separators that are never decimal marks.
 const SPACERS: [char; 5] = [' ', '\u{a0}', '\u{202f}', '\'', '’'];
 const MAX_RATIO_BYTES: usize = 64;
@@ -19,6 +21,12 @@ const MAX_OPTION_BYTES: usize = 256;
 pub(super) enum Mark {
     Point,
     Comma,
+}
+
+pub(super) fn is_missing(cell: &str) -> bool {
+    MISSING
+        .split(' ')
+        .any(|word| word.eq_ignore_ascii_case(cell))
 }
 
 pub(super) fn boolean(text: &str) -> Option<bool> {
@@ -159,6 +167,20 @@ fn duration(cell: &str) -> Option<Value> {
     }
     let exact: f64 = format!("{total}.{fraction}").parse().ok()?;
     is_digits(fraction).then(|| exact.into())
+}
+
+/// The seconds of `M:SS` or `H:MM:SS`, with an optional fraction.
+pub(super) fn elapsed(cell: &str) -> Option<Value> {
+    duration(cell).or_else(|| {
+        let (minutes, seconds) = cell.trim().split_once(':')?;
+        let minutes: u32 = minutes.parse().ok()?;
+        duration(&format!("{}:{:02}:{seconds}", minutes / 60, minutes % 60))
+    })
+}
+
+/// The value of a `duration`. A number with a unit is none, because the unit may not be seconds.
+pub(super) fn seconds(cell: &str) -> Option<Value> {
+    elapsed(cell).or_else(|| lone_number(cell).filter(|_| units::of(cell).is_none()))
 }
 
 /// The number in a cell, if `mark` is its decimal mark.

@@ -156,10 +156,10 @@ impl Place {
             Kind::Url if self != Self::Media || !is_whole => {
                 Some("a url variable must fill a whole media field, such as source_url")
             }
-            Kind::Text { .. } if self.is_url() && !has_host() => Some(
+            Kind::Text { .. } | Kind::Date { .. } if self.is_url() && !has_host() => Some(
                 "a text variable may only be in the path or query of a URL: use a url variable",
             ),
-            Kind::Text { .. } if self == Self::Other => Some(
+            Kind::Text { .. } | Kind::Date { .. } if self == Self::Other => Some(
                 "a text variable may only be in text, script, pronunciations, prefix, suffix, font_family, word, word_boost, name, \
                  qr, voice, locale, metadata, file names and URLs: use a number, color or enum variable",
             ),
@@ -177,13 +177,14 @@ impl Place {
         let value = match value {
             Datum::Null | Datum::List(_) => return Ok(()),
             Datum::Text(value) => Cow::Borrowed(&**value),
+            Datum::Date(moment) => Cow::Borrowed(&*moment.written),
             Datum::Number(number) if number.is_f64() => {
                 number.as_f64().unwrap_or_default().to_string().into()
             }
             Datum::Number(number) => number.to_string().into(),
             Datum::Boolean(flag) => flag.to_string().into(),
         };
-        let is_untrusted = matches!(kind, Kind::Text { .. } | Kind::Color);
+        let is_untrusted = matches!(kind, Kind::Text { .. } | Kind::Date { .. } | Kind::Color);
         let is_in_url = self.is_url() || self == Self::Link;
         let is_path = || self == Self::Name || is_in_url && !text.contains('?');
         if is_untrusted && matches!(&*value, "." | "..") && is_path() {

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use serde_json::{Number, Value};
 
-use super::variables::{Kind, Variable, Variables};
+use super::expression::Moment;
+use super::variables::{Kind, MAX_ITEMS, Variable, Variables};
 
 /// The value of a variable, a field or an expression.
 #[derive(Debug, Clone)]
@@ -13,6 +14,8 @@ pub(super) enum Datum {
     Boolean(bool),
     Number(Number),
     Text(Arc<str>),
+    /// A `date` is accepted as text, and becomes this when an expansion has its locale and time zone.
+    Date(Arc<Moment>),
     List(Arc<[Arc<Record>]>),
 }
 
@@ -33,7 +36,15 @@ impl Datum {
             Self::Boolean(flag) => Some(Value::Bool(*flag)),
             Self::Number(number) => Some(Value::Number(number.clone())),
             Self::Text(text) => Some(Value::from(&**text)),
+            Self::Date(moment) => Some(Value::from(&*moment.written)),
             Self::Null | Self::List(_) => None,
+        }
+    }
+
+    pub(super) fn as_text(&self) -> Option<&str> {
+        match self {
+            Self::Text(text) => Some(text),
+            _ => None,
         }
     }
 
@@ -59,6 +70,7 @@ impl Datum {
             (Self::Boolean(flag), Value::Bool(other)) => flag == other,
             (Self::Number(number), Value::Number(other)) => number == other,
             (Self::Text(text), Value::String(other)) => **text == **other,
+            (Self::Date(moment), Value::String(other)) => *moment.written == **other,
             (Self::List(items), Value::Array(others)) => {
                 let mut pairs = items.iter().zip(others);
                 items.len() == others.len() && pairs.all(|(item, other)| item.equals(other))
@@ -91,7 +103,7 @@ impl Fallback {
 }
 
 /// A value that was given for the variable at `index`.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Entry {
     pub(super) index: usize,
     pub(super) value: Datum,
@@ -117,7 +129,20 @@ impl Record {
         (0..self.variables.0.len()).map(|index| self.at(index))
     }
 
-    /// The memory of the lists inside lists, in these values and their declarations. Only a request's size bounds it.
+    /// The number of items in its longest list, at any level.
+    pub(super) fn longest_list(&self) -> usize {
+        let lists = self.fields().map(|(_, value)| value.items());
+        let lengths = lists.flat_map(|items| {
+            let inner = items.iter().flat_map(|item| item.fields());
+            inner
+                .map(|(_, value)| value.items().len())
+                .chain([items.len()])
+        });
+        lengths.max().unwrap_or(0)
+    }
+
+    /// The memory of the lists inside lists and of the items beyond [`MAX_ITEMS`], in these values and their declarations.
+    /// Only a request's size bounds it.
     pub(super) fn inner_list_bytes(&self) -> usize {
         let mut bytes = 0;
         for (index, variable) in self.variables.0.iter().enumerate() {
@@ -126,10 +151,13 @@ impl Record {
             };
             let given = self.given.iter().filter(|entry| entry.index == index);
             let lists = given.map(|entry| &entry.value).chain(variable.fallbacks());
+            let long = lists
+                .clone()
+                .flat_map(|list| list.items().iter().skip(MAX_ITEMS));
             let entries = lists.flat_map(Datum::items).flat_map(|item| &item.given);
             let declared = fields.0.iter().flat_map(Variable::fallbacks);
             let values = entries.map(|entry| &entry.value).chain(declared);
-            for item in values.flat_map(Datum::items) {
+            for item in values.flat_map(Datum::items).chain(long) {
                 // With the allocations that they point to.
                 bytes += 2 * (size_of::<Self>() + size_of_val(&*item.given));
             }
@@ -137,7 +165,19 @@ impl Record {
         bytes
     }
 
-    fn at(&self, index: usize) -> (&Variable, &Datum) {
+    /// A copy in which these values replace its own.
+    pub(super) fn with(&self, entries: impl Iterator<Item = Entry>) -> Self {
+        let mut given = Vec::from_iter(entries.chain(self.given.iter().cloned()));
+        given.sort_by_key(|entry| entry.index);
+        given.dedup_by_key(|entry| entry.index);
+        Self {
+            variables: self.variables.clone(),
+            given: given.into(),
+            fallback: self.fallback,
+        }
+    }
+
+    pub(super) fn at(&self, index: usize) -> (&Variable, &Datum) {
         let variable = &self.variables.0[index];
         let value = match self.given.binary_search_by_key(&index, |entry| entry.index) {
             Ok(position) => &self.given[position].value,

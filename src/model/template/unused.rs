@@ -6,6 +6,8 @@ use csv::StringRecord;
 use serde_json::Value;
 
 use super::cells::{Column, is_near, loose_target};
+use super::expression::Calendar;
+use super::item_columns::ItemColumns;
 use super::notation::{self, Mark};
 use super::variables::{Kind, Variable, Variables};
 use super::{Template, Values};
@@ -28,10 +30,24 @@ pub(super) struct Extra {
     /// The starts of its first cells that are not blank.
     samples: Vec<String>,
     /// A bit for each variable that has a column, or a key in the same object.
-    supplied: u128,
+    pub(super) supplied: u128,
 }
 
 impl Extra {
+    fn of_column(rows: &[(usize, StringRecord)], index: usize, supplied: u128) -> Self {
+        let mut extra = Self {
+            samples: Vec::new(),
+            supplied,
+        };
+        for cell in rows.iter().filter_map(|(_, cells)| cells.get(index)) {
+            extra.sample(cell);
+            if extra.samples.len() == MAX_SAMPLES {
+                break;
+            }
+        }
+        extra
+    }
+
     /// Records a key's value in an object that has the `supplied` variables.
     pub(super) fn add_value(&mut self, value: &Value, supplied: u128) {
         self.supplied |= supplied;
@@ -101,23 +117,43 @@ impl<'a> Unused<'a> {
                     .is_err()
         });
         for (index, name) in others.take(MAX_COLUMNS) {
-            let mut extra = Extra {
-                samples: Vec::new(),
-                supplied,
-            };
-            for cell in rows.iter().filter_map(|(_, cells)| cells.get(index)) {
-                extra.sample(cell);
-                if extra.samples.len() == MAX_SAMPLES {
-                    break;
-                }
+            self.add(
+                variables,
+                "",
+                name,
+                &Extra::of_column(rows, index, supplied),
+            );
+        }
+    }
+
+    /// The other columns of a table with a row per item, which may be meant for a list's fields.
+    pub(super) fn add_item_columns(
+        &mut self,
+        columns: &ItemColumns<'_>,
+        header: &[String],
+        rows: &[(usize, StringRecord)],
+    ) {
+        let mut extras = Vec::from_iter(
+            columns
+                .others
+                .iter()
+                .map(|&index| (&header[index], Extra::of_column(rows, index, 0))),
+        );
+        for (&list, fields) in &columns.lists {
+            let used = columns.fields.values().filter(|field| field.list == list);
+            let used = BTreeSet::from_iter(used.map(|field| field.name));
+            let supplied = bits(fields, |name| used.contains(name));
+            for (name, extra) in &mut extras {
+                extra.supplied = supplied;
+                self.add(fields, &format!("{list}."), name, extra);
             }
-            self.add(variables, "", name, &extra);
         }
     }
 
     /// `prefix` is empty for rows, and like `slides.` for items.
     pub(super) fn add(&mut self, variables: &Variables, prefix: &str, header: &str, extra: &Extra) {
-        if extra.samples.is_empty() || self.examined == MAX_COLUMNS {
+        if extra.samples.is_empty() || header.len() > MAX_TEXT_BYTES || self.examined == MAX_COLUMNS
+        {
             return;
         }
         self.examined += 1;
@@ -170,6 +206,8 @@ impl<'a> Unused<'a> {
             Kind::Number { min, max } => number().is_some_and(|number| {
                 min.is_none_or(|min| number >= min) && max.is_none_or(|max| number <= max)
             }),
+            Kind::Date { .. } => Calendar::default().is_date(cell),
+            Kind::Duration { .. } => notation::elapsed(cell).is_some(),
             Kind::Boolean => notation::boolean(cell).is_some(),
             Kind::Color => csscolorparser::parse(cell).is_ok() && number().is_none(),
             Kind::Url => is_location(cell),

@@ -6,7 +6,9 @@ use icu_properties::CodePointSetData;
 use icu_properties::props::XidContinue;
 use serde_json::{Map, Value, json};
 
+use super::expression::parse_order;
 use super::fields::{Fields, unknown, violation, wrong_type};
+use super::placeholders::sole_placeholder;
 use super::record::{Datum, Entry, Fallback, Record};
 use super::{Missing, notation};
 use crate::composition::{Violation, ViolationCode, item, member};
@@ -14,16 +16,22 @@ use crate::composition::{Violation, ViolationCode, item, member};
 const MAX_VARIABLES: usize = 100;
 // A set of variables is kept in the bits of a `u128`.
 const _: () = assert!(MAX_VARIABLES <= 128);
+/// The default of a list's `max_items`.
 pub(super) const MAX_ITEMS: usize = 1000;
+pub(super) const HIGHEST_MAX_ITEMS: usize = 20_000;
 const MAX_LIST_LEVELS: usize = 2;
 /// Violations after which no further declaration or list item is read.
 const MAX_ERRORS: usize = 1000;
-pub(crate) const TYPES: [&str; 7] = ["text", "number", "boolean", "color", "url", "enum", "list"];
+pub(crate) const TYPES: [&str; 9] = [
+    "text", "number", "date", "duration", "boolean", "color", "url", "enum", "list",
+];
 
 #[derive(Debug, Clone)]
 pub(super) enum Kind {
     Text { max_length: Option<usize> },
     Number { min: Option<f64>, max: Option<f64> },
+    Date { order: Option<String> },
+    Duration { min: Option<f64>, max: Option<f64> },
     Boolean,
     Color,
     Url,
@@ -42,9 +50,9 @@ pub(super) struct Variable {
     pub(super) sample: Datum,
 }
 
-/// The variables of a template, or the fields of a list's items.
+/// The variables of a template, or the fields of a list's items with its `max_items`.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Variables(pub(super) Arc<[Variable]>);
+pub(super) struct Variables(pub(super) Arc<[Variable]>, Option<usize>);
 
 pub(super) fn is_name(name: &str) -> bool {
     name.len() <= 64
@@ -84,12 +92,28 @@ impl Variables {
             }
             Variable::read(name, declaration, &member(path, name), level, errors)
         };
-        Self(declared.iter().filter_map(read).collect())
+        Self(declared.iter().filter_map(read).collect(), None)
+    }
+
+    pub(super) fn only(variable: &Variable) -> Self {
+        Self([variable.clone()].into(), None)
+    }
+
+    /// The limit of the list that has these fields.
+    pub(super) fn max_items(&self) -> usize {
+        self.1.unwrap_or(MAX_ITEMS)
     }
 
     /// Whether both are one declaration.
     pub(super) fn is(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
+    }
+
+    pub(super) fn has_dates(&self) -> bool {
+        self.0.iter().any(|variable| match &variable.kind {
+            Kind::List(fields) => fields.has_dates(),
+            kind => matches!(kind, Kind::Date { .. }),
+        })
     }
 
     pub(super) fn names(&self) -> impl Iterator<Item = &str> + Clone {
@@ -171,7 +195,7 @@ impl Variables {
 
 impl Variable {
     /// Its example and its default.
-    pub(super) fn fallbacks(&self) -> impl Iterator<Item = &Datum> {
+    pub(super) fn fallbacks(&self) -> impl Iterator<Item = &Datum> + Clone {
         self.example.iter().chain(&self.default)
     }
 
@@ -201,18 +225,29 @@ impl Variable {
                 min: fields.optional("min"),
                 max: fields.optional("max"),
             },
+            "date" => Kind::Date {
+                order: fields.optional("order"),
+            },
+            "duration" => Kind::Duration {
+                min: fields.optional("min"),
+                max: fields.optional("max"),
+            },
             "boolean" => Kind::Boolean,
             "color" => Kind::Color,
             "url" => Kind::Url,
             "enum" => Kind::Enum(fields.required("options")),
             "list" if level < MAX_LIST_LEVELS => {
                 let declared = fields.raw("fields").unwrap_or(&Value::Null);
-                Kind::List(Variables::read(
-                    declared,
-                    &member(path, "fields"),
-                    level + 1,
-                    errors,
-                ))
+                let declared =
+                    Variables::read(declared, &member(path, "fields"), level + 1, errors);
+                let mut max_items = fields.optional::<usize>("max_items");
+                if let Some(count) =
+                    max_items.take_if(|count| !(1..=HIGHEST_MAX_ITEMS).contains(&*count))
+                {
+                    let message = format!("must be from 1 to {HIGHEST_MAX_ITEMS}, not {count}");
+                    fields.reject("max_items", ViolationCode::Range, message);
+                }
+                Kind::List(Variables(declared.0, max_items))
             }
             "list" => {
                 errors.push(violation(
@@ -240,8 +275,17 @@ impl Variable {
             Kind::Number {
                 min: Some(min),
                 max: Some(max),
+            }
+            | Kind::Duration {
+                min: Some(min),
+                max: Some(max),
             } if min > max => {
                 fields.reject("max", ViolationCode::Conflict, "must not be below min");
+            }
+            Kind::Date { order: Some(order) } if sole_placeholder(order).is_none() => {
+                if let Err(message) = parse_order(order) {
+                    fields.reject("order", ViolationCode::Enum, message);
+                }
             }
             Kind::Enum(options) if options.is_empty() && fields.violations.is_empty() => {
                 fields.reject("options", ViolationCode::Range, "must not be empty");
@@ -286,13 +330,14 @@ impl Kind {
                 let number = notation::lone_number(text)?;
                 self.converted(&number).or(Some(number))
             }
-            (Self::Number { .. }, _) if value.is_f64() => {
+            (Self::Duration { .. }, Value::String(text)) => notation::seconds(text),
+            (Self::Number { .. } | Self::Duration { .. }, _) if value.is_f64() => {
                 Some(notation::denoised(value.as_f64()?).into())
             }
-            (Self::Text { .. } | Self::Enum(_), _) if value.is_f64() => {
+            (Self::Text { .. } | Self::Date { .. } | Self::Enum(_), _) if value.is_f64() => {
                 Some(notation::denoised(value.as_f64()?).to_string().into())
             }
-            (Self::Text { .. } | Self::Enum(_), Value::Number(number)) => {
+            (Self::Text { .. } | Self::Date { .. } | Self::Enum(_), Value::Number(number)) => {
                 Some(number.to_string().into())
             }
             (Self::Boolean, Value::String(text)) => notation::boolean(text.trim()).map(Value::from),
@@ -307,7 +352,7 @@ impl Kind {
         }
     }
 
-    /// `value` in this type. URLs are validated in the fields that they fill.
+    /// `value` in this type. URLs are validated in the fields that they fill, and dates by the expansion.
     pub(super) fn accept(
         &self,
         value: &Value,
@@ -327,7 +372,7 @@ impl Kind {
                     _ => None,
                 }
             }
-            (Self::Number { min, max }, Value::Number(number)) => {
+            (Self::Number { min, max } | Self::Duration { min, max }, Value::Number(number)) => {
                 match (number.as_f64(), *min, *max) {
                     (Some(number), Some(min), _) if number < min => {
                         range(format!("must be at least {min}, not {number}"))
@@ -350,10 +395,14 @@ impl Kind {
                     options.iter().map(String::as_str),
                 ))
             }
-            (Self::Color | Self::Enum(_) | Self::Url, Value::String(_))
+            (Self::Color | Self::Date { .. } | Self::Enum(_) | Self::Url, Value::String(_))
             | (Self::Boolean, Value::Bool(_)) => None,
-            (Self::List(_), Value::Array(items)) if items.len() > MAX_ITEMS => {
-                let message = format!("{} items exceed the limit of {MAX_ITEMS}", items.len());
+            (Self::List(fields), Value::Array(items)) if items.len() > fields.max_items() => {
+                let message = format!(
+                    "{} items exceed the limit of {}, the list's max_items",
+                    items.len(),
+                    fields.max_items()
+                );
                 Some(violation(path, ViolationCode::LimitExceeded, message))
             }
             (Self::List(fields), Value::Array(items)) => {
@@ -384,7 +433,12 @@ impl Kind {
                 );
                 Some(violation(path, ViolationCode::LimitExceeded, message))
             }
-            (Self::Number { .. }, _) => Some(wrong_type(path, "a number", value)),
+            (Self::Duration { .. }, Value::String(text)) => range(format!(
+                "'{text:.40}' is not a duration such as 90, 22:10 or 1:02:30"
+            )),
+            (Self::Number { .. } | Self::Duration { .. }, _) => {
+                Some(wrong_type(path, "a number", value))
+            }
             (Self::Boolean, _) => Some(wrong_type(path, "true or false", value)),
             (Self::List(_), _) => Some(wrong_type(path, "an array", value)),
             _ => Some(wrong_type(path, "a string", value)),
@@ -395,7 +449,8 @@ impl Kind {
     pub(super) fn sample(&self) -> Datum {
         Datum::from_scalar(&match self {
             Self::Text { .. } => json!("A"),
-            Self::Number { min, max } => {
+            Self::Date { .. } => json!("2026-01-01"),
+            Self::Number { min, max } | Self::Duration { min, max } => {
                 json!(min.unwrap_or(1.0).max(1.0).min(max.unwrap_or(f64::MAX)))
             }
             Self::Boolean => json!(true),

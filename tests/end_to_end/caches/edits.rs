@@ -32,11 +32,12 @@ const COUPLED: [&str; 8] = [
     "to_id",
 ];
 /// Fields that expansion removes before a render is planned.
-const TEMPLATE: [&str; 7] = [
+const TEMPLATE: [&str; 8] = [
     "$schema",
     "if",
     "let",
     "repeat",
+    "time_zone",
     "unless",
     "values",
     "variables",

@@ -398,6 +398,9 @@ pub(crate) fn reader_except<'a, 'r, 'l>(
         }
         if ["let", "repeat"].contains(&name.as_str()) && map[name].is_object() {
             message += "; it needs a template with `variables`, which may be {}, and applies to array items other than groups";
+        } else if name == "time_zone" {
+            message +=
+                "; it belongs at the top level of a template with `variables`, which may be {}";
         }
         let path = member(path, name);
         report.suggesting(&path, ViolationCode::UnknownField, message, suggestion);

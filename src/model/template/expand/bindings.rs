@@ -13,7 +13,6 @@ use crate::template::definitions::{self, Definition, too_many_names};
 use crate::template::expression::{Expression, Items, deferred_error, names_read};
 use crate::template::fields::violation;
 use crate::template::scope::{Binder, Binding, Bound, MAX_LETS};
-use crate::template::variables::MAX_ITEMS;
 
 /// The memory of all computed texts and lists in scope.
 const MAX_BOUND_BYTES: usize = 8 << 20;
@@ -88,7 +87,7 @@ impl Expansion<'_> {
         self.require_unused(name, path)?;
         let expression = self.compile(source, path)?;
         let mut bound = self.unevaluated(&expression, path);
-        if let Err(error) = self.evaluate_into(&expression, &mut bound) {
+        if let Err(error) = self.evaluate_into(&expression, &mut bound, path) {
             if error.code != ViolationCode::Range && !bound.provenance.is_sampled {
                 return self.fail(error, source, path);
             }
@@ -137,17 +136,19 @@ impl Expansion<'_> {
         &mut self,
         expression: &Expression,
         bound: &mut Bound,
+        path: &str,
     ) -> Result<(), Violation> {
         let exceeded = |message: String| Err(violation("", ViolationCode::LimitExceeded, message));
-        let mut value = self.evaluate(expression)?;
+        let mut value = self.evaluate(expression, path)?;
         let mut bytes = bound.total_bytes + own_bytes(&value);
         if matches!(value.kind(), ValueKind::Seq | ValueKind::Iterable)
             && value.downcast_object_ref::<Items>().is_none()
         {
-            let items = Vec::from_iter(value.try_iter().into_iter().flatten().take(MAX_ITEMS + 1));
+            let max_items = self.max_items;
+            let items = Vec::from_iter(value.try_iter().into_iter().flatten().take(max_items + 1));
             self.fuel += (items.len() / ITEMS_PER_FUEL) as u64;
-            if items.len() > MAX_ITEMS {
-                return exceeded(format!("the list exceeds the limit of {MAX_ITEMS} items"));
+            if items.len() > max_items {
+                return exceeded(format!("the list exceeds the limit of {max_items} items"));
             }
             bytes += items.len() * ITEM_BYTES + items.iter().map(own_bytes).sum::<usize>();
             value = items.into();

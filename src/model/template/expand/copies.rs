@@ -252,7 +252,7 @@ impl<'a> Expansion<'a> {
         };
         list.ty = (**item).clone();
         let fuel = self.fuel;
-        if let Err(error) = self.evaluate_into(&expression, &mut list)
+        if let Err(error) = self.evaluate_into(&expression, &mut list, path)
             && !list.provenance.is_sampled
         {
             return self.fail(error, source, path);

@@ -39,7 +39,7 @@ impl Expansion<'_> {
 
     pub(super) fn holds(&mut self, source: &str, path: &str) -> Option<bool> {
         let expression = self.compile(source, path)?;
-        match self.evaluate(&expression) {
+        match self.evaluate(&expression, path) {
             Ok(value) => Some(value.is_true()),
             Err(_) if self.provenance(&expression).is_sampled => None,
             Err(error) => self.fail(error, source, path),
@@ -54,7 +54,10 @@ impl Expansion<'_> {
         };
         self.lint_plural_forms(&expression, path);
         let provenance = self.provenance(&expression);
-        let value = match self.evaluate(&expression).map(|value| to_json(&value)) {
+        let value = match self
+            .evaluate(&expression, path)
+            .map(|value| to_json(&value))
+        {
             // Samples are all alike: `end - start` is 0, `rows[1]` is null, and no text is a date.
             Ok(value)
                 if provenance.is_sampled && (value.is_null() || value == 0 || value == "") =>
@@ -95,11 +98,14 @@ impl Expansion<'_> {
     pub(super) fn evaluate(
         &mut self,
         expression: &Expression,
+        path: &str,
     ) -> Result<minijinja::Value, Violation> {
         let context = self
             .context
-            .get_or_insert_with(|| Context::new(self.values, self.locale.clone()));
-        expression.evaluate(context.within(self.bindings.clone()), &mut self.fuel)
+            .get_or_insert_with(|| Context::new(self.values, Arc::clone(&self.calendar)));
+        let result = expression.evaluate(context.within(self.bindings.clone()), &mut self.fuel);
+        self.lint_text_order(path);
+        result
     }
 
     /// An expression is blamed on its first input that is a stand-in, or else on its only one.

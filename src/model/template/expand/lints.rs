@@ -28,6 +28,16 @@ impl Expansion<'_> {
         }
     }
 
+    /// Warns, once for each field, if the last expression ordered text against time.
+    pub(super) fn lint_text_order(&mut self, path: &str) {
+        if let Some(message) = self.calendar.lint.take()
+            && self.warnings.len() < MAX_VIOLATIONS
+            && self.misordered.insert(path.to_owned())
+        {
+            self.warn(path, &message);
+        }
+    }
+
     /// Warns about forms of `plural` that the locale never selects.
     pub(super) fn lint_plural_forms(&mut self, expression: &Expression, path: &str) {
         for form in &expression.rare_plural_forms {

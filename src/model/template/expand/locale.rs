@@ -15,8 +15,6 @@ impl Expansion<'_> {
         let Some(filled) = self.fill(written, Place::Text, "locale") else {
             return;
         };
-        // An expression in `locale` has built it with the default.
-        self.context = None;
         let Some(tag) = filled.as_str() else {
             self.errors.push(wrong_type("locale", "a string", &filled));
             return;

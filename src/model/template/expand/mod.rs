@@ -3,6 +3,7 @@
 mod bindings;
 mod conditions;
 mod copies;
+mod dates;
 mod evaluate;
 mod lints;
 mod locale;
@@ -22,7 +23,7 @@ pub(super) use substitute::Filled;
 use self::copies::{DIRECTIVES, Role, Verdict};
 use super::budget::{Budget, ENTRY_BYTES, object_bytes};
 use super::definitions::Definition;
-use super::expression::Context;
+use super::expression::{Calendar, Context};
 use super::fields::violation;
 use super::format::DEFAULT_LOCALE;
 use super::links::{self, Links, Notes, ORIGIN, STUB};
@@ -30,11 +31,11 @@ use super::origins::{CopyId, Origins};
 use super::placeholders::Place;
 use super::record::Record;
 use super::scope::Binding;
-use super::variables::{is_name, is_word_character};
+use super::variables::{MAX_ITEMS, is_name, is_word_character};
 use super::{MAX_VIOLATIONS, slips};
 use crate::composition::{Violation, ViolationCode, Warning, item, member};
 
-/// Elements that conditions may drop: 500 for each item of the longest list. They take work, but count towards no size.
+/// Elements that conditions may drop: 500 for each item of a list of 1,000. They take work, but count towards no size.
 const MAX_DROPPED: usize = 500_000;
 /// For all expressions of one expansion.
 const MAX_FUEL: u64 = 1_000_000;
@@ -53,6 +54,8 @@ struct RepeatedTime {
 
 pub(super) struct Expansion<'a> {
     values: &'a Record,
+    /// The limit of a computed list: the items of the longest list in `values`, or at least [`MAX_ITEMS`].
+    max_items: usize,
     /// Checks the template itself: no element is dropped.
     keeps_all: bool,
     /// The innermost binding in scope.
@@ -76,6 +79,9 @@ pub(super) struct Expansion<'a> {
     /// Whether that `time` is being filled.
     is_dropping: bool,
     locale: Locale,
+    calendar: Arc<Calendar>,
+    /// The fields that have a warning about text order.
+    misordered: BTreeSet<String>,
     /// Whether the locale comes from a placeholder.
     locale_varies: bool,
     warnings: Vec<Warning>,
@@ -104,6 +110,7 @@ impl<'a> Expansion<'a> {
         budget.spend(values.inner_list_bytes());
         Self {
             values,
+            max_items: values.longest_list().max(MAX_ITEMS),
             keeps_all: limit.is_none(),
             bindings: None,
             peak_bound_bytes: 0,
@@ -117,6 +124,8 @@ impl<'a> Expansion<'a> {
             dropped_time: None,
             is_dropping: false,
             locale: DEFAULT_LOCALE,
+            calendar: Arc::default(),
+            misordered: BTreeSet::new(),
             locale_varies: false,
             warnings: Vec::new(),
             context: None,
@@ -152,7 +161,8 @@ impl<'a> Expansion<'a> {
         if let Some(locale) = template.get("locale") {
             self.read_locale(locale);
         }
-        let mut expanded = match self.bind_let(template, "") {
+        let dates = self.read_dates(template);
+        let mut expanded = match dates.and_then(|()| self.bind_let(template, "")) {
             Some(()) => self.container(template, ""),
             None => Value::Null,
         };
@@ -211,7 +221,7 @@ impl<'a> Expansion<'a> {
             let at = member(path, key);
             let expanded = match (key.as_str(), value) {
                 (key, _) if !path.is_empty() && DIRECTIVES.contains(&key) => None,
-                ("locale" | "let", _) if path.is_empty() => None,
+                ("locale" | "time_zone" | "let", _) if path.is_empty() => None,
                 ("elements", Value::Array(elements)) => {
                     Some(self.elements(template, elements, &at).into())
                 }

@@ -4,10 +4,11 @@ use minijinja::Value;
 use minijinja::machinery::ast::{self, CallArg, Expr};
 
 use super::check::{Checked, Checker, Typed, apply, constant, node, string_literal};
+use super::comparisons::test_names;
 use super::dates::parse_order;
 use super::filters::{PLURAL_FORMS, RANGE, decimals, precision};
 use super::lists::tick_count;
-use super::strings::parse_count;
+use super::strings::{parse_count, qr_reserved};
 use super::type_error;
 use super::types::Type;
 use crate::composition::{Violation, ViolationCode};
@@ -59,6 +60,8 @@ const FILTERS: &[Signature] = &[
     ("graphemes", &[], &[]),
     ("initials", &["count"], &[]),
     ("replace", &["old", "new", "count"], &["old", "new"]),
+    ("qr_escape", &["format"], &[]),
+    ("split", &["sep", "maxsplit"], &[]),
     ("striptags", &[], &[]),
     ("title", &[], &[]),
     ("truncate", &["length", "killwords", "end", "leeway"], &[]),
@@ -68,6 +71,7 @@ const FILTERS: &[Signature] = &[
         &["reverse", "case_sensitive", "attribute", "order"],
         &[],
     ),
+    ("unique", &["case_sensitive", "attribute"], &[]),
     ("reverse", &[], &[]),
     ("ticks", &["count"], &[]),
     ("sin", &[], &[]),
@@ -75,25 +79,45 @@ const FILTERS: &[Signature] = &[
     ("contrast_color", &[], &[]),
 ];
 /// The parameters that are printed like the input of a string filter, and restrict its result as that does.
-const STRING_PARAMETERS: [&str; 4] = ["chars", "old", "new", "end"];
+const STRING_PARAMETERS: [&str; 5] = ["chars", "sep", "old", "new", "end"];
 const TESTS: &[Signature] = &[
     ("even", &[], &[]),
     ("odd", &[], &[]),
     ("none", &[], &[]),
-    ("eq", &["value"], &["value"]),
+    ("timestamp", &[], &[]),
+    ("in", &["value"], &["value"]),
 ];
 
-fn signature(table: &[Signature], what: &str, name: &str) -> Result<Signature, Violation> {
-    let found = table.iter().find(|signature| signature.0 == name).copied();
+fn signature(
+    table: impl Iterator<Item = Signature> + Clone,
+    what: &str,
+    name: &str,
+) -> Result<Signature, Violation> {
+    let found = table.clone().find(|signature| signature.0 == name);
     found.ok_or_else(|| {
-        unknown(
+        let mut names = Vec::from_iter(table.map(|signature| signature.0));
+        let mut error = unknown(
             "",
             ViolationCode::UnknownReference,
             what,
             name,
-            table.iter().map(|signature| signature.0),
-        )
+            names.iter().copied(),
+        );
+        if error.suggestion.is_none() {
+            // `unknown` lists only the first names.
+            names.sort_unstable();
+            error.message = format!(
+                "unknown {what} \"{name:.64}\"; expected one of {}",
+                names.join(", ")
+            );
+        }
+        error
     })
+}
+
+fn signature_of_test(name: &str) -> Result<Signature, Violation> {
+    let comparisons = test_names().map(|name| -> Signature { (name, &["value"], &["value"]) });
+    signature(TESTS.iter().copied().chain(comparisons), "test", name)
 }
 
 /// A filter or test with its arguments, in the order of its parameters.
@@ -130,11 +154,19 @@ impl<'a> Call<'a> {
     }
 
     fn check_test(&self, test: &str, subject: &Type<'a>) -> Result<(), Violation> {
-        match (signature(TESTS, "test", test)?.0, self.argument("value")) {
-            ("eq", Some(value)) => subject.require_comparable(&value.ty),
-            ("eq", None) => Err(type_error("eq needs a value")),
-            (_, Some(_)) => Err(type_error(format!("{test} takes no value"))),
-            ("none", None) => Ok(()),
+        let (_, parameters, _) = signature_of_test(test)?;
+        match (test, self.argument("value")) {
+            (_, Some(_)) if parameters.is_empty() => {
+                Err(type_error(format!("{test} takes no value")))
+            }
+            (_, None) if !parameters.is_empty() => Err(type_error(format!("{test} needs a value"))),
+            ("in", Some(list)) if !list.ty.is_string() => match list.ty.item(test)? {
+                Type::Null => Ok(()),
+                item => subject.require_comparable(&item),
+            },
+            (_, Some(value)) => subject.require_comparable(&value.ty),
+            ("timestamp", None) if !subject.is_string() => Err(subject.mismatch(test, "a date")),
+            ("none" | "timestamp", None) => Ok(()),
             _ => subject.require_number(test),
         }
     }
@@ -229,7 +261,7 @@ impl<'a> Call<'a> {
                 }
                 input.ty
             }
-            "sort" => match self.selected(&input.ty)? {
+            "sort" | "unique" => match self.selected(&input.ty)? {
                 Type::Null | Type::Number | Type::Boolean => input.ty,
                 key if key.is_string() => input.ty,
                 key => {
@@ -250,6 +282,7 @@ impl<'a> Call<'a> {
                 input = input.string(name)?;
                 match name {
                     "wordcount" => Type::Number,
+                    "split" => Type::List(Box::new(input.ty.or(self.type_of("sep")))),
                     "graphemes" => Type::List(Box::new(input.ty)),
                     _ => STRING_PARAMETERS
                         .iter()
@@ -265,19 +298,21 @@ impl<'a> Call<'a> {
 fn check_argument(name: &str, parameter: &str, argument: &Typed<'_>) -> Result<(), Violation> {
     let ty = &argument.ty;
     match parameter {
-        "decimals" | "precision" | "count" | "length" | "leeway" => ty.require_number(parameter)?,
+        "decimals" | "precision" | "count" | "length" | "leeway" | "maxsplit" => {
+            ty.require_number(parameter)?
+        }
         // Liquid's second argument is the ellipsis.
         "killwords" if ty.is_string() => return Err(ty.mismatch(parameter, "a boolean")),
         // Liquid's first argument is the field.
         "reverse" | "case_sensitive" if ty.is_string() => {
             return Err(type_error(format!(
-                "{parameter} needs a boolean, not a string; name a field as in sort(attribute='name')"
+                "{parameter} needs a boolean, not a string; name a field as in {name}(attribute='name')"
             )));
         }
         "attribute" | "test" if string_literal(&argument.expr).is_none() => {
             return Err(type_error(format!("{parameter} must be a name in quotes")));
         }
-        "code" | "style" | "order" | "method" if !ty.is_string() => {
+        "code" | "style" | "order" | "method" | "format" if !ty.is_string() => {
             return Err(ty.mismatch(parameter, "a string"));
         }
         // A `#` in a value must stay text.
@@ -296,9 +331,10 @@ fn check_argument(name: &str, parameter: &str, argument: &Typed<'_>) -> Result<(
         "decimals" => decimals(&literal.value).err(),
         "precision" => precision(&literal.value).err(),
         "count" if name == "ticks" => tick_count(&literal.value).err(),
-        "count" | "length" | "leeway" => parse_count(&literal.value, parameter).err(),
+        "count" | "length" | "leeway" | "maxsplit" => parse_count(&literal.value, parameter).err(),
         "code" => format::parse_currency(text).err(),
         "style" => format::parse_date_style(text).err(),
+        "format" => qr_reserved(text).err(),
         "order" => parse_order(text).err(),
         "method" => format::parse_rounding(text).err(),
         _ => None,
@@ -315,8 +351,11 @@ impl<'a> Checker<'a> {
             .as_ref()
             .ok_or_else(|| type_error("a filter needs a value"))?;
         let input = self.check(input)?;
-        self.bind(signature(FILTERS, "filter", filter.name)?, &filter.args)?
-            .filter(input)
+        self.bind(
+            signature(FILTERS.iter().copied(), "filter", filter.name)?,
+            &filter.args,
+        )?
+        .filter(input)
     }
 
     /// The only function is `range`, which runs as a filter of its start.
@@ -348,7 +387,7 @@ impl<'a> Checker<'a> {
 
     pub(super) fn test(&mut self, test: &ast::Test<'_>) -> Checked<'a> {
         let subject = self.check(&test.expr)?;
-        let call = self.bind(signature(TESTS, "test", test.name)?, &test.args)?;
+        let call = self.bind(signature_of_test(test.name)?, &test.args)?;
         call.check_test(call.name, &subject.ty)?;
         let test = ast::Test {
             name: call.name,

@@ -11,7 +11,7 @@ use minijinja::machinery::ast::{
 use minijinja::value::ValueKind;
 
 use super::context::{LOOP_FIELDS, READ, VALUES, slot_name};
-use super::filters::{CALCULATE, CONTAINS, INDEX, NEGATE, OPERAND, ROUNDED, STRING};
+use super::filters::{CALCULATE, COMPARE, CONTAINS, INDEX, NEGATE, OPERAND, ROUNDED, STRING};
 use super::types::Type;
 use super::{Input, arithmetic, type_error};
 use crate::composition::{Violation, ViolationCode};
@@ -337,20 +337,43 @@ impl<'a> Checker<'a> {
                 apply(OPERAND, expr, Vec::new())
             }
         };
-        let mut ops = Vec::new();
+        let mut symbols = Vec::new();
+        let mut operands = Vec::new();
         for (op, next) in rest {
-            if matches!(op, CompareOpKind::In | CompareOpKind::NotIn) {
-                return Err(type_error(
-                    "`in` cannot be chained with comparisons; use `and`",
-                ));
-            }
+            symbols.push(match op {
+                CompareOpKind::Eq => "==",
+                CompareOpKind::Ne => "!=",
+                CompareOpKind::Lt => "<",
+                CompareOpKind::Lte => "<=",
+                CompareOpKind::Gt => ">",
+                CompareOpKind::Gte => ">=",
+                CompareOpKind::In | CompareOpKind::NotIn => {
+                    return Err(type_error(
+                        "`in` cannot be chained with comparisons; use `and`",
+                    ));
+                }
+            });
             let next = self.check(next)?;
             first.ty.require_comparable(&next.ty)?;
-            ops.push(ast::CompareOp {
-                op: *op,
-                expr: operand(next.expr),
-            });
+            operands.push(next.expr);
         }
+        // A string may be a `date` value, or text whose order needs a warning.
+        if first.ty.is_string() && (!allows_null || self.scope.variables.has_dates()) {
+            operands.insert(0, constant(symbols.join(" ")));
+            let arguments = operands.into_iter().map(CallArg::Pos).collect();
+            return Ok(Typed::new(
+                apply(COMPARE, first.expr, arguments),
+                Type::Boolean,
+            ));
+        }
+        let ops = rest
+            .iter()
+            .zip(operands)
+            .map(|((op, _), next)| ast::CompareOp {
+                op: *op,
+                expr: operand(next),
+            })
+            .collect();
         let expr = operand(first.expr);
         Ok(Typed::new(
             Expr::Compare(node(ast::Compare { expr, ops })),

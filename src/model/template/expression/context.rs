@@ -7,9 +7,9 @@ use minijinja::value::{Object, ValueKind};
 use minijinja::{State, Value};
 use serde_json::Value as Json;
 
+use super::calendar::{Calendar, Moment};
 use super::filters::{Outcome, invalid};
 use super::records::Items;
-use crate::template::format::DEFAULT_LOCALE;
 use crate::template::notation::denoised;
 use crate::template::record::{Datum, Record};
 use crate::template::scope::{Binding, Loop, MAX_LETS, MAX_REPEAT_LEVELS};
@@ -18,14 +18,14 @@ use crate::template::variables::{Kind, Variable};
 pub(super) const VALUES: &str = "values";
 /// The filter through which a name of a `let` is read.
 pub(super) const READ: &str = "read";
-const LOCALE: &str = "locale";
+const CALENDAR: &str = "calendar";
 pub(super) const LOOP_FIELDS: [&str; 5] = ["index", "index0", "length", "first", "last"];
 
 /// The root of a checked expression's names. Clones share the values.
 #[derive(Debug, Clone)]
 pub(in crate::template) struct Context {
     values: Value,
-    locale: Value,
+    calendar: Value,
     bindings: Option<Arc<Binding>>,
 }
 
@@ -53,11 +53,6 @@ pub(super) fn read(value: &Value) -> Outcome {
     }
 }
 
-#[derive(Debug)]
-struct SharedLocale(Locale);
-
-impl Object for SharedLocale {}
-
 /// An empty URL fails a condition, and gives this default if it is chosen.
 #[derive(Debug)]
 struct EmptyUrl(Arc<str>);
@@ -69,14 +64,14 @@ impl Object for EmptyUrl {
 }
 
 impl Context {
-    pub(in crate::template) fn new(values: &Record, locale: Locale) -> Self {
+    pub(in crate::template) fn new(values: &Record, calendar: Arc<Calendar>) -> Self {
         let pairs = values.fields().map(|(variable, value)| {
             let value = shared(variable, value, || VALUES.to_owned());
             (variable.name.as_str(), value)
         });
         Self {
             values: Value::from_pairs(pairs),
-            locale: Value::from_object(SharedLocale(locale)),
+            calendar: Value::from_dyn_object(calendar),
             bindings: None,
         }
     }
@@ -97,7 +92,7 @@ impl Object for Context {
     fn get_value(self: &Arc<Self>, key: &Value) -> Option<Value> {
         Some(match key.as_str()? {
             VALUES => self.values.clone(),
-            LOCALE => self.locale.clone(),
+            CALENDAR => self.calendar.clone(),
             "index" => (self.position()?.index + 1).into(),
             "index0" => self.position()?.index.into(),
             "length" => self.position()?.length.into(),
@@ -113,11 +108,13 @@ impl Object for Context {
     }
 }
 
+pub(super) fn calendar(state: &State<'_, '_>) -> Arc<Calendar> {
+    let shared = state.lookup(CALENDAR).unwrap_or_default();
+    shared.downcast_object().unwrap_or_default()
+}
+
 pub(super) fn locale(state: &State<'_, '_>) -> Locale {
-    let shared = state.lookup(LOCALE).unwrap_or_default();
-    shared
-        .downcast_object_ref::<SharedLocale>()
-        .map_or(DEFAULT_LOCALE, |shared| shared.0.clone())
+    calendar(state).locale.clone()
 }
 
 /// `owner` gives the path of the object that has the value.
@@ -132,6 +129,7 @@ pub(super) fn shared(variable: &Variable, value: &Datum, owner: impl Fn() -> Str
             _ => Value::UNDEFINED,
         },
         (_, Datum::Text(text)) => Arc::clone(text).into(),
+        (_, Datum::Date(moment)) => Value::from_dyn_object(Arc::<Moment>::clone(moment)),
         (_, Datum::Boolean(flag)) => (*flag).into(),
         (_, Datum::Number(number)) => match number.as_i64() {
             Some(integer) => integer.into(),
@@ -144,6 +142,9 @@ pub(super) fn shared(variable: &Variable, value: &Datum, owner: impl Fn() -> Str
 /// A scalar result. Numbers lose their rounding error, and integral ones become integers.
 pub(in crate::template) fn to_json(value: &Value) -> Json {
     match value.kind() {
+        ValueKind::Plain => value
+            .downcast_object_ref::<Moment>()
+            .map_or(Json::Null, |moment| Json::from(&*moment.written)),
         ValueKind::Bool => value.is_true().into(),
         ValueKind::String => value.as_str().into(),
         ValueKind::Number => value.as_i64().map_or_else(

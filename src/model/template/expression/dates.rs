@@ -4,9 +4,12 @@ use std::collections::BTreeSet;
 
 use icu_datetime::input::Date;
 
-use crate::template::format::CivilDate;
+use crate::template::format::{CivilDate, Precision};
 
 pub(super) const MAX_BYTES: usize = 128;
+/// The end of the error for an ambiguous date. It applies only to the filter.
+pub(in crate::template) const ORDER_REMEDY: &str =
+    "give date an order: 'dmy', 'mdy' or 'ymd', as in date(order='dmy')";
 /// The first year that two digits stand for.
 const PIVOT_YEAR: i32 = 1950;
 const MIN_ABBREVIATION_BYTES: usize = 3;
@@ -15,18 +18,20 @@ const MONTHS: &str =
 const WEEKDAYS: &str = "monday tuesday wednesday thursday friday saturday sunday";
 /// Ordinal suffixes, prepositions and units.
 const FILLERS: &str = "st nd rd th er of at um à г 年 月 日 년 월 일";
+/// The units of a month or a year. Statistics offices write `2026M01`.
+const PERIOD_UNITS: &str = "m г 年 月 년 월";
 /// The zeros of ASCII, Arabic, Persian, Devanagari, Bengali and full-width digits.
 const ZEROS: [char; 6] = ['0', '\u{660}', '\u{6f0}', '\u{966}', '\u{9e6}', '\u{ff10}'];
 
 /// The order of day, month and year.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Order {
+pub(in crate::template) enum Order {
     Dmy,
     Mdy,
     Ymd,
 }
 
-pub(super) fn parse_order(order: &str) -> Result<Order, String> {
+pub(in crate::template) fn parse_order(order: &str) -> Result<Order, String> {
     match order {
         "dmy" => Ok(Order::Dmy),
         "mdy" => Ok(Order::Mdy),
@@ -51,7 +56,7 @@ pub(super) fn parse(
     match (readings.next(), readings.next()) {
         (Some(date), None) => Ok(date),
         (Some(one), Some(other)) => Err(format!(
-            "'{text:.40}' is ambiguous: it could be {one} or {other}; write it in that form, or give date an order: 'dmy', 'mdy' or 'ymd', as in date(order='dmy')"
+            "'{text:.40}' is ambiguous: it could be {one} or {other}; write it in that form, or {ORDER_REMEDY}"
         )),
         _ if text.parse::<f64>().is_ok() => Err(format!(
             "'{text:.40}' is not a date but a number, whose epoch and unit are unknown; export it as a date such as 2026-03-05"
@@ -63,6 +68,70 @@ pub(super) fn parse(
             "'{text:.40}' is not a date such as 2026-03-05, or that day does not exist"
         )),
     }
+}
+
+/// Like [`parse`], but also reads a month or a year, as its first day.
+pub(super) fn parse_period(
+    text: &str,
+    order: Option<Order>,
+    mut local_months: impl FnMut() -> Vec<String>,
+) -> Result<(CivilDate, Precision), String> {
+    match parse(text, order, &mut local_months) {
+        Ok(date) => Ok((date, Precision::Day)),
+        Err(error) => month_or_year(text.trim(), local_months).ok_or(error),
+    }
+}
+
+fn month_or_year(
+    text: &str,
+    local_months: impl FnOnce() -> Vec<String>,
+) -> Option<(CivilDate, Precision)> {
+    if text.len() > MAX_BYTES || text.starts_with(['-', '.']) {
+        return None;
+    }
+    let text = lowercased(&normalised(text));
+    let names = Vec::from_iter(words(&text).filter(|word| !is_among(word, PERIOD_UNITS)));
+    let (years, others): (Vec<&str>, Vec<&str>) =
+        numbers(&text).partition(|digits| digits.len() == 4);
+    let [year] = years[..] else {
+        return None;
+    };
+    // As a number, `2026.1` may have been October.
+    let is_decimal = text.starts_with(year) && text.replace(',', ".").parse::<f64>().is_ok();
+    let (month, precision) = match others[..] {
+        [] if names.is_empty() => (1, Precision::Year),
+        [] => (
+            month_in_any_language(&names, local_months)?,
+            Precision::Month,
+        ),
+        [month] if names.is_empty() && month.len() <= 2 && !is_decimal => {
+            (month.parse().ok()?, Precision::Month)
+        }
+        _ => return None,
+    };
+    let date = from_digits(year, month, "1")?;
+    year.starts_with(['1', '2']).then_some((date, precision))
+}
+
+/// The orders that fit all numeric dates among `texts`. Other texts rule out none.
+pub(super) fn possible_orders<'a>(texts: impl Iterator<Item = &'a str>) -> Vec<Order> {
+    const ALL: [Order; 3] = [Order::Dmy, Order::Mdy, Order::Ymd];
+    let mut orders = ALL.to_vec();
+    for text in texts.filter(|text| text.len() <= MAX_BYTES && customary_orders(text).len() > 1) {
+        let fits = |order: &Order| parse(text, Some(*order), Vec::new).is_ok();
+        if ALL.iter().any(fits) {
+            orders.retain(fits);
+        }
+    }
+    orders
+}
+
+/// The only order that fits all dates of a list.
+pub(in crate::template) fn settled_order<'a>(
+    texts: impl Iterator<Item = &'a str>,
+) -> Option<Order> {
+    let orders = possible_orders(texts);
+    orders.first().copied().filter(|_| orders.len() == 1)
 }
 
 /// Whether the text can mean at least one date.
@@ -158,6 +227,16 @@ fn without_dotted_time(text: &str) -> &str {
     if is_time && has_year { date } else { text }
 }
 
+fn lowercased(text: &str) -> String {
+    // Excel's German abbreviation of March is not CLDR's.
+    text.to_lowercase().replace("mrz", "märz")
+}
+
+fn numbers(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| !c.is_ascii_digit())
+        .filter(|digits| !digits.is_empty())
+}
+
 fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| c.is_ascii_digit() || " ,./-".contains(c))
         .filter(|word| !word.is_empty())
@@ -170,6 +249,17 @@ fn named_month(written: &[&str], months: impl Iterator<Item = impl AsRef<str>>) 
         .filter(|(_, names)| written.iter().all(|word| is_among(word, names.as_ref())));
     let (month, _) = matches.next()?;
     matches.next().is_none().then_some(month)
+}
+
+/// By its English name, or else by that in the locale.
+fn month_in_any_language(names: &[&str], local_months: impl FnOnce() -> Vec<String>) -> Option<u8> {
+    named_month(names, MONTHS.split(' ')).or_else(|| {
+        let months = local_months();
+        named_month(
+            names,
+            months.iter().map(|names| normalised(names).to_lowercase()),
+        )
+    })
 }
 
 fn is_among(word: &str, names: &str) -> bool {
@@ -210,14 +300,8 @@ fn readings(
     if text.len() > MAX_BYTES {
         return None;
     }
-    // Excel's German abbreviation of March is not CLDR's.
-    let text = without_time(&normalised(text))?
-        .to_lowercase()
-        .replace("mrz", "märz");
-    let numbers: Vec<_> = text
-        .split(|c: char| !c.is_ascii_digit())
-        .filter(|digits| !digits.is_empty())
-        .collect();
+    let text = lowercased(&without_time(&normalised(text))?);
+    let numbers = Vec::from_iter(numbers(&text));
     let names: Vec<_> = words(&text)
         .filter(|word| !is_among(word, FILLERS) && !is_among(word, WEEKDAYS))
         .collect();
@@ -239,13 +323,7 @@ fn readings(
             Some(dates.collect())
         }
         [first, second] if !names.is_empty() => {
-            let month = named_month(&names, MONTHS.split(' ')).or_else(|| {
-                let months = local_months();
-                named_month(
-                    &names,
-                    months.iter().map(|names| normalised(names).to_lowercase()),
-                )
-            })?;
+            let month = month_in_any_language(&names, local_months)?;
             // A short year needs the month between the numbers, or a comma: `March 25-27` is a range of days.
             let between = text.split_once(first)?.1.rsplit_once(second)?.0;
             let has_year = first.len() == 4

@@ -1,6 +1,6 @@
 //! The filters and tests that run. Those defined here differ from Jinja's in nulls, printing, rounding, locale or fuel.
 
-use std::cmp::Ordering;
+use std::sync::Arc;
 
 use icu_casemap::CaseMapper;
 use icu_locale_core::Locale;
@@ -8,13 +8,15 @@ use minijinja::value::{Rest, ValueKind};
 use minijinja::{Environment, Error, ErrorKind, State, UndefinedBehavior, Value, filters, tests};
 use serde_json::Value as Json;
 
-use super::context::{locale, to_json};
-use super::{arithmetic, colors, dates, lists, sorting, strings, times};
+use super::calendar::{Moment, PARSE_FUEL};
+use super::context::{calendar, locale, to_json};
+use super::{arithmetic, colors, comparisons, dates, lists, sorting, strings, times};
 use crate::template::format;
 use crate::template::notation::denoised;
 
 // Filters that only the checker inserts.
 pub(super) const CALCULATE: &str = "calculate";
+pub(super) const COMPARE: &str = "compare";
 pub(super) const CONTAINS: &str = "contains";
 pub(super) const INDEX: &str = "index";
 pub(super) const NEGATE: &str = "negate";
@@ -39,7 +41,8 @@ pub(super) fn environment(fuel: u64) -> Environment<'static> {
     environment.set_fuel(Some(fuel));
     environment.set_undefined_behavior(UndefinedBehavior::Chainable);
     environment.add_filter(CALCULATE, arithmetic::calculate);
-    environment.add_filter(CONTAINS, contains);
+    environment.add_filter(COMPARE, comparisons::compare);
+    environment.add_filter(CONTAINS, comparisons::contains);
     environment.add_filter(INDEX, index);
     environment.add_filter(NEGATE, negate);
     environment.add_filter(OPERAND, operand);
@@ -61,8 +64,8 @@ pub(super) fn environment(fuel: u64) -> Environment<'static> {
     environment.add_filter("list", filters::list);
     environment.add_filter("lower", lower);
     environment.add_filter("map", filters::map);
-    environment.add_filter("max", max);
-    environment.add_filter("min", min);
+    environment.add_filter("max", comparisons::max);
+    environment.add_filter("min", comparisons::min);
     environment.add_filter("number", number);
     environment.add_filter("percent", percent);
     environment.add_filter("plural", plural);
@@ -75,17 +78,21 @@ pub(super) fn environment(fuel: u64) -> Environment<'static> {
     environment.add_filter("sum", sum);
     environment.add_filter("ticks", lists::ticks);
     environment.add_filter("time", time);
+    environment.add_filter("unique", sorting::unique);
     environment.add_filter("upper", upper);
     environment.add_filter("capitalize", strings::capitalize);
     environment.add_filter("graphemes", strings::graphemes);
     environment.add_filter("initials", strings::initials);
+    environment.add_filter("qr_escape", strings::qr_escape);
     environment.add_filter("replace", strings::replace);
+    environment.add_filter("split", strings::split);
     environment.add_filter("striptags", strings::striptags);
     environment.add_filter("title", strings::title);
     environment.add_filter("trim", strings::trim);
     environment.add_filter("truncate", strings::truncate);
     environment.add_filter("wordcount", strings::wordcount);
-    environment.add_test("eq", tests::is_eq);
+    comparisons::add_tests(&mut environment);
+    environment.add_test("timestamp", is_timestamp);
     environment.add_test("even", tests::is_even);
     environment.add_test("none", tests::is_undefined);
     environment.add_test("odd", tests::is_odd);
@@ -177,7 +184,7 @@ fn lower(state: &State<'_, '_>, text: Option<&str>) -> Value {
 }
 
 fn int(value: &Value) -> Outcome {
-    let number = match value.as_str() {
+    let number = match comparisons::written(value) {
         Some(text) => {
             let number = text.trim().parse::<f64>();
             number
@@ -212,17 +219,6 @@ pub(super) fn keyed(
     Ok(pairs)
 }
 
-fn contains(state: &State<'_, '_>, container: &Value, wanted: &Value) -> Outcome<bool> {
-    Ok(match container.as_str() {
-        Some(text) => wanted
-            .as_str()
-            .is_some_and(|part| part.len() <= text.len() && text.contains(part)),
-        None => keyed(state, container, None)?
-            .iter()
-            .any(|(key, _)| key == wanted),
-    })
-}
-
 fn join(
     state: &State<'_, '_>,
     list: &Value,
@@ -245,25 +241,6 @@ fn sum(state: &State<'_, '_>, list: &Value, attribute: Option<&str>) -> Outcome 
         total = arithmetic::calculate(&total, "+", &term)?;
     }
     Ok(arithmetic::rounded(&total))
-}
-
-fn extreme(pairs: Vec<(Value, Value)>, wanted: Ordering) -> Value {
-    let best = pairs.into_iter().reduce(|best, next| {
-        if next.0.cmp(&best.0) == wanted {
-            next
-        } else {
-            best
-        }
-    });
-    best.map_or(Value::UNDEFINED, |(_, item)| item)
-}
-
-fn max(state: &State<'_, '_>, list: &Value, attribute: Option<&str>) -> Outcome {
-    Ok(extreme(keyed(state, list, attribute)?, Ordering::Greater))
-}
-
-fn min(state: &State<'_, '_>, list: &Value, attribute: Option<&str>) -> Outcome {
-    Ok(extreme(keyed(state, list, attribute)?, Ordering::Less))
 }
 
 fn digits(value: &Value, name: &str, min: i16) -> Result<i16, String> {
@@ -342,23 +319,57 @@ fn date(
     order: Option<&str>,
 ) -> Outcome<String> {
     let order = order.map(dates::parse_order).transpose().map_err(invalid)?;
-    let mut fuel = 0;
-    let date = dates::parse(&text(value)?, order, || {
-        fuel = MONTH_NAMES_FUEL;
-        format::month_names(&locale(state))
-    });
-    state.consume_fuel(fuel)?;
+    let (date, precision) = if let Some(moment) = moment(state, value, order)? {
+        (moment.date, moment.precision)
+    } else {
+        let mut fuel = 0;
+        let period = dates::parse_period(&text(value)?, order, || {
+            fuel = MONTH_NAMES_FUEL;
+            calendar(state).months()
+        });
+        state.consume_fuel(fuel)?;
+        period.map_err(invalid)?
+    };
     localised(state, |locale| {
-        format::date(locale, date?, style.unwrap_or("medium"))
+        format::date(locale, date, precision.limit(style.unwrap_or("medium"))?)
     })
+}
+
+/// A `date` value, or a text that the time zone converts.
+fn moment(
+    state: &State<'_, '_>,
+    value: &Value,
+    order: Option<dates::Order>,
+) -> Outcome<Option<Arc<Moment>>> {
+    let calendar = calendar(state);
+    Ok(match value.as_str() {
+        Some(text) if calendar.converts(text) => {
+            Some(Arc::new(calendar.read(text, order).map_err(invalid)?))
+        }
+        _ => value.downcast_object(),
+    })
+}
+
+fn is_timestamp(state: &State<'_, '_>, value: &Value) -> Outcome<bool> {
+    if let Some(moment) = value.downcast_object_ref::<Moment>() {
+        return Ok(moment.time.is_some());
+    }
+    state.consume_fuel(PARSE_FUEL)?;
+    let clock = times::read(value.as_str().unwrap_or_default(), || {
+        calendar(state).months()
+    });
+    Ok(clock.is_some_and(|clock| clock.has_date))
 }
 
 fn time(state: &State<'_, '_>, value: &Value) -> Outcome<String> {
     let mut fuel = 0;
-    let time = times::parse(&text(value)?, || {
-        fuel = MONTH_NAMES_FUEL;
-        format::month_names(&locale(state))
-    });
+    let time = match moment(state, value, None)?.and_then(|moment| moment.time) {
+        Some(time) => Ok(time),
+        None => times::parse(&text(value)?, || {
+            fuel = MONTH_NAMES_FUEL;
+            calendar(state).months()
+        }),
+    };
     state.consume_fuel(fuel)?;
     localised(state, |locale| format::time(locale, time?))
 }

@@ -1,9 +1,11 @@
 //! Jinja expressions. `minijinja` parses and runs them; in between, [`check`] infers their types without values.
 
 mod arithmetic;
+mod calendar;
 mod calls;
 mod check;
 mod colors;
+mod comparisons;
 mod context;
 mod dates;
 mod filters;
@@ -15,6 +17,7 @@ mod sorting;
 mod strings;
 #[cfg(test)]
 mod tests;
+mod text_order;
 mod times;
 mod types;
 
@@ -24,7 +27,9 @@ use std::sync::LazyLock;
 use minijinja::machinery::{self, CodeGenerator, Instruction, Instructions, ast::Expr};
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, Value};
 
+pub(super) use calendar::{Calendar, Moment, PARSE_FUEL};
 pub(super) use context::{Context, deferred_error, to_json};
+pub(super) use dates::{ORDER_REMEDY, Order, parse_order, settled_order};
 pub(super) use filters::printed;
 pub use literals::{Choices, chosen_literals};
 pub(super) use names::names_read;

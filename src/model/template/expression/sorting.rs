@@ -1,6 +1,7 @@
-//! The `sort` filter. The keys of a list decide together whether they are dates, times or text.
+//! The filters `sort` and `unique`. The keys of a list decide together whether they are dates, times or text.
 
 use std::cell::LazyCell;
+use std::collections::HashSet;
 
 use icu_casemap::CaseMapper;
 use icu_datetime::input::Time;
@@ -8,15 +9,14 @@ use icu_normalizer::DecomposingNormalizerBorrowed;
 use minijinja::value::Rest;
 use minijinja::{State, Value};
 
-use super::context::locale;
+use super::calendar::{Moment, PARSE_FUEL};
+use super::context::{locale, to_json};
 use super::dates::{self, Order};
-use super::filters::{MONTH_NAMES_FUEL, Outcome, charge_bytes, invalid};
-use super::times;
+use super::filters::{MONTH_NAMES_FUEL, Outcome, charge_bytes, invalid, keyed};
+use super::{comparisons, text_order, times};
 use crate::template::format::{self, CivilDate};
 
 const FUEL_PER_ITEM: u64 = 4;
-/// The cost of parsing a string that may be a date or a time.
-const PARSE_FUEL: u64 = 3;
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Key {
@@ -52,19 +52,58 @@ pub(super) fn sort(state: &State<'_, '_>, list: &Value, Rest(arguments): Rest<Va
         items.push(item);
         values.push(value);
     }
-    let keys = if order.is_none() && case_sensitive.is_some_and(Value::is_true) {
+    comparisons::unify(state, &mut values)?;
+    let is_exact = order.is_none() && case_sensitive.is_some_and(Value::is_true);
+    let keys = if is_exact {
         values.iter().map(exact_key).collect()
     } else {
         chronological_keys(state, &values, order)?
             .unwrap_or_else(|| values.iter().map(alphabetical_key).collect())
     };
-    let mut pairs = Vec::from_iter(keys.into_iter().zip(items));
+    let mut pairs = Vec::from_iter(keys.into_iter().zip(0..items.len()));
     pairs.sort_by(|(one, _), (other, _)| match (one, other) {
         (Some(one), Some(other)) if is_descending => other.cmp(one),
         (Some(one), Some(other)) => one.cmp(other),
         _ => one.is_none().cmp(&other.is_none()),
     });
-    Ok(pairs.into_iter().map(|(_, item)| item).collect())
+    let indices = pairs.iter().map(|(_, index)| *index);
+    if !is_exact {
+        let mut ascending = Vec::from_iter(indices.clone().map(|index| &values[index]));
+        if is_descending {
+            ascending.reverse();
+        }
+        text_order::check(
+            state,
+            ascending.windows(2).map(|pair| [pair[0], pair[1]]),
+            order,
+        );
+    }
+    Ok(indices.map(|index| items[index].clone()).collect())
+}
+
+/// The first item with each key. Null keys are skipped.
+pub(super) fn unique(
+    state: &State<'_, '_>,
+    list: &Value,
+    case_sensitive: Option<&Value>,
+    attribute: Option<&str>,
+) -> Outcome {
+    let mut seen = HashSet::new();
+    let mut items = Vec::new();
+    for (key, item) in keyed(state, list, attribute)? {
+        state.consume_fuel(1)?;
+        let identity = match (key.downcast_object_ref::<Moment>(), key.as_str()) {
+            (Some(moment), _) => moment.instant.to_string(),
+            (_, Some(text)) if !case_sensitive.is_some_and(Value::is_true) => {
+                CaseMapper::new().fold_string(text).into_owned()
+            }
+            _ => to_json(&key).to_string(),
+        };
+        if seen.insert(identity) {
+            items.push(item);
+        }
+    }
+    Ok(items.into())
 }
 
 fn exact_key(value: &Value) -> Option<Key> {
@@ -107,6 +146,7 @@ fn chronological_keys(
 ) -> Outcome<Option<Vec<Option<Key>>>> {
     let month_names = LazyCell::new(|| format::month_names(&locale(state)));
     let months = || Vec::clone(&month_names);
+    let settled = LazyCell::new(|| dates::settled_order(values.iter().filter_map(Value::as_str)));
     let mut keys = Vec::new();
     let mut date_count = 0;
     let mut time_count = 0;
@@ -125,8 +165,9 @@ fn chronological_keys(
         if text.contains(char::is_numeric) {
             state.consume_fuel(PARSE_FUEL)?;
             date = dates::parse(text, order, months).ok();
-            time = times::read(text, months);
+            time = times::read(text, months).map(|clock| clock.time);
             if date.is_some() || dates::is_date(text, months) {
+                date = date.or_else(|| dates::parse(text, order.or_else(|| *settled), months).ok());
                 date_count += 1;
             } else if time.is_some() {
                 time_count += 1;

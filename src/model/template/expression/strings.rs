@@ -177,6 +177,66 @@ pub(super) fn striptags(state: &State<'_, '_>, html: Option<&str>) -> Outcome {
     Ok(Value::from(&*html_escape::decode_html_entities(&collapsed)))
 }
 
+/// Python's `str.split`. A null has no parts.
+pub(super) fn split(
+    state: &State<'_, '_>,
+    text: Option<&str>,
+    separator: Option<&str>,
+    maxsplit: Option<&Value>,
+) -> Outcome {
+    let max_cuts = count_or(maxsplit, "maxsplit", usize::MAX)?;
+    if separator == Some("") {
+        return Err(invalid("the separator of split must not be empty"));
+    }
+    let mut parts = Vec::new();
+    let mut remaining = text;
+    while let Some(mut rest) = remaining {
+        state.consume_fuel(1)?;
+        let cut = if let Some(separator) = separator {
+            rest.split_once(separator)
+        } else {
+            rest = rest.trim_start();
+            if rest.is_empty() {
+                break;
+            }
+            rest.split_once(char::is_whitespace)
+        };
+        let cut = cut.filter(|_| parts.len() < max_cuts);
+        parts.push(Value::from(cut.map_or(rest, |(part, _)| part)));
+        remaining = cut.map(|(_, after)| after);
+    }
+    Ok(parts.into())
+}
+
+/// The characters that a field of this QR payload escapes.
+pub(super) fn qr_reserved(format: &str) -> Result<&'static str, String> {
+    match format {
+        "wifi" | "mecard" => Ok("\\;,:\""),
+        "vcard" => Ok("\\;,\r\n"),
+        _ => Err(format!(
+            "the format must be 'wifi', 'mecard' or 'vcard', not '{format:.32}'"
+        )),
+    }
+}
+
+pub(super) fn qr_escape(text: Option<&str>, format: Option<&str>) -> Outcome {
+    let reserved = qr_reserved(format.unwrap_or("wifi")).map_err(invalid)?;
+    let Some(text) = text else {
+        return Ok(Value::UNDEFINED);
+    };
+    let mut escaped = String::new();
+    let mut characters = text.chars().peekable();
+    while let Some(character) = characters.next() {
+        match character {
+            _ if !reserved.contains(character) => escaped.push(character),
+            '\r' if characters.peek() == Some(&'\n') => {}
+            '\r' | '\n' => escaped.push_str("\\n"),
+            _ => escaped.extend(['\\', character]),
+        }
+    }
+    Ok(escaped.into())
+}
+
 pub(super) fn wordcount(text: Option<&str>) -> usize {
     text.unwrap_or_default().unicode_words().count()
 }

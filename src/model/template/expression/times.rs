@@ -11,28 +11,57 @@ use super::dates;
 const PATTERN: &str = r"(?x)
     ^ (?<date> .*? [\x20T] )??
     (?<hour> [0-9]{1,2} ) (?<separator> [:.]? ) (?<minute> [0-9]{2} )
-    (?: [:.]? (?: [0-5][0-9] | 60 ) (?: [.,][0-9]+ )? )?
+    (?: [:.]? (?<second> [0-5][0-9] | 60 ) (?: [.,] (?<fraction> [0-9]+ ) )? )?
     \x20* (?: (?<period> [AaPp] ) \.? \x20? [Mm] \.? )?
-    \x20* (?: [Zzh] | Uhr | UTC | MSK | WIB | MES?Z | [A-Z]{1,4}T | [A-Za-z]+/[A-Za-z_/]+ )?
-    \x20* (?: [+-] [0-9]{1,2} (?: :? [0-9]{2} )? (?: \x20 [A-Z]{3,5} )? )?
+    \x20* (?<zone> [Zzh] | Uhr | UTC | MSK | WIB | MES?Z | [A-Z]{1,4}T | [A-Za-z]+/[A-Za-z_/]+ )?
+    \x20* (?: (?<sign> [+-] ) (?<hours> [0-9]{1,2} ) (?: :? (?<minutes> [0-9]{2} ) )? (?: \x20 [A-Z]{3,5} )? )?
     (?<year> \x20 [0-9]{4} )?
     \x20* (?: [(\[] [^()\[\]]{3,} [)\]] )* $";
 
 static TIMESTAMP: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(PATTERN).ok());
+
+/// The time of day in a text.
+#[derive(Clone, Copy)]
+pub(super) struct Clock {
+    /// Its hour and minute.
+    pub(super) time: Time,
+    /// Since the start of the written day, of which `24:00` is the end.
+    pub(super) nanoseconds: i128,
+    pub(super) has_date: bool,
+    /// Seconds east of UTC. A time without a date has none.
+    pub(super) offset: Option<i32>,
+}
+
+/// The hours east of UTC for the zones of RFC 5322, and those of Central Europe.
+fn named_offset(zone: &str) -> Option<i32> {
+    Some(match zone {
+        "Z" | "z" | "UT" | "UTC" | "GMT" => 0,
+        "CET" | "MEZ" => 1,
+        "CEST" | "MESZ" => 2,
+        "EDT" => -4,
+        "EST" | "CDT" => -5,
+        "CST" | "MDT" => -6,
+        "MST" | "PDT" => -7,
+        "PST" => -8,
+        _ => return None,
+    })
+}
 
 /// Reads the hour and minute. The date may be ambiguous. `local_months` is that of [`dates::parse`].
 pub(super) fn parse(
     text: &str,
     local_months: impl FnOnce() -> Vec<String>,
 ) -> Result<Time, String> {
-    read(text.trim(), local_months).ok_or_else(|| {
-        format!(
-            "'{text:.40}' is not a time such as 14:30, nor a timestamp such as 2026-03-05T14:30"
-        )
-    })
+    read(text.trim(), local_months)
+        .map(|clock| clock.time)
+        .ok_or_else(|| {
+            format!(
+                "'{text:.40}' is not a time such as 14:30, nor a timestamp such as 2026-03-05T14:30"
+            )
+        })
 }
 
-pub(super) fn read(text: &str, local_months: impl FnOnce() -> Vec<String>) -> Option<Time> {
+pub(super) fn read(text: &str, local_months: impl FnOnce() -> Vec<String>) -> Option<Clock> {
     if text.len() > dates::MAX_BYTES {
         return None;
     }
@@ -52,15 +81,31 @@ pub(super) fn read(text: &str, local_months: impl FnOnce() -> Vec<String>) -> Op
         return None;
     }
     let hour: u8 = part("hour").parse().ok()?;
-    let minute = part("minute").parse().ok()?;
+    let minute: u8 = part("minute").parse().ok()?;
     let hour = match (part("period"), hour) {
-        ("", 24) if minute == 0 => 0,
-        ("", _) => hour,
+        ("", 24) if minute == 0 => 24,
+        ("", 0..24) => hour,
         ("A" | "a", 1..=12) => hour % 12,
         (_, 1..=12) => hour % 12 + 12,
         _ => return None,
     };
-    Time::try_new(hour, minute, 0, 0).ok()
+    let number = |name| part(name).parse::<i32>().unwrap_or(0);
+    let seconds = i32::from(hour) * 3600 + i32::from(minute) * 60 + number("second");
+    let distance = number("hours") * 3600 + number("minutes") * 60;
+    let offset = match part("sign") {
+        "+" => Some(distance),
+        "-" => Some(-distance),
+        _ => named_offset(part("zone")).map(|hours| hours * 3600),
+    };
+    let has_date = !date.is_empty();
+    Some(Clock {
+        time: Time::try_new(hour % 24, minute, 0, 0).ok()?,
+        nanoseconds: format!("{seconds}{:0<9.9}", part("fraction"))
+            .parse()
+            .ok()?,
+        has_date,
+        offset: offset.filter(|_| has_date),
+    })
 }
 
 #[cfg(test)]

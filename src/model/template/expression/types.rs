@@ -31,8 +31,9 @@ pub(in crate::template) enum Type<'a> {
 impl<'a> Type<'a> {
     pub(super) fn of(kind: &'a Kind) -> Self {
         match kind {
-            Kind::Text { .. } => Self::Text,
-            Kind::Number { .. } => Self::Number,
+            // A date is a string to the checker; comparisons and formats recognise its value.
+            Kind::Text { .. } | Kind::Date { .. } => Self::Text,
+            Kind::Number { .. } | Kind::Duration { .. } => Self::Number,
             Kind::Boolean => Self::Boolean,
             Kind::Color => Self::Color,
             Kind::Url => Self::Url,

@@ -1,0 +1,171 @@
+//! Dates as points in time, in the locale and time zone of an expansion.
+
+use std::cmp::Ordering;
+use std::fmt;
+use std::sync::{Arc, OnceLock};
+
+use icu_datetime::input::Time;
+use icu_locale_core::Locale;
+use jiff::Timestamp;
+use jiff::civil::DateTime;
+use jiff::tz::TimeZone;
+use minijinja::value::{DynObject, Object, ObjectRepr};
+
+use super::dates::{self, Order};
+use super::text_order::TextOrderLint;
+use super::times::{self, Clock};
+use crate::template::format::{self, CivilDate, Precision};
+
+/// The cost of parsing a string that may be a date or a time.
+pub(in crate::template) const PARSE_FUEL: u64 = 3;
+const EPOCH: DateTime = DateTime::constant(1970, 1, 1, 0, 0, 0, 0);
+const NANOS_PER_SECOND: i128 = 1_000_000_000;
+
+/// The value of a `date` variable. It is printed as written, and compared by its instant.
+#[derive(Debug)]
+pub(in crate::template) struct Moment {
+    pub(in crate::template) written: Arc<str>,
+    /// Nanoseconds since the Unix epoch.
+    pub(super) instant: i128,
+    /// The date and time to format: in the template's time zone, or else as written.
+    pub(super) date: CivilDate,
+    pub(super) time: Option<Time>,
+    pub(super) precision: Precision,
+}
+
+impl Object for Moment {
+    fn repr(self: &Arc<Self>) -> ObjectRepr {
+        ObjectRepr::Plain
+    }
+
+    fn custom_cmp(self: &Arc<Self>, other: &DynObject) -> Option<Ordering> {
+        Some(self.instant.cmp(&other.downcast_ref::<Self>()?.instant))
+    }
+
+    fn render(self: &Arc<Self>, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.written)
+    }
+}
+
+/// What the expressions of one expansion share to read and format dates.
+#[derive(Debug)]
+pub(in crate::template) struct Calendar {
+    pub(super) locale: Locale,
+    zone: Option<TimeZone>,
+    month_names: OnceLock<Vec<String>>,
+    pub(in crate::template) lint: TextOrderLint,
+}
+
+impl Object for Calendar {}
+
+impl Default for Calendar {
+    fn default() -> Self {
+        Self::new(format::DEFAULT_LOCALE, None)
+    }
+}
+
+impl Calendar {
+    pub(in crate::template) fn new(locale: Locale, zone: Option<TimeZone>) -> Self {
+        Self {
+            locale,
+            zone,
+            month_names: OnceLock::new(),
+            lint: TextOrderLint::default(),
+        }
+    }
+
+    pub(super) fn months(&self) -> Vec<String> {
+        let load = || format::month_names(&self.locale);
+        self.month_names.get_or_init(load).clone()
+    }
+
+    /// Whether the time zone applies to a text: it is a timestamp with an offset.
+    pub(super) fn converts(&self, text: &str) -> bool {
+        self.zone.is_some()
+            && times::read(text, || self.months()).is_some_and(|clock| clock.offset.is_some())
+    }
+
+    pub(in crate::template) fn is_date(&self, text: &str) -> bool {
+        dates::is_date(text.trim(), || self.months())
+    }
+
+    pub(in crate::template) fn read(
+        &self,
+        written: &str,
+        order: Option<Order>,
+    ) -> Result<Moment, String> {
+        let invalid = || format!("'{written:.40}' is not a timestamp such as 2026-03-05T14:30");
+        if written.len() > dates::MAX_BYTES {
+            return Err(invalid());
+        }
+        let text = written.trim();
+        let (date, precision) = dates::parse_period(text, order, || self.months())?;
+        let may_have_time = text.contains([':', 'T', ' ']);
+        let clock = may_have_time
+            .then(|| times::read(text, || self.months()))
+            .flatten();
+        if clock.is_none() && text.contains(':') {
+            return Err(invalid());
+        }
+        let mut moment = Moment {
+            written: written.into(),
+            instant: 0,
+            date,
+            time: clock.map(|clock| clock.time),
+            precision,
+        };
+        self.locate(&mut moment, clock).ok_or_else(invalid)?;
+        Ok(moment)
+    }
+
+    /// Sets the instant, and converts a timestamp with an offset to the time zone.
+    fn locate(&self, moment: &mut Moment, clock: Option<Clock>) -> Option<()> {
+        let CivilDate { year, month, day } = moment.date;
+        let midnight = DateTime::new(
+            year.try_into().ok()?,
+            month.cast_signed(),
+            day.cast_signed(),
+            0,
+            0,
+            0,
+            0,
+        )
+        .ok()?;
+        let as_utc =
+            midnight.duration_since(EPOCH).as_nanos() + clock.map_or(0, |clock| clock.nanoseconds);
+        let Some(offset) = clock.and_then(|clock| clock.offset) else {
+            moment.instant = self.local_instant(as_utc).unwrap_or(as_utc);
+            return Some(());
+        };
+        moment.instant = as_utc - i128::from(offset) * NANOS_PER_SECOND;
+        if let Some(zone) = &self.zone {
+            let local = zone.to_datetime(timestamp(moment.instant)?);
+            moment.date = CivilDate {
+                year: local.year().into(),
+                month: local.month().cast_unsigned(),
+                day: local.day().cast_unsigned(),
+            };
+            moment.time = Time::try_new(
+                local.hour().cast_unsigned(),
+                local.minute().cast_unsigned(),
+                0,
+                0,
+            )
+            .ok();
+        }
+        Some(())
+    }
+
+    /// The instant at which the time zone's clocks show what those of UTC show at `as_utc`.
+    fn local_instant(&self, as_utc: i128) -> Option<i128> {
+        let zone = self.zone.as_ref()?;
+        let local = TimeZone::UTC.to_datetime(timestamp(as_utc)?);
+        Some(zone.to_timestamp(local).ok()?.as_nanosecond())
+    }
+}
+
+fn timestamp(instant: i128) -> Option<Timestamp> {
+    let second = instant.div_euclid(NANOS_PER_SECOND).try_into().ok()?;
+    let nanosecond = instant.rem_euclid(NANOS_PER_SECOND).try_into().ok()?;
+    Timestamp::new(second, nanosecond).ok()
+}
