@@ -276,6 +276,9 @@ impl Stream {
         let pts = times.pts?;
         let dts = times.dts.unwrap_or(pts);
         let (placed, is_break) = clock.place(&mut self.placed, dts, step);
+        if self.placed.last.is_none() {
+            times::backdate(&mut self.packets, placed - step);
+        }
         let shown = placed + unwrapped(pts - dts, 0);
         Some((placed, shown, is_break))
     }
@@ -292,7 +295,7 @@ impl Stream {
             let timed = self.times_at(unit.at);
             let placed = timed.and_then(|times| self.place(clock, times, step));
             let (dts, pts, is_break) = placed.unwrap_or_else(|| {
-                let dts = self.placed.last.map_or(0, |last| last + step);
+                let dts = self.packets.last().map_or(0, |last| last.dts + step);
                 (dts, Packet::UNTIMED, false)
             });
             if let Some(last) = self.placed.last
@@ -302,7 +305,10 @@ impl Stream {
                 self.observed.rotate_left(1);
                 self.observed[OBSERVED - 1] = dts - last;
             }
-            self.placed.last = Some(dts);
+            // Frames before the first timestamp are not on the program's clock yet.
+            if placed.is_some() || self.placed.last.is_some() {
+                self.placed.last = Some(dts);
+            }
             if let Some(reference) = unit.reference {
                 let number = self.packets.len();
                 self.references.push((number, reference, unit.begins_group));

@@ -1,6 +1,18 @@
-//! Times of pictures whose packets of the stream state none.
+//! Times of frames whose packets of the stream state none.
 
 use super::super::Packet;
+
+/// Moves the packets before a stream's first timestamp, which count from 0, so that they end at `end`.
+pub(super) fn backdate(packets: &mut [Packet], end: i64) {
+    let Some(last) = packets.last() else { return };
+    let shift = end - last.dts - i64::from(last.duration);
+    for packet in packets {
+        packet.dts += shift;
+        if packet.pts != Packet::UNTIMED {
+            packet.pts += shift;
+        }
+    }
+}
 
 /// Fills in presentation times that are not there, and durations. MPEG-1 and 2 number pictures
 /// within their groups (`references`: packet, number, whether it begins a group), so that one
@@ -59,6 +71,24 @@ mod tests {
             pts,
             duration: 0,
         }
+    }
+
+    #[test]
+    fn audio_before_the_first_timestamp_ends_there() {
+        use super::super::{Codec, ProgramClock, Stream, Times};
+        // 24 ms of MP2.
+        let mut frame = vec![0xff, 0xfd, 0x14, 0xc0];
+        frame.resize(96, 0);
+        let mut clock = ProgramClock::default();
+        let mut stream = Stream::new(1, Codec::Mp2);
+        for pts in [None, None, Some(9_004_320)] {
+            stream.begin(Times { pts, dts: None }, &mut clock).unwrap();
+            stream.add(0, &frame);
+        }
+        stream.finish(&mut clock).unwrap();
+        let packets = stream.into_track().packets;
+        let times: Vec<_> = packets.iter().map(|packet| packet.pts).collect();
+        assert_eq!(times, [9_000_000, 9_002_160, 9_004_320]);
     }
 
     #[test]

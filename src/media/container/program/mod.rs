@@ -1,6 +1,6 @@
 //! MPEG program streams (ISO 11172-1, 13818-1), DVD's among them.
 
-use std::collections::BTreeMap;
+use std::collections::btree_map::{BTreeMap, Entry};
 
 use super::pes::{ProgramClock, Stream, header};
 use super::{Codec, Container, Contents, Finding, Input, MAX_TRACKS, Track, TrackKind};
@@ -8,6 +8,8 @@ use crate::MediaError;
 
 /// Bytes that are searched for a start code together.
 const WINDOW: u64 = 64 * 1024;
+/// Bytes that are searched for the header of a GOP.
+const CODEC_SEARCH: u64 = 1024 * 1024;
 /// Private stream 1, whose sub-streams are numbered by their first byte.
 const PRIVATE: u8 = 0xbd;
 
@@ -70,9 +72,13 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
                 if streams.len() >= MAX_TRACKS {
                     return Err(MediaError::Limit(format!("more than {MAX_TRACKS} tracks")));
                 }
-                let stream = streams
-                    .entry(key)
-                    .or_insert_with(|| Stream::new(u64::from(key), codec(key, &bytes)));
+                let stream = match streams.entry(key) {
+                    Entry::Occupied(entry) => entry.into_mut(),
+                    Entry::Vacant(entry) => {
+                        let codec = codec(key, input.available(body, CODEC_SEARCH)?);
+                        entry.insert(Stream::new(u64::from(key), codec))
+                    }
+                };
                 if times.pts.is_some() {
                     stream.begin(times, &mut clock)?;
                 }
@@ -151,13 +157,14 @@ fn codec(key: u16, bytes: &[u8]) -> Codec {
 
 /// Program streams seldom state what their pictures are; their first start codes do.
 fn picture_codec(bytes: &[u8]) -> Codec {
-    let codes: Vec<u8> = bytes
-        .windows(4)
-        .filter(|window| window.starts_with(&[0, 0, 1]))
-        .map(|window| window[3])
-        .take(4)
-        .collect();
-    match codes.first() {
+    let codes = || memchr::memmem::find_iter(bytes, b"\0\0\x01").map(|at| &bytes[at + 3..]);
+    // A cut stream starts inside a frame, and MPEG-2's slice codes are headers in the other codecs.
+    let unambiguous =
+        codes().find(|code| matches!(code, [0xb0 | 0xb6 | 0xb8 | 0x67, ..] | [0x40, 0x01, ..]));
+    match unambiguous
+        .or_else(|| codes().next())
+        .and_then(<[u8]>::first)
+    {
         Some(0xb0 | 0xb5 | 0x20..=0x2f | 0xb6) => Codec::Mpeg4,
         Some(0x09 | 0x67 | 0x47 | 0x06) => Codec::H264ByteStream,
         Some(0x40 | 0x42 | 0x44 | 0x46) => Codec::H265ByteStream,
