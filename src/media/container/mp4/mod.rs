@@ -65,7 +65,7 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
         traced.extend(movie::read(trak.body, movie, file_length)?);
     }
     let is_fragmented = traced.iter().all(|one| one.track.packets.is_empty());
-    add_fragments(input, &moov, &walk.fragments, &mut traced)?;
+    let ignored = add_fragments(input, &moov, &walk, &mut traced)?;
     if is_fragmented {
         begin_at_zero(&mut traced);
     }
@@ -74,6 +74,13 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
     apply_gapless(&moov, &mut traced);
     apply_preskip(input, &mut traced)?;
     let mut findings = Vec::new();
+    if let Some(offset) = ignored {
+        let last_time = |one: &Traced| Some(one.track.clock.nanos(one.track.packets.last()?.pts));
+        findings.push(Finding::Damaged {
+            at: traced.iter().find_map(last_time).unwrap_or(0),
+            what: format!("a second file is appended at byte {offset} and is ignored"),
+        });
+    }
     let mut lost = 0;
     for one in &mut traced {
         let before = one.track.packets.len();
@@ -99,6 +106,8 @@ struct Walk {
     moov: Option<(u64, u64)>,
     /// The same of each fragment, with where its box begins.
     fragments: Vec<(u64, u64, u64)>,
+    /// The offsets of further `ftyp` boxes: concatenated files, or repeated initialisation segments.
+    restarts: Vec<u64>,
     /// A box reaches beyond the file.
     is_cut: bool,
 }
@@ -139,6 +148,7 @@ impl Walk {
                     }
                     self.moov = Some(body);
                 }
+                b"ftyp" if self.moov.is_some() => self.restarts.push(at),
                 b"moof" if whole && size <= MAX_MOOV => {
                     self.fragments.push((at, body.0, body.1));
                 }
@@ -167,22 +177,34 @@ fn movie_clock(moov: &[u8]) -> Clock {
     Clock::hertz(scale.filter(|&scale| scale > 0).unwrap_or(1000))
 }
 
+/// Adds the fragments, up to a concatenated file that does not continue their times. Returns that file's offset.
 fn add_fragments(
     input: &mut Input,
     moov: &[u8],
-    places: &[(u64, u64, u64)],
+    walk: &Walk,
     traced: &mut [Traced],
-) -> Result<(), MediaError> {
-    if places.is_empty() {
-        return Ok(());
-    }
+) -> Result<Option<u64>, MediaError> {
     let defaults = fragments::defaults(moov);
     let file_length = input.length();
-    for &(start, body, length) in places {
+    let mut restarts = walk.restarts.iter().copied().peekable();
+    for &(start, body, length) in &walk.fragments {
+        let counts: Vec<_> = traced.iter().map(|one| one.track.packets.len()).collect();
         let moof = input.exact(body, length)?.to_vec();
         fragments::add(&moof, start, &defaults, file_length, traced)?;
+        let Some(restart) = restarts.next_if(|&at| at < start) else {
+            continue;
+        };
+        let rewinds = traced.iter().zip(&counts).any(|(one, &count)| {
+            matches!(one.track.packets.split_at(count), ([.., last], [next, ..]) if next.dts <= last.dts)
+        });
+        if rewinds {
+            for (one, count) in traced.iter_mut().zip(counts) {
+                one.track.packets.truncate(count);
+            }
+            return Ok(Some(restart));
+        }
     }
-    Ok(())
+    Ok(restarts.next())
 }
 
 /// Fragments cut out of a longer stream keep their times; edit lists, which take the reordering of

@@ -8,7 +8,7 @@ use crate::container::{MAX_PACKETS, Packet, PacketFlags};
 /// Frames of uncompressed sound that make one packet.
 const FRAMES_A_PACKET: u32 = 4096;
 
-/// How uncompressed sound is cut into packets: its samples are single frames.
+/// How uncompressed sound is cut into packets. A unit is a PCM frame or an ADPCM block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Frames {
     /// Bytes of one unit.
@@ -86,6 +86,13 @@ impl<'a> Sizes<'a> {
             bits,
             at: 0,
         })
+    }
+
+    fn largest(mut self) -> Option<u32> {
+        if let Self::Same { size, .. } = self {
+            return Some(size);
+        }
+        std::iter::from_fn(|| self.next()).max()
     }
 
     fn next(&mut self) -> Option<u32> {
@@ -177,8 +184,8 @@ impl<'a> Chunks<'a> {
     }
 }
 
-/// The packets of a sample table. `frames` gives for each description whether its samples are
-/// single frames of uncompressed sound, which are cut into larger packets. Of a chunk only what
+/// The packets of a sample table. `frames` gives for each description the unit of its PCM or
+/// ADPCM, if any; samples of at most one unit are joined into larger packets. Of a chunk only what
 /// lies within `file_length` is listed, so that a small file cannot claim many samples.
 ///
 /// # Errors
@@ -192,6 +199,10 @@ pub(super) fn packets(
         return Ok(Vec::new());
     };
     let mut durations = Runs::new(find(stbl, b"stts"));
+    // A sample of PCM or ADPCM is one frame, whatever its declared size, or else one or more units.
+    let counts_frames =
+        matches!(sizes, Sizes::Same { .. }) && Runs::new(find(stbl, b"stts")).next() == Some(1);
+    let largest = Sizes::new(stbl).and_then(Sizes::largest).unwrap_or(0);
     let offsets_body = find(stbl, b"ctts");
     let mut offsets = offsets_body.map(|body| Runs::new(Some(body)));
     let mut sync = SyncTable::new(stbl);
@@ -200,8 +211,14 @@ pub(super) fn packets(
     let mut duration = 0;
     'chunks: while let Some((start, samples, description)) = chunks.next() {
         let mut offset = start;
-        if let Some(Some(unit)) = frames.get(usize::from(description)) {
-            let mut left = samples;
+        if let Some(Some(unit)) = frames.get(usize::from(description))
+            && (counts_frames || largest <= unit.bytes)
+        {
+            let mut left = if counts_frames {
+                samples.div_ceil(unit.ticks.max(1))
+            } else {
+                samples
+            };
             while left > 0 && offset < file_length {
                 let count = left.min(FRAMES_A_PACKET / unit.ticks.max(1));
                 let count = count.max(1);

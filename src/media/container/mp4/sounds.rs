@@ -222,8 +222,7 @@ fn linear(
     }
 }
 
-/// How many bytes and ticks one sample of the tables is, of codecs whose samples are single
-/// frames; fills in block sizes.
+/// The bytes and ticks of a PCM frame or an ADPCM block; fills in block sizes.
 fn counted(codec: &Codec, header: &Header<'_>, format: &mut AudioFormat) -> Option<Frames> {
     let channels = u32::from(header.channels.max(1));
     let per_frame = match codec {
@@ -232,7 +231,7 @@ fn counted(codec: &Codec, header: &Header<'_>, format: &mut AudioFormat) -> Opti
         Codec::AdpcmImaQt => {
             format.block_align = 34 * channels;
             format.block_samples = 64;
-            // The tables count single samples; 64 of them lie in a block.
+            // A block has 64 samples.
             return Some(Frames {
                 bytes: 34 * channels,
                 ticks: 64,
@@ -255,8 +254,9 @@ fn counted(codec: &Codec, header: &Header<'_>, format: &mut AudioFormat) -> Opti
         .packet
         .filter(|_| header.version > 0)
         .map(|(_, _, frame)| frame);
+    // A multiple is the size of a block of frames.
     let bytes = declared
-        .filter(|&frame| frame >= per_frame)
+        .filter(|&frame| frame > per_frame && !frame.is_multiple_of(per_frame))
         .unwrap_or(per_frame);
     format.block_align = bytes;
     format.block_samples = 1;
