@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 use std::collections::VecDeque;
-use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
+use framelane_types::file_kind::{SUPPORTED, mistaken, search};
 use futures::TryStreamExt as _;
 use serde_json::{Value, json};
 use tokio_util::io::ReaderStream;
@@ -16,7 +16,7 @@ use url::Url;
 use super::api::{Api, ApiError};
 use super::values::ValueFlags;
 use crate::composition::{Json, Violation, ViolationCode, is_media_field};
-use crate::store::fetch::{LOOK, Sniffed, sniff};
+use crate::store::fetch::{Sniffed, sniff};
 
 const CHUNK_BYTES: usize = 256 << 10;
 /// Replaces paths that are not uploaded. It is never fetched.
@@ -170,16 +170,13 @@ pub(super) fn local_path(text: &str) -> Option<PathBuf> {
 fn content_type(file: &Path) -> anyhow::Result<&'static str> {
     // Opening a FIFO would block.
     ensure!(file.metadata()?.is_file(), "not a regular file");
-    let mut head = Vec::new();
-    std::fs::File::open(file)?
-        .take(u64::try_from(LOOK)?)
-        .read_to_end(&mut head)?;
+    let head = search::read_head(file)?;
     ensure!(!head.is_empty(), "the file is empty");
     match sniff(&head, None, &file.to_string_lossy()) {
         Sniffed::Media(content_type) => Ok(content_type),
         Sniffed::Html | Sniffed::Other => {
-            let unknown = "not a supported video, audio, image, font, LUT or caption file";
-            bail!(framelane_types::file_kind::mistaken(&head).unwrap_or(unknown))
+            let unknown = || format!("not a supported file; {SUPPORTED}");
+            bail!(mistaken(&head).map_or_else(unknown, str::to_owned))
         }
     }
 }

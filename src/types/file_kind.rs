@@ -4,6 +4,19 @@
 //! containers its format. Written by hand because the crate `infer` knows neither transport
 //! streams nor RF64, AIFF-C and most headers of MPEG audio.
 
+#[doc(hidden)]
+pub mod adts;
+#[doc(hidden)]
+pub mod mp3;
+#[doc(hidden)]
+pub mod search;
+
+/// The remedy for a file that is not recognised.
+#[doc(hidden)]
+pub const SUPPORTED: &str = "use MP4, MOV, MKV, WebM, AVI, MPEG-TS or MPEG-PS for video; MP3, AAC, M4A, WAV, AIFF, FLAC or Ogg \
+    for audio; PNG, JPEG, WebP, GIF, TIFF, BMP, AVIF, HEIC or SVG for images; TTF, OTF or WOFF for fonts; SRT, WebVTT or ASS \
+    for captions; .cube for LUTs";
+
 /// Bytes of a file's begin that are worth looking at.
 pub const LOOK: usize = 4096;
 
@@ -119,6 +132,13 @@ pub fn is_heif(head: &[u8]) -> bool {
     ) && !is_avif(head)
 }
 
+/// Whether a file is a BMP image. The length of its second header distinguishes it from text.
+#[doc(hidden)]
+#[must_use]
+pub fn is_bmp(head: &[u8]) -> bool {
+    head.starts_with(b"BM") && matches!(head.get(14..18), Some([12..=124, 0, 0, 0]))
+}
+
 /// Up to `max` bytes of the content of a gzip file, as far as `bytes` has them. `None`: it is not gzip.
 #[doc(hidden)]
 #[must_use]
@@ -227,9 +247,13 @@ pub fn text(head: &[u8]) -> Option<String> {
         .then(|| String::from_utf8_lossy(head).to_ascii_lowercase())
 }
 
-/// Names a file that is often mistaken for media, and says what to use instead.
+/// Names an unsupported format, or a file that is often mistaken for media and what to use instead.
 #[must_use]
 pub fn mistaken(head: &[u8]) -> Option<&'static str> {
+    let head = search::first_bytes(head);
+    if let Some(message) = search::unsupported(head) {
+        return Some(message);
+    }
     if head.starts_with(b"%PDF") {
         return Some("the file is a PDF; export the page as PNG or SVG");
     }

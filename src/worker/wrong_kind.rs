@@ -1,19 +1,16 @@
 //! Explains a source that failed to open because it is another kind of file than its field takes.
 
-use std::fs::File;
-use std::io::Read as _;
-
 use cluster::model::Failure;
 
 use super::order::FetchedSource;
 use crate::composition::SourceKind;
 use crate::store::fetch::{Sniffed, sniff};
-use framelane_types::file_kind::{LOOK, mistaken};
+use framelane_types::file_kind::{mistaken, search};
 
 /// Replaces the parser's message with what the file is and where to use it, if that is the cause.
 pub(super) fn explain(mut failure: Failure, source: &FetchedSource) -> Failure {
     if failure.code == "invalid_source"
-        && let Ok(head) = head_of(source)
+        && let Ok(head) = search::read_head(&source.file)
         && let Some(advice) = advice(&head, source.kind)
     {
         failure.message = format!("{}: {advice}", source.path);
@@ -23,15 +20,7 @@ pub(super) fn explain(mut failure: Failure, source: &FetchedSource) -> Failure {
 
 /// Whether the file's first bytes are those of an image.
 pub(super) fn is_image(source: &FetchedSource) -> bool {
-    head_of(source).is_ok_and(|head| matches!(sniff(&head, None, ""), Sniffed::Media(content_type) if content_type.starts_with("image/")))
-}
-
-fn head_of(source: &FetchedSource) -> std::io::Result<Vec<u8>> {
-    let mut head = Vec::new();
-    File::open(&source.file)?
-        .take(LOOK as u64)
-        .read_to_end(&mut head)?;
-    Ok(head)
+    search::read_head(&source.file).is_ok_and(|head| matches!(sniff(&head, None, ""), Sniffed::Media(content_type) if content_type.starts_with("image/")))
 }
 
 fn advice(head: &[u8], expected: SourceKind) -> Option<String> {

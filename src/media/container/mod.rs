@@ -64,15 +64,21 @@ pub fn read(path: &Path) -> Result<Contents, MediaError> {
 pub fn read_input(input: &mut Input) -> Result<Contents, MediaError> {
     let (container, start) = sniff::sniff(input)?;
     let mut contents = match container {
+        Container::Mp4 | Container::Avif | Container::Matroska | Container::Avi if start > 0 => {
+            Err(MediaError::Unsupported(format!(
+                "an ID3 tag precedes the {} container; remove the file's first {start} bytes",
+                container.name()
+            )))
+        }
         Container::Mp4 => mp4::read(input),
         Container::Avif => mp4::avif::read(input),
         Container::Matroska => matroska::read(input),
         Container::Avi => avi::read(input),
         Container::MpegPs => program::read(input),
-        Container::MpegTs => transport::read(input),
-        Container::Wav => chain::read(input, 0, wav::read),
-        Container::Aiff => aiff::read(input),
-        Container::Ogg => chain::read(input, 0, ogg::read),
+        Container::MpegTs => transport::read(input, start),
+        Container::Wav => chain::read(input, start, wav::read),
+        Container::Aiff => chain::read(input, start, aiff::read),
+        Container::Ogg => chain::read(input, start, ogg::read),
         Container::Flac => chain::read(input, start, flac::read),
         Container::Mp3 => mp3::read(input, start),
         Container::Adts => adts::read(input, start),

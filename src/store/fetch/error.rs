@@ -73,7 +73,7 @@ pub enum FetchError {
     #[error("{0}")]
     Unsupported(String),
     /// A file that no composition can use.
-    #[error("unrecognised media format")]
+    #[error("unrecognised media format; {}", framelane_types::file_kind::SUPPORTED)]
     NotMedia,
     /// No room is left on this machine or in the store.
     #[error("storage is full")]

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use framelane_types::file_kind::mistaken;
+use framelane_types::file_kind::{mistaken, search};
 use framelane_types::{AssetId, ObjectRef};
 use url::Url;
 
@@ -10,8 +10,8 @@ use super::answer::clean;
 use super::download::Downloaded;
 use super::error::FetchError;
 use super::progress::{Meter as _, Progress};
-use super::sniff::{LOOK, Sniffed, sniff};
-use super::{Fetcher, Scratch, UNASKED, read_head};
+use super::sniff::{Sniffed, sniff};
+use super::{Fetcher, Scratch, UNASKED};
 use crate::landing::blocking;
 use crate::{hash_file, moving_file};
 
@@ -66,7 +66,7 @@ impl Fetcher {
                 return Err(UNASKED);
             };
             let filename = body.answer.filename(&given);
-            let head = read_head(&file.0, LOOK as u64).await?;
+            let head = head_of(&file.0).await?;
             let declared = body.answer.content_type.as_deref();
             match sniff(&head, declared, filename.as_deref().unwrap_or_default()) {
                 Sniffed::Media(content_type) => {
@@ -77,7 +77,7 @@ impl Fetcher {
                     });
                 }
                 Sniffed::Other => {
-                    return Err(mistaken(&head).map_or(FetchError::NotMedia, FetchError::WrongKind));
+                    return Err(rejection(&head));
                 }
                 Sniffed::Html => {}
             }
@@ -102,10 +102,10 @@ impl Fetcher {
         let found = pages
             .download(&self.guard, &self.limits, url, scratch, progress)
             .await?;
-        let head = read_head(&found.file, LOOK as u64).await?;
+        let head = head_of(&found.file).await?;
         let name = found.file.file_name().map(|name| name.to_string_lossy());
         let Sniffed::Media(content_type) = sniff(&head, None, &name.unwrap_or_default()) else {
-            return Err(FetchError::NotMedia);
+            return Err(rejection(&head));
         };
         let file = found.file.clone();
         let size = tokio::fs::metadata(&file).await;
@@ -129,4 +129,14 @@ impl Fetcher {
             filename,
         })
     }
+}
+
+async fn head_of(file: &Path) -> Result<Vec<u8>, FetchError> {
+    let file = file.to_owned();
+    let head = blocking(move || Ok(search::read_head(&file))).await?;
+    head.map_err(|error| FetchError::from_io(&error))
+}
+
+fn rejection(head: &[u8]) -> FetchError {
+    mistaken(head).map_or(FetchError::NotMedia, FetchError::WrongKind)
 }

@@ -2,7 +2,9 @@
 //! declared with. [`file_kind`](framelane_types::file_kind) recognises containers of sound and pictures;
 //! what is added here are images, fonts, colour tables and web pages, and the type's name.
 
-use framelane_types::file_kind::{Container, is_ass, is_heif, is_page, is_svg, text};
+use framelane_types::file_kind::{
+    Container, is_ass, is_bmp, is_heif, is_page, is_svg, search, text,
+};
 
 pub use framelane_types::file_kind::LOOK;
 
@@ -21,7 +23,8 @@ pub enum Sniffed {
 /// between types that begin alike.
 pub fn sniff(head: &[u8], content_type: Option<&str>, path: &str) -> Sniffed {
     let hint = Hint::new(content_type, path);
-    let as_text = text(&ascii(head)).map_or(Sniffed::Other, |text| textual(&text, &hint, head));
+    let first = search::first_bytes(head);
+    let as_text = text(&ascii(first)).map_or(Sniffed::Other, |text| textual(&text, &hint, first));
     match as_text {
         // Evenly spaced letters G in a text look like a transport stream.
         Sniffed::Media(_) => as_text,
@@ -118,7 +121,11 @@ fn binary(head: &[u8], hint: &Hint) -> Option<&'static str> {
     if head.starts_with(b"\x1f\x8b") && is_svg(head) {
         return Some("image/svg+xml");
     }
-    match Container::of(head)? {
+    if is_bmp(head) {
+        return Some("image/bmp");
+    }
+    let (container, _) = search::container(head)?;
+    match container {
         Container::Avif => Some("image/avif"),
         Container::Mp4 if is_heif(head) => Some("image/heic"),
         Container::Mp4 => iso_media(head, hint),

@@ -16,9 +16,9 @@ use crate::composition::{ContentType, Named as _};
 use crate::failure;
 use crate::media::Report;
 use crate::plan::Probe;
-use crate::store::fetch::{LOOK, Sniffed, sniff};
+use crate::store::fetch::{Sniffed, sniff};
 use crate::store::{BulkFile, Purpose, StoreError, keys, moving_file};
-use framelane_types::file_kind::mistaken;
+use framelane_types::file_kind::{SUPPORTED, mistaken, search};
 
 /// Time between two looks at how far an import is.
 const LOOK_EVERY: Duration = Duration::from_millis(250);
@@ -326,16 +326,11 @@ async fn judge(file: &Path, asset: &Asset) -> Result<String, Failure> {
 }
 
 async fn sniffed(file: &Path, declared: Option<&str>, name: &str) -> Result<String, Failure> {
-    use tokio::io::AsyncReadExt;
-    let read = async {
-        let mut head = Vec::new();
-        let file = tokio::fs::File::open(file).await?;
-        file.take(LOOK as u64).read_to_end(&mut head).await?;
-        Ok(head)
-    };
-    let head: Vec<u8> = read
+    let file = file.to_owned();
+    let head = tokio::task::spawn_blocking(move || search::read_head(&file))
         .await
-        .map_err(|error: std::io::Error| failure::of_io(&error))?;
+        .unwrap_or_else(|error| Err(std::io::Error::other(error)))
+        .map_err(|error| failure::of_io(&error))?;
     match sniff(&head, declared, name) {
         Sniffed::Media(found) if is_allowed(declared, found) => Ok(found.to_owned()),
         Sniffed::Media(found) => {
@@ -344,7 +339,8 @@ async fn sniffed(file: &Path, declared: Option<&str>, name: &str) -> Result<Stri
             Err(failure::permanent("invalid_source", message, None))
         }
         Sniffed::Html | Sniffed::Other => {
-            let message = mistaken(&head).unwrap_or("the file is not in a supported media format");
+            let unknown = || format!("the file is not in a supported media format; {SUPPORTED}");
+            let message = mistaken(&head).map_or_else(unknown, str::to_owned);
             Err(failure::permanent("invalid_source", message, None))
         }
     }

@@ -1,5 +1,6 @@
 //! AIFF and AIFF-C files.
 
+use super::chain::Link;
 use super::wav::{blocks, end_of_samples, track};
 use super::{AudioFormat, Codec, Container, Contents, Finding, Input, PcmFormat};
 use crate::MediaError;
@@ -7,11 +8,12 @@ use crate::MediaError;
 /// Chunks that are looked at.
 const MAX_CHUNKS: usize = 100_000;
 
-/// Takes the file apart.
-pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
+/// Parses the file at `origin`.
+pub(super) fn read(input: &mut Input, origin: u64) -> Result<Link, MediaError> {
     let length = input.length();
-    let mut at = 12;
+    let mut at = origin + 12;
     let (mut common, mut sound) = (None, None);
+    let mut next = None;
     for _ in 0..MAX_CHUNKS {
         let &[a, b, c, d, s1, s2, s3, s4, ..] = input.available(at, 8)? else {
             break;
@@ -19,6 +21,10 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
         let size = u64::from(u32::from_be_bytes([s1, s2, s3, s4]));
         let body = at + 8;
         match &[a, b, c, d] {
+            b"FORM" if common.is_some() && sound.is_some() => {
+                next = Some(at);
+                break;
+            }
             b"COMM" => common = Common::read(input.available(body, size.min(4096))?),
             b"SSND" => {
                 let offset = input
@@ -44,7 +50,7 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
     };
     let packets = blocks(
         start,
-        end_of_samples(input, end, length, u32::from_be_bytes)?,
+        end_of_samples(input, end, next.unwrap_or(length), u32::from_be_bytes)?,
         block,
         samples,
     )?;
@@ -55,7 +61,7 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
         block_align: u32::try_from(block).unwrap_or(0),
         block_samples: u32::try_from(samples).unwrap_or(0),
     };
-    Ok(Contents {
+    let contents = Contents {
         container: Container::Aiff,
         tracks: vec![track(codec, Vec::new(), format, packets, 0)],
         findings: if end > length {
@@ -63,7 +69,8 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
         } else {
             Vec::new()
         },
-    })
+    };
+    Ok((contents, next))
 }
 
 struct Common {

@@ -1,10 +1,9 @@
 //! MPEG audio, layers 1 to 3 (ISO 11172-3, 13818-3), in bare files: every frame's header is read,
 //! so that seeking is choosing frames.
 
-mod header;
 mod info;
 
-pub(super) use header::Header;
+pub(super) use framelane_types::file_kind::mp3::Header;
 
 use super::chain::{self, Link};
 use super::sniff;

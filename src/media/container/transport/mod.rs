@@ -17,14 +17,14 @@ const PACKETS: u64 = 1000;
 const SYNC: u8 = 0x47;
 const SIZE: usize = 188;
 
-/// Takes the file apart.
-pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
+/// Parses the stream at `start`.
+pub(super) fn read(input: &mut Input, start: u64) -> Result<Contents, MediaError> {
     let length = input.length();
-    let head = input.available(0, 4096)?;
+    let head = input.available(start, 4096)?;
     let (stride, first) = transport_stride(head)
         .ok_or_else(|| MediaError::Invalid("no MPEG-TS packets found".into()))?;
     let mut reading = Reading::default();
-    let mut at = first as u64;
+    let mut at = start + first as u64;
     while at + SIZE as u64 <= length {
         let bytes = input.available(at, PACKETS * stride as u64)?.to_vec();
         let mut used = 0;
@@ -102,6 +102,10 @@ impl Reading {
         let Some(stream) = self.streams.get_mut(known) else {
             return Ok(());
         };
+        // A recording may start inside a PES packet, whose header and timestamp are lost.
+        if !begins && !self.counters.contains_key(&pid) {
+            return Ok(());
+        }
         let counter = packet[3] & 15;
         if let Some(last) = self.counters.insert(pid, counter) {
             if last == counter && !is_announced {

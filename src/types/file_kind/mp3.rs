@@ -2,16 +2,16 @@
 
 /// One frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::container) struct Header {
-    pub(in crate::container) layer: u8,
+pub struct Header {
+    pub layer: u8,
     /// 1, 2, or 3 for 2.5.
     version: u8,
-    pub(in crate::container) rate: u32,
-    pub(in crate::container) channels: u16,
+    pub rate: u32,
+    pub channels: u16,
     /// Bytes, with the header.
-    pub(in crate::container) size: u32,
+    pub size: u32,
     /// Samples a channel.
-    pub(in crate::container) samples: u32,
+    pub samples: u32,
 }
 
 /// Kilobits a second by index 1 to 14: version 1 layers 1, 2, 3; versions 2 and 2.5 layer 1, then
@@ -35,7 +35,7 @@ const BITRATES: [[u32; 14]; 5] = [
 impl Header {
     /// Reads a header; `None` where there is none, and for free bit rates, whose frames don't
     /// state their length.
-    pub(in crate::container) fn read(bytes: [u8; 4]) -> Option<Self> {
+    pub fn read(bytes: [u8; 4]) -> Option<Self> {
         let [first, second, third, fourth] = bytes;
         if first != 0xff || second & 0xe0 != 0xe0 {
             return None;
@@ -79,12 +79,12 @@ impl Header {
     }
 
     /// Whether a frame may follow in the same stream.
-    pub(in crate::container) fn is_like(&self, other: &Self) -> bool {
+    pub fn is_like(&self, other: &Self) -> bool {
         self.layer == other.layer && self.version == other.version && self.rate == other.rate
     }
 
     /// Bytes of side information behind a layer 3 header.
-    pub(super) fn side(&self) -> usize {
+    pub fn side(&self) -> usize {
         match (self.version, self.channels) {
             (1, 2) => 32,
             (1, _) | (_, 2) => 17,
