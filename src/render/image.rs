@@ -8,6 +8,7 @@ mod gif;
 mod heif;
 mod svg;
 mod webp;
+mod ycbcr_tiff;
 
 use std::fs::File;
 use std::io::{BufReader, Read, Seek};
@@ -92,6 +93,7 @@ pub fn probe_image_with_fonts(
         ImageFormat::Png => "png",
         ImageFormat::Jpeg => "jpeg",
         ImageFormat::Tiff => "tiff",
+        ImageFormat::Bmp => "bmp",
         _ => "webp",
     };
     let notices = (coded != whole).then(|| reduced(whole, coded, max_pixels));
@@ -327,10 +329,7 @@ fn still(picture: image::RgbaImage, is_damaged: bool, max_pixels: u64) -> Still 
 }
 
 /// A decoder whose header is read and within limits.
-fn open(
-    file: &Path,
-    max_pixels: u64,
-) -> Result<(impl ImageDecoder + use<>, ImageFormat), RenderError> {
+fn open(file: &Path, max_pixels: u64) -> Result<(Box<dyn ImageDecoder>, ImageFormat), RenderError> {
     let unreadable =
         |error: std::io::Error| RenderError::Picture(format!("file access failed: {error}"));
     let bytes = BufReader::new(File::open(file).map_err(unreadable)?);
@@ -338,9 +337,14 @@ fn open(
     let Some(format) = reader.format().filter(|format| is_supported(*format)) else {
         return Err(RenderError::Picture(unread(file)));
     };
-    let decoder = reader
-        .into_decoder()
-        .map_err(|error| refusal(&error, max_pixels))?;
+    let decoder: Box<dyn ImageDecoder> = match reader.into_decoder() {
+        Ok(decoder) => Box::new(decoder),
+        Err(error @ ImageError::Unsupported(_)) if format == ImageFormat::Tiff => {
+            let decoder = ycbcr_tiff::open(file, max_pixels).and_then(|found| found.ok_or(error));
+            Box::new(decoder.map_err(|error| refusal(&error, max_pixels))?)
+        }
+        Err(error) => return Err(refusal(&error, max_pixels)),
+    };
     size_of(decoder.dimensions(), format, max_pixels)?;
     Ok((decoder, format))
 }
@@ -361,17 +365,15 @@ fn within((width, height): (u32, u32), max_pixels: u64) -> Result<(), RenderErro
 
 /// Why a file is not shown: the name of a kind that is known and not read.
 fn unread(file: &Path) -> String {
-    const FORMATS: &str = "PNG, JPEG, WebP, GIF, TIFF, AVIF, HEIC or SVG";
+    const FORMATS: &str = "PNG, JPEG, WebP, GIF, TIFF, BMP, AVIF, HEIC or SVG";
     let head = head(file);
-    let name = match image::guess_format(&head) {
-        Ok(ImageFormat::Bmp) => "BMP",
-        Ok(ImageFormat::Ico) => "ICO",
-        _ if head.starts_with(b"\x1f\x8b") => "gzip-compressed",
-        _ if head.starts_with(b"\xff\x0a") || head.starts_with(b"\0\0\0\x0cJXL ") => "JPEG XL",
-        _ if head.starts_with(b"8BPS") => "Photoshop",
-        _ => return format!("unrecognised image format; use {FORMATS}"),
-    };
-    format!("{name} images are not supported; use {FORMATS}")
+    match file_kind::search::unsupported(&head) {
+        Some(message) => message.to_owned(),
+        None if head.starts_with(b"\x1f\x8b") => {
+            format!("gzip-compressed images are not supported; use {FORMATS}")
+        }
+        None => format!("unrecognised image format; use {FORMATS}"),
+    }
 }
 
 fn limited<R: Read + Seek + std::io::BufRead>(
@@ -388,7 +390,11 @@ fn limited<R: Read + Seek + std::io::BufRead>(
 fn is_supported(format: ImageFormat) -> bool {
     matches!(
         format,
-        ImageFormat::Png | ImageFormat::Jpeg | ImageFormat::WebP | ImageFormat::Tiff
+        ImageFormat::Png
+            | ImageFormat::Jpeg
+            | ImageFormat::WebP
+            | ImageFormat::Tiff
+            | ImageFormat::Bmp
     )
 }
 

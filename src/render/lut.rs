@@ -62,11 +62,17 @@ fn parse(bytes: &[u8], notices: &mut Vec<Notice>) -> Result<Table, RenderError> 
     if bytes.len() as u64 > SizeLimit::LUT.bytes {
         return Err(RenderError::Limit(SizeLimit::LUT.to_string()));
     }
-    if image::guess_format(bytes).is_ok_and(|format| format.reading_enabled()) {
+    let is_image = image::guess_format(bytes).is_ok_and(|format| match format {
+        // A .cube file may start with `BMD_TITLE`.
+        image::ImageFormat::Bmp => framelane_types::file_kind::is_bmp(bytes),
+        _ => format.reading_enabled(),
+    });
+    if is_image {
         return picture(bytes);
     }
-    let decoded = charset::decode(bytes)
-        .ok_or_else(|| refused("expected a .cube file or an image (PNG, TIFF, JPEG or WebP)"))?;
+    let decoded = charset::decode(bytes).ok_or_else(|| {
+        refused("expected a .cube file or an image (PNG, TIFF, BMP, JPEG or WebP)")
+    })?;
     cube::parse(&decoded.text, notices)
 }
 
@@ -176,6 +182,11 @@ mod tests {
             .write_to(&mut bytes, image::ImageFormat::Png)
             .unwrap();
         bytes.into_inner()
+    }
+
+    #[test]
+    fn a_cube_that_starts_like_a_bmp_is_text() {
+        from_bytes(b"BMD_TITLE a\nLUT_1D_SIZE 2\n0 0 0\n1 1 1\n").unwrap();
     }
 
     #[test]

@@ -104,8 +104,8 @@ impl MediaInfo {
     }
 
     /// Kinds of picture files, as probing names them.
-    const IMAGES: [&str; 9] = [
-        "heif", "png", "jpeg", "jpg", "webp", "gif", "tiff", "avif", "svg",
+    const IMAGES: [&str; 10] = [
+        "heif", "png", "jpeg", "jpg", "webp", "gif", "tiff", "bmp", "avif", "svg",
     ];
 
     /// Whether it is a picture file, which may be animated, rather than a video.

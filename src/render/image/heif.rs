@@ -27,6 +27,8 @@ const MAX_BYTES: u64 = 256 << 20;
 static LIBRARY: LazyLock<LibHeif> = LazyLock::new(LibHeif::new);
 
 fn invalid(error: impl Display) -> RenderError {
+    // Some of libheif's messages end with a line break.
+    let error = error.to_string().trim().replace('\n', " ");
     RenderError::Picture(format!(
         "libheif failed to decode the HEIF image: {error}; export it again, or as JPEG or PNG"
     ))
@@ -61,8 +63,25 @@ fn open(bytes: &[u8], max_pixels: u64) -> Result<(HeifContext<'_>, ImageHandle),
     Ok((context, handle))
 }
 
+/// Whether the `meta` and `mdat` boxes are known to be whole.
+fn is_complete(bytes: &[u8]) -> bool {
+    let boxes = || gain_map::boxes(bytes, 0..bytes.len());
+    let has = |name: &[u8]| boxes().any(|(kind, _)| kind == name);
+    let end = boxes().last().map_or(0, |(_, content)| content.end);
+    has(b"meta") && has(b"mdat") && !matches!(bytes.get(end + 4..end + 8), Some(b"mdat"))
+}
+
 pub(super) fn probe(file: &Path, max_pixels: u64) -> Result<MediaInfo, RenderError> {
     let bytes = read(file)?;
+    // Only decoding shows whether the missing part belongs to the primary image.
+    if !is_complete(&bytes)
+        && let Err(RenderError::Picture(cause)) = decode(file, max_pixels)
+    {
+        let length = bytes.len();
+        return Err(RenderError::Picture(format!(
+            "the file seems truncated at byte {length}: {cause}"
+        )));
+    }
     let (context, handle) = open(&bytes, max_pixels)?;
     let whole = (handle.width(), handle.height());
     let size = fitted(whole, max_pixels);

@@ -197,6 +197,11 @@ fn tiled_and_rotated_heic_and_avif_are_decoded() {
         let bytes = std::fs::read(path).unwrap();
         let (_folder, cut) = saved(name, &bytes[..bytes.len() - 40]);
         assert!(decode_image(&cut, limit).is_err(), "{name}");
+        let message = probe_image(&cut, limit).unwrap_err().to_string();
+        assert!(
+            message.contains("truncated") && !message.contains('\n'),
+            "{message}"
+        );
     }
 }
 
@@ -244,7 +249,7 @@ fn an_apng_skips_its_poster_image_and_does_not_drift() {
 #[test]
 fn known_kinds_that_are_not_read_are_named() {
     for (head, name) in [
-        (&b"BM\0\0\0\0"[..], "BMP"),
+        (&b"\0\0\x01\0\x01\0"[..], "ICO"),
         (b"\0\0\0\x1cftypheic\0\0\0\0", "HEIF"),
     ] {
         let (_folder, path) = saved("a", head);

@@ -79,6 +79,8 @@ names! {
         Unknown = "application/octet-stream";
         /// ASS and SSA captions.
         Ass = "text/x-ssa";
+        /// BMP.
+        Bmp = "image/bmp";
     }
 }
 
@@ -104,6 +106,7 @@ impl ContentType {
             "audio/opus" | "video/ogg" | "application/ogg" => Self::Ogg,
             "image/jpg" | "image/pjpeg" => Self::Jpeg,
             "image/apng" | "image/x-png" => Self::Png,
+            "image/x-bmp" | "image/x-ms-bmp" => Self::Bmp,
             "image/heif" => Self::Heic,
             "font/collection"
             | "font/sfnt"

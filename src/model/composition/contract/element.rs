@@ -53,7 +53,7 @@ object! {
 
     /// A still or animated image.
     Image / ImageGiven = "image", tagged {
-        /// URL of the image: PNG, JPEG, WebP, GIF, TIFF, AVIF, HEIC or SVG, detected from the content. Animated images loop.
+        /// URL of the image: PNG, JPEG, WebP, GIF, TIFF, BMP, AVIF, HEIC or SVG, detected from the content. Animated images loop.
         source_url: String, required = MEDIA_URL;
         /// How the image is scaled to its box: `cover` crops, `contain` shows the whole image, `fill` stretches.
         fit: Fit, or "\"contain\"" = Choice::<Fit>::NEW;

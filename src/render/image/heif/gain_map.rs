@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// The kind and the content's range of each box in `range`.
-fn boxes(bytes: &[u8], mut range: Range<usize>) -> impl Iterator<Item = (&[u8], Range<usize>)> {
+pub(super) fn boxes(
+    bytes: &[u8],
+    mut range: Range<usize>,
+) -> impl Iterator<Item = (&[u8], Range<usize>)> {
     std::iter::from_fn(move || {
         let (start, head) = (range.start, bytes.get(range.clone())?);
         let (size, header) = match number(head.get(..4)?) {
