@@ -120,6 +120,15 @@ impl AudioReader {
         })
     }
 
+    /// Whether the decoder produces any sample for the track's first piece.
+    pub(super) fn decodes(mut self) -> Result<bool, MediaError> {
+        let Some(&piece) = self.pieces.front() else {
+            return Ok(true);
+        };
+        self.at = self.at.max(piece.start);
+        Ok(self.begin(piece)?.fill(self.at, &mut [[0.0; 2]])? > 0)
+    }
+
     /// Queues the joints within `piece`, and the one at its end.
     fn find_joints(&mut self, piece: Piece) {
         if let Some(track) = self.opened.contents.tracks.get(self.track) {

@@ -10,6 +10,7 @@ use super::super::container::{
     Codec, Contents, Description, Detail, Finding, Input, Packets, Track, TrackKind, VideoFormat,
 };
 use super::super::{AudioInfo, MediaError, MediaInfo, Report, VideoInfo, sound};
+use super::audio_decode::AudioReader;
 use super::coded::decoder_name;
 use super::develop::{Development, color_of};
 use super::opened::{Opened, Pictured};
@@ -32,7 +33,7 @@ pub(super) fn probe(
     let opened = Opened::of(file)?;
     let contents = &opened.contents;
     let mut notices = findings(contents);
-    let (sounds, refused_sound) = sounds_of(&opened, &mut notices);
+    let (sounds, refused_sound) = sounds_of(file, &opened, stall, &mut notices);
     let mut refusal = None;
     let video = match opened.video_track() {
         None => None,
@@ -106,7 +107,12 @@ fn findings(contents: &Contents) -> Vec<Notice> {
 
 /// Sound tracks that can be decoded; those that cannot are noted. The second: why the first of
 /// those cannot.
-fn sounds_of(opened: &Opened, notices: &mut Vec<Notice>) -> (Vec<AudioInfo>, Option<String>) {
+fn sounds_of(
+    file: &Path,
+    opened: &Opened,
+    stall: Duration,
+    notices: &mut Vec<Notice>,
+) -> (Vec<AudioInfo>, Option<String>) {
     let mut sounds = Vec::new();
     let mut refused = None;
     for (index, track) in opened.contents.tracks.iter().enumerate() {
@@ -116,7 +122,9 @@ fn sounds_of(opened: &Opened, notices: &mut Vec<Notice>) -> (Vec<AudioInfo>, Opt
         let Some(description) = track.description(0) else {
             continue;
         };
-        if let Some(why) = unreadable_sound(track) {
+        let why =
+            unreadable_sound(track).or_else(|| unreadable_flac(file, index, description, stall));
+        if let Some(why) = why {
             notices.push(Notice::of(WarningCode::CodecUnsupported, why.clone()));
             refused.get_or_insert(why);
             continue;
@@ -138,6 +146,25 @@ fn sounds_of(opened: &Opened, notices: &mut Vec<Notice>) -> (Vec<AudioInfo>, Opt
         });
     }
     (sounds, refused)
+}
+
+/// libavcodec decodes 32-bit FLAC from version 60 on. GStreamer does not report that version, so the track is tried.
+fn unreadable_flac(
+    file: &Path,
+    track: usize,
+    description: &Description,
+    stall: Duration,
+) -> Option<String> {
+    // Five bits of STREAMINFO hold the depth minus 1.
+    let is_32_bit = description.codec == Codec::Flac
+        && matches!(description.config.get(12..14), Some(&[high, 0xf0..=0xff]) if high & 1 == 1);
+    if !is_32_bit {
+        return None;
+    }
+    let decodes = AudioReader::open(file, track, 0, stall).and_then(AudioReader::decodes);
+    matches!(decodes, Ok(false) | Err(MediaError::Invalid(_))).then(|| {
+        "32-bit FLAC needs the libavcodec of FFmpeg 6.0 or later; convert it to 24-bit FLAC or WAV".to_owned()
+    })
 }
 
 fn unreadable_sound(track: &Track) -> Option<String> {
