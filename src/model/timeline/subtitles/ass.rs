@@ -20,7 +20,7 @@ pub(super) fn parse(text: &str, defects: &mut Defects) -> Result<Vec<(Cue, usize
             }
         } else if key.eq_ignore_ascii_case("dialogue") {
             let field = |column: usize| fields.splitn(columns[2] + 1, ',').nth(column);
-            let moment = |column| time(field(column)?.trim());
+            let moment = |column| timestamp(field(column)?.trim());
             let (Some(start), Some(end), Some(text)) =
                 (moment(columns[0]), moment(columns[1]), field(columns[2]))
             else {
@@ -41,6 +41,14 @@ pub(super) fn parse(text: &str, defects: &mut Defects) -> Result<Vec<(Cue, usize
         }
     }
     Ok(cues)
+}
+
+/// Milliseconds. Some writers put a colon before the centiseconds.
+fn timestamp(text: &str) -> Option<i64> {
+    time(text).or_else(|| {
+        let (seconds, fraction) = text.rsplit_once(':')?;
+        time(&format!("{seconds}.{fraction}"))
+    })
 }
 
 /// The text without override blocks and drawings, cut at each karaoke tag.

@@ -301,3 +301,9 @@ Dialogue: 0,soon,0:00:02.00,Default,lost";
         (2, cue(1500, 3000, "One, <two>\nthree &amp; {"))
     );
 }
+
+#[test]
+fn ass_centiseconds_may_follow_a_colon() {
+    let file = "[Events]\nFormat: Start, End, Text\nDialogue: 0:00:04:56,0:00:06,a";
+    assert_eq!(found(file), [cue(4560, 6000, "a")]);
+}
