@@ -99,7 +99,7 @@ long-tests:
 	$(MAKE) --no-print-directory -j1 test-rust test-schema
 	$(MAKE) --no-print-directory simulation SEEDS=1000
 	$(MAKE) --no-print-directory acceptance CLAIMS=corpus
-	FRAMELANE_CASES=500 $(TEST) --test main -- random:: media::splicing::
+	FRAMELANE_CASES=500 $(TEST) --test main -- random:: media::splicing:: media::downloaded:: end_to_end::verdicts::
 	FRAMELANE_CASES=300 $(TEST) --test template_memory
 	$(TEST) --test main -- --ignored api::batch_archives::
 	FRAMELANE_CASES=all FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::edits:: --nocapture

@@ -14,6 +14,7 @@ mod color;
 mod containers;
 mod damage;
 mod descriptions;
+mod downloaded;
 mod encoders;
 
 mod joins;

@@ -67,6 +67,7 @@ mod thumbnails;
 mod untidy;
 mod upgrade;
 mod uploads;
+mod verdicts;
 mod waiting;
 mod webhooks;
 mod workspaces;
