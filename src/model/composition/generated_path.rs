@@ -115,8 +115,13 @@ pub(super) fn polyline(points: &[Vertex], view_box: Option<[f64; 4]>) -> Generat
     let mut bounds = Rect::from_points(previous, previous);
     let mut travel = (0.0, 0.0);
     let mut text = String::new();
-    for point in points.iter().map(normalized) {
-        let command = if text.is_empty() { 'M' } else { 'L' };
+    for vertex in points {
+        let point = normalized(vertex);
+        let command = if text.is_empty() || vertex.gap {
+            'M'
+        } else {
+            'L'
+        };
         let _ = write!(text, "{command}{:.7} {:.7}", point.x, point.y);
         bounds = bounds.union_pt(point);
         travel.0 += (point.x - previous.x).abs();
@@ -132,7 +137,7 @@ pub(super) fn polyline(points: &[Vertex], view_box: Option<[f64; 4]>) -> Generat
             proportions: (width / longer, height / longer),
             is_stretched: view_box.is_some(),
             travel,
-            is_blank: points.len() < 2,
+            is_blank: points.iter().skip(1).all(|point| point.gap),
             qr_modules: None,
         },
     }

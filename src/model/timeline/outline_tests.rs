@@ -97,6 +97,13 @@ fn points_fit_the_box_or_are_stretched_by_the_view_box() {
 }
 
 #[test]
+fn a_gap_starts_a_subpath() {
+    let mut route = points(&[[0.0, 0.0], [1.0, 0.0], [2.0, 1.0], [3.0, 1.0]]);
+    route[2]["gap"] = json!(true);
+    assert_eq!(curves(&json!({"points": route})).segments().count(), 2);
+}
+
+#[test]
 fn an_automatic_side_follows_the_proportions() {
     for (fields, height) in [
         (json!({"points": points(&[[0.0, 0.0], [4.0, 1.0]])}), 50.0),

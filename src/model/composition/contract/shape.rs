@@ -9,7 +9,7 @@ use crate::composition::fields::css::Viewport;
 use crate::composition::fields::graphics::{Coordinate, Fills, Paths, QrText};
 use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::nested::Nested;
-use crate::composition::fields::numbers::{Number, Seconds};
+use crate::composition::fields::numbers::{Bool, Number, Seconds};
 use crate::composition::fields::object::{Change, object};
 use crate::composition::fields::spelled::{ANGLE, COLOR};
 use crate::composition::generated_path::{MAX_POINTS, PathFit};
@@ -170,6 +170,8 @@ object! {
         x: f64, required = Coordinate;
         /// Vertical coordinate: any number, growing downwards.
         y: f64, required = Coordinate;
+        /// Starts a new subpath: no line leads to this point.
+        gap: bool, or "false" = Bool;
     }
 
     /// The stroked part of a path.
