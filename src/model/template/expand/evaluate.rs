@@ -103,7 +103,11 @@ impl Expansion<'_> {
         let context = self
             .context
             .get_or_insert_with(|| Context::new(self.values, Arc::clone(&self.calendar)));
-        let result = expression.evaluate(context.within(self.bindings.clone()), &mut self.fuel);
+        let result = expression.evaluate(
+            context.within(self.bindings.clone()),
+            self.max_items,
+            &mut self.fuel,
+        );
         self.lint_text_order(path);
         result
     }

@@ -8,7 +8,7 @@ use minijinja::value::Object;
 use minijinja::{Expression, Value};
 use num_rational::Ratio;
 
-use super::ENVIRONMENT;
+use super::ENVIRONMENTS;
 use super::filters::{Outcome, invalid, operand};
 
 type Fraction = Ratio<i128>;
@@ -24,7 +24,7 @@ static JINJA_OPERATORS: LazyLock<Vec<(&str, Expression<'static, 'static>)>> = La
     ["a+b", "a-b", "a*b", "a/b", "a//b", "a%b", "a**b"]
         .into_iter()
         .filter_map(|source| {
-            let expression = ENVIRONMENT.compile_expression(source).ok()?;
+            let expression = ENVIRONMENTS[0].compile_expression(source).ok()?;
             Some((source.trim_matches(['a', 'b']), expression))
         })
         .collect()

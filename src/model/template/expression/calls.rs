@@ -9,6 +9,7 @@ use super::dates::parse_order;
 use super::filters::{PLURAL_FORMS, RANGE, decimals, precision};
 use super::lists::tick_count;
 use super::strings::{parse_count, qr_reserved};
+use super::thinning::THIN;
 use super::type_error;
 use super::types::Type;
 use crate::composition::{Violation, ViolationCode};
@@ -73,6 +74,7 @@ const FILTERS: &[Signature] = &[
     ),
     ("unique", &["case_sensitive", "attribute"], &[]),
     ("reverse", &[], &[]),
+    (THIN, &["count", "attribute"], &["count"]),
     ("ticks", &["count"], &[]),
     ("sin", &[], &[]),
     ("cos", &[], &[]),
@@ -351,6 +353,9 @@ impl<'a> Checker<'a> {
             .as_ref()
             .ok_or_else(|| type_error("a filter needs a value"))?;
         let input = self.check(input)?;
+        if filter.name == THIN {
+            return self.thin(input, &filter.args);
+        }
         self.bind(
             signature(FILTERS.iter().copied(), "filter", filter.name)?,
             &filter.args,

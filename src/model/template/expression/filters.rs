@@ -10,7 +10,7 @@ use serde_json::Value as Json;
 
 use super::calendar::{Moment, PARSE_FUEL};
 use super::context::{calendar, locale, to_json};
-use super::{arithmetic, colors, comparisons, dates, lists, sorting, strings, times};
+use super::{arithmetic, colors, comparisons, dates, lists, sorting, strings, thinning, times};
 use crate::template::format;
 use crate::template::notation::denoised;
 
@@ -76,6 +76,7 @@ pub(super) fn environment(fuel: u64) -> Environment<'static> {
     environment.add_filter("sin", sin);
     environment.add_filter("sort", sorting::sort);
     environment.add_filter("sum", sum);
+    environment.add_filter(thinning::THIN, thinning::thin);
     environment.add_filter("ticks", lists::ticks);
     environment.add_filter("time", time);
     environment.add_filter("unique", sorting::unique);

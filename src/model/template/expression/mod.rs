@@ -18,6 +18,7 @@ mod strings;
 #[cfg(test)]
 mod tests;
 mod text_order;
+mod thinning;
 mod times;
 mod types;
 
@@ -40,15 +41,24 @@ use self::check::Checker;
 use super::budget::ENTRY_BYTES;
 use super::fields::violation;
 use super::scope::Scope;
-use super::variables::Kind;
+use super::variables::{HIGHEST_MAX_ITEMS, Kind, MAX_ITEMS};
 use crate::composition::{Violation, ViolationCode};
 
 const MAX_BYTES: usize = 500;
+/// For each started [`MAX_ITEMS`] items of the longest list.
 const MAX_FUEL: u64 = 10_000;
 /// The charge for an evaluation that fails within this much fuel.
 const EARLY_FAILURE_FUEL: u64 = 200;
 
-static ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| environment(MAX_FUEL));
+/// With each multiple of [`MAX_FUEL`].
+static ENVIRONMENTS: LazyLock<[Environment<'static>; HIGHEST_MAX_ITEMS / MAX_ITEMS]> =
+    LazyLock::new(|| {
+        let mut shared = environment(MAX_FUEL);
+        std::array::from_fn(|index| {
+            shared.set_fuel(Some(MAX_FUEL * (index as u64 + 1)));
+            shared.clone()
+        })
+    });
 static LOW_FUEL: LazyLock<Environment<'static>> = LazyLock::new(|| environment(EARLY_FAILURE_FUEL));
 
 fn environment(fuel: u64) -> Environment<'static> {
@@ -93,10 +103,10 @@ fn detail(error: &Error) -> String {
         .map_or_else(|| error.kind().to_string(), str::to_owned)
 }
 
-fn evaluation_error(error: &Error) -> Violation {
+fn evaluation_error(error: &Error, max_fuel: u64) -> Violation {
     if error.kind() == ErrorKind::OutOfFuel {
         let message = format!(
-            "the expression exceeds the limit of {MAX_FUEL} fuel; shorten its lists or texts"
+            "the expression exceeds the limit of {max_fuel} fuel; shorten its lists or texts"
         );
         // A filter that reaches another limit names it.
         let message = error.detail().map_or(message, str::to_owned);
@@ -161,10 +171,17 @@ impl Expression {
             + OTHER_BYTES
     }
 
-    /// Evaluates it, and adds its cost to `fuel`.
-    pub(super) fn evaluate(&self, context: Context, fuel: &mut u64) -> Result<Value, Violation> {
+    /// Evaluates it with fuel for lists of `max_items`, and adds its cost to `fuel`.
+    pub(super) fn evaluate(
+        &self,
+        context: Context,
+        max_items: usize,
+        fuel: &mut u64,
+    ) -> Result<Value, Violation> {
         let root = Value::from_object(context);
-        match self.run(&ENVIRONMENT, &root) {
+        let multiple = max_items.div_ceil(MAX_ITEMS).clamp(1, ENVIRONMENTS.len());
+        let max_fuel = MAX_FUEL * multiple as u64;
+        match self.run(&ENVIRONMENTS[multiple - 1], &root) {
             Ok((value, consumed)) => {
                 *fuel += consumed;
                 Ok(value)
@@ -177,9 +194,9 @@ impl Expression {
                 *fuel += if is_early {
                     EARLY_FAILURE_FUEL
                 } else {
-                    MAX_FUEL
+                    max_fuel
                 };
-                Err(evaluation_error(&error))
+                Err(evaluation_error(&error, max_fuel))
             }
         }
     }
