@@ -7,14 +7,14 @@ use clap::Args;
 use framelane_model::template::{Expanded, Missing, Template, Values};
 use serde_json::{Value, json};
 
-use super::api::ApiError;
+use super::api::{ApiError, describe};
 use super::local_files::local_path;
-use crate::composition::{Dialect, Json, Violation, WarningCode};
+use crate::composition::{Dialect, Json, Violation, ViolationCode, Warning, WarningCode};
 
 /// Values of a template's variables.
 #[derive(Debug, Args)]
 pub(super) struct ValueFlags {
-    /// Value of a template variable; repeatable. Name list fields like `slides.1.photo`.
+    /// Value of a template variable; repeatable. Name list fields like `slides.1.photo`, or read a list from CSV with `days=@prices.csv`.
     #[arg(long, value_name = "NAME=VALUE", value_parser = pair)]
     set: Vec<(String, String)>,
     /// JSON file with the values of template variables. Paths in it are relative to it; `--set` overrides it.
@@ -56,6 +56,79 @@ pub(super) fn anchor(url: &mut Value, file: &Path) {
     }
 }
 
+/// Replaces the tables in `values` with their items. The strings in `shared` may choose the locale.
+fn read_tables(
+    template: &Template,
+    values: &mut Values,
+    shared: &Values,
+    warnings: &mut Vec<Warning>,
+) -> Result<(), Vec<Violation>> {
+    let texts = shared.iter().filter(|(_, value)| value.is_string());
+    let texts: Values = texts
+        .map(|(name, text)| (name.clone(), text.clone()))
+        .collect();
+    let tables = template.read_tables(&[&*values, &texts], warnings)?;
+    values.extend(tables);
+    Ok(())
+}
+
+/// Reads the tables in a row's `values` and resolves its paths, which must stay inside `directory`: spreadsheets come from other people.
+pub(super) fn confine(
+    template: &Template,
+    values: &mut Values,
+    shared: &Values,
+    directory: &Path,
+    warnings: &mut Vec<Warning>,
+) -> Result<(), Vec<Violation>> {
+    read_tables(template, values, shared, warnings)?;
+    for (name, url) in template.urls(values) {
+        let Some(path) = url.as_str().and_then(local_path) else {
+            continue;
+        };
+        let problem = match directory.join(&path).canonicalize() {
+            Ok(file) if file.starts_with(directory) => {
+                *url = file.to_string_lossy().into();
+                continue;
+            }
+            Ok(_) => "it is outside the directory of the rows file".to_owned(),
+            Err(error) => error.to_string(),
+        };
+        let message = format!("failed to read `{}`: {problem}", path.display());
+        return Err(vec![Violation {
+            path: format!("values.{name}"),
+            code: ViolationCode::UnknownReference,
+            message,
+            suggestion: None,
+        }]);
+    }
+    Ok(())
+}
+
+/// The value of `list` from a CSV file, with absolute paths.
+fn read_list(
+    template: &Template,
+    list: &str,
+    file: &Path,
+    shared: &Values,
+) -> anyhow::Result<Values> {
+    let bytes =
+        std::fs::read(file).with_context(|| format!("failed to read `{}`", file.display()))?;
+    let directory = std::path::absolute(file)?
+        .with_file_name("")
+        .canonicalize()?;
+    let (table, mut warnings) = Template::table_value(list, &bytes).map_err(invalid)?;
+    let mut values = Values::from_iter([(list.to_owned(), table)]);
+    confine(template, &mut values, shared, &directory, &mut warnings).map_err(invalid)?;
+    print_warnings(&warnings);
+    Ok(values)
+}
+
+pub(super) fn print_warnings(warnings: &[Warning]) {
+    for warning in warnings {
+        errln!("warning: {}", describe(&json!(warning)));
+    }
+}
+
 impl ValueFlags {
     pub(super) fn is_empty(&self) -> bool {
         self.set.is_empty() && self.values.is_none()
@@ -85,9 +158,21 @@ impl ValueFlags {
             );
             values.shift_remove("$schema");
         }
-        template
-            .set_values(&mut values, &self.set)
-            .map_err(invalid)?;
+        let mut files = Vec::new();
+        let mut pairs = Vec::new();
+        for (name, text) in &self.set {
+            match template.list_name(name).zip(text.strip_prefix('@')) {
+                Some(file) => files.push(file),
+                None => pairs.push((name.clone(), text.clone())),
+            }
+        }
+        template.set_values(&mut values, &pairs).map_err(invalid)?;
+        for (list, file) in files {
+            let items = read_list(template, list, Path::new(file), &values)?;
+            values.extend(items);
+            // The pairs have chosen the file's locale, and now override its cells.
+            template.set_values(&mut values, &pairs).map_err(invalid)?;
+        }
         Ok(anchored(values, Path::new("-")))
     }
 

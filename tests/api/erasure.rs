@@ -131,6 +131,38 @@ async fn an_erased_row_keeps_its_number_and_loses_its_cells_on_every_edge() {
 }
 
 #[tokio::test]
+async fn a_group_is_listed_erased_and_retried_as_one_row() {
+    let world = World::new();
+    let template = json!({
+        "variables": {"people": {"type": "list", "fields": {"name": {"type": "text"}}}},
+        "elements": [{"type": "text", "text": "{{ people|join(' ', 'name') }}", "duration": 1}],
+    });
+    let query = project(&world, &template)
+        .await
+        .replace("/v1/projects/", "group_by=team&project_id=");
+    let rows = "team,name\nred,Anabel\nblue,Chloe\nred,Boris";
+    let batch = path_of(&post_csv(&world, &query, rows.to_owned()).await);
+    feed(&world);
+    let red = unfinished(&world, 1).await[0];
+    world.complete(red, b"video").await;
+    fail(&world, unfinished(&world, 1).await[0]);
+    assert_has(
+        &world.get(&format!("{batch}/manifest")).await,
+        200,
+        "\r\nred,,1,",
+    );
+    assert_eq!(names(&world, &batch).await, ["Anabel", "Boris", "Chloe"]);
+    assert_has(&post(&world, &erasure(red)).await, 200, "");
+    assert_eq!(names(&world, &batch).await, ["Chloe"]);
+    let retry = path_of(&post(&world, &format!("{batch}/retry")).await);
+    assert_has(
+        &world.get(&format!("{retry}/rows")).await,
+        200,
+        r#"{"people":[{"name":"Chloe"}]}"#,
+    );
+}
+
+#[tokio::test]
 async fn a_request_that_has_read_the_old_input_brings_no_cells_back() {
     for is_retry in [false, true] {
         let world = World::new();

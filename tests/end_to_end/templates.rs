@@ -131,5 +131,29 @@ async fn the_cli_renders_a_batch_and_then_only_changed_rows() -> Result<()> {
     ])
     .await?;
     ensure!(fs::read(file("single.mp4")).context(done.1)? == fs::read(file("out/001-Ana.mp4"))?);
+
+    let slides = json!({
+        "variables": {"handle": {"type": "text"}, "slides": {"type": "list", "fields": {"photo": {"type": "url"}}}},
+        "width": 160, "height": 90,
+        "elements": [{"type": "image", "source_url": "{{ slides[1].photo }}", "duration": 0.1}],
+    });
+    fs::write(file("slides.json"), slides.to_string())?;
+    fs::write(file("in/own.jpg"), PHOTO)?;
+    for (photo, is_inside) in [("own.jpg", true), ("../photo.jpg", false)] {
+        fs::write(
+            file("in/slides.csv"),
+            format!("id,Photo\n1,own.jpg\n1,{photo}"),
+        )?;
+        for command in [
+            "render slides.json --set handle=@ana --set slides=@in/slides.csv -o slides.mp4",
+            "batch slides.json in/slides.csv --set handle=@ana --group-by id --proof proofs",
+        ] {
+            let done = run(&Vec::from_iter(command.split(' '))).await?;
+            ensure!(
+                done.0 == is_inside && done.1.contains("it is outside") != is_inside,
+                "{done:?}"
+            );
+        }
+    }
     Ok(())
 }

@@ -7,14 +7,14 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, ensure};
 use framelane_model::capability::SpeechUse;
 use framelane_model::template::{
-    Extreme, FileName, Missing, Row, Table, Template, Values, number_duplicates,
+    Extreme, FileName, Missing, Packed, ParsedRows, Row, Table, Template, Values, number_duplicates,
 };
 use serde_json::{Value, json};
 
 use super::paths::ComputedPaths;
 use super::{BatchCall, print_warnings};
 use crate::cli::local_files::{PLACEHOLDER, check, local_fields, local_path};
-use crate::cli::values::{anchor, expand, invalid};
+use crate::cli::values::{anchor, confine, expand, invalid};
 use crate::composition::{Dialect, Json, Violation, ViolationCode, Warning};
 
 const MAX_VIOLATIONS: usize = 100;
@@ -58,7 +58,8 @@ impl Input {
         let bytes = std::fs::read(&call.rows)
             .with_context(|| format!("failed to read `{}`", call.rows.display()))?;
         let values = call.values.read(&template)?;
-        let (mut table, warnings) = if call
+        let group_by = call.group_by.as_deref();
+        let parsed: Result<ParsedRows<Vec<Row>>, _> = if call
             .rows
             .extension()
             .is_some_and(|extension| extension.eq_ignore_ascii_case("json"))
@@ -66,10 +67,18 @@ impl Input {
         {
             let rows = Json::parse(&bytes)
                 .with_context(|| format!("`{}` is not valid JSON", call.rows.display()))?;
-            Table::read_json(rows.into_value(), &template, &values).map_err(invalid)?
+            Packed::of_array(rows.into_value())
+                .and_then(|rows| ParsedRows::of_grouped_json(&rows, &template, &values, group_by))
         } else {
-            Table::read_csv(&bytes, call.charset.as_deref(), &template, &values).map_err(invalid)?
+            ParsedRows::of_grouped_csv(
+                &bytes,
+                call.charset.as_deref(),
+                &template,
+                &values,
+                group_by,
+            )
         };
+        let (mut table, mut warnings) = parsed.map_err(invalid)?.into_table();
         let directory = std::path::absolute(&call.rows)?
             .with_file_name("")
             .canonicalize()?;
@@ -80,9 +89,15 @@ impl Input {
             let label = table.label(index);
             let row = &mut table.rows[index];
             let mut fails_throughout = false;
-            match confine(&template, row, &directory)
-                .and_then(|()| paths.complete(&row.values, &values))
-                .and_then(|own| output(&template, own, &values, label))
+            match confine(
+                &template,
+                &mut row.values,
+                &values,
+                &directory,
+                &mut warnings,
+            )
+            .and_then(|()| paths.complete(&row.values, &values))
+            .and_then(|own| output(&template, own, &values, label))
             {
                 Ok(output) => outputs.push(output),
                 Err(found) => violations.extend(found.into_iter().map(|violation| {
@@ -273,31 +288,6 @@ fn each_default_url(
         let lists = [lists, &[name.as_str()]].concat();
         each_default_url(variable.get_mut("fields"), &lists, template, visit);
     }
-}
-
-/// Resolves a row's paths, which must stay inside `directory`: spreadsheets come from other people.
-fn confine(template: &Template, row: &mut Row, directory: &Path) -> Result<(), Vec<Violation>> {
-    for (name, url) in template.urls(&mut row.values) {
-        let Some(path) = url.as_str().and_then(local_path) else {
-            continue;
-        };
-        let problem = match directory.join(&path).canonicalize() {
-            Ok(file) if file.starts_with(directory) => {
-                *url = file.to_string_lossy().into();
-                continue;
-            }
-            Ok(_) => "it is outside the directory of the rows file".to_owned(),
-            Err(error) => error.to_string(),
-        };
-        let message = format!("failed to read `{}`: {problem}", path.display());
-        return Err(vec![Violation {
-            path: format!("values.{name}"),
-            code: ViolationCode::UnknownReference,
-            message,
-            suggestion: None,
-        }]);
-    }
-    Ok(())
 }
 
 fn output(

@@ -18,8 +18,8 @@ use serde_json::json;
 
 use self::input::Input;
 use self::run::Run;
-use super::api::{Api, ApiError, ApiFlags, describe};
-use super::values::ValueFlags;
+use super::api::{Api, ApiError, ApiFlags};
+use super::values::{ValueFlags, print_warnings};
 use crate::composition::Warning;
 
 const MANIFEST: &str = "manifest.csv";
@@ -36,6 +36,9 @@ pub(super) struct BatchCall {
     /// Render or proof only these rows, such as `1-3,7`. The first row below the header is 1.
     #[arg(long = "rows", value_name = "RANGES", value_delimiter = ',', value_parser = range)]
     only: Vec<RangeInclusive<usize>>,
+    /// Make one video of the rows with equal values in this column. Columns that name a list's fields fill it.
+    #[arg(long, value_name = "COLUMN")]
+    group_by: Option<String>,
     /// Number the rows that repeat an earlier file name, as in Ana-2.mp4, instead of rejecting the batch.
     #[arg(long)]
     number_duplicates: bool,
@@ -173,10 +176,4 @@ async fn validate(api: &Api, input: &Input, call: &BatchCall) -> anyhow::Result<
     merge_unused_data(&mut all_warnings, row_name, &BTreeMap::new());
     print_warnings(&all_warnings);
     Ok(())
-}
-
-fn print_warnings(warnings: &[Warning]) {
-    for warning in warnings {
-        errln!("warning: {}", describe(&json!(warning)));
-    }
 }

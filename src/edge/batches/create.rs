@@ -38,7 +38,7 @@ use crate::template::{
 /// Below this level, the leader may ignore the stored file names.
 const NUMBERING_LEVEL: Level = Level(14);
 /// The query parameters of a CSV request: those that are text, and those that are JSON.
-const TEXT_PARAMS: [&str; 3] = ["project_id", "webhook_url", "charset"];
+const TEXT_PARAMS: [&str; 4] = ["project_id", "webhook_url", "charset", "group_by"];
 const JSON_PARAMS: [&str; 8] = [
     "version",
     "values",
@@ -61,9 +61,11 @@ pub(crate) struct NewBody {
     /// The template to render.
     #[schema(value_type = Option<Object>)]
     render_request: Option<Values>,
-    /// The values of each render.
-    #[schema(value_type = Vec<Object>, min_items = 1, max_items = 10_000)]
+    /// The values of each render: up to 10,000, or with `group_by` up to 10,000 groups.
+    #[schema(value_type = Vec<Object>, min_items = 1, max_items = 250_000)]
     rows: Rows,
+    /// A column or key. Rows with equal values in it make one render, and each adds an item to the lists whose fields it names.
+    group_by: Option<String>,
     /// Values for all rows. A row's own take precedence.
     #[schema(value_type = Option<Object>)]
     values: Option<Values>,
@@ -120,6 +122,7 @@ fn read_request(options: &Value, rows: Rows) -> Result<NewBody, ApiError> {
         version: fields.optional("version"),
         render_request: fields.optional("render_request"),
         rows,
+        group_by: fields.optional("group_by"),
         values: fields.optional("values"),
         priority: given("priority").map(|render| render.priority),
         metadata: given("metadata").map(|render| render.metadata.clone()),
@@ -213,6 +216,7 @@ async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, 
         ("project_id" = Option<String>, Query, description = "With CSV: the project to render"),
         ("version" = Option<u32>, Query, description = "With CSV: its version"),
         ("charset" = Option<String>, Query, description = "With CSV: its encoding; detected by default"),
+        ("group_by" = Option<String>, Query, description = "With CSV: `group_by`"),
         ("values" = Option<String>, Query, description = "With CSV: `values`, as JSON"),
         ("metadata" = Option<String>, Query, description = "With CSV: `metadata`, as JSON"),
         ("priority" = Option<i8>, Query, description = "With CSV: `priority`"),
@@ -281,11 +285,16 @@ pub(crate) async fn create(
     let load = move || -> Result<_, Vec<Violation>> {
         let template = document.template()?;
         let values = request.values.unwrap_or_default();
+        let group_by = request.group_by.as_deref();
         let parsed: ParsedRows<BoundedRows> = match request.rows {
-            Rows::Json(rows) => ParsedRows::of_json(rows.iter(), &template, &values)?,
-            Rows::Csv(bytes, charset) => {
-                ParsedRows::of_csv(&bytes, charset.as_deref(), &template, &values)?
-            }
+            Rows::Json(rows) => ParsedRows::of_grouped_json(&rows, &template, &values, group_by)?,
+            Rows::Csv(bytes, charset) => ParsedRows::of_grouped_csv(
+                &bytes,
+                charset.as_deref(),
+                &template,
+                &values,
+                group_by,
+            )?,
             Rows::Invalid(violations) => return Err(violations),
         };
         let BoundedRows(rows) = parsed.rows;

@@ -31,6 +31,12 @@ impl Budget {
         spent: 0,
     };
 
+    /// For the items that the tables of one render become.
+    pub(super) const TABLES: Self = Self {
+        limit: 32 << 20,
+        spent: 0,
+    };
+
     pub(super) fn for_expansion(max_bytes: usize) -> Self {
         Self {
             limit: max_bytes.max(MIN_BYTES).saturating_mul(MEMORY_PER_BYTE),

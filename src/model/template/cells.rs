@@ -75,7 +75,9 @@ impl<'a> Column<'a> {
                     break;
                 };
                 match column.target.variable.kind {
-                    Kind::Number { .. } => column.own_marks.extend(notation::proven_mark(cell)),
+                    Kind::Number { .. } | Kind::Duration { .. } => {
+                        column.own_marks.extend(notation::proven_mark(cell))
+                    }
                     Kind::Boolean => {
                         column.is_checkbox |= cell.trim().eq_ignore_ascii_case("checked");
                     }
@@ -450,7 +452,11 @@ fn parse(
         return Err("is the error of a spreadsheet formula");
     }
     match kind {
-        Kind::Number { .. } => {
+        // Only seconds such as `3,127` depend on their column.
+        Kind::Duration { .. } if column.is_none() || !notation::is_ambiguous(cell) => {
+            Ok(cell.into())
+        }
+        Kind::Number { .. } | Kind::Duration { .. } => {
             let ambiguous =
                 "is ambiguous: remove a thousands separator, or append a 0 to a decimal";
             let number = match column {

@@ -5,22 +5,72 @@ use std::cmp::Reverse;
 
 use csv::StringRecord;
 
+use super::budget::Budget;
 use super::cells::{Column, loose_target, targets, values_of};
 use super::fields::violation;
+use super::groups::{MAX_GROUPED_ROWS, check_input_rows, key_column, merge, number_groups};
+use super::item_columns::{FieldNames, ItemColumns};
 use super::json_rows::json_lines;
 use super::numbers::{CellWarnings, NumberReader};
 use super::row_slips::{Sheet, drops_quotes};
 use super::table::{check_count, check_width, needs_apostrophe, result_columns};
 use super::unused::Unused;
-use super::variables::{Kind, Variables};
+use super::variables::{Kind, Variable, Variables};
 use super::{MAX_VIOLATIONS, ParsedRows, Row, Table, Template, Values};
 use crate::charset;
-use crate::composition::{Violation, ViolationCode, Warning, WarningCode};
+use crate::composition::{Violation, ViolationCode, Warning, WarningCode, item};
 
 /// Rows that may precede the header.
 const MAX_TITLE_ROWS: usize = 100;
 /// The columns of a sheet in Excel.
 const SPREADSHEET_COLUMNS: usize = 16_384;
+
+/// What the records below a header stand for.
+#[derive(Clone, Copy)]
+pub(super) enum Layout<'a> {
+    /// Each is a row of a batch.
+    Rows,
+    /// Those with equal values in this column are one row, and each has an item of its lists.
+    Groups(&'a str),
+    /// All are one row, and each is an item of this list.
+    List {
+        list: &'a Variable,
+        fields: &'a Variables,
+    },
+}
+
+impl Layout<'_> {
+    fn max_records(self) -> usize {
+        match self {
+            Self::Rows => Table::MAX_ROWS,
+            Self::Groups(_) => MAX_GROUPED_ROWS,
+            Self::List { fields, .. } => fields.max_items(),
+        }
+    }
+
+    /// The index of the row that each record belongs to.
+    fn row_indices(
+        self,
+        header: &[String],
+        records: &[(usize, StringRecord)],
+    ) -> Result<Vec<usize>, Vec<Violation>> {
+        if matches!(self, Self::Rows) {
+            check_count(records.len())?;
+        }
+        check_input_rows(records.len(), self.max_records())?;
+        match self {
+            Self::Rows => Ok((0..records.len()).collect()),
+            Self::List { .. } => Ok(vec![0; records.len()]),
+            Self::Groups(group_by) => {
+                let column = key_column(header, group_by)?;
+                let keys = records
+                    .iter()
+                    .map(|(_, cells)| cells.get(column).unwrap_or_default().to_owned());
+                number_groups(keys, |index| format!("row {}", records[index].0))
+            }
+        }
+    }
+}
 
 impl<R: Default + Extend<Row>> ParsedRows<R> {
     /// Reads CSV or JSON Lines for a batch that has `shared` values for all rows.
@@ -33,21 +83,63 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
         template: &Template,
         shared: &Values,
     ) -> Result<Self, Vec<Violation>> {
-        let none = Variables::default();
-        let variables = template.variables.as_ref().unwrap_or(&none);
+        Self::of_grouped_csv(bytes, charset, template, shared, None)
+    }
+
+    /// Like [`Self::of_csv`], with a row for each value of the column `group_by`, if that is given.
+    ///
+    /// # Errors
+    /// Also a column that fits two lists, and a variable that differs within a group.
+    pub fn of_grouped_csv(
+        bytes: &[u8],
+        charset: Option<&str>,
+        template: &Template,
+        shared: &Values,
+        group_by: Option<&str>,
+    ) -> Result<Self, Vec<Violation>> {
         let (text, mut warnings) = decode(bytes, charset)
             .map_err(|message| vec![violation("rows", ViolationCode::Type, message)])?;
-        if let Some(rows) = json_lines(&text) {
-            let rows = rows?;
-            let mut parsed = Self::of_json(rows.iter(), template, shared)?;
-            warnings.append(&mut parsed.warnings);
-            return Ok(Self { warnings, ..parsed });
-        }
-        let (text, delimiter, header) = find_header(&text, variables)?;
+        let layout = group_by.map_or(Layout::Rows, Layout::Groups);
+        let mut budget = Budget::TABLES;
+        let mut parsed = match json_lines(&text, layout.max_records()) {
+            Some(rows) => Self::of_grouped_json(&rows?, template, shared, group_by)?,
+            None => Self::of_sheet(&text, template, shared, layout, &mut budget)?,
+        };
+        warnings.append(&mut parsed.warnings);
+        Ok(Self { warnings, ..parsed })
+    }
+
+    /// Reads the result of [`decode`]. `budget` is for the items of one row.
+    pub(super) fn of_sheet(
+        text: &str,
+        template: &Template,
+        shared: &Values,
+        layout: Layout<'_>,
+        budget: &mut Budget,
+    ) -> Result<Self, Vec<Violation>> {
+        let variables = &match layout {
+            Layout::List { list, .. } => Variables::only(list),
+            _ => template.variables.clone().unwrap_or_default(),
+        };
+        let field_names = match layout {
+            Layout::Rows => FieldNames::default(),
+            _ => FieldNames::of(variables),
+        };
+        let (text, delimiter, header) = find_header(text, variables, &field_names)
+            .ok_or_else(|| vec![no_header(variables, layout)])?;
         check_width(header.cells.len())?;
         let mut columns = Vec::from_iter(header.cells.iter().map(str::to_owned));
         let results = result_columns(&columns);
-        let targets = targets(variables, &columns, &results)?;
+        let (item_columns, targets) = if matches!(layout, Layout::Rows) {
+            (
+                ItemColumns::default(),
+                targets(variables, &columns, &results)?,
+            )
+        } else {
+            let item_columns = field_names.columns(variables, &columns)?;
+            let targets = targets(variables, &item_columns.numbered(&columns), &results)?;
+            (item_columns, targets)
+        };
         let mut rows = R::default();
         let mut errors = Vec::new();
         let named = columns
@@ -56,7 +148,7 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
             .map_or(0, |last| last + 1);
         let below =
             records(text, delimiter, named).skip_while(|record| record.number <= header.number);
-        let below: Vec<Record> = below.take(Table::MAX_ROWS + 1).collect();
+        let below: Vec<Record> = below.take(layout.max_records() + 1).collect();
         let unquoted: Vec<usize> = below
             .iter()
             .filter(|record| record.drops_quotes && !header.drops_quotes)
@@ -66,7 +158,7 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
             .into_iter()
             .map(|record| (record.number, record.cells))
             .collect();
-        check_count(below.len())?;
+        let row_indices = layout.row_indices(&columns, &below)?;
         if !results.is_empty() {
             for (_, cells) in &mut below {
                 *cells = cells.iter().map(unescaped).collect();
@@ -78,14 +170,28 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
             header: &columns[..named],
             columns: &targets,
             rows: &below,
+            row_indices: &row_indices,
             unquoted: &unquoted,
         };
-        warnings.extend(sheet.warnings(template));
+        let mut warnings = sheet.warnings(template);
         let mut unused = Unused::new(template, shared);
         unused.add_columns(variables, &columns[..named], &targets, &results, &below);
+        unused.add_item_columns(&item_columns, &columns, &below);
         warnings.extend(unused.warning());
         let mut cell_warnings = CellWarnings::new(template, shared, &targets);
-        for (index, (number, cells)) in below.into_iter().enumerate() {
+        let mut ordered = Vec::from_iter(row_indices.into_iter().zip(below));
+        ordered.sort_by_key(|(index, _)| *index);
+        let full_budget = *budget;
+        let mut group: Option<Row> = None;
+        let mut group_index = 0;
+        let mut group_start = 0;
+        for (position, (index, (number, cells))) in ordered.into_iter().enumerate() {
+            if index != group_index {
+                rows.extend(group.take());
+                group_index = index;
+                group_start = position;
+                *budget = full_budget;
+            }
             check_width(cells.len())?;
             let cells = Vec::from_iter(cells.iter().map(str::to_owned));
             let mut found = Vec::new();
@@ -122,23 +228,32 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
                 csv: Some((number, cells)),
                 other: Values::new(),
             };
-            errors.extend(
-                found
-                    .into_iter()
-                    .map(|violation| row.blame(index, violation)),
-            );
+            if let Some(group) = &mut group
+                && errors.is_empty()
+                && found.is_empty()
+            {
+                found.extend(merge(group, &row, variables, &item_columns, budget).err());
+            }
+            for mut violation in found {
+                item_columns.reindex(&mut violation.path, &item("", position - group_start));
+                errors.push(row.blame(index, violation));
+            }
             if errors.len() >= MAX_VIOLATIONS {
                 break;
             }
             if errors.is_empty() {
                 cell_warnings.add(index, &row);
-                rows.extend([row]);
+                group.get_or_insert(row);
             }
         }
         if !errors.is_empty() {
             return Err(errors);
         }
+        rows.extend(group);
         warnings.extend(cell_warnings.finish());
+        for warning in &mut warnings {
+            item_columns.reindex(&mut warning.path, "");
+        }
         Ok(Self {
             columns,
             rows,
@@ -157,7 +272,8 @@ fn unescaped(cell: &str) -> &str {
 fn find_header<'a>(
     text: &'a str,
     variables: &Variables,
-) -> Result<(&'a str, u8, Record), Vec<Violation>> {
+    field_names: &FieldNames<'_>,
+) -> Option<(&'a str, u8, Record)> {
     let (text, delimiters) = match text.trim_start_matches('"').as_bytes() {
         [
             b's' | b'S',
@@ -175,7 +291,7 @@ fn find_header<'a>(
     let matches = |cells: &StringRecord| {
         cells
             .iter()
-            .filter(|cell| loose_target(variables, cell).is_some())
+            .filter(|cell| loose_target(variables, cell).is_some() || field_names.contains(cell))
             .count()
     };
     let headers = delimiters.into_iter().filter_map(|delimiter| {
@@ -188,21 +304,26 @@ fn find_header<'a>(
             first.min_by_key(|record| Reverse(matches(&record.cells)))?,
         ))
     });
-    let Some((delimiter, header)) =
-        headers.max_by_key(|(_, Record { cells, .. })| (matches(cells), cells.len()))
-    else {
-        let names: Vec<_> = variables.names().collect();
-        let message = format!(
-            "no header row names a variable of the template, which has: {}",
-            names.join(", ")
-        );
-        return Err(vec![violation("rows", ViolationCode::Required, message)]);
+    let (delimiter, header) =
+        headers.max_by_key(|(_, Record { cells, .. })| (matches(cells), cells.len()))?;
+    Some((text, delimiter, header))
+}
+
+fn no_header(variables: &Variables, layout: Layout<'_>) -> Violation {
+    let (subject, expected) = match layout {
+        Layout::List { fields, .. } => ("a field of the list", fields),
+        _ => ("a variable of the template", variables),
     };
-    Ok((text, delimiter, header))
+    let names = Vec::from_iter(expected.names()).join(", ");
+    let message = format!("no header row names {subject}, which has: {names}");
+    violation("rows", ViolationCode::Required, message)
 }
 
 /// The text, with a last line of NUL that an unclosed quote would swallow.
-fn decode(bytes: &[u8], charset: Option<&str>) -> Result<(String, Vec<Warning>), String> {
+pub(super) fn decode(
+    bytes: &[u8],
+    charset: Option<&str>,
+) -> Result<(String, Vec<Warning>), String> {
     let decoded = match charset {
         Some(label) => {
             let encoding = encoding_rs::Encoding::for_label(label.as_bytes())

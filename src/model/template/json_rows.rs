@@ -130,15 +130,18 @@ pub(super) fn read_objects<R: Default + Extend<Row>>(
     Ok((columns.into_iter().map(|(name, _)| name).collect(), rows))
 }
 
-/// `None`: the first line is no JSON object.
-pub(super) fn json_lines(text: &str) -> Option<Result<Packed<Value>, Vec<Violation>>> {
+/// The rows, up to the first beyond `max_rows`. `None`: the first line is no JSON object.
+pub(super) fn json_lines(
+    text: &str,
+    max_rows: usize,
+) -> Option<Result<Packed<Value>, Vec<Violation>>> {
     let lines = text
         .trim_end_matches('\0')
         .lines()
         .zip(1_usize..)
         .filter(|(line, _)| !line.trim().is_empty());
     let mut rows = Packed::<Value>::default();
-    for (line, number) in lines.take(Table::MAX_ROWS + 1) {
+    for (line, number) in lines.take(max_rows + 1) {
         let is_first = rows.count() == 0;
         match Json::parse_within(line.as_bytes(), Budget::default().limit, None) {
             Ok(row) if !is_first || row.value().is_object() => rows.push(row.value()),

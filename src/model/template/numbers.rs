@@ -130,12 +130,15 @@ impl NumberReader<'_> {
     ) -> Values {
         let mut replacements = Values::new();
         for variable in variables.0.iter() {
-            if !matches!(variable.kind, Kind::Number { .. } | Kind::List(_)) {
+            if !matches!(
+                variable.kind,
+                Kind::Number { .. } | Kind::Duration { .. } | Kind::List(_)
+            ) {
                 continue;
             }
             let path = || member(path, &variable.name);
             let replacement = match (&variable.kind, variable.value_in(given)) {
-                (Kind::Number { .. }, Some(Value::String(text))) => {
+                (Kind::Number { .. } | Kind::Duration { .. }, Some(Value::String(text))) => {
                     self.localized_number(text, given, &path(), warnings)
                 }
                 (Kind::List(fields), Some(Value::Array(items))) => {
@@ -245,7 +248,10 @@ impl<'a> CellWarnings<'a> {
             let Some(cell) = cells.get(column.index) else {
                 break;
             };
-            if !matches!(column.target.variable.kind, Kind::Number { .. }) {
+            if !matches!(
+                column.target.variable.kind,
+                Kind::Number { .. } | Kind::Duration { .. }
+            ) {
                 continue;
             }
             let field = |name: &str| {

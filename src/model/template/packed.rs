@@ -10,9 +10,10 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
-use super::Table;
 use super::budget::Budget;
-use crate::composition::{Json, ParseError, body_digest, canonical_bytes};
+use super::groups::MAX_GROUPED_ROWS;
+use super::json_rows::items_of;
+use crate::composition::{Json, ParseError, Violation, body_digest, canonical_bytes};
 
 /// A list of rows that came from parsed JSON or CSV.
 #[derive(Debug)]
@@ -71,12 +72,26 @@ impl<T: Serialize + DeserializeOwned> Packed<T> {
     }
 }
 
+impl Packed<Value> {
+    /// The items of a batch's `rows`.
+    ///
+    /// # Errors
+    /// It is no array.
+    pub fn of_array(rows: Value) -> Result<Self, Vec<Violation>> {
+        let mut packed = Self::default();
+        for row in items_of(rows)? {
+            packed.push(&row);
+        }
+        Ok(packed)
+    }
+}
+
 /// The JSON body of a batch.
 #[derive(Debug)]
 pub struct BatchJson {
     /// The body, in which an array `rows` is empty.
     pub rest: Json,
-    /// The items of that array, up to the first that exceeds the limit.
+    /// The items of that array, up to the first that exceeds the limit for grouped rows.
     pub rows: Packed<Value>,
 }
 
@@ -89,7 +104,7 @@ impl BatchJson {
         let rows = RefCell::new(Packed::<Value>::default());
         let on_row = |row: Value| {
             let mut rows = rows.borrow_mut();
-            if rows.count() <= Table::MAX_ROWS {
+            if rows.count() <= MAX_GROUPED_ROWS {
                 rows.push(&row);
             }
         };

@@ -71,6 +71,8 @@ pub(super) struct Sheet<'a> {
     pub(super) header: &'a [String],
     pub(super) columns: &'a [Column<'a>],
     pub(super) rows: &'a [(usize, StringRecord)],
+    /// The index in the batch of each of them, or of its group.
+    pub(super) row_indices: &'a [usize],
     /// The numbers of the rows that have lost quotes, in order.
     pub(super) unquoted: &'a [usize],
 }
@@ -163,7 +165,7 @@ impl Sheet<'_> {
                     String::new()
                 };
                 warnings.push(Warning::of(
-                    format!("rows[{index}]{field}"),
+                    format!("rows[{}]{field}", self.row_indices[*index]),
                     WarningCode::SuspiciousValue,
                     format!("row {}{more}: {message}", self.rows[*index].0),
                 ));

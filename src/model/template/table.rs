@@ -34,7 +34,7 @@ pub struct Row {
     /// Values of variables.
     pub values: Values,
     /// From CSV: the row number that a spreadsheet shows, and the cells as they were, without empty ones after the
-    /// last named column.
+    /// last named column. A group has the number of its first row, and the cells that all its rows share.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub csv: Option<(usize, Vec<String>)>,
     /// From JSON: the keys that are no variable's name.
@@ -54,7 +54,8 @@ pub struct ParsedRows<R> {
 }
 
 impl ParsedRows<Vec<Row>> {
-    pub(super) fn into_table(self) -> (Table, Vec<Warning>) {
+    /// The table, and the warnings.
+    pub fn into_table(self) -> (Table, Vec<Warning>) {
         let table = Table {
             columns: self.columns,
             rows: self.rows,

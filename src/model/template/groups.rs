@@ -1,0 +1,247 @@
+//! `group_by`: input rows with equal values in one column become one row of a batch, and each adds an item to its lists.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::{Value, json};
+
+use super::budget::Budget;
+use super::cells::find;
+use super::fields::{unknown, violation, wrong_type};
+use super::item_columns::{FieldNames, ItemColumns, canonical};
+use super::table::{check_count, check_width};
+use super::variables::Variables;
+use super::{Packed, ParsedRows, Row, Template, Values};
+use crate::composition::{Violation, ViolationCode, item, member};
+
+/// Input rows in all groups of a batch.
+pub(super) const MAX_GROUPED_ROWS: usize = 250_000;
+
+pub(super) fn check_input_rows(count: usize, limit: usize) -> Result<(), Vec<Violation>> {
+    if count <= limit {
+        return Ok(());
+    }
+    let message = format!("the table exceeds the limit of {limit} rows");
+    Err(vec![violation(
+        "rows",
+        ViolationCode::LimitExceeded,
+        message,
+    )])
+}
+
+/// The index of the column that `group_by` names.
+pub(super) fn key_column(headers: &[String], group_by: &str) -> Result<usize, Vec<Violation>> {
+    let wanted = canonical(group_by);
+    let exact = headers.iter().position(|header| header == group_by);
+    exact
+        .or_else(|| {
+            headers
+                .iter()
+                .position(|header| canonical(header) == wanted)
+        })
+        .ok_or_else(|| {
+            let names = headers.iter().map(String::as_str);
+            vec![unknown(
+                "group_by",
+                ViolationCode::UnknownReference,
+                "column",
+                group_by,
+                names,
+            )]
+        })
+}
+
+/// The group of each input row, numbered in order of first appearance.
+pub(super) fn number_groups(
+    keys: impl Iterator<Item = String>,
+    row_name: impl Fn(usize) -> String,
+) -> Result<Vec<usize>, Vec<Violation>> {
+    let mut known = BTreeMap::new();
+    let mut groups = Vec::new();
+    for (index, key) in keys.enumerate() {
+        if key.trim().is_empty() {
+            let message = format!("{} has no value in the group_by column", row_name(index));
+            return Err(vec![violation("rows", ViolationCode::Required, message)]);
+        }
+        let next = known.len();
+        groups.push(*known.entry(key.trim().to_owned()).or_insert(next));
+        check_count(known.len())?;
+    }
+    check_count(known.len())?;
+    Ok(groups)
+}
+
+/// Adds an input row to its group. Cells and keys that differ within the group are removed, unless they are variables.
+pub(super) fn merge(
+    group: &mut Row,
+    row: &Row,
+    variables: &Variables,
+    columns: &ItemColumns<'_>,
+    budget: &mut Budget,
+) -> Result<(), Violation> {
+    let mut varying = BTreeSet::new();
+    for name in group.values.keys().chain(row.values.keys()) {
+        if columns.lists.contains_key(name.as_str())
+            || group.values.get(name) == row.values.get(name)
+        {
+            continue;
+        }
+        if let Some(variable) = find(variables, &canonical(name)) {
+            let message =
+                "differs from the first row of its group; only the fields of a list may vary";
+            return Err(violation(
+                &member("values", &variable.name),
+                ViolationCode::Conflict,
+                message,
+            ));
+        }
+        varying.insert(name.clone());
+    }
+    group.values.retain(|name, _| !varying.contains(name));
+    for &list in columns.lists.keys() {
+        for added in row
+            .values
+            .get(list)
+            .and_then(Value::as_array)
+            .into_iter()
+            .flatten()
+        {
+            // The array's capacity doubles.
+            budget.spend(2 * size_of::<Value>());
+            let added = budget.copy(added).ok_or_else(|| {
+                let message = format!(
+                    "the items exceed the limit of {} MiB of memory",
+                    budget.limit >> 20
+                );
+                violation(
+                    &member("values", list),
+                    ViolationCode::LimitExceeded,
+                    message,
+                )
+            })?;
+            if let Value::Array(items) = group.values.entry(list).or_insert_with(|| json!([])) {
+                items.push(added);
+            }
+        }
+    }
+    if let (Some((_, common)), Some((_, cells))) = (&mut group.csv, &row.csv) {
+        common.truncate(cells.len());
+        for (common, cell) in common.iter_mut().zip(cells) {
+            if *common != *cell {
+                common.clear();
+            }
+        }
+    }
+    Ok(())
+}
+
+impl<R: Default + Extend<Row>> ParsedRows<R> {
+    /// Like [`Self::of_json`], with a row for each value of the key `group_by`, if that is given.
+    ///
+    /// # Errors
+    /// Also a key that fits two lists, and a variable that differs within a group.
+    pub fn of_grouped_json(
+        rows: &Packed<Value>,
+        template: &Template,
+        shared: &Values,
+        group_by: Option<&str>,
+    ) -> Result<Self, Vec<Violation>> {
+        let Some(group_by) = group_by.filter(|_| rows.count() > 0) else {
+            return Self::of_json(rows.iter(), template, shared);
+        };
+        let variables = template.variables.clone().unwrap_or_default();
+        let groups = group_objects(rows, &variables, group_by)?;
+        Self::of_json(groups.iter(), template, shared)
+    }
+}
+
+/// The keys of all rows, sorted.
+fn keys_of(rows: &Packed<Value>) -> Result<Vec<String>, Vec<Violation>> {
+    let mut keys = BTreeSet::new();
+    for (index, row) in rows.iter().enumerate() {
+        let Value::Object(values) = row else {
+            return Err(vec![wrong_type(&item("rows", index), "an object", &row)]);
+        };
+        keys.extend(values.into_iter().map(|(key, _)| key));
+        check_width(keys.len())?;
+    }
+    Ok(Vec::from_iter(keys))
+}
+
+fn group_objects(
+    rows: &Packed<Value>,
+    variables: &Variables,
+    group_by: &str,
+) -> Result<Packed<Value>, Vec<Violation>> {
+    check_input_rows(rows.count(), MAX_GROUPED_ROWS)?;
+    let headers = keys_of(rows)?;
+    let key = key_column(&headers, group_by)?;
+    let mut columns = FieldNames::of(variables).columns(variables, &headers)?;
+    if let Some(&index) = columns
+        .others
+        .iter()
+        .find(|index| columns.lists.contains_key(headers[**index].as_str()))
+    {
+        let message = format!(
+            "the rows have both the list {} and its fields",
+            headers[index]
+        );
+        return Err(vec![violation("rows", ViolationCode::Conflict, message)]);
+    }
+    columns.others.remove(&key);
+    let keys = rows.iter().map(|row| match &row[&headers[key]] {
+        Value::Null => String::new(),
+        Value::String(text) => text.clone(),
+        other => other.to_string(),
+    });
+    let numbers = number_groups(keys, |index| item("rows", index))?;
+    let mut order = Vec::from_iter(0..rows.count());
+    order.sort_by_key(|index| numbers[*index]);
+    let read = |index: usize| with_items(&rows.get(index), &headers, &columns);
+    let mut groups = Packed::<Value>::default();
+    for members in order.chunk_by(|one, next| numbers[*one] == numbers[*next]) {
+        let mut budget = Budget::TABLES;
+        let mut group = read(members[0]);
+        for &index in &members[1..] {
+            merge(&mut group, &read(index), variables, &columns, &mut budget).map_err(
+                |mut found| {
+                    found.message = format!("input row {}: {}", index + 1, found.message);
+                    vec![group.blame(numbers[index], found)]
+                },
+            )?;
+        }
+        groups.push(&Value::Object(group.values));
+    }
+    Ok(groups)
+}
+
+/// An object without its nulls, and with the fields of each list in one item. `headers` are sorted.
+fn with_items(object: &Value, headers: &[String], columns: &ItemColumns<'_>) -> Row {
+    let mut row = Row::default();
+    let mut items = BTreeMap::<&str, Values>::new();
+    let mut others = Values::new();
+    for (key, value) in object.as_object().into_iter().flatten() {
+        let Some(index) = headers.binary_search(key).ok().filter(|_| !value.is_null()) else {
+            continue;
+        };
+        if let Some(field) = columns.fields.get(&index) {
+            items
+                .entry(field.list)
+                .or_default()
+                .insert(field.name.to_owned(), value.clone());
+            continue;
+        }
+        if columns.others.contains(&index) && !value.is_array() && !value.is_object() {
+            others.insert(key.clone(), value.clone());
+        }
+        row.values.insert(key.clone(), value.clone());
+    }
+    for &list in columns.lists.keys() {
+        let mut fields = items.remove(list);
+        // They are dropped from the item later, with a warning if they seem meant for a field.
+        if let Some(fields) = &mut fields {
+            fields.append(&mut others);
+        }
+        row.values.insert(list.to_owned(), Value::from_iter(fields));
+    }
+    row
+}

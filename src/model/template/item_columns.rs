@@ -1,0 +1,130 @@
+//! The columns of a table with a row per item: `price` or `days.price` fills that field of the list `days`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::cells::{is_near, loose_target, normalised, undecorated};
+use super::fields::{unknown, violation};
+use super::variables::{Kind, Variables};
+use crate::composition::{Violation, ViolationCode};
+
+/// Other columns or keys that are compared with a list's fields.
+pub(super) const MAX_OTHER_KEYS: usize = 200;
+
+#[derive(Clone, Copy)]
+pub(super) struct ListField<'a> {
+    pub(super) list: &'a str,
+    pub(super) fields: &'a Variables,
+    pub(super) name: &'a str,
+}
+
+/// A header without the differences in spelling that are ignored.
+pub(super) fn canonical(header: &str) -> String {
+    normalised(&undecorated(header)).replace(['.', '/'], "_")
+}
+
+/// The fields of all lists, by canonical header.
+#[derive(Default)]
+pub(super) struct FieldNames<'a>(BTreeMap<String, Vec<ListField<'a>>>);
+
+impl<'a> FieldNames<'a> {
+    pub(super) fn of(variables: &'a Variables) -> Self {
+        let mut names = Self::default();
+        for variable in variables.0.iter() {
+            let Kind::List(fields) = &variable.kind else {
+                continue;
+            };
+            let list = variable.name.as_str();
+            for name in fields.names() {
+                for header in [canonical(name), canonical(&format!("{list}.{name}"))] {
+                    let field = ListField { list, fields, name };
+                    names.0.entry(header).or_default().push(field);
+                }
+            }
+        }
+        names
+    }
+
+    pub(super) fn contains(&self, header: &str) -> bool {
+        !self.0.is_empty() && self.0.contains_key(&canonical(header))
+    }
+
+    /// The fields that `headers` name. A variable takes precedence over a field of the same name.
+    pub(super) fn columns(
+        &self,
+        variables: &Variables,
+        headers: &[String],
+    ) -> Result<ItemColumns<'a>, Vec<Violation>> {
+        let conflict = |message: String| vec![violation("rows", ViolationCode::Conflict, message)];
+        let mut columns = ItemColumns::default();
+        let mut taken = BTreeMap::new();
+        for (index, header) in headers.iter().enumerate() {
+            if loose_target(variables, header).is_some() {
+                continue;
+            }
+            match self.0.get(&canonical(header)).map(Vec::as_slice) {
+                Some([field]) => {
+                    if let Some(other) = taken.insert((field.list, field.name), header) {
+                        return Err(conflict(format!(
+                            "the columns {other:?} and {header:?} name the same field"
+                        )));
+                    }
+                    columns.fields.insert(index, *field);
+                    columns.lists.insert(field.list, field.fields);
+                }
+                Some([one, other, ..]) => {
+                    return Err(conflict(format!(
+                        "the column {header:?} fits two lists; name it {}.{} or {}.{}",
+                        one.list, one.name, other.list, other.name
+                    )));
+                }
+                _ if columns.others.len() < MAX_OTHER_KEYS => _ = columns.others.insert(index),
+                _ => {}
+            }
+        }
+        if columns.fields.is_empty() {
+            let message = "no column names a field of a list, as `price` or `days.price` would";
+            return Err(vec![violation("rows", ViolationCode::Required, message)]);
+        }
+        for (&list, fields) in &columns.lists {
+            let absent = fields
+                .names()
+                .filter(|name| !taken.contains_key(&(list, *name)));
+            for &index in &columns.others {
+                let header = &headers[index];
+                if absent.clone().any(|name| is_near(header, name)) {
+                    let code = ViolationCode::UnknownField;
+                    return Err(vec![unknown("rows", code, "list field", header, absent)]);
+                }
+            }
+        }
+        Ok(columns)
+    }
+}
+
+#[derive(Default)]
+pub(super) struct ItemColumns<'a> {
+    /// By the column's index.
+    pub(super) fields: BTreeMap<usize, ListField<'a>>,
+    /// The lists that they fill, with their fields.
+    pub(super) lists: BTreeMap<&'a str, &'a Variables>,
+    /// The first columns that name neither a field nor a variable.
+    pub(super) others: BTreeSet<usize>,
+}
+
+impl ItemColumns<'_> {
+    /// `headers` as those of rows whose lists have one item: `price` becomes `days.1.price`.
+    pub(super) fn numbered(&self, headers: &[String]) -> Vec<String> {
+        let mut headers = headers.to_vec();
+        for (&index, field) in &self.fields {
+            headers[index] = format!("{}.1.{}", field.list, field.name);
+        }
+        headers
+    }
+
+    /// Replaces the `[0]` of that item in a path.
+    pub(super) fn reindex(&self, path: &mut String, index: &str) {
+        for list in self.lists.keys() {
+            *path = path.replacen(&format!(".{list}[0]"), &format!(".{list}{index}"), 1);
+        }
+    }
+}

@@ -1,0 +1,225 @@
+//! Lists as people download them: as a table with a row per item, or as items with unrelated keys.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::{Value, json};
+
+use super::budget::Budget;
+use super::cells::{find, is_near};
+use super::csv_rows::{Layout, decode};
+use super::fields::violation;
+use super::item_columns::{MAX_OTHER_KEYS, canonical};
+use super::unused::{Extra, Unused, bits};
+use super::variables::{Kind, Variable, Variables};
+use super::{ParsedRows, Row, Template, Values};
+use crate::composition::{Violation, ViolationCode, Warning, WarningCode, member};
+
+impl Template {
+    /// The name of the list variable that `name` stands for in `--set`.
+    #[doc(hidden)]
+    pub fn list_name(&self, name: &str) -> Option<&str> {
+        let variable = find(self.variables.as_ref()?, name)?;
+        matches!(variable.kind, Kind::List(_)).then_some(variable.name.as_str())
+    }
+
+    /// The value of `list` for a CSV file in any encoding.
+    ///
+    /// # Errors
+    /// The file is not text.
+    #[doc(hidden)]
+    pub fn table_value(list: &str, bytes: &[u8]) -> Result<(Value, Vec<Warning>), Vec<Violation>> {
+        let path = member("values", list);
+        let (text, mut warnings) = decode(bytes, None)
+            .map_err(|message| vec![violation(&path, ViolationCode::Type, message)])?;
+        for warning in &mut warnings {
+            warning.path.clone_from(&path);
+        }
+        Ok((json!({"csv": text.strip_suffix("\n\0")}), warnings))
+    }
+
+    /// The items of each list whose value in `given` is `{"csv": "…"}`. Earlier objects take precedence.
+    ///
+    /// # Errors
+    /// A header that does not fit, cells that are not of their field's type, and too many rows.
+    #[doc(hidden)]
+    pub fn read_tables(
+        &self,
+        given: &[&Values],
+        warnings: &mut Vec<Warning>,
+    ) -> Result<Values, Vec<Violation>> {
+        let mut tables = Values::new();
+        let mut budget = Budget::TABLES;
+        for (list, fields) in self.variables.iter().flat_map(lists) {
+            let Some(text) = list.value_in(given).and_then(table_text) else {
+                continue;
+            };
+            let path = member("values", &list.name);
+            // The table is read as a batch of one group.
+            let relocated = |found: &str| match found.strip_prefix("rows[0].") {
+                Some(rest) => format!("values.{rest}"),
+                None => path.clone(),
+            };
+            let (text, _) = decode(text.as_bytes(), None)
+                .map_err(|message| vec![violation(&path, ViolationCode::Type, message)])?;
+            let layout = Layout::List { list, fields };
+            let parsed = ParsedRows::<Vec<Row>>::of_sheet(
+                &text,
+                self,
+                &self.texts(given),
+                layout,
+                &mut budget,
+            );
+            let mut parsed = parsed.map_err(|mut violations| {
+                for found in &mut violations {
+                    found.path = relocated(&found.path);
+                }
+                violations
+            })?;
+            for mut warning in parsed.warnings {
+                if warning.path == "rows" {
+                    warning = unused_fields(&path, warning.message);
+                } else {
+                    warning.path = relocated(&warning.path);
+                }
+                warnings.push(warning);
+            }
+            let items = parsed
+                .rows
+                .pop()
+                .and_then(|mut row| row.values.remove(&list.name));
+            tables.insert(list.name.clone(), items.unwrap_or_else(|| json!([])));
+        }
+        Ok(tables)
+    }
+
+    /// The strings in `given`, which may choose the locale or a currency.
+    fn texts(&self, given: &[&Values]) -> Values {
+        let variables = self.variables.iter().flat_map(|all| all.0.iter());
+        let texts = variables.filter_map(|variable| {
+            let text = variable.value_in(given)?.as_str()?;
+            Some((variable.name.clone(), Value::from(text)))
+        });
+        texts.collect()
+    }
+
+    /// Copies of the lists in `given` whose items have other keys than their fields, without the unrelated ones.
+    pub(super) fn without_unrelated_keys(
+        &self,
+        given: &[&Values],
+        warnings: &mut Vec<Warning>,
+    ) -> Values {
+        let mut copies = Values::new();
+        let mut budget = Budget::TABLES;
+        for (list, fields) in self.variables.iter().flat_map(lists) {
+            let value = list
+                .value_in(given)
+                .filter(|value| has_other_keys(fields, value));
+            // Without a copy, the keys are reported as unknown.
+            let Some(mut copy) = value.and_then(|value| budget.copy(value)) else {
+                continue;
+            };
+            let mut unused = Unused::new(self, &self.values);
+            let prefix = format!("{}.", list.name);
+            remove_unrelated(fields, objects(&mut copy).collect(), &prefix, &mut unused);
+            let path = member("values", &list.name);
+            warnings.extend(
+                unused
+                    .warning()
+                    .map(|found| unused_fields(&path, found.message)),
+            );
+            copies.insert(list.name.clone(), copy);
+        }
+        copies
+    }
+}
+
+/// Not `unused_data`, which at the path of a value is about its currency.
+fn unused_fields(path: &str, message: String) -> Warning {
+    Warning::of(path, WarningCode::SuspiciousValue, message)
+}
+
+fn table_text(value: &Value) -> Option<&str> {
+    value
+        .as_object()
+        .filter(|object| object.len() == 1)?
+        .get("csv")?
+        .as_str()
+}
+
+/// The lists among `variables`, each with its fields.
+fn lists(variables: &Variables) -> impl Iterator<Item = (&Variable, &Variables)> {
+    variables
+        .0
+        .iter()
+        .filter_map(|variable| match &variable.kind {
+            Kind::List(fields) => Some((variable, fields)),
+            _ => None,
+        })
+}
+
+pub(super) fn has_urls(variable: &Variable) -> bool {
+    match &variable.kind {
+        Kind::List(fields) => fields.0.iter().any(has_urls),
+        kind => matches!(kind, Kind::Url),
+    }
+}
+
+fn objects(list: &mut Value) -> impl Iterator<Item = &mut Values> {
+    list.as_array_mut()
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_object_mut)
+}
+
+fn has_other_keys(fields: &Variables, list: &Value) -> bool {
+    let items = list.as_array().into_iter().flatten();
+    let mut entries = items.filter_map(Value::as_object).flatten();
+    entries.any(
+        |(key, value)| match fields.get(key).map(|field| &field.kind) {
+            Some(Kind::List(inner)) => has_other_keys(inner, value),
+            kind => kind.is_none(),
+        },
+    )
+}
+
+/// A key stays, to be reported, if it resembles a field that no item has beside it, or if no key names a field.
+fn remove_unrelated(
+    fields: &Variables,
+    mut items: Vec<&mut Values>,
+    prefix: &str,
+    unused: &mut Unused<'_>,
+) {
+    let mut extras = BTreeMap::<String, Extra>::new();
+    let mut has_fields = false;
+    for item in &items {
+        let supplied = bits(fields, |name| item.contains_key(name));
+        has_fields |= supplied != 0;
+        for (key, value) in item.iter().filter(|(key, _)| fields.get(key).is_none()) {
+            if extras.len() < MAX_OTHER_KEYS || extras.contains_key(key) {
+                extras
+                    .entry(key.clone())
+                    .or_default()
+                    .add_value(value, supplied);
+            }
+        }
+    }
+    let mut unrelated = BTreeSet::new();
+    for (key, extra) in extras {
+        let spelling = canonical(&key);
+        let resembled = bits(fields, |name| {
+            is_near(&key, name) || is_near(&spelling, name)
+        });
+        if has_fields && resembled & !extra.supplied == 0 {
+            unused.add(fields, prefix, &key, &extra);
+            unrelated.insert(key);
+        }
+    }
+    for item in &mut items {
+        item.retain(|key, _| !unrelated.contains(key));
+    }
+    for (list, inner) in lists(fields) {
+        let values = items.iter_mut().filter_map(|item| item.get_mut(&list.name));
+        let prefix = format!("{prefix}{}.", list.name);
+        remove_unrelated(inner, values.flat_map(objects).collect(), &prefix, unused);
+    }
+}
