@@ -76,7 +76,7 @@ impl<'a> Column<'a> {
                 };
                 match column.target.variable.kind {
                     Kind::Number { .. } | Kind::Duration { .. } => {
-                        column.own_marks.extend(notation::proven_mark(cell))
+                        column.own_marks.extend(notation::proven_mark(cell));
                     }
                     Kind::Boolean => {
                         column.is_checkbox |= cell.trim().eq_ignore_ascii_case("checked");

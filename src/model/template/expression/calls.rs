@@ -301,7 +301,7 @@ fn check_argument(name: &str, parameter: &str, argument: &Typed<'_>) -> Result<(
     let ty = &argument.ty;
     match parameter {
         "decimals" | "precision" | "count" | "length" | "leeway" | "maxsplit" => {
-            ty.require_number(parameter)?
+            ty.require_number(parameter)?;
         }
         // Liquid's second argument is the ellipsis.
         "killwords" if ty.is_string() => return Err(ty.mismatch(parameter, "a boolean")),
