@@ -41,7 +41,7 @@ pub struct PreviewRequest {
     /// Also decodes the images that the frames do not show.
     #[serde(default)]
     pub is_proof: bool,
-    /// The `render_scale` of the render, if `composition` has a reduced one. Warnings and limits refer to it.
+    /// The `render_scale` of the render, if `composition` has a reduced one. Warnings refer to it.
     #[serde(default)]
     pub output_scale: Option<f64>,
 }

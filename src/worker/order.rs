@@ -132,7 +132,7 @@ pub struct PreviewOrder {
     /// Also decodes the images that the frames do not show.
     #[serde(default)]
     pub is_proof: bool,
-    /// The `render_scale` of the render, if `composition` has a reduced one. Warnings and limits refer to it.
+    /// The `render_scale` of the render, if `composition` has a reduced one. Warnings refer to it.
     #[serde(default)]
     pub output_scale: Option<f64>,
     /// The sources that `sources` leaves out.

@@ -44,17 +44,26 @@ pub(super) fn preview(
         order.composition.output_format = Container::Gif;
     }
     let drawn_scale = order.composition.render_scale;
-    order.composition.render_scale = order.output_scale.unwrap_or(drawn_scale);
+    let output_scale = order.output_scale.unwrap_or(drawn_scale);
     let limits = (order.max_duration, order.max_render_pixels);
-    let mut known = resolve(
-        tools,
-        order.composition,
-        order.sources,
-        &order.placeholders,
-        limits,
-        (&order.out, true),
-        run,
-    )?;
+    let mut resolve_at = |render_scale: f64| {
+        let mut composition = order.composition.clone();
+        composition.render_scale = render_scale;
+        resolve(
+            tools,
+            composition,
+            order.sources.clone(),
+            &order.placeholders,
+            limits,
+            (&order.out, true),
+            run,
+        )
+    };
+    let mut known = match resolve_at(output_scale) {
+        // Only a proof stands for its render. Any other preview needs to fit the limits just at its own size.
+        Err(_) if drawn_scale < output_scale && !order.is_proof => resolve_at(drawn_scale),
+        result => result,
+    }?;
     known.timeline.composition.render_scale = drawn_scale;
     if order.is_proof {
         let damaged = proof::decode_images(tools, &known, run)?;
