@@ -179,7 +179,13 @@ fn a_market_update_labels_years_months_and_times_and_skips_missing_prices() {
             "{texts}"
         );
     }
-    let values = json!({"title": "T", "days": {"csv": "Date,Close\n2025,3"}});
+    let export = "Date,Open,Close,Adj Close,Volume\n2024,1,2,1.9,70\n2025,2,3,2.9,80";
+    let texts = shown(
+        "market-update",
+        &json!({"title": "T", "days": {"csv": export}}),
+    );
+    assert!(texts.starts_with("|T|3.00|+50.0%"), "{texts}");
+    let values = json!({"title": "T", "days": {"csv": "Date,Volume\n2025,3"}});
     assert_violation(
         expand(&template("market-update"), &values),
         "values.days[0].price",
