@@ -26,6 +26,7 @@ mod pixels;
 pub mod planar;
 pub mod reference;
 mod shape;
+mod shown_size;
 pub mod software;
 mod stage;
 #[cfg(test)]
@@ -41,6 +42,8 @@ pub use graph::Graph;
 #[doc(hidden)]
 pub use nested::NestedScene;
 pub use pixels::{i420_frame, rgba_frame};
+#[doc(hidden)]
+pub use shown_size::shown_size;
 pub use stage::Stage;
 
 use std::sync::Arc;
