@@ -1,5 +1,6 @@
 //! The open decoders of a run. Each use of a video has its own, opened at the first frame it
-//! shows and read forward from there, over the joints of segments too.
+//! shows and read forward from there, over the joints of segments too. At a cut, the next element of the same source
+//! takes it over.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -22,6 +23,8 @@ pub(super) struct Decoders {
     max_pixels: u64,
     is_single: bool,
     open: BTreeMap<Use, Open>,
+    /// Decoders whose use ended with the previous frame.
+    released: Vec<Open>,
     /// Mono audio by source, track and block number; the latest is last.
     blocks: Vec<((usize, usize, u64), Vec<f32>)>,
 }
@@ -36,6 +39,8 @@ pub(super) struct Use {
 }
 
 struct Open {
+    /// The index in `files`.
+    file: usize,
     source: Box<dyn FrameSource>,
     /// The last frame read: a decoder never goes back.
     read: Option<u64>,
@@ -52,6 +57,7 @@ impl Decoders {
             max_pixels,
             is_single: false,
             open: BTreeMap::new(),
+            released: Vec::new(),
             blocks: Vec::new(),
         }
     }
@@ -88,31 +94,7 @@ impl Decoders {
         if let Some(frame) = open.and_then(|open| open.recent.get(&index)) {
             return Ok(frame.clone());
         }
-        if open.is_none_or(|open| open.read.is_some_and(|read| index < read)) {
-            let file = self.files.get(source);
-            let (Some(file), Some(video)) = (file, &info.video) else {
-                return Err(MediaError::Invalid("no video track".to_owned()));
-            };
-            let source: Box<dyn FrameSource> = if info.has_video_codec() {
-                let open = if self.is_single {
-                    MediaEngine::open_for_single
-                } else {
-                    MediaEngine::open
-                };
-                open(&*self.engine, file, video, index)?
-            } else {
-                Box::new(Animation::open(file, self.max_pixels, index)?)
-            };
-            let open = Open {
-                source,
-                read: None,
-                recent: BTreeMap::new(),
-            };
-            self.open.insert(at, open);
-        }
-        let Some(open) = self.open.get_mut(&at) else {
-            return Err(MediaError::Engine("decoder not found".to_owned()));
-        };
+        let open = self.decoder(at, source, index, info)?;
         let Some(oldest) = oldest else {
             open.read = Some(index);
             open.recent.clear();
@@ -129,6 +111,60 @@ impl Decoders {
         open.read = Some(index);
         open.recent.insert(index, frame.clone());
         Ok(frame)
+    }
+
+    /// The decoder of `at`, positioned at or before frame `index`.
+    fn decoder(
+        &mut self,
+        at: Use,
+        file: usize,
+        index: u64,
+        info: &MediaInfo,
+    ) -> Result<&mut Open, MediaError> {
+        let own = self
+            .open
+            .remove(&at)
+            .filter(|open| open.read <= Some(index));
+        let open = match own {
+            Some(open) => open,
+            None => Open {
+                file,
+                source: self.reuse_or_open(file, index, info)?,
+                read: None,
+                recent: BTreeMap::new(),
+            },
+        };
+        Ok(self.open.entry(at).or_insert(open))
+    }
+
+    /// The released decoder that is closest before frame `index`, or a new one. A decoder seeks by itself if that is cheaper.
+    fn reuse_or_open(
+        &mut self,
+        file: usize,
+        index: u64,
+        info: &MediaInfo,
+    ) -> Result<Box<dyn FrameSource>, MediaError> {
+        let closest = self
+            .released
+            .iter()
+            .enumerate()
+            .filter(|(_, open)| open.file == file && open.read <= Some(index))
+            .max_by_key(|(_, open)| open.read);
+        if let Some((position, _)) = closest {
+            return Ok(self.released.swap_remove(position).source);
+        }
+        // The memory budget only counts the decoders that are in use.
+        self.close_released();
+        let (Some(file), Some(video)) = (self.files.get(file), &info.video) else {
+            return Err(MediaError::Invalid("no video track".to_owned()));
+        };
+        if !info.has_video_codec() {
+            Ok(Box::new(Animation::open(file, self.max_pixels, index)?))
+        } else if self.is_single {
+            self.engine.open_for_single(file, video, index)
+        } else {
+            self.engine.open(file, video, index)
+        }
     }
 
     /// Fills `out` with the mono samples of a source's audio track, from sample `from` on.
@@ -173,8 +209,14 @@ impl Decoders {
         open.any(|(_, open)| open.source.is_damaged())
     }
 
-    /// Closes all decoders but those that `is_used` tells of.
+    /// Releases the decoders that are not used, so that other elements can take them over.
     pub(super) fn keep(&mut self, is_used: impl Fn(Use) -> bool) {
-        self.open.retain(|at, _| is_used(*at));
+        let unused = self.open.extract_if(.., |at, _| !is_used(*at));
+        self.released.extend(unused.map(|(_, open)| open));
+    }
+
+    /// Closes the released decoders that no element has taken over.
+    pub(super) fn close_released(&mut self) {
+        self.released.clear();
     }
 }

@@ -150,11 +150,23 @@ impl<'a> Painter<'a> {
         self.stage.begin_frame();
         self.decoded.clear();
         self.damaged.clear();
+        // The occlusion test already decodes.
+        self.keep_decoders(&shown.all_layers());
         let visible = self.unoccluded(shown)?;
         let layers = visible.all_layers();
         Budget(self.tools.settings().memory).check_layers(self.timeline, &layers)?;
         let contents: BTreeSet<Content> = layers.iter().map(|(layer, _)| layer.content).collect();
         self.nested.retain(|content, _| contents.contains(content));
+        self.keep_decoders(&layers);
+        let (graph, pictures) = self.compile(&visible)?;
+        self.decoders.close_released();
+        let begun = self.composite(&graph, &pictures);
+        self.planar.end_frame(&pictures);
+        begun.map_err(|error| self.undrawn(&error))
+    }
+
+    /// Releases the decoders that none of `layers` reads.
+    fn keep_decoders(&mut self, layers: &[(&Layer, Option<usize>)]) {
         let videos: Vec<_> = layers
             .iter()
             .filter_map(|(layer, element)| Some((video(layer)?, *element)))
@@ -165,10 +177,6 @@ impl<'a> Painter<'a> {
                 !at.is_round_before || earlier.iter().any(|frame| frame > now)
             })
         });
-        let (graph, pictures) = self.compile(&visible)?;
-        let begun = self.composite(&graph, &pictures);
-        self.planar.end_frame(&pictures);
-        begun.map_err(|error| self.undrawn(&error))
     }
 
     fn compile(&mut self, shown: &Evaluated) -> Result<(Graph, Vec<Picture>), Failure> {

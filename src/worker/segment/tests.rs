@@ -1,5 +1,7 @@
 //! Which way each frame goes.
 
+mod decoding;
+
 use std::sync::Arc;
 
 use cluster::model::{Digest, Failure, FrameIndex, FrameRate};
@@ -32,6 +34,15 @@ fn paint_as(
     memory: u64,
     elements: &serde_json::Value,
 ) -> Result<(Ways, Vec<Frame>), Failure> {
+    paint_with(Arc::new(SyntheticEngine), format, memory, elements)
+}
+
+fn paint_with(
+    engine: Arc<dyn MediaEngine>,
+    format: &str,
+    memory: u64,
+    elements: &serde_json::Value,
+) -> Result<(Ways, Vec<Frame>), Failure> {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("source");
     let source = SyntheticSource {
@@ -48,7 +59,6 @@ fn paint_as(
     });
     let json = Json::parse(composition.to_string().as_bytes()).unwrap();
     let (composition, _) = validate(&json, &Limits::default()).unwrap();
-    let engine: Arc<dyn MediaEngine> = Arc::new(SyntheticEngine);
     let settings = WorkerSettings {
         memory,
         ..WorkerSettings::default()

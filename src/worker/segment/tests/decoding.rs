@@ -1,0 +1,107 @@
+//! How many frames a run decodes.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use serde_json::{Value, json};
+
+use super::paint_with;
+use crate::media::synthetic::{SyntheticEngine, index_of};
+use crate::media::{
+    DamagedClip, EncodeSettings, Frame, FrameSink, FrameSource, JoinSettings, MediaEngine,
+    MediaError, MediaInfo, MixPlan, VideoInfo,
+};
+
+/// Counts the decoded frames of sources whose only keyframe is the first.
+#[derive(Debug, Default)]
+struct CountingEngine(Arc<AtomicU64>);
+
+struct CountingSource {
+    source: Box<dyn FrameSource>,
+    next: u64,
+    decoded: Arc<AtomicU64>,
+}
+
+impl FrameSource for CountingSource {
+    fn frame(&mut self, index: u64) -> Result<Frame, MediaError> {
+        let frames = (index + 1).checked_sub(self.next).expect("reads forward");
+        self.decoded.fetch_add(frames, Ordering::Relaxed);
+        self.next = index + 1;
+        self.source.frame(index)
+    }
+}
+
+impl MediaEngine for CountingEngine {
+    fn probe(&self, file: &Path) -> Result<MediaInfo, MediaError> {
+        SyntheticEngine.probe(file)
+    }
+
+    fn open(
+        &self,
+        file: &Path,
+        info: &VideoInfo,
+        first: u64,
+    ) -> Result<Box<dyn FrameSource>, MediaError> {
+        Ok(Box::new(CountingSource {
+            source: SyntheticEngine.open(file, info, first)?,
+            next: 0,
+            decoded: Arc::clone(&self.0),
+        }))
+    }
+
+    fn encode(&self, _: &EncodeSettings, _: &Path) -> Result<Box<dyn FrameSink>, MediaError> {
+        unreachable!()
+    }
+
+    fn mix(
+        &self,
+        _: &MixPlan,
+        _: &[PathBuf],
+        _: &Path,
+        _: &mut dyn FnMut(u64),
+    ) -> Result<Vec<DamagedClip>, MediaError> {
+        unreachable!()
+    }
+
+    fn join(
+        &self,
+        _: &[PathBuf],
+        _: Option<&Path>,
+        _: &JoinSettings,
+        _: &Path,
+    ) -> Result<(), MediaError> {
+        unreachable!()
+    }
+
+    fn fingerprint(&self) -> String {
+        SyntheticEngine.fingerprint()
+    }
+}
+
+#[test]
+fn a_jump_cut_continues_with_the_previous_decoder() {
+    let hidden =
+        json!({"type": "text", "text": "Hi", "duration": 2, "font_size": 12, "z_index": 0});
+    // The in-points of two cuts of 15 source frames, the layer below, and the decoded frames.
+    let cases: [([u64; 2], Option<Value>, u64); 4] = [
+        ([0, 1], None, 30),
+        ([1, 3], None, 60),
+        ([1, 3], Some(hidden), 60),
+        ([2, 0], None, 45 + 15),
+    ];
+    for (in_points, below, decoded) in cases {
+        let cuts = in_points.iter().enumerate().map(|(time, in_point)| {
+            json!({"type": "video", "source_url": "http://host/a.mp4", "z_index": 1,
+                "time": time, "duration": 1, "in_point": in_point})
+        });
+        let elements: Value = below.into_iter().chain(cuts).collect();
+        let engine = Arc::new(CountingEngine::default());
+        let (_, frames) = paint_with(engine.clone(), "mp4", 0, &elements).unwrap();
+        let expected = in_points
+            .into_iter()
+            .flat_map(|start| (0..30).map(move |n| Some(start * 15 + n / 2)));
+        assert!(frames.iter().map(index_of).eq(expected), "{elements}");
+        assert_eq!(engine.0.load(Ordering::Relaxed), decoded, "{elements}");
+    }
+}
