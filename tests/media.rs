@@ -28,6 +28,7 @@ mod selection;
 mod sound;
 mod splicing;
 mod voices;
+mod windows;
 mod writing;
 
 use framelane::media::gst::GstEngine;

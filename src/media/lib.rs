@@ -41,6 +41,7 @@ pub mod synthetic;
 mod wave;
 #[cfg(feature = "gst")]
 mod webm;
+mod window;
 
 use std::path::Path;
 
@@ -54,6 +55,8 @@ pub use report::{
     ColorReport, EditReport, NoticeReport, PictureReport, Report, SoundReport, TrackReport,
 };
 pub use selection::{CodecSelection, VideoDecoder, VideoEncoder};
+#[doc(hidden)]
+pub use window::{Window, WindowAxis};
 
 use framelane_model::composition::time::FrameRate;
 use framelane_model::output::{Coding, Container};
@@ -81,6 +84,16 @@ pub trait FrameSource: Send {
     #[doc(hidden)]
     fn frame_or_nv12(&mut self, index: u64) -> Result<Frame, MediaError> {
         self.frame(index)
+    }
+
+    /// `window` of [`FrameSource::frame`], or `None` if that is no cheaper than the whole frame. The choice depends only
+    /// on the frame and the window.
+    ///
+    /// # Errors
+    /// As [`FrameSource::frame`].
+    #[doc(hidden)]
+    fn window(&mut self, _index: u64, _window: &Window) -> Result<Option<Frame>, MediaError> {
+        Ok(None)
     }
 
     /// Whether the picture given last was decoded from damaged data, or stands for one that could

@@ -127,10 +127,10 @@ impl Quad {
         ]
         .iter()
         .all(|number| number.is_finite());
-        let begin = [first.0, first.1].map(|first| whole(snap(first).floor()));
+        let begin = [first.0, first.1].map(|first| whole(snap(first).floor()).max(0));
         // A part may be narrower than what counts as a whole pixel.
         let last = |axis: usize, first: f64, part: f64, texels: f64| {
-            (whole(snap(first + part * texels).ceil()) - 1).max(begin[axis])
+            (whole(snap(first + part * texels).ceil().min(texels)) - 1).max(begin[axis])
         };
         let is_seen = !is_flat || region.0.min(region.1) >= THINNEST;
         (finite && is_seen).then_some(Placement {

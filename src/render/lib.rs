@@ -32,6 +32,7 @@ mod stage;
 #[cfg(test)]
 mod testing;
 pub mod text;
+mod video_window;
 #[doc(hidden)]
 pub mod waveform;
 pub mod yuv;
@@ -45,6 +46,10 @@ pub use pixels::{i420_frame, rgba_frame};
 #[doc(hidden)]
 pub use shown_size::shown_size;
 pub use stage::Stage;
+#[doc(hidden)]
+pub use stage::StillCache;
+#[doc(hidden)]
+pub use video_window::video_window;
 
 use std::sync::Arc;
 
@@ -73,6 +78,9 @@ pub struct Picture {
     /// The scene that it shows, if that is not drawn yet. `frame` then has no planes.
     #[doc(hidden)]
     pub nested: Option<Arc<NestedScene>>,
+    /// Replaces the layer's `part` if `frame` is a window of the source. It may extend beyond the frame.
+    #[doc(hidden)]
+    pub crop: Option<Rect>,
 }
 
 /// A part of a picture that can move by itself.
@@ -102,6 +110,7 @@ impl Picture {
             earlier: Vec::new(),
             table: None,
             nested: None,
+            crop: None,
         }
     }
 

@@ -56,7 +56,10 @@ pub struct Instance {
 pub fn stages(layer: &Layer, picture: &Picture) -> Option<(Vec<Offscreen>, Placement)> {
     let texels = picture.texels();
     let mut bench = Bench {
-        layer: bare(layer),
+        layer: Layer {
+            part: picture.crop.unwrap_or(layer.part),
+            ..bare(layer)
+        },
         texels,
         area: picture.area,
         finished: Vec::new(),

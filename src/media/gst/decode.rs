@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::super::bitstream::{Entry, is_disposable};
 use super::super::container::{Description, Input, Packets, Track};
-use super::super::{Frame, FrameSource, MediaError};
+use super::super::{Frame, FrameSource, MediaError, Window};
 use super::develop::Development;
 use super::opened::{Opened, Pictured, entry};
 use super::packets::{Feeding, Part};
@@ -23,6 +23,8 @@ pub(super) const WORTH_SEEKING: usize = 12;
 const EARLIER: usize = 3;
 /// Frames before the requested one that are never skipped: its first field, or its stand-in if it is damaged.
 const FULL_PREROLL: u32 = 2;
+/// Cached windows of the current frame, which several layers may show.
+const MAX_WINDOWS: usize = 2;
 
 /// Reads one video file.
 pub(super) struct VideoReader {
@@ -45,7 +47,10 @@ pub(super) struct VideoReader {
     latest: Option<Decoded>,
     /// The picture before `latest`, in case the wanted one never comes.
     before: Option<Decoded>,
-    given: Option<(u64, Frame)>,
+    given: Option<(u64, Decoded)>,
+    /// The conversions of `given` so far.
+    whole: Option<Frame>,
+    windows: Vec<(Window, Frame)>,
     /// The picture given last is damaged or another's.
     is_damaged: bool,
 }
@@ -103,6 +108,8 @@ impl VideoReader {
             latest: None,
             before: None,
             given: None,
+            whole: None,
+            windows: Vec::new(),
             is_damaged: false,
         };
         let packet = reader.packet_of(first)?;
@@ -384,19 +391,17 @@ impl VideoReader {
             .find(|picture| picture.rank <= mark)
             .or_else(|| both().last())
     }
-}
 
-impl FrameSource for VideoReader {
-    fn frame(&mut self, index: u64) -> Result<Frame, MediaError> {
-        self.frame_or_nv12(index)?.deinterleaved()
-    }
-
-    fn frame_or_nv12(&mut self, index: u64) -> Result<Frame, MediaError> {
-        if let Some((given, frame)) = &self.given
+    /// Decodes up to frame `index`, and returns it or its substitute.
+    fn decode(&mut self, index: u64) -> Result<Decoded, MediaError> {
+        if let Some((given, picture)) = &self.given
             && *given == index
         {
-            return Ok(frame.clone());
+            return Ok(picture.clone());
         }
+        self.given = None;
+        self.whole = None;
+        self.windows.clear();
         let packet = self.packet_of(index)?;
         let mark = self.mark(packet, index);
         if self.picture(mark).is_none() && !self.is_ahead(packet, mark)? {
@@ -411,10 +416,9 @@ impl FrameSource for VideoReader {
                 self.begin(from, packet)?;
             }
             if let Some(picture) = self.picture(mark).cloned() {
-                let frame = self.development.frame(&picture)?;
                 self.is_damaged = picture.is_damaged;
-                self.given = Some((index, frame.clone()));
-                return Ok(frame);
+                self.given = Some((index, picture.clone()));
+                return Ok(picture);
             }
             let is_past = self
                 .latest
@@ -449,11 +453,39 @@ impl FrameSource for VideoReader {
                 frame = index,
                 "failed to decode a frame, substituting another"
             );
-            let frame = self.development.frame(&picture)?;
             self.is_damaged = true;
-            self.given = Some((index, frame.clone()));
-            return Ok(frame);
+            self.given = Some((index, picture.clone()));
+            return Ok(picture);
         }
+    }
+}
+
+impl FrameSource for VideoReader {
+    fn frame(&mut self, index: u64) -> Result<Frame, MediaError> {
+        self.frame_or_nv12(index)?.deinterleaved()
+    }
+
+    fn frame_or_nv12(&mut self, index: u64) -> Result<Frame, MediaError> {
+        let picture = self.decode(index)?;
+        if let Some(frame) = &self.whole {
+            return Ok(frame.clone());
+        }
+        let frame = self.development.frame(&picture)?;
+        self.whole = Some(frame.clone());
+        Ok(frame)
+    }
+
+    fn window(&mut self, index: u64, window: &Window) -> Result<Option<Frame>, MediaError> {
+        let picture = self.decode(index)?;
+        if let Some((_, frame)) = self.windows.iter().find(|(cached, _)| cached == window) {
+            return Ok(Some(frame.clone()));
+        }
+        let frame = self.development.window(&picture, window)?;
+        if let Some(frame) = &frame {
+            self.windows.insert(0, (*window, frame.clone()));
+            self.windows.truncate(MAX_WINDOWS);
+        }
+        Ok(frame)
     }
 
     fn is_damaged(&self) -> bool {

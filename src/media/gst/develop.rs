@@ -3,10 +3,10 @@
 
 use super::super::bitstream::{Chroma, Coded};
 use super::super::container::{Crop, Orientation, VideoFormat};
-use super::super::pixels::{ColorDecision, Layout, Native, decide, to_frame};
-use super::super::{Frame, MediaError, PixelFormat, YuvColor};
+use super::super::pixels::{ColorDecision, Layout, Native, decide, to_frame, tone_mapped_window};
+use super::super::{Frame, MediaError, PixelFormat, Window, YuvColor};
 use super::pictures::Decoded;
-use super::upright::{cropped, progressive, turned};
+use super::upright::{cropped, progressive, turned, unturned};
 
 /// What is done to every picture of a track.
 #[derive(Debug)]
@@ -106,13 +106,44 @@ impl Development {
             layout: self.layout(picture),
             ..picture.native()
         };
-        let converted = to_frame(&native, self.decision(picture))?;
+        let is_i420 = native.layout == Layout::I420 && native.alpha.is_none();
+        let converted = match self.yuv(picture) {
+            Some(color) if is_i420 => picture.as_it_is(color),
+            _ => to_frame(&native, self.decision(picture))?,
+        };
         let whole = if is_interlaced {
             progressive(&converted)
         } else {
             converted
         };
         Ok(turned(cropped(whole, crop), orientation))
+    }
+
+    /// `window` of [`Self::frame`], resampled before it is tone-mapped and turned. `None`: the whole frame is needed.
+    pub(super) fn window(
+        &mut self,
+        picture: &Decoded,
+        window: &Window,
+    ) -> Result<Option<Frame>, MediaError> {
+        if self.yuv(picture).is_some()
+            || picture.alpha.is_some()
+            || picture.is_interlaced
+            || self.format.crop != Crop::default()
+        {
+            return Ok(None);
+        }
+        let picture = &picture.deinterleaved()?;
+        let layout = self.layout(picture);
+        let size = (picture.width, picture.height);
+        let window = unturned(*window, self.orientation);
+        let frame = tone_mapped_window(
+            &picture.planes,
+            layout,
+            size,
+            self.decision(picture),
+            &window,
+        );
+        Ok(frame.map(|frame| turned(frame, self.orientation)))
     }
 }
 

@@ -193,7 +193,7 @@ pub(super) struct Decoded {
     pub(super) is_interlaced: bool,
     /// Width over height of one sample, as the decoder reports it.
     pub(super) aspect: (u32, u32),
-    planes: Vec<Plane>,
+    pub(super) planes: Vec<Plane>,
     palette: Option<Bytes>,
     /// A picture whose luma is the alpha of this one.
     pub(super) alpha: Option<Box<Self>>,

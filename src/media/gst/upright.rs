@@ -1,10 +1,14 @@
 //! Frames made progressive, cropped and turned, plane by plane.
 
+use shaders::simd;
+
 use super::super::container::{Crop, Orientation};
-use super::super::{Frame, PixelFormat, Plane, PlaneBuffer};
+use super::super::{Frame, PixelFormat, Plane, PlaneBuffer, Window, WindowAxis};
 
 /// Thousandths of a sample in one.
 const THOUSANDTHS: u32 = 1000;
+/// Source columns that are transposed together. Two such tiles fit the L1 cache.
+const TILE_COLUMNS: usize = 128;
 
 /// Bytes of one sample in a frame's planes.
 fn sample_bytes(frame: &Frame) -> usize {
@@ -124,19 +128,61 @@ pub(super) fn turned(frame: Frame, orientation: Orientation) -> Frame {
     }
 }
 
+/// An orientation as flips of the coded frame, followed by a transposition if it is sideways.
+struct Turn {
+    is_sideways: bool,
+    flips_rows: bool,
+    flips_columns: bool,
+}
+
+impl Turn {
+    fn of(Orientation { rotation, mirrored }: Orientation) -> Self {
+        Self {
+            is_sideways: rotation % 180 == 90,
+            flips_rows: matches!(rotation, 90 | 180),
+            flips_columns: matches!(rotation, 180 | 270) != mirrored,
+        }
+    }
+}
+
+/// The window of the coded frame that [`turned`] takes to `window` of the upright one.
+pub(super) fn unturned(mut window: Window, orientation: Orientation) -> Window {
+    let flipped = |axis: WindowAxis| {
+        let [edges, crop] = [axis.edges, axis.crop].map(|[start, end]| [1.0 - end, 1.0 - start]);
+        WindowAxis {
+            edges,
+            crop,
+            ..axis
+        }
+    };
+    let turn = Turn::of(orientation);
+    if turn.is_sideways {
+        std::mem::swap(&mut window.columns, &mut window.rows);
+    }
+    if turn.flips_columns {
+        window.columns = flipped(window.columns);
+    }
+    if turn.flips_rows {
+        window.rows = flipped(window.rows);
+    }
+    window
+}
+
 fn turned_plane<const BYTES: usize>(
     plane: &Plane,
     (columns, rows): (usize, usize),
-    Orientation { rotation, mirrored }: Orientation,
+    orientation: Orientation,
 ) -> Plane {
-    let (width, height) = if rotation % 180 == 90 {
+    let Turn {
+        is_sideways,
+        flips_rows,
+        flips_columns,
+    } = Turn::of(orientation);
+    let (width, height) = if is_sideways {
         (rows, columns)
     } else {
         (columns, rows)
     };
-    let is_sideways = rotation % 180 == 90;
-    let flips_rows = matches!(rotation, 90 | 180);
-    let flips_columns = matches!(rotation, 180 | 270) != mirrored;
     let flip = |at: usize, length: usize, flips: bool| if flips { length - 1 - at } else { at };
     let source = |y: usize| {
         let start = flip(y, rows, flips_rows) * plane.stride;
@@ -148,12 +194,23 @@ fn turned_plane<const BYTES: usize>(
     if is_sideways {
         // A strip of source rows fills one cache line of every output row.
         let strip = 64 / BYTES;
+        let mut tile = vec![[0; BYTES]; strip * TILE_COLUMNS];
+        let mut scratch = tile.clone();
         for left in (0..width).step_by(strip) {
             let lines: Vec<_> = (left..width.min(left + strip)).map(source).collect();
-            for y in 0..height {
-                let column = flip(y, columns, flips_columns);
-                for (sample, line) in out.row(y).as_chunks_mut().0[left..].iter_mut().zip(&lines) {
-                    *sample = line[column];
+            for first in (0..columns).step_by(TILE_COLUMNS) {
+                let count = TILE_COLUMNS.min(columns - first);
+                for (row, line) in tile.chunks_mut(TILE_COLUMNS).zip(&lines) {
+                    row[..count].copy_from_slice(&line[first..first + count]);
+                }
+                // n perfect shuffles transpose 2ⁿ rows, and they vectorise.
+                for _ in 0..strip.ilog2() {
+                    simd!(interleave_halves(&tile, &mut scratch));
+                    std::mem::swap(&mut tile, &mut scratch);
+                }
+                for (x, column) in (first..columns).zip(tile.chunks(strip)) {
+                    let row = out.row(flip(x, columns, flips_columns)).as_chunks_mut().0;
+                    row[left..left + lines.len()].copy_from_slice(&column[..lines.len()]);
                 }
             }
         }
@@ -167,6 +224,15 @@ fn turned_plane<const BYTES: usize>(
         }
     }
     out.freeze()
+}
+
+#[inline(always)]
+fn interleave_halves<T: Copy>(samples: &[T], out: &mut [T]) {
+    let (front, back) = samples.split_at(samples.len() / 2);
+    for (([even, odd], front), back) in out.as_chunks_mut::<2>().0.iter_mut().zip(front).zip(back) {
+        *even = *front;
+        *odd = *back;
+    }
 }
 
 #[cfg(test)]
@@ -204,6 +270,56 @@ mod tests {
         assert_eq!(turn(270, false), (2, vec![3, 7, 2, 6, 1, 5, 0, 4]));
         assert_eq!(turn(0, true), (4, vec![3, 2, 1, 0, 7, 6, 5, 4]));
         assert_eq!(turn(90, true), (2, vec![7, 3, 6, 2, 5, 1, 4, 0]));
+    }
+
+    #[test]
+    fn a_turn_is_exact_across_tiles_and_padding() {
+        let plane = Plane {
+            data: (0..251).cycle().take(1210 * 70).collect::<Vec<u8>>().into(),
+            stride: 1210,
+        };
+        let clockwise = Orientation {
+            rotation: 90,
+            mirrored: false,
+        };
+        let cases = [
+            (1, turned_plane::<1>(&plane, (301, 70), clockwise)),
+            (4, turned_plane::<4>(&plane, (301, 70), clockwise)),
+        ];
+        for (bytes, turned) in cases {
+            for (n, sample) in turned.data.chunks(bytes).enumerate() {
+                let source = (69 - n % 70) * plane.stride + n / 70 * bytes;
+                assert_eq!(sample, &plane.data[source..source + bytes], "{n}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_window_selects_the_same_pixel_before_and_after_any_turn() {
+        let pixel = |index: u32, length: u32| {
+            let edges = [index, index + 1].map(|edge| f64::from(edge) / f64::from(length));
+            WindowAxis {
+                pixels: 1,
+                edges,
+                crop: edges,
+            }
+        };
+        for rotation in [0, 90, 180, 270] {
+            for mirrored in [false, true] {
+                let orientation = Orientation { rotation, mirrored };
+                let upright = turned(numbered(), orientation);
+                let window = Window {
+                    columns: pixel(1, upright.width),
+                    rows: pixel(0, upright.height),
+                };
+                let number = u32::from(upright.planes[0].data[1]);
+                let coded = Window {
+                    columns: pixel(number % 4, 4),
+                    rows: pixel(number / 4, 2),
+                };
+                assert_eq!(unturned(window, orientation), coded, "{orientation:?}");
+            }
+        }
     }
 
     #[test]

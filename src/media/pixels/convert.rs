@@ -110,7 +110,7 @@ fn halved(own: &[u16], next: &[u16], across: bool, count: usize, bits: u8, out: 
 }
 
 /// How words become numbers of 0–1, and colour differences about one half.
-struct Scale {
+pub(super) struct Scale {
     luma_base: f32,
     luma: f32,
     chroma: f32,
@@ -118,7 +118,17 @@ struct Scale {
 }
 
 impl Scale {
-    fn new(bits: u8, full_range: bool) -> Self {
+    /// The argument of [`normalise`] for luma and RGB.
+    pub(super) fn of_luma(&self) -> [f32; 3] {
+        [self.luma_base, self.luma, 0.0]
+    }
+
+    /// The argument of [`normalise`] for chroma.
+    pub(super) fn of_chroma(&self) -> [f32; 3] {
+        [self.middle, self.chroma, 0.5]
+    }
+
+    pub(super) fn new(bits: u8, full_range: bool) -> Self {
         let unit = f32::from(1_u16 << (bits.min(15) - 8)) * if bits == 16 { 2.0 } else { 1.0 };
         let most = unit * 256.0 - 1.0;
         if full_range {
@@ -158,11 +168,11 @@ fn rgba(native: &Native<'_>, decision: &ColorDecision) -> Frame {
         rows::luma(native, y, &mut row);
         let luma_like = if decision.matrix.is_none() { 3 } else { 1 };
         for (out, words) in coded.iter_mut().zip(&row.parts).take(luma_like) {
-            simd!(normalise(words, [scale.luma_base, scale.luma, 0.0], out));
+            simd!(normalise(words, scale.of_luma(), out));
         }
         if has_chroma && (!down || y % 2 == 0) {
             rows::chroma(native, if down { y / 2 } else { y }, &mut row);
-            let line = [scale.middle, scale.chroma, 0.5];
+            let line = scale.of_chroma();
             for (out, words) in coded.iter_mut().zip(&mut row.parts).skip(1) {
                 if across {
                     words.extend(words.last().copied());
@@ -195,9 +205,14 @@ fn rgba(native: &Native<'_>, decision: &ColorDecision) -> Frame {
 }
 
 #[inline(always)]
-fn normalise(words: &[u16], [zero, scale, offset]: [f32; 3], out: &mut [f32]) {
+pub(super) fn normalise<T: Copy + Into<f32>>(
+    words: &[T],
+    [zero, scale, offset]: [f32; 3],
+    out: &mut [f32],
+) {
     for (out, word) in out.iter_mut().zip(words) {
-        *out = (f32::from(*word) - zero) * scale + offset;
+        let word: f32 = (*word).into();
+        *out = (word - zero) * scale + offset;
     }
 }
 

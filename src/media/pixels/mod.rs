@@ -5,12 +5,16 @@
 mod convert;
 mod decide;
 mod layout;
+#[cfg(feature = "gst")]
+mod resample;
 mod rows;
 mod tone;
 
 pub use convert::to_frame;
 pub use decide::{ColorDecision, Curve, Source, decide};
 pub use layout::Layout;
+#[cfg(feature = "gst")]
+pub(crate) use resample::tone_mapped_window;
 
 /// A decoded picture.
 #[derive(Debug, Clone)]

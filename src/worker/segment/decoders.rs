@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use crate::media::{Frame, FrameSource, MediaEngine, MediaError};
+use crate::media::{Frame, FrameSource, MediaEngine, MediaError, Window};
 use crate::render::image::Animation;
 use crate::timeline::MediaInfo;
 
@@ -111,6 +111,20 @@ impl Decoders {
         open.read = Some(index);
         open.recent.insert(index, frame.clone());
         Ok(frame)
+    }
+
+    /// `window` of frame `index` of `source`. `None`: the decoder only offers the whole frame.
+    pub(super) fn window(
+        &mut self,
+        at: Use,
+        source: usize,
+        index: u64,
+        window: &Window,
+        info: &MediaInfo,
+    ) -> Result<Option<Frame>, MediaError> {
+        let open = self.decoder(at, source, index, info)?;
+        open.read = Some(index);
+        open.source.window(index, window)
     }
 
     /// The decoder of `at`, positioned at or before frame `index`.

@@ -19,7 +19,7 @@ use crate::render::path::{Path, PathCounts};
 use crate::render::planar::{PlanarCompositor, is_faster_on_cpu};
 use crate::render::{
     Backend, GpuTraffic, Graph, NestedScene, Picture, RenderError, Stage, Unfinished, occlusion,
-    waveform,
+    video_window, waveform,
 };
 use crate::scene::{Content, Graphic, Layer, Node, Scene};
 use crate::stages::StageTimes;
@@ -37,8 +37,8 @@ pub(super) struct Painter<'a> {
     /// The frame that was finished last.
     finished: Option<Frame>,
     planar: PlanarCompositor,
-    /// The video frames of the current scene, and whether each is damaged. Layers that show the same one share it.
-    decoded: BTreeMap<Content, (Frame, bool)>,
+    /// The video frames of the current scene, and the element whose decoder has each. Layers that show the same one share it.
+    decoded: BTreeMap<Content, Option<usize>>,
     /// This thread's CPU time in decoders.
     reading: Duration,
     /// The nested scenes of the current frame, each with its damaged elements.
@@ -361,17 +361,14 @@ impl<'a> Painter<'a> {
             frames.push(now);
         }
         // Effects that read earlier frames need their own decoder.
-        let shared = self
-            .decoded
-            .get(&layer.content)
-            .filter(|_| frames.is_empty())
-            .cloned();
+        let reader = match self.decoded.get(&layer.content) {
+            Some(other) if frames.is_empty() => *other,
+            _ => element,
+        };
+        let mut window = video_window(scene, layer);
         let decode = |frame| {
             if let Some(scene) = &nested {
                 return Ok(scene.placeholder(composition.coding()));
-            }
-            if let Some((frame, _)) = &shared {
-                return Ok(frame.clone());
             }
             let is_round_before = frame > now;
             let round = frames.iter().filter(|one| (**one > now) == is_round_before);
@@ -385,30 +382,37 @@ impl<'a> Painter<'a> {
                 return Err(Unseen::Media(MediaError::Engine(message)));
             };
             let at = Use {
-                element,
+                element: reader,
                 is_round_before,
             };
             let start = cpu_time::thread();
-            let decoded = decoders.frame(at, source, frame, oldest, info);
+            let resampled = window.and_then(|window| {
+                decoders
+                    .window(at, source, frame, &window, info)
+                    .transpose()
+            });
+            let decoded = resampled.unwrap_or_else(|| {
+                window = None;
+                decoders.frame(at, source, frame, oldest, info)
+            });
             self.reading += cpu_time::thread().saturating_sub(start);
             decoded.map_err(Unseen::Media)
         };
         let picture = self
             .stage
             .picture(scene, layer, decode)
-            .map(|picture| Picture { nested, ..picture });
+            .map(|picture| match &window {
+                Some(window) => picture.with_window(window),
+                None => Picture { nested, ..picture },
+            });
         let is_damaged = match layer.content {
-            Content::Video { .. } => shared.map_or_else(
-                || self.decoders.is_damaged(element),
-                |(_, is_damaged)| is_damaged,
-            ),
+            Content::Video { .. } => self.decoders.is_damaged(reader),
             Content::Still { source } => self.stage.is_damaged(source),
             Content::Text { .. } | Content::Shape | Content::Scene { .. } => false,
         };
         self.damaged.extend(element.filter(|_| is_damaged));
-        if let (Content::Video { .. }, Ok(picture)) = (layer.content, &picture) {
-            self.decoded
-                .insert(layer.content, (picture.frame.clone(), is_damaged));
+        if matches!(layer.content, Content::Video { .. }) {
+            self.decoded.insert(layer.content, reader);
         }
         picture.map_err(|error| match error {
             Unseen::Media(error) => failure::of_media(&error, Some(&path())),
