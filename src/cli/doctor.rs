@@ -1,6 +1,8 @@
 //! `framelane doctor`: what this machine has, and what to install.
 
 mod bench;
+#[cfg(feature = "gst")]
+mod hardware;
 mod workers;
 
 use std::path::Path;
@@ -82,6 +84,10 @@ pub(super) fn run(
             .as_ref()
             .map_or_else(|error| workers::failed(error, &settings), Workers::findings),
     );
+    #[cfg(feature = "gst")]
+    if let Ok(workers) = &workers {
+        findings.extend(hardware::check(workers.settings.codecs));
+    }
     findings.extend(check_fonts(&settings));
     findings.extend(check_storage(&settings)?);
     findings.extend(check_redis(&settings)?);
