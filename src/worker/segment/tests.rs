@@ -1,6 +1,8 @@
 //! Which way each frame goes.
 
 mod decoding;
+#[cfg(feature = "gst")]
+mod hdr;
 
 use std::sync::Arc;
 
