@@ -29,6 +29,11 @@ pub(super) fn to_srgb(picture: DynamicImage, profile: &[u8], file: Option<&[u8]>
     converted.unwrap_or(picture)
 }
 
+/// Whether the profile's header declares RGB data.
+pub(super) fn is_rgb(profile: &[u8]) -> bool {
+    profile.get(16..20) == Some(b"RGB ")
+}
+
 fn transformed(
     profile: &ColorProfile,
     (from, pixels): (Layout, &[u8]),

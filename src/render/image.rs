@@ -3,9 +3,11 @@
 
 mod animation;
 mod apng;
+mod decoded;
 mod downscale;
 mod gif;
 mod heif;
+mod reduce;
 mod svg;
 mod webp;
 mod ycbcr_tiff;
@@ -17,12 +19,11 @@ use std::path::Path;
 use image::metadata::Orientation;
 use image::{DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Limits};
 
+use super::RenderError;
 use super::jpeg::{self, Strictly, strictly};
-use super::pixels::rgba_frame;
 use super::text::TextEngine;
-use super::{RenderError, icc};
 use animation::Course;
-use downscale::{MAX_SIDE, downscale, fitted};
+use downscale::{MAX_SIDE, fitted};
 use framelane_media::{Frame, FrameSource, MediaError, container};
 use framelane_model::composition::WarningCode;
 use framelane_model::timeline::{FrameTable, Matrix, MediaInfo, Notice, VideoInfo, YuvColor};
@@ -30,6 +31,8 @@ use framelane_types::file_kind;
 use svg::Svg;
 
 pub use animation::Animation;
+pub(crate) use decoded::Decoded;
+pub(crate) use reduce::{Level, MIN_DENSITY, SMALL_IMAGE};
 
 /// Bytes a decoder may hold for each pixel of the limit: RGBA at 16 bits, twice.
 const BYTES_A_PIXEL: u64 = 16;
@@ -265,15 +268,32 @@ pub fn decode_image(file: &Path, max_pixels: u64) -> Result<Still, RenderError> 
             is_damaged: false,
         });
     }
-    if is_heif(&head(file)) {
-        return Ok(still(heif::decode(file, max_pixels)?, false, max_pixels));
-    }
     if is_gif(file) {
         let mut gif = Animation::open(file, max_pixels, 0)?;
         return Ok(Still {
             frame: gif.picture(0)?,
             is_damaged: gif.is_damaged(),
         });
+    }
+    Ok(decode_raster(file, max_pixels)?.into_still(max_pixels))
+}
+
+/// [`Still::is_damaged`] of [`decode_image`], without converting the pixels.
+///
+/// # Errors
+/// As [`decode_image`].
+#[doc(hidden)]
+pub fn is_damaged_image(file: &Path, max_pixels: u64) -> Result<bool, RenderError> {
+    if is_svg(file) || is_gif(file) {
+        return Ok(decode_image(file, max_pixels)?.is_damaged);
+    }
+    Ok(decode_raster(file, max_pixels)?.is_damaged)
+}
+
+/// Decodes an image that is neither an SVG nor a GIF.
+pub(crate) fn decode_raster(file: &Path, max_pixels: u64) -> Result<Decoded, RenderError> {
+    if is_heif(&head(file)) {
+        return heif::decode(file, max_pixels);
     }
     let (mut decoder, format) = open(file, max_pixels)?;
     let orientation = decoder.orientation().unwrap_or(Orientation::NoTransforms);
@@ -296,36 +316,16 @@ pub fn decode_image(file: &Path, max_pixels: u64) -> Result<Still, RenderError> 
         None => Strictly::Unknown,
     };
     let is_damaged = matches!(strict, Strictly::Damaged);
-    let mut picture = match strict {
+    let picture = match strict {
         Strictly::Whole(picture) => picture,
         Strictly::Damaged | Strictly::Unknown => {
             DynamicImage::from_decoder(decoder).map_err(|error| refusal(&error, max_pixels))?
         }
     };
-    if let Some(profile) = profile {
-        picture = icc::to_srgb(picture, &profile, jpeg.as_deref());
-    }
-    picture.apply_orientation(orientation);
-    Ok(still(picture.into_rgba8(), is_damaged, max_pixels))
-}
-
-/// Premultiplies an image and fits it to the limits.
-fn still(picture: image::RgbaImage, is_damaged: bool, max_pixels: u64) -> Still {
-    let (width, height) = picture.dimensions();
-    let mut pixels = picture.into_raw();
-    for pixel in pixels.chunks_exact_mut(4) {
-        let alpha = u16::from(pixel[3]);
-        for channel in &mut pixel[..3] {
-            let product = (u16::from(*channel) * alpha + 127) / 255;
-            *channel = u8::try_from(product).unwrap_or(255);
-        }
-    }
-    let size = fitted((width, height), max_pixels);
-    downscale(&mut pixels, (width, height), size);
-    Still {
-        frame: rgba_frame(size.0, size.1, pixels),
-        is_damaged,
-    }
+    let mut decoded = Decoded::new(picture, profile, jpeg.as_deref());
+    decoded.orientation = orientation;
+    decoded.is_damaged = is_damaged;
+    Ok(decoded)
 }
 
 /// A decoder whose header is read and within limits.

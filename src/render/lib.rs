@@ -259,6 +259,10 @@ pub trait Compositor: Send {
     /// What of it can change pixels: adapter, driver, backend.
     fn fingerprint(&self) -> String;
 
+    /// Evicts all that it has cached of earlier frames.
+    #[doc(hidden)]
+    fn clear_caches(&mut self) {}
+
     /// The GPU traffic since the previous call.
     #[doc(hidden)]
     fn take_traffic(&mut self) -> GpuTraffic {

@@ -2,6 +2,8 @@
 //! placement and draws no canvas.
 
 mod shapes;
+mod still_cache;
+mod stills;
 mod window;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +15,7 @@ use framelane_types::Digest;
 use shaders::pose::UnitPose;
 use shaders::programs::table::Table;
 
-use super::image::{decode_image, draw_svg};
+use super::image::Level;
 use super::pixels::rgba_frame;
 use super::text::{Drawing, TextEngine, TextPicture};
 use super::{Picture, RenderError, lut};
@@ -21,9 +23,11 @@ use framelane_media::Frame;
 use framelane_model::composition::{ElementKind, TextStyle};
 use framelane_model::scene::{Content, Homography, Layer, Rect, Scene, TextOverrides};
 use framelane_model::timeline::{TextBlock, TextMeasure as _, Timeline};
+use still_cache::Form;
+use stills::Stills;
 
-/// Bytes of decoded stills that are kept where no other bound is set.
-const STILLS_KEPT: usize = 512 << 20;
+pub use still_cache::StillCache;
+
 /// Cached text measurements. Counters and keyframes add one per frame.
 const MAX_BLOCKS: usize = 4096;
 
@@ -38,12 +42,11 @@ pub struct Stage {
     max_pixels: u64,
     /// Sources that are drawn at the size they are seen in.
     vectors: BTreeSet<Digest>,
-    /// Decoded stills, the one used last at the end; of what is drawn, with its size.
-    images: Vec<(StillKey, Frame)>,
+    /// The probed sizes of the sources that can be reduced.
+    sizes: BTreeMap<Digest, (u32, u32)>,
+    stills: Stills,
     /// Sources whose stills are damaged.
     damaged: BTreeSet<Digest>,
-    /// Bytes that decoded stills may hold together.
-    budget: usize,
     /// Drawn texts of this frame and the one before.
     texts: Vec<Text>,
     shapes: shapes::Shapes,
@@ -51,9 +54,6 @@ pub struct Stage {
     frames: u64,
     tables: BTreeMap<Digest, Arc<Table>>,
 }
-
-/// A source, and the size at which it is drawn if it has no pixels of its own.
-type StillKey = (Digest, Option<(u32, u32)>);
 
 /// A text that is kept drawn.
 #[derive(Debug)]
@@ -85,6 +85,14 @@ impl Stage {
         let styles = styles.chain(captions);
         let digests = timeline.sources.iter().map(|source| source.digest);
         let vectors = timeline.sources.iter().filter(|one| one.info.is_vector());
+        let reducible = timeline
+            .sources
+            .iter()
+            .filter(|one| one.info.container != "gif");
+        let sizes = reducible.filter_map(|source| {
+            let video = source.info.video.as_ref()?;
+            Some((source.digest, (video.width, video.height)))
+        });
         Self {
             text,
             styles: styles.collect(),
@@ -92,9 +100,9 @@ impl Stage {
             files: digests.zip(files.iter().cloned()).collect(),
             max_pixels,
             vectors: vectors.map(|source| source.digest).collect(),
-            images: Vec::new(),
+            sizes: sizes.collect(),
+            stills: Stills::new(max_pixels),
             damaged: BTreeSet::new(),
-            budget: STILLS_KEPT,
             texts: Vec::new(),
             shapes: shapes::Shapes::default(),
             frames: 0,
@@ -105,7 +113,16 @@ impl Stage {
     /// The same, with at most `bytes` of decoded stills kept.
     #[must_use]
     pub fn with_stills_kept(mut self, bytes: usize) -> Self {
-        self.budget = bytes;
+        self.stills.budget = bytes;
+        self
+    }
+
+    /// The same, with the stills that earlier stages have left in `cache`. Call it after [`Stage::with_stills_kept`].
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_still_cache(mut self, cache: StillCache) -> Self {
+        self.stills
+            .resume(cache, |source| self.files.contains_key(&source));
         self
     }
 
@@ -115,6 +132,7 @@ impl Stage {
         self.frames += 1;
         self.texts.retain(|kept| kept.frame == before);
         self.shapes.start_frame();
+        self.stills.start_frame();
         if self.blocks.len() > MAX_BLOCKS {
             self.blocks.clear();
         }
@@ -154,12 +172,7 @@ impl Stage {
     ) -> Result<Picture, E> {
         Ok(match content {
             Content::Video { frame, .. } => Picture::new(id(&content), video(frame)?, layer.area),
-            Content::Still { source } => {
-                let is_vector = self.vectors.contains(&source);
-                let size = is_vector.then(|| layer.whole_size(self.max_pixels));
-                let id = id(&(content, size));
-                Picture::new(id, self.image((source, size))?, layer.area)
-            }
+            Content::Still { source } => self.still(layer, source)?,
             Content::Scene { .. } => Picture::new(id(&content), video(0)?, layer.area),
             Content::Shape => self.shapes.picture(scene, layer)?,
             Content::Text { text } => self.text(scene, layer, text)?,
@@ -188,32 +201,22 @@ impl Stage {
         self.damaged.contains(&source)
     }
 
-    fn image(&mut self, key: StillKey) -> Result<Frame, RenderError> {
-        if let Some(at) = self.images.iter().position(|(kept, _)| *kept == key) {
-            let kept = self.images.remove(at);
-            let frame = kept.1.clone();
-            self.images.push(kept);
-            return Ok(frame);
-        }
-        let (source, size) = key;
-        let file = self.file(source)?;
-        let frame = if let Some(size) = size {
-            draw_svg(file, size, self.max_pixels, &self.text)?
+    fn still(&mut self, layer: &Layer, source: Digest) -> Result<Picture, RenderError> {
+        let form = if self.vectors.contains(&source) {
+            Form::Vector(layer.whole_size(self.max_pixels))
         } else {
-            let still = decode_image(file, self.max_pixels)?;
-            if still.is_damaged {
-                self.damaged.insert(source);
-            }
-            still.frame
+            let size = self.sizes.get(&source);
+            Form::Raster(size.map_or(Level::FULL, |size| Level::of(layer, *size)))
         };
-        self.images.push((key, frame.clone()));
-        let mut held: usize = self.images.iter().map(|(_, frame)| bytes_of(frame)).sum();
-        // The newest stays whatever it holds: it is shown now.
-        while held > self.budget && self.images.len() > 1 {
-            let (_, dropped) = self.images.remove(0);
-            held -= bytes_of(&dropped);
+        let still = self
+            .stills
+            .get((source, form), self.file(source)?, &self.text)?;
+        if still.is_damaged {
+            self.damaged.insert(source);
         }
-        Ok(frame)
+        let frame = still.frame;
+        let id = id(&(Content::Still { source }, frame.width, frame.height));
+        Ok(Picture::new(id, frame, layer.area))
     }
 
     fn text(&mut self, scene: &Scene, layer: &Layer, text: Digest) -> Result<Picture, RenderError> {

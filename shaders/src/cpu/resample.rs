@@ -86,6 +86,29 @@ impl Axis {
         })
     }
 
+    /// A Lanczos filter with three lobes that reduces `inputs` samples to `outputs`.
+    #[doc(hidden)]
+    #[must_use]
+    #[expect(
+        clippy::cast_possible_truncation,
+        reason = "coordinates are near the image"
+    )]
+    pub fn lanczos(inputs: usize, outputs: usize) -> Self {
+        const LOBES: f64 = 3.0;
+        let sinc = |x: f64| if x == 0.0 { 1.0 } else { libm::sin(x) / x };
+        let step = inputs as f64 / outputs as f64;
+        Self::new(outputs, Self::all(inputs), |output| {
+            let centre = (output as f64 + 0.5) * step - 0.5;
+            let first = (centre - LOBES * step).ceil() as i64;
+            let last = (centre + LOBES * step).floor() as i64;
+            let angles =
+                (first..=last).map(|input| std::f64::consts::PI * (input as f64 - centre) / step);
+            let weights: Vec<f64> = angles.map(|x| sinc(x) * sinc(x / LOBES)).collect();
+            let total: f64 = weights.iter().sum();
+            (first, weights.into_iter().map(move |weight| weight / total))
+        })
+    }
+
     /// Multiplies the outputs from `first` on by `factors`, and all others by zero.
     #[doc(hidden)]
     pub fn mask(&mut self, first: usize, factors: &[f32]) {
@@ -332,6 +355,7 @@ impl HorizontalFilter {
                 (1, 2) => self.permute::<1, 2>(out),
                 (1, 3) => self.permute::<1, 3>(out),
                 (1, _) => self.permute::<1, 0>(out),
+                (2, 3) => self.permute::<2, 3>(out),
                 (2, 4) => self.permute::<2, 4>(out),
                 (2, _) => self.permute::<2, 0>(out),
                 (3, _) => self.permute::<3, 0>(out),

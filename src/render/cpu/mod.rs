@@ -3,6 +3,9 @@
 pub(crate) mod frames;
 mod layers;
 pub(crate) mod place;
+mod reduce;
+#[cfg(test)]
+mod tests;
 
 use std::sync::Arc;
 
@@ -46,7 +49,7 @@ impl CpuCompositor {
         }
     }
 
-    /// Lets it scale video before the conversion to RGB, and cache processed stills in 8 bits.
+    /// Lets it scale video before the conversion to RGB, reduce images before a warp, and cache processed stills in 8 bits.
     #[must_use]
     pub fn with_shortcuts(self) -> Self {
         Self {
@@ -154,6 +157,11 @@ impl Compositor for CpuCompositor {
         let over_black = Bitmap::opaque(self.draw(graph, pictures)?);
         let frame = PreparedOverlay::from_rows(over_black.all_rows(), graph.region).color;
         Ok(Box::new(|| Ok(frame)))
+    }
+
+    fn clear_caches(&mut self) {
+        // No entry is in use between frames.
+        self.end_frame();
     }
 
     fn fingerprint(&self) -> String {

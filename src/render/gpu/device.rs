@@ -147,6 +147,11 @@ impl Gpu {
         self.pool.borrow_mut().hold(image);
     }
 
+    /// Releases the pooled textures and buffers, with the pixels that are still in them.
+    pub(super) fn clear_pool(&self) {
+        self.pool.take();
+    }
+
     fn texture_of(
         &self,
         origin: Origin,

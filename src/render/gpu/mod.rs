@@ -255,6 +255,13 @@ impl Compositor for GpuCompositor {
         self.begin(graph, pictures, Output::Yuv(Chroma::Interleaved))
     }
 
+    fn clear_caches(&mut self) {
+        self.textures = Textures::default();
+        self.worked_on.clear();
+        self.tables.clear();
+        self.gpu.clear_pool();
+    }
+
     fn take_traffic(&mut self) -> GpuTraffic {
         self.gpu.traffic.take()
     }

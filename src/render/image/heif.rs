@@ -11,13 +11,12 @@ use std::sync::LazyLock;
 
 use framelane_model::composition::WarningCode;
 use framelane_model::timeline::{MediaInfo, Notice};
-use image::{DynamicImage, RgbaImage};
 use libheif_rs::{ColorPrimaries, HeifContext, ImageHandle, LibHeif, TransferCharacteristics};
 use moxcms::ColorProfile;
 
 use super::downscale::fitted;
-use super::{described, reduced, within};
-use crate::{RenderError, icc};
+use super::{Decoded, described, reduced, within};
+use crate::RenderError;
 
 /// Multiple of the pixel limit that is decoded and then downscaled: phones take 48-megapixel photos.
 const OVERSIZE: u64 = 2;
@@ -115,8 +114,8 @@ pub(super) fn probe(file: &Path, max_pixels: u64) -> Result<MediaInfo, RenderErr
     Ok(described("heif", size, size, notices))
 }
 
-/// The primary image: upright, in sRGB, with straight alpha.
-pub(super) fn decode(file: &Path, max_pixels: u64) -> Result<RgbaImage, RenderError> {
+/// The primary image, which libheif has rotated.
+pub(super) fn decode(file: &Path, max_pixels: u64) -> Result<Decoded, RenderError> {
     let bytes = read(file)?;
     let (_context, handle) = open(&bytes, max_pixels)?;
     let mut image = pixels::decode(&bytes, handle.width(), handle.height())?;
@@ -129,10 +128,7 @@ pub(super) fn decode(file: &Path, max_pixels: u64) -> Result<RgbaImage, RenderEr
             }
         }
     }
-    Ok(match profile(&handle) {
-        Some(profile) => icc::to_srgb(DynamicImage::from(image), &profile, None).into_rgba8(),
-        None => image,
-    })
+    Ok(Decoded::new(image.into(), profile(&handle), None))
 }
 
 /// The ICC profile, or one for the primaries of the `nclx` box.

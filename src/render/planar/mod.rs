@@ -26,6 +26,7 @@ use crate::change::Mixed;
 use crate::cpu::frames::Bitmap;
 use crate::cpu::{self, CpuCompositor};
 use crate::graph::{Draw, Source};
+use crate::image::{MIN_DENSITY, SMALL_IMAGE};
 use crate::overlay::{Canvas, PreparedOverlay};
 use crate::path::Path;
 use crate::{Graph, Picture, PixelRect, RenderError, damage};
@@ -217,7 +218,10 @@ impl PlanarCompositor {
             return None;
         };
         let (frame, density) = (&pictures[index].frame, draw.placement.density);
-        let is_reduced = draw.placement.is_upright() && density.0.min(density.1) >= MIN_REDUCTION;
+        // A zoom over a large photo stays on this path from one level of reduction to the next.
+        let is_large = u64::from(frame.width) * u64::from(frame.height) > SMALL_IMAGE;
+        let min_density = if is_large { MIN_DENSITY } else { MIN_REDUCTION };
+        let is_reduced = draw.placement.is_upright() && density.0.min(density.1) >= min_density;
         if !is_reduced || !draw.stages.is_empty() || frame.width.min(frame.height) < MIN_SIDE {
             return None;
         }

@@ -1,0 +1,107 @@
+//! The stills of one run, each at the size that its layer needs.
+
+use std::path::Path;
+
+use framelane_types::Digest;
+
+use super::still_cache::{Form, Key, StillCache, Value};
+use crate::RenderError;
+use crate::image::{Level, Still, decode_image, decode_raster, draw_svg};
+use crate::text::TextEngine;
+
+/// Bytes of decoded stills that are kept where no other bound is set.
+const DEFAULT_BUDGET: usize = 512 << 20;
+
+#[derive(Debug)]
+pub(super) struct Stills {
+    cache: StillCache,
+    /// Bytes that the cache may hold.
+    pub(super) budget: usize,
+    max_pixels: u64,
+}
+
+impl Stills {
+    pub(super) fn new(max_pixels: u64) -> Self {
+        Self {
+            cache: StillCache::default(),
+            budget: DEFAULT_BUDGET,
+            max_pixels,
+        }
+    }
+
+    /// Continues with the stills of earlier runs. Those of other sources get little memory, because this run's
+    /// decoders and encoder may need it.
+    pub(super) fn resume(&mut self, cache: StillCache, is_source: impl Fn(Digest) -> bool) {
+        cache.trim(self.budget / 4, |entry| !is_source(entry.key.0));
+        self.cache = cache;
+    }
+
+    pub(super) fn start_frame(&self) {
+        for entry in self.cache.entries().iter_mut() {
+            entry.is_shown = false;
+        }
+    }
+
+    pub(super) fn get(
+        &self,
+        key: Key,
+        file: &Path,
+        text: &TextEngine,
+    ) -> Result<Still, RenderError> {
+        let cached = self.cache.take(key);
+        let is_new = cached.is_none();
+        let value = cached.map_or_else(|| self.compute(key, file, text), Ok)?;
+        self.cache.insert(key, value.clone());
+        let Value::Still(still) = value else {
+            return self.get((key.0, Form::Raster(Level::FULL)), file, text);
+        };
+        if is_new {
+            self.cache
+                .trim(self.budget, |entry| entry.key.1 == Form::Decoded);
+            self.cache.trim(self.budget, |entry| !entry.is_shown);
+        }
+        Ok(still)
+    }
+
+    fn compute(
+        &self,
+        (source, form): Key,
+        file: &Path,
+        text: &TextEngine,
+    ) -> Result<Value, RenderError> {
+        let max_pixels = self.max_pixels;
+        let decoded = match self.cache.take((source, Form::Decoded)) {
+            Some(Value::Decoded(decoded)) => Some(decoded),
+            _ => None,
+        };
+        Ok(match (form, decoded) {
+            (Form::Vector(size), _) => Value::Still(Still {
+                frame: draw_svg(file, size, max_pixels, text)?,
+                is_damaged: false,
+            }),
+            (Form::Raster(level), decoded) if level != Level::FULL => {
+                let decoded = decoded.map_or_else(|| decode_raster(file, max_pixels), Ok)?;
+                let reduced = decoded.reduced(level, max_pixels);
+                self.cache
+                    .insert((source, Form::Decoded), Value::Decoded(decoded));
+                reduced.map_or(Value::NeedsFullSize, Value::Still)
+            }
+            (_, Some(decoded)) => Value::Still(decoded.into_still(max_pixels)),
+            (_, None) => Value::Still(decode_image(file, max_pixels)?),
+        })
+    }
+}
+
+impl Drop for Stills {
+    /// Leaves only what later runs can use, and memory for tasks of other kinds.
+    fn drop(&mut self) {
+        self.start_frame();
+        self.cache
+            .entries()
+            .retain(|entry| matches!(entry.key.1, Form::Raster(_)));
+        self.cache.trim(self.budget / 2, |_| true);
+    }
+}
+
+#[cfg(test)]
+mod tests;
