@@ -43,6 +43,7 @@ pub mod settings;
 mod smart_copy;
 mod speech;
 mod stages;
+mod stills;
 mod test_clip;
 #[cfg(test)]
 mod tests;

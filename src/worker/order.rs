@@ -55,6 +55,9 @@ pub enum Order {
         section: Section,
         out: PathBuf,
     },
+    /// An order that draws frames, with its workspace. Decoded images are reused only within a workspace.
+    #[doc(hidden)]
+    InWorkspace(String, Box<Self>),
 }
 
 /// [`Order::AudioStep`].

@@ -7,7 +7,7 @@ use super::failure;
 use super::prepare::Known;
 use super::tools::Tools;
 use crate::composition::{SourceKind, Warning, WarningCode};
-use crate::render::image::decode_image;
+use crate::render::image::is_damaged_image;
 
 /// Intact images that a worker remembers, because the rows of a batch share most of theirs.
 const REMEMBERED: usize = 10_000;
@@ -30,9 +30,9 @@ pub(super) fn decode_images(
         if !is_still || tools.intact_images.contains(&digest) {
             continue;
         }
-        let still = decode_image(&source.file, tools.settings().pixels)
+        let is_damaged = is_damaged_image(&source.file, tools.settings().pixels)
             .map_err(|error| failure::of_render(&error, Some(&source.path)))?;
-        if still.is_damaged {
+        if is_damaged {
             let message = "the image is truncated or corrupt; replace the file";
             warnings.push(Warning::of(
                 &source.path,

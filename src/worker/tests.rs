@@ -3,6 +3,7 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
 
 use actors::protocol::FromWorker;
 use cluster::model::{Digest, Failure, FrameRate, ObjectKey, ObjectRef};
@@ -53,7 +54,7 @@ impl Bench {
             .collect())
     }
 
-    /// A source of `rate` frames a second and 64 × 64 pixels for every file of `composition`.
+    /// A source of `rate` frames a second and 64 × 64 pixels for every file of `composition` that is missing.
     fn prepare(
         &mut self,
         composition: &Composition,
@@ -70,7 +71,9 @@ impl Bench {
                 frames: u64::from(rate) * 4,
                 samples: 0,
             };
-            source.write(&file).unwrap();
+            if !file.is_file() {
+                source.write(&file).unwrap();
+            }
             let object = ObjectRef {
                 key: ObjectKey(format!("sources/{index}")),
                 sha256: Digest([u8::try_from(index).unwrap(); 32]),
@@ -185,6 +188,49 @@ fn a_run_may_begin_anywhere_and_even_go_back() {
         bench.render(&[1, 0]).unwrap(),
         [whole[1].clone(), whole[0].clone()]
     );
+}
+
+#[test]
+fn a_decoded_image_serves_later_runs_of_its_workspace_until_it_expires() {
+    let mut bench = Bench::new();
+    let file = bench.path().join("source-0");
+    let white = crate::render::rgba_frame(8, 8, vec![255; 256]);
+    let png = crate::media::stills::png(&white, true).unwrap();
+    std::fs::write(&file, &png).unwrap();
+    let composition = valid(&json!({
+        "width": 64, "height": 64, "duration": 1,
+        "elements": [{"type": "image", "source_url": "http://host/a.png", "duration": 1}]
+    }));
+    bench.prepare(&composition, 30, 30).unwrap();
+    let renders = |bench: &mut Bench, workspace: &str| {
+        let order = Order::Segments(SegmentsOrder {
+            plan: bench.path().join("plan.bin"),
+            sources: bench.sources.clone(),
+            fonts: Vec::new(),
+            segments: vec![0],
+            out: bench.path().to_owned(),
+        });
+        bench
+            .work(&Order::InWorkspace(workspace.to_owned(), Box::new(order)))
+            .is_ok()
+    };
+    // Without the file, only a cached image renders.
+    let cache_and_remove = |bench: &mut Bench| {
+        std::fs::write(&file, &png).unwrap();
+        assert!(renders(bench, "a"));
+        std::fs::remove_file(&file).unwrap();
+        assert!(renders(bench, "a"));
+    };
+    cache_and_remove(&mut bench);
+    assert!(!renders(&mut bench, "b"));
+    assert!(!renders(&mut bench, "a"));
+
+    cache_and_remove(&mut bench);
+    let _expiry = bench.tools.stills.start_expiry(Duration::ZERO).unwrap();
+    let deadline = Instant::now() + Duration::from_secs(60);
+    while renders(&mut bench, "a") {
+        assert!(Instant::now() < deadline, "the image did not expire");
+    }
 }
 
 #[test]

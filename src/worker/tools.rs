@@ -15,6 +15,7 @@ use super::child::Run;
 use super::memory::Budget;
 use super::order::{self, Order};
 use super::settings::WorkerSettings;
+use super::stills::WorkspaceStills;
 use super::{audio, faces, failure, finish, ingest, prepare, preview, segment};
 use crate::composition::{ElementKind, SourceKind, Warning, WarningCode};
 use crate::media::{CodecSelection, MediaEngine, MediaError, MediaInfo};
@@ -35,6 +36,7 @@ pub(super) struct Tools {
     compositor: Option<Box<dyn Compositor>>,
     /// What sources are, those that were asked for last at the end: clients ask for many previews of one.
     probed: VecDeque<(Digest, SourceKind, MediaInfo)>,
+    pub(super) stills: WorkspaceStills,
     /// The faces of the images of recent previews.
     pub(super) still_faces: BTreeMap<Digest, Analysis>,
     /// The images of recent proofs that decoded without damage.
@@ -69,6 +71,7 @@ impl Tools {
             text: None,
             compositor: None,
             probed: VecDeque::new(),
+            stills: WorkspaceStills::default(),
             still_faces: BTreeMap::new(),
             intact_images: BTreeSet::new(),
             has_partial_sources: false,
@@ -101,8 +104,18 @@ impl Tools {
                 if result.is_err() {
                     // It may have cached a damaged frame, which the retry decodes from the whole file.
                     self.drop_compositor();
+                    self.stills.cache.clear();
                 }
                 result.map_err(failure::of_partial_sources)
+            }
+            Order::InWorkspace(workspace, order) => {
+                self.stills.switch_to(workspace);
+                let result = self.dispatch(*order, run);
+                // Its caches know neither workspaces nor an expiry.
+                if let Some(compositor) = &mut self.compositor {
+                    compositor.clear_caches();
+                }
+                result
             }
             Order::Prepare(order) => prepare::prepare(self, order, run),
             Order::Segments(order) => segment::segments(self, &order, run),

@@ -19,6 +19,7 @@ use framelane_sandbox::{close_inherited, ignore_requests_to_stop};
 use rustix::process::{Signal, getpid, getppid, kill_process, set_parent_process_death_signal};
 
 pub use run::{Meter, Run};
+pub(crate) use serve::release_free_memory;
 pub use serve::{ServeError, serve};
 
 use crate::sandbox;
@@ -69,6 +70,7 @@ fn try_run(mut before: impl FnMut(&[u8])) -> anyhow::Result<()> {
         anyhow::bail!(failure.message);
     }
     confined.seal()?;
+    let _expiry = tools.stills.start_expiry(crate::stills::MAX_IDLE)?;
     serve(
         input,
         output,

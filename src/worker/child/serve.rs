@@ -93,14 +93,19 @@ where
 fn next_order<T>(inbox: &Receiver<T>) -> Option<T> {
     const IDLE: Duration = Duration::from_secs(30);
     inbox.recv_timeout(IDLE).ok().or_else(|| {
-        #[cfg(target_env = "gnu")]
-        #[expect(unsafe_code, reason = "the standard library has no such call")]
-        // SAFETY: it releases only free memory, under the allocator's locks.
-        unsafe {
-            libc::malloc_trim(0);
-        }
+        release_free_memory();
         inbox.recv().ok()
     })
+}
+
+/// Returns the allocator's free memory to the system.
+pub(crate) fn release_free_memory() {
+    #[cfg(target_env = "gnu")]
+    #[expect(unsafe_code, reason = "the standard library has no such call")]
+    // SAFETY: it releases only free memory, under the allocator's locks.
+    unsafe {
+        libc::malloc_trim(0);
+    }
 }
 
 /// The reading thread.

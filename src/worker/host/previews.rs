@@ -186,7 +186,7 @@ impl Previews {
         let (mut file, mut digests, mut warnings) = (PathBuf::new(), Vec::new(), Vec::new());
         let (mut time_left, mut layout) = (LIMIT, None);
         while order.frames_done < order.at.len() {
-            for output in self.turn(&order, &dirs, &mut time_left).await? {
+            for output in self.turn(&workspace, &order, &dirs, &mut time_left).await? {
                 let Ok(Made::Preview {
                     file: latest,
                     digests: digest,
@@ -227,11 +227,13 @@ impl Previews {
     /// Draws frames until another workspace waits. The worker can read the sources only meanwhile.
     async fn turn(
         &self,
+        workspace: &str,
         order: &PreviewOrder,
         dirs: &RunDirs,
         time_left: &mut Duration,
     ) -> Result<Vec<Vec<u8>>, Failure> {
-        let order = order::encode(&Order::Preview(order.clone()))
+        let order = Box::new(Order::Preview(order.clone()));
+        let order = order::encode(&Order::InWorkspace(workspace.to_owned(), order))
             .map_err(|error| failure::engine(error.to_string()))?;
         let (_worker, contention) = self.single.turns.worker().await;
         let start = Instant::now();

@@ -76,6 +76,9 @@ pub(super) async fn stage(
     if let Order::Prepare(order) = &order {
         keep(&dirs, order).await?;
     }
+    if matches!(order, Order::Segments(_)) {
+        order = Order::InWorkspace(first.workspace.clone(), Box::new(order));
+    }
     if files.is_partial.into_inner() {
         order = Order::Partial(Box::new(order));
     }

@@ -189,7 +189,7 @@ pub(super) fn single_frames<'a>(
     text: Arc<TextEngine>,
     files: &[PathBuf],
 ) -> Result<impl FnMut(u64) -> Result<(Frame, Damage), Failure> + use<'a>, Failure> {
-    let stage = Stage::new(text, timeline, files, tools.settings().pixels);
+    let stage = cached_stage(tools, text, timeline, files);
     let pixels = tools.settings().pixels;
     let decoders = Decoders::new(tools.engine()?, files.to_vec(), pixels).for_single_frames();
     let mut painter = Painter::new(tools, stage, timeline, decoders);
@@ -211,13 +211,22 @@ fn stage(tools: &mut Tools, plan: &Plan, order: &SegmentsOrder) -> Result<Stage,
             path: "elements",
         })
         .collect();
-    let pixels = tools.settings().pixels;
-    let stills = Budget(tools.settings().memory).stills();
-    let stage = Stage::new(tools.text(&fonts)?, &plan.timeline, &order.sources, pixels);
-    Ok(match stills {
-        Some(bytes) => stage.with_stills_kept(usize::try_from(bytes).unwrap_or(usize::MAX)),
-        None => stage,
-    })
+    let text = tools.text(&fonts)?;
+    Ok(cached_stage(tools, text, &plan.timeline, &order.sources))
+}
+
+/// A stage that shares the worker's decoded stills.
+fn cached_stage(
+    tools: &Tools,
+    text: Arc<TextEngine>,
+    timeline: &Timeline,
+    files: &[PathBuf],
+) -> Stage {
+    let mut stage = Stage::new(text, timeline, files, tools.settings().pixels);
+    if let Some(bytes) = Budget(tools.settings().memory).stills() {
+        stage = stage.with_stills_kept(usize::try_from(bytes).unwrap_or(usize::MAX));
+    }
+    stage.with_still_cache(tools.stills.cache.clone())
 }
 
 /// How a segment is encoded. Nothing in it depends on the other segments, so edits elsewhere keep its cache key.
