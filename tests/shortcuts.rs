@@ -182,6 +182,8 @@ cases! {
     echoed: Composite, [{"width": 1280, "height": 720, "effects": [{"type": "echo"}]}];
     tilted: Composite, [{"y_rotation": 25, "crop_top": 0.1}];
     rotated: Composite, [{"z_rotation": 5}];
+    rotated_inset: Composite, [{"z_rotation": 33, "width": 251, "height": 141, "crop_left": 0.13}];
+    tilted_backwards: Composite, [{"x_rotation": 30, "width": 160, "height": 90}];
     decorated_inset: Planes, [{}, {
         "width": 300, "height": 170, "z_index": 1, "z_rotation": 5, "border_radius": 20,
         "shadow_color": "#000000", "shadow_blur": 24

@@ -8,9 +8,9 @@ use shaders::programs::frame::Shadow;
 use shaders::programs::table::Table;
 use shaders::raster::Pass;
 
-use super::CpuCompositor;
 use super::frames::Bitmap;
 use super::place::{Image, faded, stack};
+use super::{CpuCompositor, reduce};
 use crate::cache::PictureKey;
 use crate::change::{Changing, Mixed};
 use crate::geometry::Placement;
@@ -26,14 +26,25 @@ impl CpuCompositor {
             return Rows::transparent(rect.size());
         };
         let rows = match &draw.source {
-            Source::Picture(index) => self.image(&pictures[*index], &draw.stages).place(
-                &draw.placement,
-                touched,
-                self.shortcuts,
-            ),
+            Source::Picture(index) => self.placed(draw, &pictures[*index], touched),
             Source::Change(change) => self.transition(change, &draw.placement, pictures, touched),
         };
         stack(vec![(touched, faded(rows, draw.opacity))], rect)
+    }
+
+    /// `rect` of the canvas with `picture` after the stages and the placement of `draw`.
+    fn placed(&mut self, draw: &Draw, picture: &Picture, rect: PixelRect) -> Rows {
+        if self.shortcuts
+            && let Some((reduction, warp)) = reduce::split(&draw.placement, draw.bounds)
+        {
+            let mut stages = draw.stages.clone();
+            stages.push(reduction);
+            return self
+                .image(picture, &stages)
+                .place(&warp, rect, self.shortcuts);
+        }
+        self.image(picture, &draw.stages)
+            .place(&draw.placement, rect, self.shortcuts)
     }
 
     fn transition(
