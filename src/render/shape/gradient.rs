@@ -5,6 +5,8 @@ use framelane_model::composition::{
 };
 use kurbo::Vec2;
 use resvg::tiny_skia::Pixmap;
+use shaders::cpu::simd::{max, min, to_int};
+use shaders::simd;
 
 use super::narrow;
 
@@ -12,6 +14,7 @@ use super::narrow;
 const BAYER: [[u8; 4]; 4] = [[0, 8, 2, 10], [12, 4, 14, 6], [3, 11, 1, 9], [15, 7, 13, 5]];
 
 /// The colours up to offset `end`, as a linear function of the offset from `start`.
+#[derive(Clone, Copy)]
 struct Ramp {
     start: f32,
     end: f32,
@@ -19,13 +22,56 @@ struct Ramp {
     slope: [f32; 4],
 }
 
+impl Ramp {
+    /// The number of leading `offsets` that it contains.
+    #[inline(always)]
+    fn run_length(&self, offsets: &[f32]) -> usize {
+        const BLOCK: usize = 32;
+        let contains = |offset: f32| (self.start..self.end).contains(&offset);
+        let mut length = 0;
+        for block in offsets.as_chunks::<BLOCK>().0 {
+            // Unlike `all`, a fold vectorises.
+            if !block
+                .iter()
+                .fold(true, |all, offset| all & contains(*offset))
+            {
+                break;
+            }
+            length += BLOCK;
+        }
+        length
+            + offsets[length..]
+                .iter()
+                .take_while(|offset| contains(**offset))
+                .count()
+    }
+
+    /// Replaces each pixel by its alpha times the dithered colour at its offset.
+    #[inline(always)]
+    fn shade(self, pixels: &mut [[u8; 4]], offsets: &[f32], thresholds: &[f32]) {
+        for ((pixel, offset), threshold) in pixels.iter_mut().zip(offsets).zip(thresholds) {
+            let coverage = (u32::from_le_bytes(*pixel) >> 24) as f32 / 255.0;
+            let mut codes = [0; 4];
+            for (channel, code) in codes.iter_mut().enumerate() {
+                let color = self.color[channel] + self.slope[channel] * (offset - self.start);
+                *code = truncated(color * coverage + threshold);
+            }
+            let [r, g, b, a] = codes;
+            *pixel = (r.min(a) | g.min(a) << 8 | b.min(a) << 16 | a << 24).to_le_bytes();
+        }
+    }
+}
+
+/// `value as u8`, in operations that vectorise.
+#[inline(always)]
+fn truncated(value: f32) -> u32 {
+    let value = min(max(value, 0.0), 255.0);
+    let nearest = to_int(value);
+    nearest.wrapping_sub(u32::from(nearest as f32 > value))
+}
+
 /// Multiplies the coverage in `pixmap` by the gradient. The box has `size`, and the pixmap starts at `origin` in it, both
 /// in pixels, of which a box unit has `detail`.
-#[expect(
-    clippy::cast_possible_truncation,
-    clippy::cast_sign_loss,
-    reason = "the cast saturates"
-)]
 pub(super) fn shade(
     pixmap: &mut Pixmap,
     gradient: &Gradient,
@@ -41,38 +87,52 @@ pub(super) fn shade(
     let columns: Vec<f32> = (0..width)
         .map(|x| narrow((origin.0 + f64::from(x) + 0.5 - center.x) * scale.x))
         .collect();
-    let mut index = 0;
+    let thresholds: [Vec<f32>; 4] = BAYER.map(|row| {
+        let row = row.map(|threshold| (f32::from(threshold) + 0.5) / 16.0);
+        row.repeat(columns.len().div_ceil(4))
+    });
+    let mut offsets = vec![0.0; columns.len()];
     for ((row, y), thresholds) in pixmap
         .data_mut()
         .chunks_exact_mut(width as usize * 4)
         .zip(0_u32..)
-        .zip(BAYER.iter().cycle())
+        .zip(thresholds.iter().cycle())
     {
         let y = narrow((origin.1 + f64::from(y) + 0.5 - center.y) * scale.y);
-        let thresholds = thresholds.map(|threshold| (f32::from(threshold) + 0.5) / 16.0);
-        for ((pixel, x), threshold) in row
-            .as_chunks_mut::<4>()
-            .0
-            .iter_mut()
-            .zip(&columns)
-            .zip(thresholds.iter().cycle())
-        {
-            let offset = match gradient.kind {
-                GradientKind::Linear => x + y + 0.5,
-                GradientKind::Radial => (x * x + y * y).sqrt(),
-            };
-            if !(ramps[index].start..ramps[index].end).contains(&offset) {
-                index = ramps
-                    .partition_point(|ramp| ramp.end <= offset)
-                    .min(ramps.len() - 1);
-            }
-            let (ramp, coverage) = (&ramps[index], f32::from(pixel[3]) / 255.0);
-            *pixel = std::array::from_fn(|channel| {
-                ((ramp.color[channel] + ramp.slope[channel] * (offset - ramp.start)) * coverage
-                    + threshold) as u8
-            });
-            *pixel = pixel.map(|channel| channel.min(pixel[3]));
-        }
+        simd!(fill_offsets(gradient.kind, &columns, y, &mut offsets));
+        simd!(shade_row(
+            &ramps,
+            row.as_chunks_mut().0,
+            &offsets,
+            thresholds
+        ));
+    }
+}
+
+#[inline(always)]
+fn fill_offsets(kind: GradientKind, columns: &[f32], y: f32, offsets: &mut [f32]) {
+    for (offset, x) in offsets.iter_mut().zip(columns) {
+        *offset = match kind {
+            GradientKind::Linear => x + y + 0.5,
+            GradientKind::Radial => (x * x + y * y).sqrt(),
+        };
+    }
+}
+
+/// Shades a row in runs of pixels that share a ramp.
+#[inline(always)]
+fn shade_row(ramps: &[Ramp], pixels: &mut [[u8; 4]], offsets: &[f32], thresholds: &[f32]) {
+    let mut start = 0;
+    while let Some(offset) = offsets.get(start) {
+        let index = ramps.partition_point(|ramp| ramp.end <= *offset);
+        let ramp = ramps[index.min(ramps.len() - 1)];
+        let end = start + ramp.run_length(&offsets[start..]).max(1);
+        ramp.shade(
+            &mut pixels[start..end],
+            &offsets[start..],
+            &thresholds[start..],
+        );
+        start = end;
     }
 }
 
