@@ -71,7 +71,7 @@ pub(crate) fn guide(has_files: bool) -> String {
     )
 }
 
-/// A page without its images and comments. A link's target, such as `text.md#captions`, names its page too.
+/// A page without its images and comments. A link's target, such as `text.md#counters`, names its page too.
 pub(crate) fn section(name: &str) -> anyhow::Result<String> {
     let key = name
         .split(['.', '#'])

@@ -68,8 +68,8 @@ const OBJECTS: [(&Table, &str); 33] = [
     (Motion::TABLE, "catalogue.md#motions"),
     (Effect::TABLE, "catalogue.md#effects"),
     (ChromaSettings::TABLE, "catalogue.md#chroma-key"),
-    (WordAnimation::TABLE, "text.md#word-animation"),
-    (Word::TABLE, "text.md#word-timings"),
+    (WordAnimation::TABLE, "captions.md#word-animation"),
+    (Word::TABLE, "captions.md#word-timings"),
 ];
 
 /// Formats names as comma-separated code spans.
