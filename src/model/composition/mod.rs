@@ -48,9 +48,9 @@ pub use contract::{
     Quality, RadialGeometry, RadialSize, RateControl, RelativeDuration, RelativeEnd, RelativeTime,
     S3Destination, SceneElement, Shape, Share, SilenceRemoval, SourceRange, Speed, StackAlign,
     StackDirection, StackLayout, StyledWord, Text, TextAlign, TextDecoration, TextDirection,
-    TextFit, TextStyle, TextTransform, TextWrap, TranscribeRequest, Transition, TransitionAudio,
-    Trim, TrimKeyframe, UploadRequest, Utterance, VerticalAlign, Video, Visual, Waveform,
-    WaveformStyle, WebhookRequest, Word, WordAnimation, WordStyle,
+    TextFit, TextStyle, TextTransform, TextWrap, TimeWindow, TranscribeRequest, Transition,
+    TransitionAudio, Trim, TrimKeyframe, UploadRequest, Utterance, VerticalAlign, Video, Visual,
+    Waveform, WaveformStyle, WebhookRequest, Word, WordAnimation, WordStyle,
 };
 #[doc(hidden)]
 pub use contract::{OffsetRotate, Vertex};

@@ -9,7 +9,7 @@ use super::contract::{CompositionGiven, ElementGiven};
 use super::fields::object::Part as _;
 use super::fields::report::Report;
 use super::time::{FrameRate, MediaTime};
-use super::{Composition, Limits, Utterance};
+use super::{Composition, Limits, TimeWindow, Utterance};
 use crate::output::{Container, Holds};
 
 /// An accepted composition in short.
@@ -49,10 +49,16 @@ impl Outline {
             let s3 = destination.s3?;
             Some((s3.bucket?, s3.key?))
         });
+        let window = given.window.take().and_then(TimeWindow::build);
+        let rendered = |whole: MediaTime| {
+            window
+                .as_ref()
+                .map_or(whole, |window| window.length_within(whole))
+        };
         let mut outline = Self {
             width: given.width?,
             height: given.height?,
-            duration: given.duration,
+            duration: given.duration.map(rendered),
             planned_seconds: 0.0,
             frame_rate: given.frame_rate?,
             output_format: given.output_format?,
@@ -62,7 +68,7 @@ impl Outline {
             provider_characters: provider_characters(&given),
         };
         if outline.output_format.facts().holds != Holds::Still {
-            let derived = || derive_duration(for_timing(given, request)?);
+            let derived = || derive_duration(for_timing(given, request)?).map(rendered);
             outline.planned_seconds = outline
                 .duration
                 .or_else(derived)

@@ -20,7 +20,7 @@ use super::flex::FlexItem;
 use super::{
     Counter, CustomAnimation, CustomAnimations, CustomKeyframe, Duck, Emphasis, Focus, Gradient,
     GradientStop, Group, KeyTime, RelativeEnd, RelativeTime, Share, SilenceRemoval, SourceRange,
-    StackLayout, StyledWord, Trim, TrimKeyframe, Utterance,
+    StackLayout, StyledWord, TimeWindow, Trim, TrimKeyframe, Utterance,
 };
 
 /// Enums with more values are listed in the catalogue instead of the field table.
@@ -36,7 +36,7 @@ const COMMON: [(&Table, &str); 5] = [
 ];
 
 /// Every object except the elements, with a link to the section that documents it.
-const OBJECTS: [(&Table, &str); 33] = [
+const OBJECTS: [(&Table, &str); 34] = [
     (Utterance::TABLE, "audio.md#speech"),
     (FlexItem::TABLE, "box.md#children"),
     (SourceRange::TABLE, "video.md#cuts"),
@@ -63,6 +63,7 @@ const OBJECTS: [(&Table, &str); 33] = [
     (Duck::TABLE, "audio.md#ducking"),
     (Composition::TABLE, "README.md#fields"),
     (Encoding::TABLE, "README.md#encoding"),
+    (TimeWindow::TABLE, "README.md#window"),
     (S3Destination::TABLE, "README.md#destination"),
     (Transition::TABLE, "README.md#transitions"),
     (Motion::TABLE, "catalogue.md#motions"),

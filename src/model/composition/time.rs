@@ -181,10 +181,13 @@ impl MediaTime {
 
     /// The number of frames of `rate` in this time, halves up, at least one.
     pub fn frame_count(self, rate: FrameRate) -> u64 {
+        self.nearest_frame(rate).max(1)
+    }
+
+    /// The frame of `rate` whose time is nearest, halves up.
+    pub(crate) fn nearest_frame(self, rate: FrameRate) -> u64 {
         let frames = self.0 * rational(rate) + Ratio::new_raw(1, 2);
-        u64::try_from(frames.floor().to_integer())
-            .unwrap_or(0)
-            .max(1)
+        u64::try_from(frames.floor().to_integer()).unwrap_or(0)
     }
 
     /// Whole nanoseconds, rounded to nearest.

@@ -47,10 +47,11 @@ impl RequestObject {
     /// `provider_characters`.
     #[must_use]
     pub fn purged(mut self) -> Self {
-        const KEPT: [&str; 7] = [
+        const KEPT: [&str; 8] = [
             "width",
             "height",
             "duration",
+            "window",
             "frame_rate",
             "output_format",
             "metadata",

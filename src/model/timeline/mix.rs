@@ -87,7 +87,7 @@ impl Course {
 /// The whole timeline's sound.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct MixPlan {
-    /// Output samples a channel at 48 kHz: exactly the output's length.
+    /// Output samples a channel at 48 kHz: exactly the composition's length.
     pub samples: u64,
     /// What is heard.
     pub clips: Vec<MixClip>,
@@ -101,11 +101,11 @@ pub struct MixPlan {
 
 impl Timeline {
     /// The audio of the timeline; `None` if the format has none, or if nothing is audible and no silent track is
-    /// required.
+    /// required. It is that of the whole composition, also with a `window`.
     pub fn mix(&self) -> Option<MixPlan> {
         let facts = self.composition.output_format.facts();
         let codec = facts.sound?;
-        let length = MediaTime::of_frame(FrameIndex(self.frames), self.composition.frame_rate);
+        let length = MediaTime::of_frame(FrameIndex(self.last + 1), self.composition.frame_rate);
         let samples = sample(length);
         let (elements, mut clips): (Vec<&Element>, Vec<MixClip>) = self.clips(samples).unzip();
         let mut ids: HashMap<&str, Vec<usize>> = HashMap::new();

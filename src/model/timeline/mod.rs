@@ -79,6 +79,7 @@ mod voices;
 #[cfg(test)]
 mod warning_tests;
 mod warnings;
+mod window;
 pub(crate) mod words;
 mod zoom;
 

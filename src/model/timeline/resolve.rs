@@ -33,9 +33,9 @@ pub struct Timeline {
     pub sources: Vec<Source>,
     /// Output frames; of sound alone, its length in steps of the frame rate.
     pub frames: u64,
-    /// The frame of the composition that the output begins with: that of a file with one picture.
+    /// The frame of the composition that the output begins with: that of a still image, or the first of `window`.
     pub first: u64,
-    /// The composition's last frame, also if the output is a single frame of it.
+    /// The composition's last frame, also if the output is only a part of it.
     pub last: u64,
     /// Which source each element shows or plays, by element index.
     pub element_sources: Vec<Option<usize>>,
@@ -216,7 +216,10 @@ impl Timeline {
         warnings.extend(overflowing);
         if timeline.composition.output_format.facts().holds == Holds::Still {
             warnings.extend(timeline.keep_one());
+        } else {
+            timeline.keep_window()?;
         }
+        warnings.extend(timeline.clamped_thumbnail());
         Ok((timeline, warnings))
     }
 

@@ -10,7 +10,7 @@ use crate::composition::{Element, ElementKind};
 const MIN_AREA: f64 = 0.25;
 
 impl Timeline {
-    /// Each shot with its frames. A transition counts as part of the outgoing shot.
+    /// Each shot with its output frames. A transition counts as part of the outgoing shot.
     pub(crate) fn shots(&self) -> Vec<(FrameRange, &Element)> {
         let after_transition = |frame| {
             let ends = self
@@ -21,7 +21,7 @@ impl Timeline {
         let shot = |element| {
             let (first, last) = self.frames_of_element(element)?;
             Some((
-                FrameRange::new(after_transition(first), after_transition(last + 1))?,
+                self.in_output(after_transition(first)..after_transition(last + 1))?,
                 element,
             ))
         };
@@ -71,10 +71,6 @@ impl Timeline {
         let ElementKind::Video(video) = &element.kind else {
             return None;
         };
-        self.source_frame(
-            element,
-            video,
-            MediaTime::of_frame(FrameIndex(frame), self.composition.frame_rate),
-        )
+        self.source_frame(element, video, self.time_of(self.first + frame))
     }
 }

@@ -11,14 +11,19 @@ impl Timeline {
         let composition = &self.composition;
         let frame = composition.thumbnail_time?.frame_at(composition.frame_rate);
         let holds = composition.output_format.facts().holds;
-        (!matches!(holds, Holds::Still | Holds::Sound)).then_some(frame.min(self.last))
+        let frame = frame.saturating_sub(self.first).min(self.frames - 1);
+        (!matches!(holds, Holds::Still | Holds::Sound)).then_some(frame)
     }
 
     pub(super) fn clamped_thumbnail(&self) -> Option<Warning> {
         let time = self.composition.thumbnail_time?;
-        (self.thumbnail_frame()? < time.frame_at(self.composition.frame_rate)).then(|| {
-            let message =
-                format!("thumbnail_time ({time}) is past the end; the last frame is used");
+        let shown = self.first + self.thumbnail_frame()?;
+        (shown != time.frame_at(self.composition.frame_rate)).then(|| {
+            let problem = match self.composition.window {
+                Some(_) => "is outside the window; the nearest frame is used",
+                None => "is past the end; the last frame is used",
+            };
+            let message = format!("thumbnail_time ({time}) {problem}");
             Warning::of("thumbnail_time", WarningCode::Clamped, message)
         })
     }

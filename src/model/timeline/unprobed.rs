@@ -21,6 +21,8 @@ const BUDGET: usize = 10_000;
 /// Warnings about a request whose sources are not probed yet.
 pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> Vec<Warning> {
     let (mut assumed, mut budget) = (composition.clone(), SHAPING_BUDGET);
+    // The stand-ins may end before it.
+    assumed.window = None;
     let has_length = |element: &Element| {
         let is_open = element.clip().is_some_and(|clip| clip.out_point.is_none())
             || element.has_cuts()

@@ -32,7 +32,7 @@ impl Timeline {
 
     /// Everything worth a warning once the sources are known.
     pub(super) fn warnings(&self, duration: MediaTime) -> Vec<Warning> {
-        let mut warnings = Vec::from_iter(self.clamped_thumbnail());
+        let mut warnings = Vec::new();
         let (width, height) = self.composition.render_size();
         let coding = self.composition.coding();
         let written = (coding.side(width), coding.side(height));

@@ -28,6 +28,7 @@ pub(super) fn check(composition: &CompositionGiven, request: &Value, report: &mu
     output(composition, report);
     destination(composition, report);
     thumbnail(composition, report);
+    window(composition, report);
     let ids = ids(composition, report);
     let mut lists = vec![(None, String::new(), &composition.transitions)];
     for (index, element) in elements(composition) {
@@ -236,6 +237,33 @@ fn thumbnail(composition: &CompositionGiven, report: &mut Report<'_>) {
             container.name()
         );
         report.warning("thumbnail_time", WarningCode::FieldWithoutEffect, message);
+    }
+}
+
+/// Without a `duration`, only the timeline can tell whether the window starts before the end.
+fn window(composition: &CompositionGiven, report: &mut Report<'_>) {
+    let Some(window) = &composition.window else {
+        return;
+    };
+    if let Some(container) = composition.output_format
+        && container.facts().holds == Holds::Still
+    {
+        let message = format!(
+            "window cannot be combined with output_format {}; use encoding.at",
+            container.name()
+        );
+        report.violation("window", ViolationCode::UnsupportedCombination, message);
+    }
+    let Some(from) = window.from else {
+        return;
+    };
+    if let Some(to) = window.to.filter(|to| *to <= from) {
+        let message = format!("window.to ({to}) must be greater than window.from ({from})");
+        report.violation("window.to", ViolationCode::Range, message);
+    }
+    if let Some(end) = composition.duration.filter(|end| *end <= from) {
+        let message = format!("window.from is {from}, but the composition ends at {end}");
+        report.violation("window.from", ViolationCode::Range, message);
     }
 }
 

@@ -6,7 +6,7 @@ use shaders::catalogue;
 
 use super::names::{Quality, RateControl, Speed, TransitionAudio};
 use super::text_defaults::InheritedStyle;
-use super::{CustomAnimations, Dialect, Gradient, Group, RelativeEnd};
+use super::{CustomAnimations, Dialect, Gradient, Group, RelativeEnd, TimeWindow};
 use super::{Element, Elements, Z_INDEX};
 use crate::composition::Rgba;
 use crate::composition::fields::adapters::{Anything, Array, Synonym};
@@ -86,6 +86,8 @@ object! {
         thumbnail_time: MediaTime, optional = Seconds::MOMENT;
         /// BCP 47 locale of `localized` counters, of `text_transform`, and of the formats in a template's expressions. Defaults to `en-US`.
         locale: String, optional = LOCALE;
+        /// Renders only this time range, with its audio. All other times still count from the start of the composition.
+        window: TimeWindow, optional = Nested::<TimeWindow>::NEW;
     } including {
         /// What its texts inherit.
         text_style: InheritedStyle;

@@ -24,6 +24,7 @@ mod typography;
 mod utterance;
 mod visual;
 mod waveform;
+mod window;
 
 pub use animation::{
     CurveName, CustomAnimation, CustomAnimations, CustomKeyframe, Group, KeyTime, Keyframes,
@@ -58,6 +59,7 @@ pub use utterance::{SpeakRequest, Utterance};
 pub(super) use visual::MotionGiven;
 pub use visual::{Motion, Visual};
 pub use waveform::{Waveform, WaveformStyle};
+pub use window::TimeWindow;
 
 use super::fields::numbers::{Integer, Number};
 
