@@ -31,6 +31,8 @@ pub(super) fn whole(source: usize, length: u64) -> MixClip {
         crossfade_in: 0,
         crossfade_out: 0,
         splices: Vec::new(),
+        channel: None,
+        denoise: None,
     }
 }
 

@@ -8,7 +8,9 @@ use framelane_model::timeline::SAMPLE_RATE;
 use num_rational::Ratio;
 
 use super::super::sound::automation::{Ducker, WINDOW, apply_volume, levels};
-use super::super::sound::{Part, SoundStream, Spliced, Stereo, Stretch, amplitude};
+use super::super::sound::{
+    Denoised, OneChannel, Part, SoundStream, Spliced, Stereo, Stretch, amplitude,
+};
 use super::super::{Course, MediaError, MixClip};
 use super::audio_decode::AudioReader;
 use super::resample::Resampled;
@@ -187,7 +189,7 @@ fn open<'a>(
     })?;
     let (rate, audible) = AudioReader::extent(file, clip.track)?;
     let decode = move |from| AudioReader::open(file, clip.track, from, stall);
-    let stream: Stream<'a> = match clip.course.filter(|course| course.repeats) {
+    let mut stream: Stream<'a> = match clip.course.filter(|course| course.repeats) {
         looped if !clip.splices.is_empty() => {
             let open = move |from| resampled(decode, rate, audible.clone(), from);
             let spliced = move || Spliced::new(open.clone(), &clip.splices, clip.source_start);
@@ -220,6 +222,15 @@ fn open<'a>(
         }
         None => resampled(decode, rate, audible, clip.source_start)?,
     };
+    if let Some(channel) = clip.channel {
+        stream = Box::new(OneChannel {
+            source: stream,
+            channel,
+        });
+    }
+    if let Some(settings) = clip.denoise {
+        stream = Box::new(Denoised::new(stream, settings));
+    }
     let Some(course) = clip
         .course
         .filter(|course| course.speed != Course::OWN_SPEED)

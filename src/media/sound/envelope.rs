@@ -54,6 +54,8 @@ mod tests {
             crossfade_in: 0,
             crossfade_out: 0,
             splices: Vec::new(),
+            channel: None,
+            denoise: None,
         }
     }
 

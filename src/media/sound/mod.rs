@@ -3,6 +3,10 @@
 
 #[cfg_attr(not(feature = "gst"), expect(dead_code, reason = "there is no mixer"))]
 pub(crate) mod automation;
+#[cfg(feature = "gst")]
+mod channel;
+#[cfg(feature = "gst")]
+mod denoise;
 mod envelope;
 mod fold;
 pub(crate) mod joint;
@@ -20,6 +24,10 @@ mod testing;
 mod transients;
 mod true_peak;
 
+#[cfg(feature = "gst")]
+pub(crate) use channel::OneChannel;
+#[cfg(feature = "gst")]
+pub(crate) use denoise::Denoised;
 pub use envelope::amplitude;
 pub use fold::{Fold, Speaker};
 pub use limiter::Limiter;

@@ -75,18 +75,18 @@ impl MixPlan {
         ranges
     }
 
-    /// Time stretching cannot seek, so a chunk repeats it from the clip's start. That must be near.
+    /// A stateful clip cannot seek, so a chunk repeats it from its start. That must be near.
     fn can_start_at(&self, start: u64) -> bool {
         let preroll = self.preroll(start);
         let from = start.saturating_sub(preroll);
-        let is_far_into_stretch = |clip: &MixClip| {
+        let is_far_into_state = |clip: &MixClip| {
             let speed = clip.course.map_or(Course::OWN_SPEED, |course| course.speed);
             let factor = u64::from(speed.div_ceil(Course::OWN_SPEED));
-            speed != Course::OWN_SPEED
+            clip.is_stateful()
                 && from < end(clip)
                 && from.saturating_sub(clip.start).saturating_mul(factor) > CHUNK
         };
-        preroll <= MAX_PREROLL && !self.clips.iter().any(is_far_into_stretch)
+        preroll <= MAX_PREROLL && !self.clips.iter().any(is_far_into_state)
     }
 
     /// Samples before `start` in which decoders and ducking settle.

@@ -374,6 +374,7 @@ mod tests {
             |id: &str| json!({"type": "audio", "id": id, "source_url": "https://example.com/a"});
         let before = json!({"encoding": {"loudness": -16}, "elements": [{
             "type": "audio", "source_url": "https://example.com/a", "muted": false, "gain_db": 3,
+            "denoise": 50, "audio_channel": "left",
             "duck": {"under": ["a"], "db": 12, "attack": 0.1, "release": 0.5},
             "keyframes": {"volume": [{"time": 0, "value": 0}, {"time": 1, "value": 50, "easing": "linear"}]},
         }, clip("a"), clip("b")]});
@@ -381,6 +382,8 @@ mod tests {
             ("/encoding/loudness", json!(-14)),
             ("/elements/0/muted", json!(true)),
             ("/elements/0/gain_db", json!(4)),
+            ("/elements/0/denoise", json!(60)),
+            ("/elements/0/audio_channel", json!("mono")),
             ("/elements/0/duck/under/0", json!("b")),
             ("/elements/0/duck/db", json!(6)),
             ("/elements/0/duck/attack", json!(1)),

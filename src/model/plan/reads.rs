@@ -122,6 +122,7 @@ impl Plan {
 fn played(clip: &MixClip, chunk: &MixChunk) -> (u64, u64) {
     let end = clip.length.min(chunk.mixed.end - clip.start);
     let (from, to) = match clip.course {
+        None if clip.is_stateful() => (0, end),
         None => (chunk.mixed.start.saturating_sub(clip.start), end),
         Some(course) => {
             let length = u64::try_from(course.length.round_to(SAMPLE_RATE)).unwrap_or(u64::MAX);

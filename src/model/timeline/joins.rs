@@ -45,7 +45,7 @@ impl MixClip {
         self.source_start + self.loop_length().map_or(played, last_round)
     }
 
-    /// Plays `next` too, which continues it and is left empty. Time stretching shifts the phase, so it cannot restart.
+    /// Plays `next` too, which continues it and is left empty. A restart of stateful processing would be audible.
     fn absorb(&mut self, next: &mut Self) {
         self.retrim(self.start, next.end());
         self.fade_out = next.fade_out;
@@ -114,10 +114,10 @@ impl Timeline {
             let continued = earlier.find(|before| {
                 !is_joined[*before][1]
                     && self.continues(&clips[*before], &clips[after], slack)
-                    && (clips[after].course.is_none() || have_one_envelope(clips, *before, after))
+                    && (!clips[after].is_stateful() || have_one_envelope(clips, *before, after))
             });
             if let Some(before) = continued
-                && clips[after].course.is_some()
+                && clips[after].is_stateful()
                 && let Ok([first, second]) = clips.get_disjoint_mut([before, after])
             {
                 first.absorb(second);
@@ -156,6 +156,8 @@ impl Timeline {
             && clip.fade_in.max(clip.fade_out) <= DECLICK
             && clip.crossfade_in.max(clip.crossfade_out) == 0
             && clip.volume.is_empty()
+            && clip.channel.is_none()
+            && clip.denoise.is_none()
             && clip.splices.is_empty();
         (is_whole && is_plain).then_some(clip)
     }
@@ -231,6 +233,8 @@ impl Timeline {
                 .abs_diff(after.source_start)
                 <= before.in_source(slack).max(slack)
             && signal(before) == signal(after)
+            && before.channel == after.channel
+            && before.denoise == after.denoise
     }
 
     /// Like the video, the audio uses handles beyond the trim points. Where the sources lack them, the crossfade takes the

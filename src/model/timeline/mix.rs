@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Timeline, span};
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, Keyframe};
+use crate::composition::{AudioChannel, Element, Keyframe};
 use crate::output::{Holds, SoundCodec};
 
 pub use crate::output::SAMPLE_RATE;
@@ -46,11 +46,33 @@ pub struct MixClip {
     /// The second may be [`Self::SILENCE`].
     #[serde(default)]
     pub splices: Vec<(u64, u64)>,
+    /// What plays on both sides; `None`: stereo.
+    pub channel: Option<AudioChannel>,
+    /// Noise removal, after cuts and loops and before time stretching.
+    pub denoise: Option<MixDenoise>,
 }
 
 impl MixClip {
     /// The source position of a splice after which nothing plays.
     pub const SILENCE: u64 = u64::MAX;
+
+    /// Whether it can only be processed from its start, as time stretching and noise removal require.
+    pub(crate) fn is_stateful(&self) -> bool {
+        let is_stretched = self
+            .course
+            .is_some_and(|course| course.speed != Course::OWN_SPEED);
+        is_stretched || self.denoise.is_some()
+    }
+}
+
+/// The noise removal of a clip.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MixDenoise {
+    /// The share of the processed signal, 0–1.
+    pub share: f64,
+    /// Amplitude factor for the network's input, which is undone afterwards. It removes less from quiet recordings.
+    pub input_gain: f64,
 }
 
 /// The ducking of a clip, with its references resolved.
@@ -204,6 +226,11 @@ impl Timeline {
                 crossfade_in: 0,
                 crossfade_out: 0,
                 splices: self.splices(element),
+                channel: clip.audio_channel,
+                denoise: (clip.denoise > 0.0).then(|| MixDenoise {
+                    share: clip.denoise,
+                    input_gain: libm::exp10(clip.gain_db.max(0.0) / 20.0),
+                }),
             })
         };
         Some(

@@ -89,7 +89,7 @@ pub use cues::Caption;
 pub use cuts::Removed;
 pub use frame_table::FrameTable;
 pub use groups::Groups;
-pub use mix::{Course, MixClip, MixDuck, MixPlan, SAMPLE_RATE};
+pub use mix::{Course, MixClip, MixDenoise, MixDuck, MixPlan, SAMPLE_RATE};
 pub use resolve::{ResolveError, Resolved, TextBlock, TextMeasure, Timeline};
 pub use source::{AudioInfo, Matrix, MediaInfo, Notice, Source, VideoInfo, YuvColor};
 pub use stills::StillsBeyond;

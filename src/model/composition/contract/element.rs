@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::cuts::{RANGES, SilenceRemoval, SourceRange};
-use super::names::{Fit, Letterbox};
+use super::names::{AudioChannel, Fit, Letterbox};
 use super::picture::PictureLook;
 use super::scene::{SceneElement, SceneElementGiven};
 use super::shape::{Shape, ShapeGiven};
@@ -167,6 +167,10 @@ object! {
         speed_ramp: bool, optional = Anything, unsupported;
         /// `id` of a video or audio element whose cuts apply to this one too, aligned at their `in_point`s.
         follow: String, optional = CLIP_ID;
+        /// Plays only the `left` or the `right` channel, or their average (`mono`), on both sides.
+        audio_channel: AudioChannel, optional = Choice::<AudioChannel>::NEW;
+        /// Noise removal for speech: the share of the processed signal in percent, 0 to 100. It damages music.
+        denoise: f64, or "0" = Percent::FROM_ZERO;
     }
 }
 

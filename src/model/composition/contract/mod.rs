@@ -38,8 +38,9 @@ pub use element::{Audio, Clip, Common, Element, ElementKind, ElementType, Image,
 pub(super) use element::{ElementGiven, TextGiven};
 pub(super) use element_list::Elements;
 pub use names::{
-    Dialect, Easing, Event, Fit, FontStyle, Letterbox, MotionScope, Quality, RateControl, Speed,
-    TextAlign, TextDecoration, TextWrap, TransitionAudio, VerticalAlign, WordStyle,
+    AudioChannel, Dialect, Easing, Event, Fit, FontStyle, Letterbox, MotionScope, Quality,
+    RateControl, Speed, TextAlign, TextDecoration, TextWrap, TransitionAudio, VerticalAlign,
+    WordStyle,
 };
 pub use picture::{ChromaSettings, Effect, Focus, PictureLook};
 pub use relative::{Duck, RelativeDuration, RelativeEnd, RelativeTime, Share};

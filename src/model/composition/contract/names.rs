@@ -32,6 +32,17 @@ names! {
         Crossfade = "crossfade";
     }
 
+    /// The part of a stereo source that plays on both sides.
+    #[non_exhaustive]
+    AudioChannel {
+        /// The left channel.
+        Left = "left";
+        /// The right channel.
+        Right = "right";
+        /// The average of both.
+        Mono = "mono";
+    }
+
     /// Named encoder settings.
     Quality {
         /// x264's crf 28.
@@ -202,6 +213,18 @@ names! {
         TaskCompleted = "task.completed";
         /// A task failed.
         TaskFailed = "task.failed";
+    }
+}
+
+impl AudioChannel {
+    /// Its value in a stereo sample.
+    #[doc(hidden)]
+    pub fn select(self, [left, right]: [f32; 2]) -> f32 {
+        match self {
+            Self::Left => left,
+            Self::Right => right,
+            Self::Mono => left.midpoint(right),
+        }
     }
 }
 
