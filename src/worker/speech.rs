@@ -91,7 +91,7 @@ pub(super) fn instead_of_plan(
     for (element, text) in timeline
         .composition
         .transcribed_texts()
-        .filter(|_| is_shown || is_transcription)
+        .filter(|(_, text)| is_shown || is_transcription || text.style.exports_cues())
     {
         let (transcript, missing) = timeline
             .transcript(element, text, &known.speech)

@@ -39,12 +39,12 @@ pub use check::{
 pub use contract::SpeakRequest;
 pub(crate) use contract::flex;
 pub use contract::{
-    Audio, AudioChannel, BackgroundStyle, ChromaSettings, Clip, Common, Composition, ContentType,
-    Counter, CounterFormat, CurveName, CustomAnimation, CustomAnimations, CustomKeyframe,
-    Destination, Dialect, Duck, Easing, Effect, Element, ElementKind, ElementType, Emphasis,
-    Encoding, Event, Fill, FillRule, Fit, Focus, FontStyle, Gradient, GradientKind, GradientStop,
-    Group, Image, ImportRequest, KeyTime, Keyframes, LayoutType, Letterbox, LineCap, LineJoin,
-    Motion, MotionScope, Offset, OverflowWrap, PageBreaks, PictureLook, Point, Primitive,
+    Audio, AudioChannel, BackgroundStyle, CaptionsOutput, ChromaSettings, Clip, Common,
+    Composition, ContentType, Counter, CounterFormat, CurveName, CustomAnimation, CustomAnimations,
+    CustomKeyframe, Destination, Dialect, Duck, Easing, Effect, Element, ElementKind, ElementType,
+    Emphasis, Encoding, Event, Fill, FillRule, Fit, Focus, FontStyle, Gradient, GradientKind,
+    GradientStop, Group, Image, ImportRequest, KeyTime, Keyframes, LayoutType, Letterbox, LineCap,
+    LineJoin, Motion, MotionScope, Offset, OverflowWrap, PageBreaks, PictureLook, Point, Primitive,
     ProbeRequest, Quality, RadialGeometry, RadialSize, RateControl, RelativeDuration, RelativeEnd,
     RelativeTime, S3Destination, SceneElement, Shape, Share, SilenceRemoval, SourceRange, Speed,
     StackAlign, StackDirection, StackLayout, StyledWord, Text, TextAlign, TextDecoration,

@@ -25,7 +25,7 @@ pub use synthesis::{
     PROVIDER_CHARACTERS, Pause, SPEAK, SynthesisRequest, Synthesised, Timing, is_synthesised,
 };
 pub use transcript::{TimedWord, Transcript};
-pub(crate) use transcript::{ends_clause, is_list_number};
+pub(crate) use transcript::{ends_clause, is_list_number, srt};
 pub use voice_coverage::{Coverage, Omission};
 pub use voice_misreading::Misreading;
 

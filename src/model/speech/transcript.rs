@@ -160,15 +160,8 @@ impl Transcript {
 
     /// An SRT file.
     pub fn to_srt(&self) -> String {
-        let cue = |(number, (words, end)): (u32, (&[TimedWord], i64))| {
-            format!(
-                "{number}\n{} --> {}\n{}\n\n",
-                timestamp(words[0].start, ','),
-                timestamp(end, ','),
-                spaced(words).collect::<String>()
-            )
-        };
-        (1..).zip(self.lines()).map(cue).collect()
+        let lines = self.lines().into_iter();
+        srt(lines.map(|(words, end)| ((words[0].start, end), spaced(words).collect())))
     }
 
     /// A `WebVTT` file with the start of each word, and its end before a pause. So that the last word's end is exact
@@ -264,6 +257,16 @@ fn spaced(words: &[TimedWord]) -> impl Iterator<Item = String> {
             }
             _ => word.text.clone(),
         })
+}
+
+/// An SRT file of these cues.
+pub(crate) fn srt(cues: impl Iterator<Item = (Span, String)>) -> String {
+    let cue = |(number, ((start, end), text)): (u32, (Span, String))| {
+        let start = timestamp(start, ',');
+        let end = timestamp(end, ',');
+        format!("{number}\n{start} --> {end}\n{text}\n\n")
+    };
+    (1..).zip(cues).map(cue).collect()
 }
 
 fn timestamp(millis: i64, separator: char) -> String {

@@ -9,11 +9,11 @@ use serde::{Deserialize, Serialize};
 use super::resolve::ResolveError;
 use super::subtitles::Cue;
 use super::words::letters;
-use super::{TextBlock, TextMeasure, Timeline, layout, paging};
+use super::{TextBlock, TextMeasure, Timeline, layout, paging, subtitle_file};
 use crate::composition::time::MediaTime;
 use crate::composition::{
-    Element, ElementKind, Limits, MotionScope, SourceKind, Text, TextStyle, Warning, WarningCode,
-    Word,
+    CaptionsOutput, Element, ElementKind, Limits, MotionScope, SourceKind, Text, TextStyle,
+    Warning, WarningCode, Word,
 };
 
 /// Captions of a file that a text shows at once, one below the other.
@@ -142,7 +142,7 @@ impl Timeline {
             };
             let by_character =
                 text.visual.motion.iter().filter(|motion| {
-                    motion.scope == MotionScope::Character || motion.preset.is_some()
+                    motion.scope != MotionScope::Element || motion.preset.is_some()
                 });
             let motions = by_character.count() + usize::from(text.style.preset().is_some());
             // A transition may show it beyond its span.
@@ -184,7 +184,7 @@ impl Timeline {
         rest.get(..count).unwrap_or_default()
     }
 
-    /// Lays out the captions that the output shows. The sources need not keep theirs then.
+    /// Lays out the captions that the output shows, and collects those of its subtitle file. The sources need not keep theirs then.
     pub(super) fn lay_out_captions(
         &mut self,
         measure: &dyn TextMeasure,
@@ -194,6 +194,7 @@ impl Timeline {
         let uses = self.composition.source_urls();
         let output_end = MediaTime::of_frame(FrameIndex(self.frames), self.composition.frame_rate);
         let (mut captions, mut warnings) = (Vec::new(), Vec::new());
+        let mut exported = Vec::new();
         for element in self
             .composition
             .elements
@@ -269,6 +270,18 @@ impl Timeline {
                 }
                 begin - text.style.in_point
             };
+            if text.style.exports_cues() {
+                let end = self.cut_end(element).map_or(end, |cut| cut.min(end));
+                exported.extend(subtitle_file::export(
+                    &text.style,
+                    &cues,
+                    origin,
+                    begin..end,
+                ));
+            }
+            if text.style.captions_output == CaptionsOutput::File {
+                continue;
+            }
             if text.style.page_words().is_some() {
                 cues = paging::of_cues(&cues, &text.style);
             }
@@ -291,6 +304,7 @@ impl Timeline {
             }));
         }
         self.captions = captions;
+        self.exported_cues = exported;
         for source in &mut self.sources {
             source.info.cues = Vec::new();
         }

@@ -62,12 +62,15 @@ mod span;
 mod speech_tests;
 mod stack;
 mod stills;
+#[doc(hidden)]
+pub mod subtitle_file;
 pub mod subtitles;
 #[cfg(test)]
 pub(crate) mod testing;
 mod text_fit;
 #[cfg(test)]
 mod text_span_tests;
+mod text_units;
 mod thumbnail;
 #[cfg(test)]
 mod timing_tests;

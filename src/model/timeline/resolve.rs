@@ -10,6 +10,7 @@ use super::cuts::Cuts;
 use super::layout;
 use super::ramp::Ramp;
 use super::span;
+use super::text_units;
 use super::{Caption, MediaInfo, Passage, Source};
 use super::{Groups, hold, looks};
 use crate::composition::time::MediaTime;
@@ -47,6 +48,8 @@ pub struct Timeline {
     pub texts: Vec<Option<TextBlock>>,
     /// What texts show that take it from a file, in the order of elements and of time.
     pub captions: Vec<Caption>,
+    /// The cues of the subtitle file, in the order of elements.
+    pub(super) exported_cues: Vec<super::subtitle_file::ExportedCue>,
     /// Changes from one element to the next, in order.
     pub passages: Vec<Passage>,
     /// The transitions that crossfade audio, those of type `cut` included.
@@ -68,6 +71,8 @@ pub struct Timeline {
     pub(super) cameras: BTreeMap<usize, crate::faces::camera::Camera>,
     /// The smallest factor that `text_fit` applies to the font size, by element index.
     pub(super) text_scales: BTreeMap<usize, f64>,
+    /// The words and lines that motions move, by element index.
+    pub(super) text_boundaries: BTreeMap<usize, text_units::ElementBoundaries>,
 }
 
 /// A text's lines, laid out.
@@ -96,6 +101,12 @@ pub trait TextMeasure {
     /// Pixels by which glyphs and their outline extend above or below the lines, whichever is more. The default is 0.
     fn overshoot(&self, _style: &TextStyle, _width: f64) -> f64 {
         0.0
+    }
+
+    /// For each line that is not blank, the byte offsets in the caption's text of the characters that [`TextBlock::units`]
+    /// counts. The default takes grapheme clusters, and does not wrap.
+    fn characters_by_line(&self, style: &TextStyle, _width: f64) -> Vec<Vec<usize>> {
+        text_units::unwrapped_characters(&style.caption().text)
     }
 }
 
@@ -191,6 +202,7 @@ impl Timeline {
         let outside = timeline.lay_out_captions(measure, speech, limits)?;
         timeline.page_texts(measure)?;
         let overflowing = timeline.fit_texts(measure);
+        timeline.text_boundaries = text_units::boundaries(&timeline, measure);
         timeline.groups = timeline.lay_out_groups();
         let (passages, ignored) = timeline.find_passages();
         for passage in passages {
@@ -250,6 +262,7 @@ impl Timeline {
             background,
             texts: Vec::new(),
             captions: Vec::new(),
+            exported_cues: Vec::new(),
             passages: Vec::new(),
             crossfades: Vec::new(),
             groups: Groups::default(),
@@ -260,6 +273,7 @@ impl Timeline {
             boxes: Default::default(),
             cameras: BTreeMap::new(),
             text_scales: BTreeMap::new(),
+            text_boundaries: BTreeMap::new(),
         }
     }
 

@@ -109,6 +109,11 @@ fn captions(style: &TextStyle, path: &str, report: &mut Report<'_>) {
             "cannot be set on captions that follow a clip: the clip's in_point applies",
         ),
         (
+            "captions_output",
+            style.exports_cues() && style.cue_field().is_none(),
+            "requires captions_url or transcript_source",
+        ),
+        (
             "language",
             !is_transcribed && style.language.is_some(),
             "requires transcript_source",

@@ -52,8 +52,8 @@ pub use shape::{
     Primitive, RadialGeometry, RadialSize, Shape, Trim, TrimKeyframe, Vertex,
 };
 pub use text_options::{
-    BackgroundStyle, Counter, CounterFormat, Emphasis, OverflowWrap, PageBreaks, StyledWord,
-    TextDirection, TextFit, TextTransform,
+    BackgroundStyle, CaptionsOutput, Counter, CounterFormat, Emphasis, OverflowWrap, PageBreaks,
+    StyledWord, TextDirection, TextFit, TextTransform,
 };
 pub use typography::{TextStyle, Word, WordAnimation};
 pub use utterance::{SpeakRequest, Utterance};

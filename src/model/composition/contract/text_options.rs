@@ -54,6 +54,17 @@ names! {
         Anywhere = "anywhere";
     }
 
+    /// Where captions appear.
+    #[non_exhaustive]
+    CaptionsOutput {
+        /// Burned into the frames.
+        Video = "video";
+        /// In the render's subtitle file.
+        File = "file";
+        /// In the frames and in the file.
+        Both = "both";
+    }
+
     /// Where the pages of captions end.
     PageBreaks {
         /// After `max_words` words.

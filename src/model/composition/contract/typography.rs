@@ -6,8 +6,8 @@ use super::names::{FontStyle, TextAlign, TextDecoration, TextWrap, VerticalAlign
 use super::spans::TextSpan;
 use super::text_marquee::Marquee;
 use super::{
-    BackgroundStyle, Counter, OverflowWrap, PageBreaks, StyledWord, TextDirection, TextFit,
-    TextTransform,
+    BackgroundStyle, CaptionsOutput, Counter, OverflowWrap, PageBreaks, StyledWord, TextDirection,
+    TextFit, TextTransform,
 };
 use crate::composition::fields::adapters::{Anything, Array, Computed};
 use crate::composition::fields::css::Viewport;
@@ -136,6 +136,8 @@ object! {
         /// `punctuation` also ends a page with each clause. It is the default with `script` and for captions of `speech`;
         /// otherwise the default is `words`. `balanced` is `punctuation` with even pages: 3 + 1 words become 2 + 2.
         page_breaks: PageBreaks, optional = Choice::<PageBreaks>::NEW;
+        /// Where the captions of `captions_url` or `transcript_source` appear: in the video, in a subtitle file, or in both.
+        captions_output: CaptionsOutput, or "\"video\"" = Choice::<CaptionsOutput>::NEW;
         /// Not supported: use `shadow_color` and `shadow_blur`.
         glow: bool, optional = Anything, unsupported;
         /// Pixels left and right of the lines that a fitted box reserves for the background and the outline.
@@ -184,6 +186,12 @@ impl TextStyle {
         file.or(self.transcript_source.as_ref().map(|_| "transcript_source"))
     }
 
+    /// Whether its cues belong in the render's subtitle file.
+    #[doc(hidden)]
+    pub fn exports_cues(&self) -> bool {
+        self.captions_output != CaptionsOutput::Video
+    }
+
     /// Whether it shows several cues or pages in turn.
     pub(crate) fn has_pages(&self) -> bool {
         self.cue_field().is_some()
@@ -211,10 +219,11 @@ impl TextStyle {
             .filter(|script| !script.trim().is_empty())
     }
 
-    /// The same style without the fields that only say where its words and their times come from.
+    /// The same style without the fields that only say where its words and their times come from, or go.
     pub(crate) fn without_origin(&self) -> Self {
         Self {
             captions_url: None,
+            captions_output: CaptionsOutput::Video,
             transcript_source: None,
             language: None,
             word_boost: Vec::new(),
