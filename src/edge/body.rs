@@ -209,6 +209,9 @@ pub(crate) struct OutputBody {
     /// and whenever `url` is.
     #[schema(format = "uri")]
     pub(crate) thumbnail_url: Option<String>,
+    /// Signed URL of the SRT file that `captions_output` requests; null without any cue, and whenever `url` is.
+    #[schema(format = "uri")]
+    pub(crate) captions_url: Option<String>,
     /// Delivery to the request's `destination`.
     pub(crate) destination: Option<DestinationBody>,
 }

@@ -27,7 +27,8 @@ use super::status;
 use super::timestamp::rfc3339;
 use crate::composition::time::MediaTime;
 use crate::composition::{Outline, Warning};
-use crate::store::Presign;
+use crate::store::{Presign, keys};
+use crate::timeline::subtitle_file;
 
 /// Progress of a render that is not completed stays below this.
 const ALMOST_DONE: f64 = 0.999;
@@ -189,6 +190,14 @@ impl Shared {
             ),
             _ => None,
         };
+        let captions = if is_kept && keys::captions_of(&artifact.object).is_some() {
+            Some(
+                self.link(job, artifact, FilePart::Captions, details)
+                    .await?,
+            )
+        } else {
+            None
+        };
         let format = artifact.filename.rsplit_once('.');
         let is_seen = artifact.width > 0;
         Ok(OutputBody {
@@ -203,6 +212,7 @@ impl Shared {
             size_bytes: artifact.object.size,
             sha256: artifact.object.sha256.to_string(),
             thumbnail_url: thumbnail.map(|link| link.url),
+            captions_url: captions.map(|link| link.url),
             destination: destination(job, details),
         })
     }
@@ -237,12 +247,13 @@ impl Shared {
         part: FilePart,
         details: &Details,
     ) -> Result<SignedLink, ApiError> {
-        let object = match (part, &artifact.thumbnail) {
-            (FilePart::Thumbnail, Some(thumbnail)) => thumbnail,
-            (FilePart::Thumbnail | FilePart::Output, _) => &artifact.object,
+        let object = match part {
+            FilePart::Output => Some(artifact.object.clone()),
+            FilePart::Thumbnail => artifact.thumbnail.clone(),
+            FilePart::Captions => keys::captions_of(&artifact.object),
         };
         let presign = Presign::Get {
-            key: object.key.clone(),
+            key: object.ok_or_else(ApiError::internal)?.key,
             ttl,
         };
         if let Some(url) = self.parts.store.presign(&presign) {
@@ -258,13 +269,14 @@ impl Shared {
             (None, _) => self.config().listen_url.trim_end_matches('/'),
         };
         let filename = match part {
-            FilePart::Output => artifact.filename.as_str(),
-            FilePart::Thumbnail => "thumbnail.jpg",
+            FilePart::Output => artifact.filename.clone(),
+            FilePart::Thumbnail => "thumbnail.jpg".to_owned(),
+            FilePart::Captions => subtitle_file::name_beside(&artifact.filename, "srt"),
         };
         let file = FileName {
             job: job.id,
             part,
-            filename,
+            filename: &filename,
         };
         self.signer.link(base, file, self.now(), ttl)
     }

@@ -20,7 +20,8 @@ use super::range::{Wanted, wanted};
 use super::renders::expired;
 use super::signing::{Claim, FileName, FilePart, percent_encoded, signed_query};
 use crate::store::StoreError;
-use crate::store::disposition;
+use crate::store::{disposition, keys};
+use crate::timeline::subtitle_file;
 
 /// What is served, and how it is described.
 struct Served {
@@ -43,7 +44,7 @@ struct Served {
     operation_id = "download_file",
     params(
         ("render" = String, Path, description = "Render, batch, upload or import ID"),
-        ("part" = String, Path, description = "`output` or `thumbnail` for a render; `archive` or `partial-archive` for a batch; `source` for an upload or import"),
+        ("part" = String, Path, description = "`output`, `thumbnail` or `captions` for a render; `archive` or `partial-archive` for a batch; `source` for an upload or import"),
         ("filename" = String, Path, description = "Download filename"),
         ("expires" = u64, Query, description = "Expiry time in Unix seconds"),
         ("key" = String, Query, description = "Signing key ID"),
@@ -165,6 +166,13 @@ fn served(edge: &Edge, name: FileName<'_>) -> Result<Served, ApiError> {
             object: artifact.object.clone(),
             made_at,
             content_type: artifact.content_type.clone(),
+            disposition: disposition("attachment", name.filename),
+        }),
+        FilePart::Captions => Ok(Served {
+            workspace: job.workspace.clone(),
+            object: keys::captions_of(&artifact.object).ok_or_else(expired)?,
+            made_at,
+            content_type: subtitle_file::SRT_TYPE.to_owned(),
             disposition: disposition("attachment", name.filename),
         }),
         FilePart::Thumbnail => Ok(Served {

@@ -16,6 +16,8 @@ pub(crate) enum FilePart {
     Output,
     /// The small picture of it.
     Thumbnail,
+    /// Its SRT file.
+    Captions,
 }
 
 impl FilePart {
@@ -24,12 +26,13 @@ impl FilePart {
         match self {
             Self::Output => "output",
             Self::Thumbnail => "thumbnail",
+            Self::Captions => "captions",
         }
     }
 
     /// The part a link calls `name`.
     pub(crate) fn from_name(name: &str) -> Option<Self> {
-        [Self::Output, Self::Thumbnail]
+        [Self::Output, Self::Thumbnail, Self::Captions]
             .into_iter()
             .find(|part| part.as_str() == name)
     }

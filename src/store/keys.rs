@@ -176,6 +176,27 @@ pub fn attempt(job: JobId, kind: TaskKind, epoch: Epoch, extension: &str) -> Obj
     ))
 }
 
+/// The key of an output that has a subtitle file. It holds that file's key, size and digest, so the commit of the
+/// output also commits the file, and a lost file differs from none. This is a stored format.
+#[doc(hidden)]
+pub fn output_with_captions(captions: &ObjectRef, extension: &str) -> ObjectKey {
+    let ObjectRef { key, sha256, size } = captions;
+    ObjectKey(format!("{key}.captions-{size}-{sha256}.{extension}"))
+}
+
+/// The subtitle file of an output, if its key is from [`output_with_captions`].
+#[doc(hidden)]
+pub fn captions_of(output: &ObjectRef) -> Option<ObjectRef> {
+    let (stem, _extension) = output.key.0.rsplit_once('.')?;
+    let (key, description) = stem.rsplit_once(".captions-")?;
+    let (size, digest) = description.split_once('-')?;
+    Some(ObjectRef {
+        key: ObjectKey(key.to_owned()),
+        sha256: Digest(hex::decode(digest).ok()?.try_into().ok()?),
+        size: size.parse().ok()?,
+    })
+}
+
 /// A download, shared by everything with the same content. Older uploads and imports are also stored here.
 pub fn source(digest: Digest) -> ObjectKey {
     ObjectKey(format!("sources/{digest}"))
@@ -369,6 +390,20 @@ fn task(kind: TaskKind) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_stored_key_of_an_output_names_its_captions() {
+        let object = |key: &str| ObjectRef {
+            key: ObjectKey(key.to_owned()),
+            sha256: Digest([0xab; 32]),
+            size: 42,
+        };
+        let captions = object("jobs/a/join/1-2.srt");
+        let stored = format!("jobs/a/join/1-2.srt.captions-42-{}.mp4", "ab".repeat(32));
+        assert_eq!(output_with_captions(&captions, "mp4").0, stored);
+        assert_eq!(captions_of(&object(&stored)), Some(captions));
+        assert_eq!(captions_of(&object("jobs/a/join/1-2.mp4")), None);
+    }
 
     #[test]
     fn two_tries_of_one_attempt_never_share_a_key() {

@@ -310,6 +310,7 @@ export type RenderDestination = {
 };
 export type RenderError = { code: string; details: ErrorDetail[]; message: string };
 export type RenderOutput = {
+  captions_url?: string | null;
   destination?: RenderDestination | null;
   duration: number;
   expires_at?: string | null;

@@ -74,7 +74,7 @@ impl Edge {
             .ok_or_else(|| ApiError::not_found("batch"))
     }
 
-    /// A row's render, unless it has no output, or that has expired, was purged or is missing from the store.
+    /// A row's render, unless it has no output, or that or its subtitle file has expired, was purged or is missing from the store.
     async fn render_with_output(self, id: JobId) -> Result<Option<Arc<Job>>, ApiError> {
         let job = self.state().jobs.get(&id).cloned();
         let Some(job) = job.filter(|job| self.keeps_files_of(job)) else {
@@ -83,9 +83,14 @@ impl Edge {
         let Some(artifact) = &job.artifact else {
             return Ok(None);
         };
-        let size = self.parts.store.head(&artifact.object.key).await?;
-        let is_stored = size == Some(artifact.object.size);
-        Ok(is_stored.then_some(job))
+        let mut objects = vec![artifact.object.clone()];
+        objects.extend(crate::store::keys::captions_of(&artifact.object));
+        for object in objects {
+            if self.parts.store.head(&object.key).await? != Some(object.size) {
+                return Ok(None);
+            }
+        }
+        Ok(Some(job))
     }
 
     /// The batch once applied state here satisfies `is_there`.

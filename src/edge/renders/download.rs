@@ -4,8 +4,9 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use cluster::model::JobStatus;
+use cluster::model::{Artifact, Digest, JobStatus};
 use cluster::state::Job;
+use sha2::{Digest as _, Sha256};
 
 use crate::body::DownloadBody;
 use crate::context::Edge;
@@ -13,12 +14,14 @@ use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{RenderId, Workspace};
 use crate::params::Params;
 use crate::signing::{FilePart, SignedLink};
+use crate::store::{StoreError, disposition, keys};
+use crate::timeline::subtitle_file;
 use crate::timestamp::rfc3339;
 
 /// Download a render's output.
 ///
 /// Redirects to a signed URL that expires after `storage.url_ttl` (one hour by default). With
-/// `redirect=false`, returns the URL as JSON.
+/// `redirect=false`, returns the URL as JSON. With `format`, returns the subtitle file of `captions_output` directly.
 #[utoipa::path(
     get,
     path = "/v1/renders/{id}/download",
@@ -26,13 +29,15 @@ use crate::timestamp::rfc3339;
     operation_id = "download_render",
     params(
         ("id" = String, Path, description = "Render ID"),
+        ("format" = Option<String>, Query, pattern = "^(srt|vtt)$", description = "The captions as `srt` or `vtt`; default: the output"),
         ("redirect" = Option<bool>, Query, description = "`false` returns the URL as JSON instead of redirecting"),
     ),
     responses(
         (status = 302, description = "Redirect to the file", headers(("Location" = String))),
-        (status = 200, body = DownloadBody, description = "The signed URL, with `redirect=false`"),
+        (status = 200, description = "The captions, or with `redirect=false` the signed URL",
+            content((DownloadBody = "application/json"), (String = "application/x-subrip"), (String = "text/vtt"))),
         (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
+        (status = 404, body = ErrorBody, description = "`not_found`: no such render, or it has no subtitle file"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: not completed"),
         (status = 410, body = ErrorBody, description = "`artifact_expired`"),
         (status = 503, body = ErrorBody, description = "`storage_full`, `not_ready`"),
@@ -44,17 +49,70 @@ pub(crate) async fn download(
     RenderId(id): RenderId,
     params: Params,
 ) -> Result<Response, ApiError> {
-    let params = params.only(&["redirect"])?;
-    download_job(&edge, &*edge.job(&workspace, id)?, &params).await
+    let params = params.only(&["format", "redirect"])?;
+    let job = edge.job(&workspace, id)?;
+    let Some(format) = params.choice("format", &[("srt", "srt"), ("vtt", "vtt")])? else {
+        return download_job(&edge, &job, &params).await;
+    };
+    LinkForm::of(&params)?;
+    download_captions(&edge, &job, format).await
 }
 
-/// The same for a render or a task.
+async fn download_captions(
+    edge: &Edge,
+    job: &Job,
+    format: &'static str,
+) -> Result<Response, ApiError> {
+    let artifact = retained_artifact(edge, job)?;
+    let Some(captions) = keys::captions_of(&artifact.object) else {
+        let message = "The render has no subtitle file: it needs a text whose captions_output is file or both, \
+                       with a cue in the output.";
+        return Err(ApiError::new(Code::NotFound, message));
+    };
+    let bytes = match edge.parts.store.get(&captions.key).await {
+        Err(StoreError::NotFound(_)) => return Err(expired()),
+        read => read?,
+    };
+    let convert = move || {
+        if Digest(Sha256::digest(&bytes).into()) != captions.sha256 {
+            return Err(StoreError::Damaged(captions.key));
+        }
+        let srt = String::from_utf8_lossy(&bytes);
+        Ok(match format {
+            "vtt" => (subtitle_file::VTT_TYPE, subtitle_file::to_vtt(&srt)),
+            _ => (subtitle_file::SRT_TYPE, srt.into_owned()),
+        })
+    };
+    let (content_type, text) = edge.reads.run(&job.workspace, convert).await??;
+    let filename = subtitle_file::name_beside(&artifact.filename, format);
+    let attachment = disposition("attachment", &filename);
+    let headers = [
+        (header::CONTENT_TYPE, content_type),
+        (header::CONTENT_DISPOSITION, attachment.as_str()),
+        (header::CACHE_CONTROL, "private, no-store"),
+        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+    ];
+    Ok((headers, text).into_response())
+}
+
+/// The link to the output of a render or a task.
 pub(crate) async fn download_job(
     edge: &Edge,
     job: &Job,
     params: &Params,
 ) -> Result<Response, ApiError> {
     let form = LinkForm::of(params)?;
+    let artifact = retained_artifact(edge, job)?;
+    if edge.parts.store.head(&artifact.object.key).await?.is_none() {
+        return Err(output_expired(job));
+    }
+    let details = edge.details(job).await.whole()?;
+    let link = edge.link(job, artifact, FilePart::Output, &details).await?;
+    form.respond(link)
+}
+
+/// The artifact of a completed job, unless it has expired or was purged.
+fn retained_artifact<'a>(edge: &Edge, job: &'a Job) -> Result<&'a Artifact, ApiError> {
     let Some(artifact) = job
         .artifact
         .as_ref()
@@ -69,13 +127,10 @@ pub(crate) async fn download_job(
             ),
         ));
     };
-    let is_kept = edge.keeps_files_of(job);
-    if !is_kept || edge.parts.store.head(&artifact.object.key).await?.is_none() {
+    if !edge.keeps_files_of(job) {
         return Err(output_expired(job));
     }
-    let details = edge.details(job).await.whole()?;
-    let link = edge.link(job, artifact, FilePart::Output, &details).await?;
-    form.respond(link)
+    Ok(artifact)
 }
 
 /// How a download route returns its signed URL.

@@ -17,7 +17,7 @@ use crate::store::{self, ObjectStore, StoreError, keys};
 
 /// Purge a finished render.
 ///
-/// Deletes its composition, output, thumbnail, working files and downloads, and the cached segments and speech that it wrote or used.
+/// Deletes its composition, output, thumbnail, subtitle file, working files and downloads, and the cached segments and speech that it wrote or used.
 /// The render record remains. Idempotent.
 #[utoipa::path(
     post,

@@ -12,7 +12,8 @@ use futures::{StreamExt as _, TryFutureExt as _, TryStreamExt as _};
 use super::{Shared, goes_on};
 use crate::failure;
 use crate::plan::RequestObject;
-use crate::store::{ByteStream, ObjectAbout, StoreError, moving_file, read_verified};
+use crate::store::{ByteStream, ObjectAbout, StoreError, keys, moving_file, read_verified};
+use crate::timeline::subtitle_file;
 
 /// A bucket that renders may be delivered to.
 pub trait Bucket: Send + Sync + 'static {
@@ -37,7 +38,7 @@ pub trait Bucket: Send + Sync + 'static {
     }
 }
 
-/// Copies `artifact` of `render` to the destination of `request`.
+/// Copies `artifact` of `render`, with its subtitle file, to the destination of `request`.
 pub(super) async fn deliver(
     shared: &Shared,
     render: JobId,
@@ -59,19 +60,60 @@ pub(super) async fn deliver(
         let message = format!("bucket `{name}` is not configured on this node");
         return Err(failure::passing("storage_unavailable", message, None));
     };
-    let size = artifact.object.size;
+    let target = Target {
+        name,
+        bucket: &**bucket,
+    };
+    // The captions go first, so that they exist when the output triggers a bucket notification.
+    if let Some(captions) = keys::captions_of(&artifact.object) {
+        let about = ObjectAbout {
+            content_type: subtitle_file::SRT_TYPE.to_owned(),
+            filename: Some(subtitle_file::name_beside(&artifact.filename, "srt")),
+        };
+        let key = subtitle_file::name_beside(key, "srt");
+        copy(shared, &captions, &about, target, &key, scratch, progress).await?;
+    }
     let about = ObjectAbout {
         content_type: artifact.content_type.clone(),
         filename: Some(artifact.filename.clone()),
     };
+    copy(
+        shared,
+        &artifact.object,
+        &about,
+        target,
+        key,
+        scratch,
+        progress,
+    )
+    .await
+}
+
+/// A bucket with its configured name.
+#[derive(Clone, Copy)]
+struct Target<'a> {
+    name: &'a str,
+    bucket: &'a dyn Bucket,
+}
+
+async fn copy(
+    shared: &Shared,
+    object: &ObjectRef,
+    about: &ObjectAbout,
+    Target { name, bucket }: Target<'_>,
+    key: &str,
+    scratch: &Path,
+    progress: &Arc<AtomicU64>,
+) -> Result<(), Failure> {
+    let size = object.size;
     let read_failure = Arc::new(OnceLock::new());
     let failed = Arc::clone(&read_failure);
-    let bytes = read_verified(Arc::clone(&shared.store), artifact.object.clone())
+    let bytes = read_verified(Arc::clone(&shared.store), object.clone())
         .try_flatten_stream()
         .inspect_err(move |error| {
             failed.get_or_init(|| failure::of_store(error));
         });
-    if let Some(putting) = bucket.put_stream(key, &artifact.object, bytes.fuse().boxed(), &about) {
+    if let Some(putting) = bucket.put_stream(key, object, bytes.fuse().boxed(), about) {
         let put = moving_file(size, goes_on(progress), putting).await;
         return put.map_err(|error| {
             read_failure
@@ -80,10 +122,10 @@ pub(super) async fn deliver(
                 .unwrap_or_else(|| refused(name, &error))
         });
     }
-    let bringing = shared.store.local_file(&artifact.object, scratch);
+    let bringing = shared.store.local_file(object, scratch);
     let file = moving_file(size, goes_on(progress), bringing).await;
     let file = file.map_err(|error| failure::of_store(&error))?;
-    let put = moving_file(size, goes_on(progress), bucket.put(key, &file, &about)).await;
+    let put = moving_file(size, goes_on(progress), bucket.put(key, &file, about)).await;
     put.map_err(|error| refused(name, &error))
 }
 

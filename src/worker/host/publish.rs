@@ -21,6 +21,7 @@ use crate::plan::{self, Findings, Plan};
 use crate::scratch::RunDirs;
 use crate::store::{ObjectAbout, keys};
 use crate::telemetry::metrics;
+use crate::timeline::subtitle_file;
 
 /// Longest that joining can have taken: beyond this it is not the truth.
 const LONGEST_JOIN: u64 = 24 * 3600 * 1000;
@@ -338,10 +339,15 @@ impl Output<'_> {
         };
         let taken = self.take(file).await?;
         let (width, height) = plan.output_size();
+        let key = match subtitle_file::srt(&plan.timeline) {
+            Some(srt) => {
+                let captions = self.captions(srt, &filename).await?;
+                keys::output_with_captions(&captions, container.name)
+            }
+            None => self.key(container.name),
+        };
         Ok(Artifact {
-            object: self
-                .put(self.key(container.name), &taken, Some(&about))
-                .await?,
+            object: self.put(key, &taken, Some(&about)).await?,
             filename,
             content_type: about.content_type,
             width,
@@ -351,6 +357,17 @@ impl Output<'_> {
             thumbnail: None,
             join_millis: join_millis.min(LONGEST_JOIN),
         })
+    }
+
+    async fn captions(&self, srt: String, output_name: &str) -> Result<ObjectRef, Failure> {
+        let about = ObjectAbout {
+            content_type: subtitle_file::SRT_TYPE.to_owned(),
+            filename: Some(subtitle_file::name_beside(output_name, "srt")),
+        };
+        let file = self.dirs.own.join("captions.srt");
+        let written = tokio::fs::write(&file, srt).await;
+        written.map_err(|error| failure::of_io(&error))?;
+        self.put(self.key("srt"), &file, Some(&about)).await
     }
 
     async fn thumbnail(&self, file: &Path) -> Result<ObjectRef, Failure> {

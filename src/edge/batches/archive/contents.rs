@@ -1,4 +1,4 @@
-//! The files of a batch's archive: the manifest, then the output of each completed row.
+//! The files of a batch's archive: the manifest, then the output and subtitle file of each completed row.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -17,6 +17,7 @@ use crate::batches::{CONCURRENT_ROWS, object};
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
 use crate::renders::expired;
+use crate::store::keys;
 use crate::template::{FileName, number_duplicates};
 
 /// The longest file name on common file systems.
@@ -24,7 +25,7 @@ const MAX_NAME_BYTES: usize = 255;
 /// Characters that Windows forbids in a file name. In a ZIP archive, a colon also ends a drive name.
 const FORBIDDEN: [char; 9] = ['/', '\\', ':', '*', '?', '"', '<', '>', '|'];
 
-/// The output of a completed row.
+/// The output of a completed row, or its subtitle file.
 struct Output {
     job: Arc<Job>,
     object: ObjectRef,
@@ -43,6 +44,18 @@ impl Output {
         let name = portable_name(id, artifact, index, rows);
         let object = artifact.object.clone();
         Ok(Some(Self { job, object, name }))
+    }
+
+    /// Its subtitle file, with the same stem.
+    fn captions(&self) -> Option<Self> {
+        Some(Self {
+            job: Arc::clone(&self.job),
+            object: keys::captions_of(&self.object)?,
+            name: FileName {
+                extension: "srt".to_owned(),
+                ..self.name.clone()
+            },
+        })
     }
 
     fn file_name(&self) -> String {
@@ -103,12 +116,25 @@ fn portable_name(id: JobId, artifact: &Artifact, index: u32, rows: u32) -> FileN
     }
 }
 
+/// The files with distinct names.
+fn numbered(mut files: BTreeMap<usize, Output>) -> BTreeMap<usize, Output> {
+    let names = Vec::from_iter(files.values().map(|file| file.name.clone()));
+    for (index, stem) in number_duplicates(&names) {
+        if let Some(file) = files.get_mut(&index) {
+            file.name.stem = stem;
+        }
+    }
+    files
+}
+
 /// The contents of an archive. They are fixed before its first byte, so that the manifest matches the files.
 pub(super) struct Contents {
     edge: Edge,
     batch: Arc<RenderBatch>,
     /// By row index.
     outputs: BTreeMap<usize, Output>,
+    /// Their subtitle files.
+    captions: BTreeMap<usize, Output>,
 }
 
 impl Contents {
@@ -143,17 +169,21 @@ impl Contents {
             }
         }
         // Names that differed in the batch can be equal once they are portable.
-        let names = Vec::from_iter(outputs.values().map(|output| output.name.clone()));
-        let number = move || number_duplicates(&names);
-        for (index, stem) in edge.reads.run(&batch.new.workspace, number).await? {
-            if let Some(output) = outputs.get_mut(&index) {
-                output.name.stem = stem;
-            }
-        }
+        let number = move || {
+            let outputs = numbered(outputs);
+            let captions = outputs
+                .iter()
+                .filter_map(|(index, output)| Some((*index, output.captions()?)));
+            // Outputs in different formats can share a stem.
+            let captions = numbered(captions.collect());
+            (outputs, captions)
+        };
+        let (outputs, captions) = edge.reads.run(&batch.new.workspace, number).await?;
         Ok(Self {
             edge: edge.clone(),
             batch: Arc::clone(batch),
             outputs,
+            captions,
         })
     }
 
@@ -178,7 +208,11 @@ impl Contents {
             modified: batch.finished_at.unwrap_or(batch.created_at),
         };
         let outputs = (0..batch.new.rows as usize)
-            .filter_map(move |index| Some(contents.outputs.get(&index)?.entry(&contents.edge)));
+            .flat_map(move |index| {
+                [&contents.outputs, &contents.captions]
+                    .map(|files| Some(files.get(&index)?.entry(&contents.edge)))
+            })
+            .flatten();
         Ok(stream::iter(std::iter::once(manifest).chain(outputs)).boxed())
     }
 

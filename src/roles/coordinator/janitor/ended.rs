@@ -143,7 +143,7 @@ impl Files {
             match self {
                 Self::Working => remove_working_files(store, job).await,
                 Self::Finished => {
-                    let outputs: Vec<_> = artifact_keys(job).cloned().collect();
+                    let outputs: Vec<_> = artifact_keys(job).collect();
                     store.delete_all(&outputs).await
                 }
             }
@@ -155,8 +155,8 @@ impl Files {
 /// Removes what the attempts of an ended render left, without the request, the markers and what its
 /// record names: files of joins whose report came too late go too.
 async fn remove_working_files(store: &dyn ObjectStore, job: &Job) -> Result<(), StoreError> {
-    let named: BTreeSet<&ObjectKey> = artifact_keys(job)
-        .chain(job.findings.iter().map(|object| &object.key))
+    let named: BTreeSet<ObjectKey> = artifact_keys(job)
+        .chain(job.findings.iter().map(|object| object.key.clone()))
         .collect();
     let objects = store.list(&keys::job_prefix(job.id)).await?;
     let working: Vec<_> = objects
@@ -169,12 +169,15 @@ async fn remove_working_files(store: &dyn ObjectStore, job: &Job) -> Result<(), 
 }
 
 /// An ended render's artifact never changes.
-fn artifact_keys(job: &Job) -> impl Iterator<Item = &ObjectKey> {
-    let objects = job
-        .artifact
-        .iter()
-        .flat_map(|artifact| std::iter::once(&artifact.object).chain(&artifact.thumbnail));
-    objects.map(|object| &object.key)
+fn artifact_keys(job: &Job) -> impl Iterator<Item = ObjectKey> {
+    let objects = job.artifact.iter().flat_map(|artifact| {
+        [
+            Some(artifact.object.clone()),
+            artifact.thumbnail.clone(),
+            keys::captions_of(&artifact.object),
+        ]
+    });
+    objects.flatten().map(|object| object.key)
 }
 
 #[cfg(test)]
@@ -226,6 +229,36 @@ mod tests {
         remove_working_files(&store, &job).await.unwrap();
         assert_eq!(store.head(&transcript).await.unwrap(), Some(2));
         assert_eq!(store.head(&audio).await.unwrap(), None);
+    }
+
+    #[tokio::test]
+    async fn captions_expire_with_their_output() {
+        let directory = tempfile::tempdir().unwrap();
+        let store = LocalStore::open(directory.path()).unwrap();
+        let mut state = State::default();
+        let id = JobId(1);
+        ended(&mut state, id, DAY);
+        let key = keys::attempt(id, TaskKind::Join, Epoch(1), "srt");
+        let captions = store.put(key, "x".into()).await.unwrap();
+        let key = keys::output_with_captions(&captions, "wav");
+        let mut job = Job::clone(&state.jobs[&id]);
+        job.artifact = Some(Artifact {
+            object: store.put(key, "y".into()).await.unwrap(),
+            filename: String::new(),
+            content_type: String::new(),
+            width: 0,
+            height: 0,
+            frames: 1,
+            rate: FrameRate::new(30, 1).unwrap(),
+            thumbnail: None,
+            join_millis: 0,
+        });
+        state.jobs.insert(id, job.into());
+        let sweep = Sweep::new("retention");
+        for (files, remaining) in [(Files::Working, 2), (Files::Finished, 0)] {
+            files.remove(&sweep, &store, &state, vec![id]).await;
+            assert_eq!(store.list(keys::JOBS).await.unwrap().len(), remaining);
+        }
     }
 
     #[tokio::test(start_paused = true)]
