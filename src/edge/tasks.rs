@@ -202,7 +202,7 @@ impl RenderBody {
     params(
         ("limit" = Option<usize>, Query, minimum = 1, maximum = 100, description = "Page size; default 20"),
         ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
-        ("status" = Option<String>, Query, description = "Only tasks with this status"),
+        ("status" = Option<String>, Query, description = "Only tasks with this status; `ingesting` is accepted and matches none"),
         ("type" = Option<String>, Query, description = "Only tasks of this type: `transcribe` or `speak`"),
     ),
     responses(
@@ -216,12 +216,18 @@ pub(crate) async fn list(
 ) -> Result<Response, ApiError> {
     let params = params.only(&["limit", "cursor", "status", "type"])?;
     let listing = Listing::new(edge, client, "tasks", params, &["status", "type"])?;
-    let status = listing.params.choice("status", &status::NAMES)?;
+    // A status of the hosted API that no task has here.
+    let is_ingesting = listing.params.text("status") == Some("ingesting");
+    let status = if is_ingesting {
+        None
+    } else {
+        listing.params.choice("status", &status::NAMES)?
+    };
     let wanted = listing
         .params
         .choice("type", &TYPES.map(|name| (name, name)))?;
     let is_wanted = move |class: JobClass| match class {
-        JobClass::Task(own) => wanted.is_none_or(|wanted| wanted == own.as_str()),
+        JobClass::Task(own) => !is_ingesting && wanted.is_none_or(|wanted| wanted == own.as_str()),
         JobClass::Render | JobClass::Transfer => false,
     };
     listing
