@@ -253,17 +253,26 @@ impl Backend for Local {
             "output_path must end in .{format}"
         );
         std::fs::create_dir_all(file.parent().unwrap_or(&self.root))?;
-        let uploaded_now = self
-            .urls
-            .lock()
-            .await
-            .keys()
-            .any(|version| render::is_same_file(&version.file, &file));
-        let input = (uploaded_now || self.is_input(&file).await?).then(|| file.clone());
-        render::check_place(&file, input.as_slice())?;
-        render::save(&self.api, &output["url"], &file, true)
-            .await
-            .with_context(|| format!("failed to save `{path}`"))?;
+        let mut downloads = vec![(&output["url"], file.clone())];
+        if output["captions_url"].is_string() {
+            let subtitles = self.resolve(&Path::new(path).with_extension("srt"))?;
+            downloads.push((&output["captions_url"], subtitles));
+        }
+        for (_, target) in &downloads {
+            let uploaded_now = self
+                .urls
+                .lock()
+                .await
+                .keys()
+                .any(|version| render::is_same_file(&version.file, target));
+            let input = (uploaded_now || self.is_input(target).await?).then(|| target.clone());
+            render::check_place(target, input.as_slice())?;
+        }
+        for (url, target) in downloads {
+            render::save(&self.api, url, &target, true)
+                .await
+                .with_context(|| format!("failed to save `{path}`"))?;
+        }
         Ok(file.display().to_string())
     }
 }

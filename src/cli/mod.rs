@@ -18,6 +18,7 @@ macro_rules! errln {
 mod admin_api;
 mod api;
 mod batch;
+mod captions;
 mod cluster;
 mod doctor;
 mod fonts;
@@ -95,6 +96,9 @@ enum Command {
         /// stdout.
         #[arg(short, long)]
         output: PathBuf,
+        /// Render only this range of seconds, such as `60-66`, or `60-` up to the end. Overrides the composition's `window`.
+        #[arg(long, value_name = "FROM-TO", value_parser = render::parse_window)]
+        window: Option<render::Window>,
         /// Print the finished render as JSON instead of a progress bar.
         #[arg(long)]
         json: bool,
@@ -266,10 +270,11 @@ pub fn run_with_commit(commit: Option<&str>) -> ExitCode {
         Command::Render {
             file,
             output,
+            window,
             json,
             flags,
             values,
-        } => report(render::run(&file, &output, json, &flags, &values)),
+        } => report(render::run(&file, &output, window, json, &flags, &values)),
         Command::New(call) => report(new::run(&call)),
         Command::Mcp(call) => report(mcp::run(&call)),
         Command::Batch(call) => report(batch::run(&call)),

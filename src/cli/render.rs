@@ -13,13 +13,46 @@ use framelane_model::template::Missing;
 use serde_json::Value;
 
 use super::api::{Api, ApiError, ApiFlags, describe};
+use super::captions;
 use super::progress::{self, RenderProgress};
 use super::values::{ValueFlags, add_warnings, blame};
+use crate::composition::Json;
 use crate::output::Container;
+
+/// The seconds of `--window`.
+#[derive(Debug, Clone, Copy, serde::Serialize)]
+pub(super) struct Window {
+    from: f64,
+    to: Option<f64>,
+}
+
+pub(super) fn parse_window(text: &str) -> Result<Window, &'static str> {
+    const EXPECTED: &str = "expected seconds as FROM-TO or FROM-, such as 60-66";
+    let seconds = |text: &str| {
+        let number = text.parse::<f64>().ok();
+        number.filter(|number| number.is_finite()).ok_or(EXPECTED)
+    };
+    let (from, to) = text.split_once('-').ok_or(EXPECTED)?;
+    Ok(Window {
+        from: seconds(from)?,
+        to: (!to.is_empty()).then(|| seconds(to)).transpose()?,
+    })
+}
+
+fn with_window(body: Vec<u8>, window: Option<Window>) -> anyhow::Result<Vec<u8>> {
+    // The server reports malformed JSON.
+    let request = window.and_then(|_| Json::parse(&body).ok());
+    let Some(Value::Object(mut composition)) = request.map(Json::into_value) else {
+        return Ok(body);
+    };
+    composition.insert("window".to_owned(), serde_json::to_value(window)?);
+    Ok(serde_json::to_vec(&composition)?)
+}
 
 pub(super) fn run(
     file: &Path,
     output: &Path,
+    window: Option<Window>,
     json: bool,
     flags: &ApiFlags,
     values: &ValueFlags,
@@ -31,13 +64,21 @@ pub(super) fn run(
     let outcome = values
         .load(file, Missing::Reject)
         .and_then(|(body, expanded)| {
-            let body = with_format(body, output)?;
-            check_place(output, &super::local_files::inputs(file, &body, values))?;
+            let body = with_format(with_window(body, window)?, output)?;
+            let inputs = super::local_files::inputs(file, &body, values);
+            check_place(output, &inputs)?;
+            let subtitles = captions::path_beside(output);
+            if let Some(subtitles) = &subtitles
+                && captions::are_requested(&serde_json::from_slice(&body).unwrap_or_default())
+            {
+                check_place(subtitles, &inputs)?;
+            }
             let speech = serde_json::from_slice::<Value>(&body)
                 .map_or(SpeechUse::ALL, |request| SpeechUse::of(&request));
             let outcome = flags.run(speech, async |api| {
                 let body = super::local_files::upload(api, file, body, json).await?;
                 let mut render = render_to(api, body, output, json).await?;
+                captions::save(api, &render["output"], subtitles.as_deref()).await?;
                 add_warnings(&mut render, expanded.as_ref());
                 report(&render, output, json);
                 Ok(ExitCode::SUCCESS)
@@ -77,7 +118,7 @@ pub(super) fn check_place(output: &Path, inputs: &[PathBuf]) -> anyhow::Result<(
     Ok(())
 }
 
-fn is_stdout(output: &Path) -> bool {
+pub(super) fn is_stdout(output: &Path) -> bool {
     output.as_os_str() == "-"
 }
 
@@ -226,6 +267,22 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn the_window_flag_replaces_the_field() {
+        for (flag, expected) in [
+            ("60-66.5", json!({"from": 60.0, "to": 66.5})),
+            ("60-", json!({"from": 60.0, "to": null})),
+        ] {
+            let body = br#"{"window": {"to": 1}}"#.to_vec();
+            let body = with_window(body, parse_window(flag).ok()).unwrap();
+            let request: Value = serde_json::from_slice(&body).unwrap();
+            assert_eq!(request["window"], expected);
+        }
+        for flag in ["60", "-6", "1:00-1:06", "nan-2", "1-inf"] {
+            assert!(parse_window(flag).is_err(), "{flag}");
+        }
+    }
 
     #[test]
     fn the_files_name_and_the_format_agree() {

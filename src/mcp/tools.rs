@@ -16,7 +16,7 @@ use crate::{ApiError, Backend, Call, arguments, manual, previews, text};
 const WAIT_SECONDS: u32 = 25;
 /// Rows that the result of a batch lists, failed ones first.
 const LISTED_ROWS: usize = 20;
-const STATE: [&str; 6] = ["id", "status", "progress", "rows", "warnings", "error"];
+pub(crate) const STATE: [&str; 6] = ["id", "status", "progress", "rows", "warnings", "error"];
 
 pub(crate) async fn run<B: Backend>(
     api: &B,
@@ -300,7 +300,15 @@ async fn summary(api: &impl Backend, state: &Value, file: Option<&str>) -> anyho
     if output.is_object() {
         result["output"] = pick(
             output,
-            &["url", "format", "duration", "width", "height", "size_bytes"],
+            &[
+                "url",
+                "captions_url",
+                "format",
+                "duration",
+                "width",
+                "height",
+                "size_bytes",
+            ],
         );
         if let Some(file) = file {
             result["output"]["path"] = api.save(output, file).await?.into();
@@ -357,7 +365,7 @@ pub(crate) fn take(object: &mut Value, name: &str) -> Value {
         .unwrap_or_default()
 }
 
-fn pick(object: &Value, names: &[&str]) -> Value {
+pub(crate) fn pick(object: &Value, names: &[&str]) -> Value {
     names
         .iter()
         .filter(|name| !object[name].is_null())

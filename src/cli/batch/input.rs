@@ -45,6 +45,27 @@ pub(super) struct Output {
 }
 
 impl Input {
+    /// The name of each row's subtitle file. Empty if the template requests none.
+    pub(super) fn caption_names(&self) -> Vec<String> {
+        if !crate::cli::captions::are_requested(&self.request) {
+            return Vec::new();
+        }
+        let names = Vec::from_iter(self.outputs.iter().enumerate().map(|(row, output)| {
+            let (stem, _) = output.name.rsplit_once('.').unwrap_or_default();
+            FileName {
+                row,
+                stem: stem.to_owned(),
+                extension: "srt".to_owned(),
+            }
+        }));
+        // Outputs in different formats can share a stem.
+        let stems = number_duplicates(&names);
+        names
+            .iter()
+            .map(|name| format!("{}.srt", stems.get(&name.row).unwrap_or(&name.stem)))
+            .collect()
+    }
+
     pub(super) fn read(call: &BatchCall) -> anyhow::Result<Self> {
         let request = Json::parse(&crate::cli::read(&call.template)?);
         let mut request = request

@@ -13,7 +13,7 @@ use super::input::Input;
 use super::uploads::upload;
 use super::{BatchCall, MANIFEST};
 use crate::cli::api::{Api, ApiError, describe};
-use crate::cli::{progress, render};
+use crate::cli::{captions, progress, render};
 
 /// One line of JSON for each downloaded file, which a rerun skips, and for each failed render.
 const JOURNAL: &str = ".finished.jsonl";
@@ -23,6 +23,8 @@ pub(super) struct Run<'a> {
     input: &'a Input,
     directory: PathBuf,
     journal: File,
+    /// See [`Input::caption_names`].
+    caption_names: Vec<String>,
     pub(super) results: BTreeMap<usize, Value>,
     /// The keys of the rows that failed in earlier runs.
     failed_before: BTreeSet<String>,
@@ -37,6 +39,8 @@ impl<'a> Run<'a> {
         call: &BatchCall,
     ) -> anyhow::Result<Self> {
         let names = input.outputs.iter().map(|output| output.name.clone());
+        let caption_names = input.caption_names();
+        let names = names.chain(caption_names.clone());
         input.create_directory(call, &directory, names.chain([MANIFEST.to_owned()]))?;
         let path = directory.join(JOURNAL);
         let mut journal = File::options()
@@ -67,13 +71,17 @@ impl<'a> Run<'a> {
                     entries.remove(&output.name)?,
                     directory.join(&output.name).metadata().ok()?.len(),
                 );
-                (entry["key"] == output.key && entry["size"] == size).then_some((index, entry))
+                let lacks_captions = entry["has_captions"] == true
+                    && !directory.join(caption_names.get(index)?).is_file();
+                (entry["key"] == output.key && entry["size"] == size && !lacks_captions)
+                    .then_some((index, entry))
             });
         let results = finished.collect();
         Ok(Self {
             input,
             directory,
             journal,
+            caption_names,
             results,
             failed_before,
             warned: BTreeSet::new(),
@@ -210,7 +218,15 @@ impl<'a> Run<'a> {
             json!({"id": render["id"], "status": row["status"], "warnings": warnings.join("; ")});
         if row["status"] == "completed" {
             let file = self.directory.join(&output.name);
-            if let Err(error) = render::save(api, &render["output"]["url"], &file, true).await {
+            let subtitles = self
+                .caption_names
+                .get(index)
+                .map(|name| self.directory.join(name));
+            let download = async {
+                render::save(api, &render["output"]["url"], &file, true).await?;
+                captions::save(api, &render["output"], subtitles.as_deref()).await
+            };
+            if let Err(error) = download.await {
                 let message = format!("failed to download `{}`: {error:#}", file.display());
                 lines.push(format!("failed: {message}"));
                 result["status"] = "failed".into();
@@ -218,6 +234,7 @@ impl<'a> Run<'a> {
                 self.results.insert(index, result);
                 return Ok(lines);
             }
+            result["has_captions"] = render["output"]["captions_url"].is_string().into();
             (result["file"], result["key"]) = (json!(output.name), json!(output.key));
             (result["size"], result["sha256"]) = (
                 json!(render["output"]["size_bytes"]),
