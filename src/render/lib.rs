@@ -96,6 +96,23 @@ pub struct Part {
     pub pivot: (f64, f64),
     /// How far above that its character ends, and how far below it the baseline lies.
     pub reach: (f64, f64),
+    /// The unit that it moves with in each of the layer's splits.
+    #[doc(hidden)]
+    pub split_units: [Option<PartUnit>; framelane_model::scene::TextSplit::MAX],
+}
+
+/// The character, word or line that a part moves with.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub struct PartUnit {
+    /// Its index in its split.
+    index: usize,
+    /// As [`Part::pivot`].
+    pivot: (f64, f64),
+    /// As [`Part::reach`].
+    reach: (f64, f64),
+    /// What a slide is clipped to. It contains all of the unit's ink.
+    resting_box: Rect,
 }
 
 impl Picture {

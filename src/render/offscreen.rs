@@ -12,7 +12,7 @@ use super::geometry::{Placement, Quad, drawn_region, place};
 use super::pixels::premultiplied;
 use super::{Part, Picture, PixelRect};
 use framelane_model::composition::Rgba;
-use framelane_model::scene::{Camera, Content, Decoration, Homography, Layer, Rect};
+use framelane_model::scene::{Camera, Content, Decoration, Homography, Layer, Rect, TextSplit};
 
 /// Most pixels along a side of such a picture.
 const LONGEST: f64 = 8192.0;
@@ -65,7 +65,7 @@ pub fn stages(layer: &Layer, picture: &Picture) -> Option<(Vec<Offscreen>, Place
         finished: Vec::new(),
     };
     if !picture.parts.is_empty() {
-        bench.gather(&picture.parts, &layer.units)?;
+        bench.gather(&picture.parts, &layer.units, &layer.splits)?;
     }
     if !layer.passes.is_empty() {
         // As large as it is seen, and no larger: a look does not depend on the source's resolution.
@@ -101,6 +101,7 @@ fn bare(layer: &Layer) -> Layer {
         passes: Vec::new(),
         earlier: Vec::new(),
         units: Vec::new(),
+        splits: Vec::new(),
         marks: Vec::new(),
         decoration: None,
         graphic: None,
@@ -119,23 +120,37 @@ struct Bench {
 }
 
 impl Bench {
-    /// Puts the parts of a picture together, each where its character is. `None`: nothing of them is seen.
-    fn gather(&mut self, parts: &[Part], units: &[UnitPose]) -> Option<()> {
+    /// Puts the parts of a picture together, each where its character, word and line are. `None`: nothing of them is seen.
+    fn gather(&mut self, parts: &[Part], units: &[UnitPose], splits: &[TextSplit]) -> Option<()> {
         let opacities = units.iter().map(|pose| pose.opacity);
         #[expect(clippy::cast_precision_loss, reason = "characters of a text")]
         let mean = opacities.sum::<f64>() / units.len().max(1) as f64;
-        let placed = parts.iter().map(|part| match part.unit {
-            Some(unit) => {
-                let pose = units.get(unit).copied().unwrap_or(UnitPose::REST);
-                (part, moved(&pose, part, self.layer.size), pose.opacity)
+        let visibilities: Vec<_> = splits.iter().map(TextSplit::visibility).collect();
+        let box_size = self.layer.size;
+        let placed = parts.iter().filter_map(|part| {
+            let (mut map, drawn) = clipped(part, splits)?;
+            let mut opacity = mean;
+            if let Some(unit) = part.unit {
+                let pose = units.get(unit).unwrap_or(&UnitPose::REST);
+                map = map.then(&moved(pose, part.pivot, part.reach, box_size));
+                opacity = pose.opacity;
             }
-            None => (part, Homography::IDENTITY, mean),
-        });
-        let is_seen = |(part, map, opacity): &(&Part, Homography, f64)| {
+            for ((split, unit), visibility) in
+                splits.iter().zip(&part.split_units).zip(&visibilities)
+            {
+                let Some(unit) = unit else {
+                    opacity *= visibility;
+                    continue;
+                };
+                let pose = split.poses.get(unit.index)?;
+                map = map.then(&moved(pose, unit.pivot, unit.reach, box_size));
+                opacity *= pose.opacity;
+            }
             let is_before = |corner: &(f64, f64)| map.weight(*corner) > 0.0;
-            *opacity > 0.0 && corners(&part.area).iter().all(is_before)
-        };
-        let mut placed: Vec<_> = placed.filter(is_seen).collect();
+            let is_seen = opacity > 0.0 && corners(&drawn).iter().all(is_before);
+            is_seen.then_some((part, map, drawn, opacity))
+        });
+        let mut placed: Vec<_> = placed.collect();
         if units.iter().any(|pose| pose.spread != (1.0, 1.0)) {
             // What comes from the middle lies above what is already farther away.
             let middle = (self.layer.size.0 / 2.0, self.layer.size.1 / 2.0);
@@ -147,14 +162,14 @@ impl Bench {
         }
         let corners = placed
             .iter()
-            .flat_map(|(part, map, _)| corners(&part.area).map(|corner| map.apply(corner)));
+            .flat_map(|(_, map, drawn, _)| corners(drawn).map(|corner| map.apply(corner)));
         let edges = corners.fold(None, |edges: Option<[f64; 4]>, (x, y)| {
             let [left, top, right, bottom] = edges.unwrap_or([x, y, x, y]);
             Some([left.min(x), top.min(y), right.max(x), bottom.max(y)])
         });
         let (region, size) = aligned(&self.layer, edges?);
         let into = into_region(region, size);
-        let instances = placed.iter().filter_map(|(part, map, opacity)| {
+        let instances = placed.iter().filter_map(|(part, map, drawn, opacity)| {
             let (width, height) = (f64::from(self.texels.0), f64::from(self.texels.1));
             let texels = part.texels;
             let quad = Quad {
@@ -166,7 +181,7 @@ impl Bench {
                     height: f64::from(texels.height) / height,
                 },
                 area: part.area,
-                drawn: part.area,
+                drawn: *drawn,
             };
             Some(Instance {
                 placement: quad.place(self.texels)?,
@@ -276,20 +291,49 @@ fn corners(area: &Rect) -> [(f64, f64); 4] {
     [(x, y), (right, y), (x, bottom), (right, bottom)]
 }
 
-/// Within a box of `size`: scaled, turned and tilted about a point of its character, then shifted.
-fn moved(pose: &UnitPose, part: &Part, size: (f64, f64)) -> Homography {
+/// The translation of a part by clipped slides, and what they leave of its area. `None`: nothing. They precede all poses,
+/// which therefore move a unit together with its resting box.
+fn clipped(part: &Part, splits: &[TextSplit]) -> Option<(Homography, Rect)> {
+    let mut map = Homography::IDENTITY;
+    let mut drawn = part.area;
+    for (split, unit) in splits.iter().zip(&part.split_units) {
+        if let Some(unit) = unit
+            && let Some(slide) = split.slides.get(unit.index)
+            && *slide != (0.0, 0.0)
+        {
+            let clip = unit.resting_box;
+            map.e += slide.0 * clip.width;
+            map.f += slide.1 * clip.height;
+            let x = drawn.x.max(clip.x - map.e);
+            let y = drawn.y.max(clip.y - map.f);
+            let right = (drawn.x + drawn.width).min(clip.x + clip.width - map.e);
+            let bottom = (drawn.y + drawn.height).min(clip.y + clip.height - map.f);
+            drawn = Rect {
+                x,
+                y,
+                width: right - x,
+                height: bottom - y,
+            };
+        }
+    }
+    (drawn.width > 0.0 && drawn.height > 0.0).then_some((map, drawn))
+}
+
+/// Within a box of `size`: scaled, turned and tilted about a point of a unit, then shifted. `middle` and `reach` are as
+/// [`Part::pivot`] and [`Part::reach`].
+fn moved(pose: &UnitPose, middle: (f64, f64), reach: (f64, f64), size: (f64, f64)) -> Homography {
     let pivot = match pose.pivot {
-        Pivot::Middle => part.pivot,
-        Pivot::Top => (part.pivot.0, part.pivot.1 - part.reach.0),
-        Pivot::Baseline => (part.pivot.0, part.pivot.1 + part.reach.1),
+        Pivot::Middle => middle,
+        Pivot::Top => (middle.0, middle.1 - reach.0),
+        Pivot::Baseline => (middle.0, middle.1 + reach.1),
     };
     let (sin, cos) = libm::sincos(pose.turn.to_radians());
     let (a, b) = (cos * pose.scale.0, sin * pose.scale.0);
     let (c, d) = (-sin * pose.scale.1, cos * pose.scale.1);
     let apart = |pivot: f64, length: f64, spread: f64| (pivot - length / 2.0) * (spread - 1.0);
     let shift = (
-        pose.shift.0 + apart(part.pivot.0, size.0, pose.spread.0),
-        pose.shift.1 + apart(part.pivot.1, size.1, pose.spread.1),
+        pose.shift.0 + apart(middle.0, size.0, pose.spread.0),
+        pose.shift.1 + apart(middle.1, size.1, pose.spread.1),
     );
     if pose.tilt == (0.0, 0.0) {
         return Homography {

@@ -244,6 +244,7 @@ impl Stage {
                 fraction,
                 window,
                 units: &layer.units,
+                splits: &layer.splits,
                 light: layer.light,
                 marks: &layer.marks,
             };
@@ -318,7 +319,9 @@ fn text_id(text: Digest, layer: &Layer, fraction: (f64, f64), window: Rect) -> u
     let marks: Vec<_> = marks.collect();
     let numbers = numbers.map(f64::to_bits);
     // Characters that only lie elsewhere are drawn once.
-    let units = layer.units.iter().map(|pose| {
+    let split_poses = layer.splits.iter().flat_map(|split| &split.poses);
+    let mut poses = layer.units.iter().chain(split_poses);
+    let units = poses.clone().map(|pose| {
         let slices = pose.glitch.map(|glitch| {
             let slices = glitch.slices.map(|(from, to, shift)| [from, to, shift]);
             (
@@ -329,14 +332,22 @@ fn text_id(text: Digest, layer: &Layer, fraction: (f64, f64), window: Rect) -> u
         let is_distorted = pose.is_distorted();
         is_distorted.then(|| ([pose.blur, pose.smear].map(f64::to_bits), slices))
     });
-    let distorted = layer.units.iter().any(UnitPose::is_distorted);
+    let distorted = poses.any(UnitPose::is_distorted);
     let units: Vec<_> = units.filter(|_| distorted).collect();
     let light = layer.light.map(f64::to_bits);
+    // These decide which characters form one part.
+    let are_rigid = layer.units.iter().all(|pose| *pose == UnitPose::REST);
+    let splits = layer
+        .splits
+        .iter()
+        .map(|split| (split.scope, &split.starts, are_rigid));
+    let splits: Vec<_> = splits.collect();
     id(&(
         text,
         &layer.text_overrides,
         numbers,
         layer.units.is_empty(),
+        splits,
         units,
         light,
         marks,

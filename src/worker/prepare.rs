@@ -59,6 +59,11 @@ impl TextMeasure for Counted<'_> {
         self.1.advance(1);
         self.0.overshoot(style, width)
     }
+
+    fn characters_by_line(&self, style: &TextStyle, width: f64) -> Vec<Vec<usize>> {
+        self.1.advance(1);
+        self.0.characters_by_line(style, width)
+    }
 }
 
 /// Probes the sources of a composition and resolves it. `limits`: of its length, and of frames times pixels. A preview
@@ -214,6 +219,7 @@ pub(super) fn prepare(tools: &mut Tools, order: PrepareOrder, run: &Run) -> Resu
     let mix = plan.timeline.mix();
     plan.parallel_audio = order.cuts.parallel_audio
         && plan.copied_audio().is_none()
+        && plan.timeline.audio_window().is_none()
         && mix.as_ref().is_some_and(MixPlan::is_long);
     let facts = PlanFacts {
         frames: plan.timeline.frames,

@@ -97,7 +97,7 @@ pub(super) fn preview(
         let number = if order.is_spread {
             middle
         } else {
-            at.frame_at(rate).min(last)
+            at.frame_at(rate).saturating_sub(timeline.first).min(last)
         };
         let (frame, damage) = draw(number)?;
         warnings.extend(damage.warnings(|element| timeline.composition.path_of(element)));
@@ -108,7 +108,8 @@ pub(super) fn preview(
                 digests.add(&frame);
                 digests.hex()
             });
-            let file = image.add(index, &frame, MediaTime::of_frame(FrameIndex(number), rate));
+            let time = MediaTime::of_frame(FrameIndex(timeline.first + number), rate);
+            let file = image.add(index, &frame, time);
             (digests.join(), file)
         });
         run.made(&Made::Preview {
@@ -235,6 +236,7 @@ fn label(
             height: side,
         },
         units: &[],
+        splits: &[],
         light: None,
         marks: &[],
     };

@@ -246,6 +246,7 @@ pub fn font_files(bytes: &[u8]) {
             fraction: (0.0, 0.0),
             window: all,
             units: &[],
+            splits: &[],
             light: None,
             marks: &[],
         },

@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 22;
+pub const VERSION: u32 = 23;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -120,7 +120,7 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                22,
+                23,
                 "a2bbd4b3946ebbc525b667c4facb78d0cf6e07cafaa35c5d7b442a9ad26ead88"
             ),
             "the format has changed: raise VERSION, and keep this digest"

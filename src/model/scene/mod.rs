@@ -6,6 +6,7 @@
 
 mod graphics;
 mod outline;
+mod text_units;
 
 use std::sync::Arc;
 
@@ -21,6 +22,8 @@ use shaders::pose::{Distortion, UnitPose};
 use shaders::programs::frame::MaskShape;
 use shaders::programs::ramp::Wipe;
 use shaders::raster::Pass;
+#[doc(hidden)]
+pub use text_units::TextSplit;
 
 use crate::composition::Rgba;
 
@@ -146,6 +149,9 @@ pub struct Layer {
     pub table: Option<Digest>,
     /// Where each character of a text is on its way, in reading order. None: all are at rest.
     pub units: Vec<UnitPose>,
+    /// A text's clipped characters, its words and its lines, in this order, while they move. `units` is then not empty.
+    #[doc(hidden)]
+    pub splits: Vec<TextSplit>,
     /// Where the middle of a band of light is on a text, from 0 at the left edge of its box to 1 at the right one.
     pub light: Option<f64>,
     /// Words of a text that look different, in order.
@@ -332,6 +338,7 @@ impl Layer {
             earlier: Vec::new(),
             table: None,
             units: Vec::new(),
+            splits: Vec::new(),
             light: None,
             marks: Vec::new(),
             passes: Vec::new(),

@@ -14,10 +14,11 @@ use super::motions::{self, Moving};
 use super::nesting::View;
 use super::offset_path;
 use super::presets;
+use super::text_units;
 use super::{Source, Timeline};
 use crate::composition::time::MediaTime;
 use crate::composition::{Element, ElementKind, Fit, PictureLook, Visual};
-use crate::scene::{Camera, Content, Decoration, Layer, Rect, TextOverrides};
+use crate::scene::{Camera, Content, Decoration, Layer, Rect, TextOverrides, TextSplit};
 
 impl Timeline {
     /// An element's layer at `at`. Outside its span, it holds its first or last frame.
@@ -72,6 +73,7 @@ impl Timeline {
         let drawn = drawn(element, written, visual, size, decoration.as_ref());
         let area = content_area(element, size, natural)?;
         let (mut pose, mut units) = (Pose::REST, Vec::new());
+        let mut splits = Vec::new();
         let resting = placement.within(&group.rest);
         if !visual.motion.is_empty() {
             let [left, top, right, bottom] = placement.bounds(canvas, [0.0, 0.0, size.0, size.1]);
@@ -94,7 +96,10 @@ impl Timeline {
             };
             let at = self.nearest_moment(element, at)?;
             pose = moving.pose(at)?;
-            units = moved_units(written, &moving, at)?;
+            if let Some(written) = written {
+                let boundaries = self.text_boundaries.get(&element.index);
+                (units, splits) = text_units::moved(written, boundaries, &moving, at)?;
+            }
         }
         let mut light = None;
         for coming in self.comings(element, written, canvas) {
@@ -155,7 +160,7 @@ impl Timeline {
             detail.min(layout::MOST_DETAIL * self.composition.render_scale.max(1.0))
         } else {
             // Like text, a shape or an SVG has no resolution of its own.
-            let scale = self.raster_scale(visual, &pose, &units, &group);
+            let scale = self.raster_scale(visual, &pose, &units, &splits, &group);
             layout::detail(sharp, scale, Natural::Lines(lines), drawn) * view.scale
         };
         let text_overrides = self.text_overrides(element, at);
@@ -166,6 +171,7 @@ impl Timeline {
             earlier: self.earlier(element, content, sampled),
             table: table.map(|table| table.digest),
             units,
+            splits,
             light,
             marks: written.map_or_else(Vec::new, |written| {
                 let style = TextOverrides::apply(text_overrides.as_ref(), written.style);
@@ -226,13 +232,16 @@ impl Timeline {
         visual: &Visual,
         pose: &Pose,
         units: &[UnitPose],
+        splits: &[TextSplit],
         group: &Inherited,
     ) -> f64 {
         let largest = |(x, y): (f64, f64)| x.abs().max(y.abs());
-        let characters = units
-            .iter()
-            .map(|unit| largest(unit.scale))
-            .fold(1.0, f64::max);
+        let largest_of = |poses: &[UnitPose]| {
+            let scales = poses.iter().map(|unit| largest(unit.scale));
+            scales.fold(1.0, f64::max)
+        };
+        let of_splits = splits.iter().map(|split| largest_of(&split.poses));
+        let characters = largest_of(units) * of_splits.product::<f64>();
         let peak = motions::peak_scale(&visual.motion, &self.composition.custom_animations);
         let animated =
             keyframes::raster_step(largest(pose.scale) * characters * group.animated_scale);
@@ -373,24 +382,6 @@ pub(super) fn picture(source: &Source, gone: MediaTime) -> Option<Content> {
         source: digest,
         frame: frames.at(moment, (MediaTime::ZERO, length))?,
     })
-}
-
-/// Where each character of a text is. Empty: all are at rest; `None`: none is seen.
-fn moved_units(
-    written: Option<Written<'_>>,
-    moving: &Moving<'_>,
-    at: MediaTime,
-) -> Option<Vec<UnitPose>> {
-    let Some(Written { style, lines, .. }) = written else {
-        return Some(Vec::new());
-    };
-    let em = style.font_size;
-    let poses = moving.units(lines.units, (em, em * style.leading), at);
-    let is_seen = poses.iter().any(|pose| pose.opacity > 0.0);
-    if poses.iter().all(|pose| *pose == UnitPose::REST) {
-        return Some(Vec::new());
-    }
-    is_seen.then_some(poses)
 }
 
 /// The part of a picture that its crops leave, from 0 to 1 on both axes.

@@ -11,6 +11,8 @@ mod cues;
 mod cut_tests;
 mod cuts;
 mod drawn;
+#[cfg(test)]
+mod easing_tests;
 mod evaluate;
 mod flex;
 mod follow;

@@ -10,6 +10,7 @@ use crate::composition::time::MediaTime;
 use crate::composition::{
     CustomAnimation, CustomAnimations, CustomKeyframe, Easing, Motion, MotionScope, Visual,
 };
+use crate::scene::TextSplit;
 
 /// Seconds that a motion takes that says nothing of it, if the element is there for as long.
 const LENGTH: i128 = 1;
@@ -81,7 +82,7 @@ impl Moving<'_> {
         let value = |property: fn(&CustomKeyframe) -> Option<f64>, rest| {
             custom_value(animation, property, progress).unwrap_or(rest)
         };
-        let scale = value(|key| key.scale, 1.0);
+        let scale = value(|key| key.scale, 1.0).max(0.0);
         Some(Pose {
             shift: (
                 value(|key| key.x, 0.0) * self.canvas.0,
@@ -94,15 +95,17 @@ impl Moving<'_> {
         })
     }
 
-    /// The motions of single characters, or the others, each with its seed.
-    fn seeded(&self, by_character: bool) -> impl Iterator<Item = (&Motion, u32)> {
+    /// The motions that act at `scope`, each with its seed.
+    fn seeded(&self, scope: MotionScope) -> impl Iterator<Item = (&Motion, u32)> {
         self.motions
             .iter()
             .enumerate()
             .filter_map(move |(index, motion)| {
-                let moves_units =
-                    motion.scope == MotionScope::Character && motion.kind.unit_pose.is_some();
-                (moves_units == by_character && motion.preset.is_none()).then(|| {
+                let own_scope = match motion.kind.unit_pose {
+                    Some(_) => motion.scope,
+                    None => MotionScope::Element,
+                };
+                (own_scope == scope && motion.preset.is_none()).then(|| {
                     (
                         motion,
                         looks::seed_of(&self.identity, format_args!("m{index}"), motion.kind.name),
@@ -113,7 +116,7 @@ impl Moving<'_> {
 
     /// Where it is at `at`; `None`: it has not come yet, or has left.
     pub(super) fn pose(&self, at: MediaTime) -> Option<Pose> {
-        self.seeded(false)
+        self.seeded(MotionScope::Element)
             .try_fold(Pose::REST, |all, (motion, seed)| {
                 // Validation lets no others through.
                 if let Some(pose) = self.custom(motion, self.times(motion), at) {
@@ -136,7 +139,8 @@ impl Moving<'_> {
                     seconds: course.seconds,
                     seed,
                 };
-                Some(all.and(self.aimed(motion, pose(&self.with_distance(motion, course)))))
+                let pose = pose(&self.with_distance(motion, course)).clamped();
+                Some(all.and(self.aimed(motion, pose)))
             })
     }
 
@@ -176,15 +180,18 @@ impl Moving<'_> {
         pose
     }
 
-    /// Where each of `count` characters is at `at`, in reading order. `em` and `line`: pixels.
+    /// Poses the units of `scope`, whose first characters are `starts`. `em` and `line`: pixels.
     pub(super) fn units(
         &self,
-        count: usize,
+        scope: MotionScope,
+        starts: Vec<usize>,
         (em, line): (f64, f64),
         at: MediaTime,
-    ) -> Vec<UnitPose> {
+    ) -> TextSplit {
+        let count = starts.len();
+        let mut slides = vec![(0.0, 0.0); count];
         let mut poses = vec![UnitPose::REST; count];
-        for (motion, seed) in self.seeded(true) {
+        for (motion, seed) in self.seeded(scope) {
             let Some(pose) = motion.kind.unit_pose else {
                 continue;
             };
@@ -220,6 +227,12 @@ impl Moving<'_> {
                     if motion.kind.hides && is_at_rest(motion, &course) {
                         return UnitPose::REST;
                     }
+                    if motion.clip {
+                        let (x, y) = clipped_slide(pose, &course);
+                        slides[number].0 += x;
+                        slides[number].1 += y;
+                        return UnitPose::REST;
+                    }
                     pose(&UnitCourse {
                         number,
                         count,
@@ -230,10 +243,15 @@ impl Moving<'_> {
                         ..course
                     })
                 });
-                *all = all.and(pose);
+                *all = all.and(pose.clamped());
             }
         }
-        poses
+        TextSplit {
+            scope,
+            starts,
+            poses,
+            slides,
+        }
     }
 
     /// When a motion begins, and how long it takes.
@@ -271,12 +289,25 @@ impl Moving<'_> {
     }
 }
 
+/// The offset of a slide with `clip`, in fractions of the resting box. It has the direction of the slide's usual `pose`.
+fn clipped_slide(pose: fn(&UnitCourse) -> UnitPose, course: &UnitCourse) -> (f64, f64) {
+    let farthest = UnitCourse {
+        eased: 0.0,
+        em: 1.0,
+        line: 1.0,
+        ..*course
+    };
+    let (x, y) = pose(&farthest).shift;
+    let factor = (1.0 - course.eased) / x.abs().max(y.abs());
+    (x * factor, y * factor)
+}
+
 /// Curves reach rest only within a rounding error, which would resample the image.
 fn is_at_rest(motion: &Motion, course: &UnitCourse) -> bool {
     motion.kind.hides && course.even >= 1.0 || motion.kind.loops && course.even <= 0.0
 }
 
-/// The delay between characters, as a fraction of one character's time.
+/// The delay between units, as a fraction of one unit's time.
 #[expect(clippy::cast_possible_truncation, reason = "validated to be small")]
 fn stagger(motion: &Motion) -> Ratio<i128> {
     let spacing = motion.spacing.unwrap_or(motion.kind.spacing);
@@ -319,7 +350,10 @@ fn course(
     } else {
         gone.min(1.0)
     };
-    let eased = bezier(control_points(motion.easing), way);
+    let eased = match motion.curve {
+        Some(curve) => curve.apply(way),
+        None => bezier(control_points(motion.easing), way),
+    };
     let rest = |way: f64| if leaves { 1.0 - way } else { way };
     Some(UnitCourse {
         eased: rest(eased),

@@ -84,12 +84,13 @@ impl Bench {
                     area,
                     pivot: (area.x + area.width / 2.0, area.y + area.height / 2.0),
                     reach: (0.0, 0.0),
+                    split_units: Default::default(),
                 });
             }
         }
         let poses: Vec<_> = (0..tiles.len())
             .map(|tile| explosion.tile_pose(tile))
             .collect();
-        self.gather(&tiles, &poses)
+        self.gather(&tiles, &poses, &[])
     }
 }

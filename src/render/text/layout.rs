@@ -88,6 +88,10 @@ pub(super) struct Unit {
     pub(super) reach: (f64, f64),
     /// Index of its line in the block's.
     pub(super) line: usize,
+    /// Its offset in the caption's text.
+    pub(super) byte: usize,
+    /// The spoken word that it belongs to.
+    pub(super) word: Option<usize>,
 }
 
 impl Block {
@@ -246,6 +250,8 @@ pub(super) fn lay_out(
                         extent: own,
                         reach,
                         line,
+                        byte: at,
+                        word,
                     });
                     unit.extent = both(unit.extent, own);
                     let part = words.iter_mut().rev();

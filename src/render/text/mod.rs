@@ -16,6 +16,7 @@ mod shape;
 mod soften;
 mod spans;
 mod strike;
+mod units;
 mod words;
 
 use std::fmt;
@@ -40,7 +41,7 @@ use super::pixels::rgba_frame;
 use super::{Part, RenderError};
 use framelane_media::Frame;
 use framelane_model::composition::TextStyle;
-use framelane_model::scene::{Mark, Rect};
+use framelane_model::scene::{Mark, Rect, TextSplit};
 use framelane_model::timeline::{TextBlock, TextMeasure};
 
 /// Pixels per em beyond which nothing is drawn: an outline's mask would fill the memory.
@@ -84,6 +85,9 @@ pub struct Drawing<'a> {
     pub window: Rect,
     /// Where each character is on its way, which is drawn by itself then. Empty: all are at rest.
     pub units: &'a [UnitPose],
+    /// The words and lines in motion, as in a layer.
+    #[doc(hidden)]
+    pub splits: &'a [TextSplit],
     /// Where the middle of a band of light is, from 0 at the left edge of the box to 1 at the right one.
     pub light: Option<f64>,
     /// Words that look different.
@@ -240,7 +244,7 @@ impl TextEngine {
             window,
         };
         if !drawing.units.is_empty() {
-            let drawn = parts::draw(&block, drawing, paint, ink, (grid, scale));
+            let drawn = parts::draw(&block, style, drawing, paint, ink, (grid, scale));
             return Ok(drawn.map(|(frame, parts)| TextPicture {
                 frame,
                 area: Rect::UNIT,
@@ -312,6 +316,15 @@ impl TextMeasure for TextEngine {
         let block = layout::lay_out(fonts, plans, style, width);
         let outline = style.outline().unwrap_or(0.0) / 2.0 * style.font_size;
         overshoot::of(fonts, &block).map_or(0.0, |pixels| (pixels + outline).max(0.0))
+    }
+
+    fn characters_by_line(&self, style: &TextStyle, width: f64) -> Vec<Vec<usize>> {
+        let State { fonts, plans, .. } = &mut *self.state();
+        let block = layout::lay_out(fonts, plans, style, width);
+        let lines = block.units.chunk_by(|a, b| a.line == b.line);
+        lines
+            .map(|line| line.iter().map(|unit| unit.byte).collect())
+            .collect()
     }
 }
 

@@ -1,14 +1,17 @@
-//! A text taken apart: its plate, and the outline and the letters of each character, side by side in one picture.
-//! Characters that move never show their neighbours.
+//! A text taken apart: its plate, and the outline and the letters of each character, word or line, side by side in one
+//! picture. Units that move never show their neighbours.
+
+use shaders::pose::UnitPose;
 
 use super::layout::{Block, Glyph};
 use super::paint::Paint;
 use super::raster::Bounds;
 use super::soften::Picture;
 use super::words::{self, Scale};
-use super::{Drawing, distort};
+use super::{Drawing, distort, units};
 use crate::pixels::rgba_frame;
 use crate::{Part, PixelRect};
+use framelane_model::composition::{BackgroundStyle, MotionScope, TextStyle};
 use framelane_model::scene::Rect;
 
 /// Pixels of a row of parts that is not wider than one of them.
@@ -41,16 +44,32 @@ impl Grid {
 /// Something drawn alone: premultiplied RGBA in its bounds.
 struct Drawn {
     unit: Option<usize>,
+    /// Its first character, and its ink before distortion. `None`: it stays in place.
+    resting: Option<(usize, Rect)>,
     pivot: (f64, f64),
     reach: (f64, f64),
     ink: Bounds,
     pixels: Vec<u8>,
 }
 
+impl Drawn {
+    fn background((ink, pixels): Picture) -> Self {
+        Self {
+            unit: None,
+            resting: None,
+            pivot: (0.0, 0.0),
+            reach: (0.0, 0.0),
+            ink,
+            pixels,
+        }
+    }
+}
+
 /// Draws the parts of `block`, bottom first, with marked words where they are. `ink` draws letters, `paint` is how.
 /// `None`: there is no ink.
 pub(super) fn draw(
     block: &Block,
+    style: &TextStyle,
     drawing: &Drawing<'_>,
     paint: impl Fn(&Block) -> Paint,
     mut ink: impl FnMut(&[Glyph], &Paint) -> Option<Picture>,
@@ -58,34 +77,50 @@ pub(super) fn draw(
 ) -> Option<(framelane_media::Frame, Vec<Part>)> {
     let marks = drawing.marks;
     let mut drawn = Vec::new();
-    let plates = Paint {
+    let mut plates = Paint {
         plates: paint(block).plates,
         ..Paint::NOTHING
     };
+    let lines_move = drawing
+        .splits
+        .iter()
+        .any(|split| split.scope == MotionScope::Line);
+    let has_line_plates = style.background && style.background_style != BackgroundStyle::Block;
+    if lines_move && has_line_plates && !block.lines.is_empty() {
+        let (slabs, color) = plates.plates.remove(0);
+        let mut first = 0;
+        for line in block.units.chunk_by(|a, b| a.line == b.line) {
+            let plate = Paint {
+                plates: vec![(vec![slabs[line[0].line]], color)],
+                ..Paint::NOTHING
+            };
+            drawn.extend(ink(&[], &plate).map(|picture| Drawn {
+                resting: Some((first, grid.area(picture.0))),
+                ..Drawn::background(distort::lit(picture, drawing, grid))
+            }));
+            first += line.len();
+        }
+    }
     let plates = ink(&[], &plates);
     let lights = marks
         .iter()
         .map(|mark| words::light(block, mark, &mut ink, scale));
     let behind: Vec<Option<Picture>> = std::iter::once(plates).chain(lights).collect();
-    drawn.extend(behind.into_iter().flatten().map(|picture| {
-        let (ink, pixels) = distort::lit(picture, drawing, grid);
-        Drawn {
-            unit: None,
-            pivot: (0.0, 0.0),
-            reach: (0.0, 0.0),
-            ink,
-            pixels,
-        }
-    }));
-    let units = (0..block.units.len()).filter_map(|number| {
-        let unit = block.unit(number)?;
+    for picture in behind.into_iter().flatten() {
+        drawn.push(Drawn::background(distort::lit(picture, drawing, grid)));
+    }
+    let top = (grid.origin.1 - grid.fraction.1) / grid.detail;
+    let units = units::runs(block, drawing).into_iter().filter_map(|run| {
+        let number = run.start;
+        let unit = if drawing.splits.is_empty() {
+            block.unit(number)?
+        } else {
+            units::run(block, &run)?
+        };
         let (pivot, reach) = (unit.middle(), unit.lines.first()?.reach);
         let half = (reach.0 + reach.1) / 2.0;
         let reach = (half, half - reach.1);
-        let pivot = (
-            pivot.0,
-            pivot.1 + (grid.origin.1 - grid.fraction.1) / grid.detail,
-        );
+        let pivot = (pivot.0, pivot.1 + top);
         let (unit, look) = block.unit_of_word(unit, marks);
         let paint = Paint {
             plates: Vec::new(),
@@ -123,13 +158,18 @@ pub(super) fn draw(
             };
             drawn.extend(ink(&unit.glyphs, &paint).map(|picture| {
                 let picture = words::seen(picture, look, scale);
-                let picture = match drawing.units.get(*number) {
-                    Some(pose) => distort::distorted(picture, pose, scale),
+                let resting = Some((*number, grid.area(picture.0)));
+                let splits = drawing.splits.iter();
+                let outer = splits.filter_map(|split| split.poses.get(split.unit_of(*number)));
+                let poses = drawing.units.get(*number).into_iter().chain(outer);
+                let picture = match poses.copied().reduce(UnitPose::and) {
+                    Some(pose) => distort::distorted(picture, &pose, scale),
                     None => picture,
                 };
                 let (ink, pixels) = distort::lit(picture, drawing, grid);
                 Drawn {
                     unit: Some(*number),
+                    resting,
                     pivot: *pivot,
                     reach: *reach,
                     ink,
@@ -138,7 +178,22 @@ pub(super) fn draw(
             }));
         }
     }
-    (!drawn.is_empty()).then(|| side_by_side(&drawn, grid))
+    let (frame, mut parts) = (!drawn.is_empty()).then(|| side_by_side(&drawn, grid))?;
+    let line_height = style.font_size * style.leading;
+    for (level, split) in drawing.splits.iter().enumerate() {
+        // A line's background does not move with the line's first word.
+        let member = |one: &Drawn| {
+            one.resting
+                .filter(|_| one.unit.is_some() || split.scope == MotionScope::Line)
+        };
+        let members = drawn.iter().filter_map(member);
+        let measured = units::measure(block, split, line_height, top, members);
+        for (part, one) in parts.iter_mut().zip(&drawn) {
+            let unit = member(one).and_then(|(first, _)| measured.get(split.unit_of(first)));
+            part.split_units[level] = unit.copied();
+        }
+    }
+    Some((frame, parts))
 }
 
 /// Puts parts into rows, each with a transparent pixel round it.
@@ -178,6 +233,7 @@ fn side_by_side(drawn: &[Drawn], grid: Grid) -> (framelane_media::Frame, Vec<Par
             area: grid.area(one.ink.framed()),
             pivot: one.pivot,
             reach: one.reach,
+            split_units: Default::default(),
         });
     }
     (rgba_frame(side(width), side(height), pixels), parts)

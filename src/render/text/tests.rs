@@ -38,6 +38,7 @@ fn drawing(size: (f64, f64)) -> Drawing<'static> {
         fraction: (0.0, 0.0),
         window: EVERYWHERE,
         units: &[],
+        splits: &[],
         light: None,
         marks: &[],
     }

@@ -6,16 +6,16 @@ use crate::composition::{BackgroundStyle, MotionScope, Size, Text, ViolationCode
 /// A counter's characters change and a marquee's repeat, so nothing can time or animate them.
 pub(super) fn check(text: &Text, path: &str, report: &mut Report<'_>) {
     let Text { style, visual, .. } = text;
-    let by_character = visual
+    let by_unit = visual
         .motion
         .iter()
-        .any(|motion| motion.scope == MotionScope::Character || motion.preset.is_some());
+        .any(|motion| motion.scope != MotionScope::Element || motion.preset.is_some());
     let timed = [
         ("captions_url", style.captions_url.is_some()),
         ("transcript_source", style.transcript_source.is_some()),
         ("word_animation", style.word_animation.is_some()),
         ("animation_preset", style.animation_preset.is_some()),
-        ("a per-character motion", by_character),
+        ("a motion by character, word or line", by_unit),
     ];
     let mut exclude = |field: &str, others: &[(&str, bool)]| {
         for (other, _) in timed.iter().chain(others).filter(|(_, is_set)| *is_set) {

@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use crate::composition::ViolationCode;
 use crate::composition::contract::{ElementGiven, MotionGiven, MotionScope, TextGiven};
+use crate::composition::fields::names::Named as _;
 use crate::composition::fields::report::{Report, item, member};
 
 /// Checks one element as a whole.
@@ -266,13 +267,24 @@ pub(super) fn motion_allows(
     let Some(kind) = motion.kind else {
         return;
     };
-    let by_character = motion.scope == Some(MotionScope::Character);
-    if by_character && !(is_text && kind.moves_characters) {
-        let message = if is_text {
-            format!("motion {} cannot animate individual characters", kind.name)
-        } else {
-            "scope \"character\" requires a text element".to_owned()
-        };
+    let scope = motion.scope.unwrap_or(MotionScope::Element);
+    let by_unit = scope != MotionScope::Element;
+    let unit = scope.name();
+    let wrong_scope = if !is_text {
+        Some(format!("scope \"{unit}\" requires a text element"))
+    } else if !kind.moves_characters {
+        Some(format!(
+            "motion {} cannot animate individual {unit}s",
+            kind.name
+        ))
+    } else if motion.preset.is_some() && scope != MotionScope::Character {
+        Some(format!(
+            "a text preset cannot animate individual {unit}s; use type instead"
+        ))
+    } else {
+        None
+    };
+    if let Some(message) = wrong_scope.filter(|_| by_unit) {
         report.violation(
             &member(path, "scope"),
             ViolationCode::UnsupportedCombination,
@@ -286,21 +298,28 @@ pub(super) fn motion_allows(
             "amount requires a Ken Burns motion",
         );
     }
-    if motion.distance.is_some() && (by_character || !kind.name.starts_with("slide_")) {
+    if motion.distance.is_some() && (by_unit || !kind.name.starts_with("slide_")) {
         report.violation(
             &member(path, "distance"),
             ViolationCode::UnsupportedCombination,
             "distance requires a slide_* type with scope \"element\"",
         );
     }
-    if motion.spacing.is_some() && (!by_character || kind.loops) {
+    if motion.clip == Some(true) && !(by_unit && kind.name.starts_with("slide_")) {
+        report.violation(
+            &member(path, "clip"),
+            ViolationCode::UnsupportedCombination,
+            "clip requires a slide_* type with scope \"character\", \"word\" or \"line\"",
+        );
+    }
+    if motion.spacing.is_some() && (!by_unit || kind.loops) {
         report.violation(
             &member(path, "spacing"),
             ViolationCode::UnsupportedCombination,
-            "spacing requires an entrance or exit with scope \"character\"".to_owned(),
+            "spacing requires an entrance or exit with scope \"character\", \"word\" or \"line\"",
         );
     }
-    if motion.reversed == Some(true) && !kind.leaves(by_character) {
+    if motion.reversed == Some(true) && !kind.leaves(by_unit) {
         report.violation(
             &member(path, "reversed"),
             ViolationCode::UnsupportedCombination,

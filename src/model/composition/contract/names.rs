@@ -183,6 +183,10 @@ names! {
         Element = "element";
         /// The characters of a text, one after the other.
         Character = "character";
+        /// The words of a text.
+        Word = "word";
+        /// The lines of a text, as it wraps.
+        Line = "line";
     }
 
     /// Events of webhook endpoints (API.md §7).

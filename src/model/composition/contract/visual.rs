@@ -8,6 +8,7 @@ use super::flex::FlexItem;
 use super::names::{Easing, MotionScope};
 use super::shape::OffsetRotate;
 use crate::composition::fields::adapters::{Anything, Computed, Replaceable};
+use crate::composition::fields::animated::{EasingOrCurve, OtherCurve};
 use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{Limited, List};
 use crate::composition::fields::numbers::{Bool, Number, Percent, Seconds};
@@ -16,7 +17,7 @@ use crate::composition::fields::percentages::{Fraction, SecondsOrPercent};
 use crate::composition::fields::references::SIBLING_ID;
 use crate::composition::fields::spelled::{ANGLE, COLOR, DISTANCE, EXTENT, FACTOR, NAME, POSITION};
 use crate::composition::time::MediaTime;
-use crate::composition::{Length, Rgba, Size};
+use crate::composition::{Curve, Length, Rgba, Size};
 
 object! {
     /// Position, transform and compositing of a visual element.
@@ -114,17 +115,20 @@ object! {
         /// Duration in seconds, or a percentage of the element's. Defaults to 1, or the element's duration if shorter. Ken
         /// Burns motions default to the element's duration. For `loop_*` types it is the period, 2 by default.
         duration: MediaTime, optional = SecondsOrPercent(Seconds::LENGTH);
-        /// Easing curve, as in CSS. Types with their own curve, such as springs and most loops, ignore it.
-        easing: Easing, or "\"ease_in_out\"" = Choice::<Easing>::NEW;
+        /// Easing curve: a name, or Bézier control points `[x1, y1, x2, y2]`. Types with their own curve, such as springs
+        /// and most loops, ignore it.
+        easing: Easing, or "\"ease_in_out\"" = EasingOrCurve;
+        /// An easing that `Easing` cannot hold. It replaces `easing`.
+        curve ["easing"]: Curve, optional = OtherCurve;
         /// Plays the motion as an exit instead of an entrance.
         reversed: bool, or "false" = Bool;
-        /// Animates the whole element, or a text character by character.
+        /// Animates the whole element, or a text by character, word or line.
         scope: MotionScope, or "\"element\"" = Choice::<MotionScope>::NEW;
         /// Delay added to the start time, in seconds.
         delay: MediaTime, or "0" = Seconds::MOMENT;
         /// Repeats the motion until the element ends.
         repeats ["loop"]: bool, or "false" = Bool;
-        /// With `scope: "character"`: the delay between characters, as a fraction of one character's time. At 0 all
+        /// The delay between characters, words or lines, as a fraction of the time of one. At 0 all
         /// move together, below 1 they overlap, at 1 each waits for the previous one. The default depends on the type.
         spacing: f64, optional = Number { min: 0.0, max: 10.0, above: false };
         /// A text animation preset, such as `typewriter`, or a motion type.
@@ -138,6 +142,9 @@ object! {
         /// How far a `slide_*` motion travels, in pixels or percent of the element's size in that direction. By default it
         /// clears the canvas. Requires `scope: "element"`.
         distance: Length, optional = DISTANCE;
+        /// For a `slide_*` motion by character, word or line: each unit shows only inside its resting box, starts just
+        /// outside it, and does not fade.
+        clip: bool, or "false" = Bool;
     }
 }
 

@@ -234,6 +234,7 @@ fn verdict(
     let element = item.element?;
     let is_settled = matches!(item.paint, Paint::Text)
         && layer.opacity >= element.visual()?.opacity
+        && layer.splits.is_empty()
         && layer.units.iter().all(|pose| *pose == UnitPose::REST);
     let text = timeline.written(element, at).filter(|_| is_settled)?;
     let style = text.style;
