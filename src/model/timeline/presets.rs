@@ -7,7 +7,7 @@ use shaders::pose::{UnitCourse, UnitPose};
 use unicode_segmentation::UnicodeSegmentation;
 
 use super::cues::Written;
-use super::{Timeline, looks};
+use super::{Timeline, looks, words};
 use crate::composition::Motion;
 use crate::composition::time::MediaTime;
 use crate::composition::{Element, TextStyle};
@@ -224,11 +224,18 @@ impl Coming<'_> {
         let caption = self.style.caption();
         let (mut all, mut word, mut is_within) = (0, 0, false);
         let mut seen = Vec::new();
-        for character in caption.text.graphemes(true).filter(|one| *one != "\n") {
+        let starts = match self.preset.rhythm {
+            Rhythm::Words(_) if caption.text.contains(words::is_unspaced) => {
+                words::starts(&caption.text)
+            }
+            _ => Vec::new(),
+        };
+        let characters = caption.text.grapheme_indices(true);
+        for (byte, character) in characters.filter(|(_, one)| *one != "\n") {
             if character.trim().is_empty() {
                 is_within = false;
             } else {
-                word += usize::from(!is_within);
+                word += usize::from(!is_within || starts.binary_search(&byte).is_ok());
                 is_within = true;
                 seen.push((all, word - 1));
             }
@@ -304,5 +311,7 @@ mod tests {
     fn blocks_come_word_by_word() {
         let seen = |millis| there("block", "ab cd ef", 6, millis);
         assert_eq!([1, 140, 300, 900].map(seen), [2, 4, 6, 6]);
+        let seen = |millis| there("block", "東京の天気。", 6, millis);
+        assert_eq!([1, 140, 300].map(seen), [2, 3, 6]);
     }
 }
