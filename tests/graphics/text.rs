@@ -83,6 +83,28 @@ fn options_draw_what_their_plain_equivalents_do() {
 }
 
 #[test]
+fn a_span_is_struck_through_like_a_whole_text() {
+    let span = json!({"text": null, "spans": [{"text": "Hi", "style": {"strikethrough": true}}]});
+    let expected = drawn(&json!({"text_decoration": "strikethrough"}));
+    assert!(drawn(&span).distance(&expected) < drawn(&json!({})).distance(&expected) / 5.0);
+}
+
+#[test]
+fn a_highlight_has_its_own_color_on_a_background() {
+    for style in ["color", "box", "glow"] {
+        let words = json!([{"text": "Hi", "start": 0, "end": 2}]);
+        let pixels = drawn(
+            &json!({"background": true, "background_color": "black", "max_words": 1,
+            "word_animation": {"style": style, "color": "lime", "words": words}}),
+        );
+        assert!(
+            pixels.mean(1) > pixels.mean(0).max(pixels.mean(2)),
+            "{style}"
+        );
+    }
+}
+
+#[test]
 fn tabular_digits_have_one_width() {
     for is_tabular in [false, true] {
         let [ones, zeros] = ["H111H", "H000H"]

@@ -3,7 +3,7 @@
 use shaders::curves::{back, back_slope, settle, smoothstep};
 
 use crate::composition::time::MediaTime;
-use crate::composition::{Rgba, TextStyle, Word, WordStyle};
+use crate::composition::{Rgba, TextStyle, Word, WordAnimation, WordStyle};
 use crate::scene::{Mark, Plate, WordLook};
 
 /// The colour of words, and of boxes, that have none of their own.
@@ -53,7 +53,7 @@ pub(super) fn marks(style: &TextStyle, light: Option<Rgba>, at: MediaTime) -> Ve
     for (number, word) in animation.words.iter().enumerate() {
         let next = animation.words.get(number + 1);
         let spoken = Spoken::new(word, next, at);
-        let look = look(style, animation.style, light, &spoken);
+        let look = look(style, animation, light, &spoken);
         if look == WordLook::PLAIN {
             continue;
         }
@@ -68,10 +68,16 @@ pub(super) fn marks(style: &TextStyle, light: Option<Rgba>, at: MediaTime) -> Ve
     marks
 }
 
-fn look(style: &TextStyle, kind: WordStyle, light: Option<Rgba>, word: &Spoken) -> WordLook {
-    let color = style.background_color.filter(|_| !style.background);
+fn look(
+    style: &TextStyle,
+    animation: &WordAnimation,
+    light: Option<Rgba>,
+    word: &Spoken,
+) -> WordLook {
+    let unused_background = style.background_color.filter(|_| !style.background);
+    let color = animation.color.or(unused_background);
     let em = style.font_size;
-    match kind {
+    match animation.style {
         WordStyle::Color => {
             let part = word.rise(COLORING) * (1.0 - word.fall(COLORING));
             let outline = style.stroke_color.filter(|_| style.stroke);
@@ -97,7 +103,7 @@ fn look(style: &TextStyle, kind: WordStyle, light: Option<Rgba>, word: &Spoken) 
         }
         WordStyle::Glow => {
             let lit = word.rise(LIGHTING);
-            let color = light.unwrap_or(style.text_color);
+            let color = animation.color.or(light).unwrap_or(style.text_color);
             let a = byte(f64::from(color.a) * lit * (1.0 - word.fall(FADING)));
             WordLook {
                 glow: (a > 0).then_some(Rgba { a, ..color }),

@@ -201,6 +201,7 @@ impl Round<'_> {
             text: Some(masked(&caption.text, &mask).trim().to_owned()),
             word_animation: Some(WordAnimation {
                 style: animation.style,
+                color: animation.color,
                 words: words.collect(),
             }),
             words: styled,

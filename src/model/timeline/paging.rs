@@ -318,6 +318,7 @@ fn of_text(
                 text: Some(caption.text[page.text].trim().to_owned()),
                 word_animation: Some(WordAnimation {
                     style: animation.style,
+                    color: animation.color,
                     words: animation.words[page.words].to_vec(),
                 }),
                 words,

@@ -30,8 +30,8 @@ pub(super) struct Glyph {
     pub(super) word: Option<usize>,
     /// The colour of its styled word.
     pub(super) color: Option<Rgba>,
-    /// Its part of a word's underline, in em from its origin: left, top, width and thickness.
-    pub(super) underline: Option<[f32; 4]>,
+    /// Its part of a word's underline and strikethrough, in em from its origin: left, top, width and thickness.
+    pub(super) decorations: [Option<[f32; 4]>; 2],
 }
 
 impl Glyph {
@@ -273,14 +273,18 @@ pub(super) fn lay_out(
                     }
                 }
                 clusters.push(at);
-                let is_underlined = span.is_some_and(|span| span.is_underlined);
+                let decorated = span.filter(|_| glyph.start < end);
+                let is_underlined = decorated.is_some_and(|span| span.is_underlined);
+                let is_struck_through = decorated.is_some_and(|span| span.is_struck_through);
                 let scale = inline.size / size;
-                let underline = [
-                    -glyph.offset.0 / scale,
-                    glyph.offset.1 / scale - inline.metrics.underline_offset / inline.size,
-                    glyph.advance / scale,
-                    inline.metrics.stroke_size / inline.size,
-                ];
+                let bar = |offset: f32| {
+                    [
+                        -glyph.offset.0 / scale,
+                        glyph.offset.1 / scale - offset / inline.size,
+                        glyph.advance / scale,
+                        inline.metrics.stroke_size / inline.size,
+                    ]
+                };
                 glyphs.push(Glyph {
                     font: glyph.cut.font,
                     id: glyph.id,
@@ -292,7 +296,10 @@ pub(super) fn lay_out(
                     thickened: glyph.cut.thickened,
                     unit: None,
                     color: span.and_then(|span| span.color),
-                    underline: (is_underlined && glyph.start < end).then_some(underline),
+                    decorations: [
+                        is_underlined.then(|| bar(inline.metrics.underline_offset)),
+                        is_struck_through.then(|| bar(inline.metrics.strikeout_offset)),
+                    ],
                     word,
                 });
             }

@@ -26,8 +26,8 @@ pub(super) struct Paint {
     pub(super) words: Vec<(Mark, Rgba)>,
     /// The distinct colours of styled words. `words` takes precedence.
     pub(super) colors: Vec<Rgba>,
-    /// The underlines of styled words.
-    pub(super) underlines: Vec<(Slab, Rgba)>,
+    /// The underlines and strikethroughs of styled words.
+    pub(super) decorations: Vec<(Slab, Rgba)>,
     /// Lines along the text, in the letters' colour.
     pub(super) bars: Vec<Slab>,
     /// Whether letters that are pictures are drawn.
@@ -53,7 +53,7 @@ impl Paint {
         words: Vec::new(),
         bars: Vec::new(),
         colors: Vec::new(),
-        underlines: Vec::new(),
+        decorations: Vec::new(),
         has_pictures: false,
     };
 
@@ -170,9 +170,12 @@ impl Paint {
             .collect();
         colors.sort_unstable_by_key(|color| [color.r, color.g, color.b, color.a]);
         colors.dedup();
-        let underlines = block.glyphs.iter().filter_map(|glyph| {
-            let [left, top, width, thickness] =
-                glyph.underline?.map(|em| f64::from(em * glyph.size));
+        let decorations = block.glyphs.iter().flat_map(|glyph| {
+            let own = glyph.decorations.into_iter().flatten();
+            own.map(move |decoration| (glyph, decoration))
+        });
+        let decorations = decorations.map(|(glyph, decoration)| {
+            let [left, top, width, thickness] = decoration.map(|em| f64::from(em * glyph.size));
             let (left, top) = (
                 f64::from(glyph.x) + left,
                 f64::from(glyph.y + glyph.drop) + top,
@@ -184,12 +187,12 @@ impl Paint {
                 right: (slab.right + 0.01).round(),
                 ..slab
             };
-            Some((slab, glyph.color.unwrap_or(style.text_color)))
+            (slab, glyph.color.unwrap_or(style.text_color))
         });
         Self {
             plates,
             colors,
-            underlines: underlines.collect(),
+            decorations: decorations.collect(),
             words: marks
                 .iter()
                 .filter_map(|mark| Some((*mark, mark.look.fill?)))

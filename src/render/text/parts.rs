@@ -141,8 +141,8 @@ pub(super) fn draw(
                     stroke: paint.stroke,
                     words: paint.words.iter().filter(|_| is_hollow).copied().collect(),
                     colors: paint.colors.iter().filter(|_| is_hollow).copied().collect(),
-                    underlines: paint
-                        .underlines
+                    decorations: paint
+                        .decorations
                         .iter()
                         .filter(|_| is_hollow)
                         .copied()

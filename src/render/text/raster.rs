@@ -179,8 +179,8 @@ pub(super) fn draw(
             paint.fill.map(|_| *color),
         ));
     }
-    for (underline, color) in &paint.underlines {
-        layers.push((slab(underline).into_iter().collect(), Some(*color)));
+    for (decoration, color) in &paint.decorations {
+        layers.push((slab(decoration).into_iter().collect(), Some(*color)));
     }
     for (mark, color) in &paint.words {
         let color = paint.fill.map(|_| *color);

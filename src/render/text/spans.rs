@@ -63,6 +63,7 @@ pub(super) struct Span {
     pub(super) inline: InlineBox,
     pub(super) color: Option<Rgba>,
     pub(super) is_underlined: bool,
+    pub(super) is_struck_through: bool,
 }
 
 /// The fonts of a text and of its styled words.
@@ -101,6 +102,7 @@ impl Spans {
                 inline,
                 color: own.color,
                 is_underlined: own.underline,
+                is_struck_through: own.strikethrough,
             });
         }
         Self {

@@ -5,7 +5,7 @@ use shaders::catalogue::{PRESETS, Preset};
 use crate::composition::fields::report::{Report, member};
 use crate::composition::fields::suggest::nearest;
 use crate::composition::time::MediaTime;
-use crate::composition::{Composition, Element, ElementKind, WarningCode, Word};
+use crate::composition::{Composition, Element, ElementKind, WarningCode, Word, WordStyle};
 
 /// Warns about a composition without violations.
 pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
@@ -31,7 +31,7 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
     }
 }
 
-/// Words that are not those of the text, or are spoken while it is not there.
+/// An unused highlight colour, and words that are not those of the text or are spoken while it is not there.
 fn words(element: &Element, path: &str, report: &mut Report<'_>) {
     let ElementKind::Text(text) = &element.kind else {
         return;
@@ -39,10 +39,22 @@ fn words(element: &Element, path: &str, report: &mut Report<'_>) {
     let Some(animation) = &text.style.word_animation else {
         return;
     };
+    let path = member(path, "word_animation");
+    let highlights = matches!(
+        animation.style,
+        WordStyle::Color | WordStyle::Box | WordStyle::Glow
+    );
+    if animation.color.is_some() && !highlights {
+        let message = "color has no effect without the style color, box or glow";
+        report.warning(
+            &member(&path, "color"),
+            WarningCode::FieldWithoutEffect,
+            message,
+        );
+    }
     if text.style.cue_field().is_some() {
         return;
     }
-    let path = member(path, "word_animation");
     if !text.style.caption().is_own_text {
         let message = "word_animation.words do not match text; the words are drawn instead";
         report.warning(&path, WarningCode::WordsDiffer, message);
@@ -153,6 +165,13 @@ mod tests {
             text(json!({"word_animation": {"style": "box", "words": words}}))
         };
         let cases = [
+            (
+                text(
+                    json!({"word_animation": {"style": "fly_in", "color": "red", "words": [{"text": "x", "start": 0, "end": 1}]}}),
+                ),
+                "elements[0].word_animation.color",
+                "field_without_effect",
+            ),
             (spoken("y", 0), "elements[0].word_animation", "words_differ"),
             (
                 text(json!({"words": [{"word": "y", "style": {"color": "red"}}]})),

@@ -158,5 +158,7 @@ object! {
         font_family: String, optional = NAME;
         /// Font weight, 100 to 900. Overrides the element's `font_weight` and a bold `font_style`.
         font_weight: u16, optional = Integer { min: 100, max: 900 };
+        /// Strikes the word through.
+        strikethrough: bool, or "false" = Bool;
     }
 }

@@ -165,6 +165,8 @@ object! {
         style: WordStyle, required = Choice::<WordStyle>::NEW;
         /// Word timings, in text order. Required with `text`; not allowed with `captions_url` or `transcript_source`.
         words: Vec<Word>, or "[]" = List::<Word>::NEW;
+        /// Highlight colour of the styles `color`, `box` and `glow`, in CSS notation.
+        color: Rgba, optional = COLOR;
     }
 
     /// A caption word and its timing.
