@@ -83,7 +83,13 @@ fn choice<T: Named>(value: &Value) -> Result<T, Misfit> {
         "must be one of the values listed in /openapi.json".to_owned()
     };
     let suggestion = nearest(text, names());
-    let hint = suggestion.map_or_else(String::new, |meant| format!("; did you mean {meant}?"));
+    let is_css_overflow =
+        matches!(text, "hidden" | "clip") && names().any(|name| name == "visible");
+    let hint = match suggestion {
+        Some(meant) => format!("; did you mean {meant}?"),
+        None if is_css_overflow => "; to hide the overflow, set \"clip\": true instead".to_owned(),
+        None => String::new(),
+    };
     Err(Misfit {
         code: ViolationCode::Enum,
         message: format!("{listed}; got {}{hint}", type_name(value)),
@@ -197,5 +203,20 @@ impl<T: Named> Part for Chosen<T> {
 
     fn build(given: Self) -> Option<Self> {
         Some(given)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use crate::composition::{Json, Limits, validate};
+
+    #[test]
+    fn hidden_overflow_is_pointed_to_clip() {
+        let body = Json::new(json!({"elements": [{"type": "box", "overflow": "hidden"}]}));
+        let violations = validate(&body, &Limits::default()).unwrap_err();
+        assert_eq!(violations[0].path, "elements[0].overflow");
+        assert!(violations[0].message.contains("\"clip\": true"));
     }
 }
