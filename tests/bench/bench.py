@@ -19,7 +19,9 @@ import scale
 import sources
 import speech
 import templates
+import text_motions
 import voices
+import window
 from rows import EXTRA_ROWS, ROWS, Row
 from server import median_run, serve
 
@@ -72,7 +74,9 @@ def main() -> None:
     if only == ["cache"]:
         raise SystemExit(0 if cache.measure(arguments.binary, arguments.media, arguments.seconds) else 1)
     single = {"batch": batch.measure, "graphics": graphics.measure, "layout": layout.measure, "voices": voices.measure}
+    single["window"] = window.measure
     groups = {**single, "proofs": proofs.measure, **points.GROUPS, **reuse.GROUPS, **scale.GROUPS, **speech.GROUPS}
+    groups |= text_motions.GROUPS
     if only and set(only) <= set(groups):
         within_bounds = [groups[name](arguments.binary, arguments.media) for name in only]
         raise SystemExit(0 if all(within_bounds) else 1)

@@ -14,6 +14,7 @@ mod polylines;
 mod shapes;
 mod spans;
 mod text;
+mod text_motions;
 mod ticker;
 mod wrapping;
 
