@@ -31,7 +31,7 @@ pub struct Pose {
 /// How far something is on its way.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Course {
-    /// By the motion's easing: 0 is away, 1 at rest.
+    /// By the motion's easing: 0 is away, 1 at rest. It may overshoot both.
     pub eased: f64,
     /// The same without easing.
     pub even: f64,
@@ -52,7 +52,7 @@ pub struct Course {
 /// How far one character of a text is on its way.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct UnitCourse {
-    /// By the motion's easing: 0 is away, 1 at rest.
+    /// By the motion's easing: 0 is away, 1 at rest. It may overshoot both.
     pub eased: f64,
     /// The same without easing.
     pub even: f64,
@@ -145,6 +145,16 @@ impl UnitPose {
         ..Self::REST
     };
 
+    /// Limits the values that an overshooting easing takes out of their range.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn clamped(mut self) -> Self {
+        self.scale = (self.scale.0.max(0.0), self.scale.1.max(0.0));
+        self.opacity = self.opacity.clamp(0.0, 1.0);
+        self.blur = self.blur.max(0.0);
+        self
+    }
+
     /// Both at once, in whatever order. Of two pivots and two errors the first one counts.
     #[must_use]
     pub fn and(self, other: Self) -> Self {
@@ -190,6 +200,16 @@ impl Pose {
         tilt: (0.0, 0.0),
         distortion: Distortion::NONE,
     };
+
+    /// Limits the values that an overshooting easing takes out of their range.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn clamped(mut self) -> Self {
+        self.scale = (self.scale.0.max(0.0), self.scale.1.max(0.0));
+        self.opacity = self.opacity.clamp(0.0, 1.0);
+        self.distortion.blur = self.distortion.blur.max(0.0);
+        self
+    }
 
     /// Both at once, in whatever order. Of two wipes the first one counts.
     #[must_use]

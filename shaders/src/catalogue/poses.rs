@@ -104,7 +104,7 @@ fn wipe(course: &Course, direction: Direction) -> Pose {
     };
     let wipe = Wipe {
         direction,
-        way,
+        way: way.clamp(0.0, 1.0),
         covers: course.leaves,
     };
     Pose {
@@ -131,6 +131,8 @@ pub(super) fn wipe_down(course: &Course) -> Pose {
 
 /// A camera `part` of the way in, that looks past the middle by `pan` of the box.
 fn camera(part: f64, pan: (f64, f64)) -> Pose {
+    // An overshoot would bring the edges of the source into view.
+    let part = part.clamp(0.0, 1.0);
     Pose {
         zoom: 1.0 + 0.2 * part,
         pan: (pan.0 * part, pan.1 * part),

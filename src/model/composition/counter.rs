@@ -16,7 +16,7 @@ impl Counter {
 
     /// As [`Self::text`], with `replace` applied to the number between the affixes, before that is localized.
     pub(crate) fn text_with(&self, progress: f64, replace: impl Fn(String) -> String) -> String {
-        let value = self.value(self.easing.apply(progress));
+        let value = self.value(self.easing.apply(progress).clamp(0.0, 1.0));
         let places = usize::from(self.decimals);
         let units = value.unsigned_abs();
         let one = 10_u128.pow(self.decimals.into());

@@ -16,17 +16,12 @@ pub enum Curve {
 }
 
 impl Curve {
-    /// The eased progress, exactly 0 and 1 at the ends. In between, a Bézier curve may overshoot.
+    /// The eased progress, exactly 0 and 1 at the ends. In between, it may overshoot.
     pub fn apply(self, progress: f64) -> f64 {
         match self {
             _ if progress <= 0.0 => 0.0,
             _ if progress >= 1.0 => 1.0,
-            Self::Named(CurveName::Hold) => 0.0,
-            Self::Named(CurveName::Linear) => progress,
-            Self::Named(CurveName::QuadOut) => progress * (2.0 - progress),
-            Self::Named(CurveName::EaseIn) => bezier([0.42, 0.0, 1.0, 1.0], progress),
-            Self::Named(CurveName::EaseOut) => bezier([0.0, 0.0, 0.58, 1.0], progress),
-            Self::Named(CurveName::EaseInOut) => bezier([0.42, 0.0, 0.58, 1.0], progress),
+            Self::Named(name) => name.apply(progress),
             Self::Bezier(points) => bezier(points, progress),
         }
     }

@@ -6,6 +6,7 @@ mod captions;
 mod check;
 mod contract;
 mod counter;
+mod easing;
 mod fields;
 pub(crate) mod generated_path;
 mod json;

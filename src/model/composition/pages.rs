@@ -82,7 +82,9 @@ fn code_list<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
 /// The type column of a field. Units and ranges are in its description.
 fn type_label(schema: &Value) -> String {
     if let Some(names) = schema["enum"].as_array() {
-        return if names.len() > MAX_LISTED {
+        return if names.iter().any(|name| name == "ease_in") {
+            "[easing](animation.md#easings) name".to_owned()
+        } else if names.len() > MAX_LISTED {
             "[catalogue](catalogue.md) name".to_owned()
         } else {
             code_list(names.iter().filter_map(Value::as_str))

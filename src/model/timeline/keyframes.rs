@@ -209,13 +209,20 @@ impl Sample<'_> {
             let distance = visual.offset_distance.insert(0.0);
             self.set(0.0, 1.0, [(distance, &keys.offset_distance)]);
         }
+        for (scale, track) in [
+            (&mut visual.x_scale, &keys.x_scale),
+            (&mut visual.y_scale, &keys.y_scale),
+            (&mut visual.scale, &keys.scale),
+        ] {
+            // An overshoot must not mirror the element.
+            let mirrors = track.iter().flatten().any(|key| key.value < 0.0);
+            let min = if mirrors { f64::MIN } else { 0.0 };
+            self.set(min, f64::MAX, [(scale, track)]);
+        }
         self.set(
             f64::MIN,
             f64::MAX,
             [
-                (&mut visual.x_scale, &keys.x_scale),
-                (&mut visual.y_scale, &keys.y_scale),
-                (&mut visual.scale, &keys.scale),
                 (&mut visual.x_rotation, &keys.x_rotation),
                 (&mut visual.y_rotation, &keys.y_rotation),
                 (&mut visual.z_rotation, &keys.z_rotation),

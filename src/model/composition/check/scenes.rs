@@ -4,7 +4,7 @@ use shaders::catalogue::Program;
 
 use crate::composition::fields::report::Report;
 use crate::composition::timing_order::extending;
-use crate::composition::{Composition, Element, ElementKind, SceneElement, ViolationCode};
+use crate::composition::{Composition, Curve, Element, ElementKind, SceneElement, ViolationCode};
 
 pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
     for element in &composition.elements {
@@ -83,6 +83,16 @@ fn speed_ramp(element: &Element, is_open: bool, report: &mut Report<'_>) {
             ViolationCode::Required,
             message,
         );
+    }
+    for (index, key) in keys.iter().enumerate() {
+        if matches!(key.at.easing, Curve::Named(name) if name.overshoots()) {
+            let message = "back and elastic easings overshoot, and cannot animate speed; use another, such as cubic_out";
+            report.violation(
+                &format!("{path}.keyframes.speed[{index}].easing"),
+                ViolationCode::UnsupportedCombination,
+                message,
+            );
+        }
     }
     let is_frozen = matches!(&element.kind, ElementKind::Video(video) if video.freeze_at.is_some());
     if is_frozen || element.clip().is_some_and(|clip| clip.repeats) {

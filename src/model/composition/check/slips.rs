@@ -11,12 +11,13 @@ use crate::composition::{
 use crate::output::{Container, Holds};
 
 /// Percent fields, with the largest bare number that is more likely a factor.
-const PERCENTAGES: [(&str, f64); 10] = [
+const PERCENTAGES: [(&str, f64); 11] = [
     ("amount", 0.99),
     ("opacity", 1.0),
     ("offset_distance", 1.0),
     ("background_opacity", 1.0),
     ("volume", 1.0),
+    ("denoise", 1.0),
     ("lut_intensity", 1.0),
     ("intensity", 1.0),
     ("scale", 4.0),

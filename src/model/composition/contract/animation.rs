@@ -29,7 +29,7 @@ const ANIMATIONS: Array<Nested<CustomAnimation>> = Array {
 };
 
 names! {
-    /// Predefined easing curves of keyframes.
+    /// Predefined easing curves.
     CurveName {
         /// Constant speed.
         Linear = "linear";
@@ -43,6 +43,64 @@ names! {
         QuadOut = "quad_out";
         /// Keeps the previous value, and jumps at the keyframe.
         Hold = "hold";
+        /// Sinusoidal, slow at the start.
+        SineIn = "sine_in";
+        /// Sinusoidal, slow at the end.
+        SineOut = "sine_out";
+        /// Sinusoidal, slow at both ends.
+        SineInOut = "sine_in_out";
+        /// Quadratic, slow at the start.
+        QuadIn = "quad_in";
+        /// Quadratic, slow at both ends.
+        QuadInOut = "quad_in_out";
+        /// Cubic, slow at the start.
+        CubicIn = "cubic_in";
+        /// Cubic, slow at the end.
+        CubicOut = "cubic_out";
+        /// Cubic, slow at both ends.
+        CubicInOut = "cubic_in_out";
+        /// Quartic, slow at the start.
+        QuartIn = "quart_in";
+        /// Quartic, slow at the end.
+        QuartOut = "quart_out";
+        /// Quartic, slow at both ends.
+        QuartInOut = "quart_in_out";
+        /// Quintic, slow at the start.
+        QuintIn = "quint_in";
+        /// Quintic, slow at the end.
+        QuintOut = "quint_out";
+        /// Quintic, slow at both ends.
+        QuintInOut = "quint_in_out";
+        /// Exponential, slow at the start.
+        ExpoIn = "expo_in";
+        /// Exponential, slow at the end.
+        ExpoOut = "expo_out";
+        /// Exponential, slow at both ends.
+        ExpoInOut = "expo_in_out";
+        /// Circular, slow at the start.
+        CircIn = "circ_in";
+        /// Circular, slow at the end.
+        CircOut = "circ_out";
+        /// Circular, slow at both ends.
+        CircInOut = "circ_in_out";
+        /// Overshoots at the start.
+        BackIn = "back_in";
+        /// Overshoots at the end.
+        BackOut = "back_out";
+        /// Overshoots at both ends.
+        BackInOut = "back_in_out";
+        /// Oscillates at the start.
+        ElasticIn = "elastic_in";
+        /// Oscillates at the end.
+        ElasticOut = "elastic_out";
+        /// Oscillates at both ends.
+        ElasticInOut = "elastic_in_out";
+        /// Bounces at the start.
+        BounceIn = "bounce_in";
+        /// Bounces at the end.
+        BounceOut = "bounce_out";
+        /// Bounces at both ends.
+        BounceInOut = "bounce_in_out";
     }
 
     /// How a group places its members.
