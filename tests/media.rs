@@ -13,6 +13,7 @@ mod avif;
 mod color;
 mod containers;
 mod damage;
+mod denoise;
 mod descriptions;
 mod downloaded;
 mod encoders;

@@ -6,6 +6,7 @@ from statistics import median
 
 import batch
 import cache
+import denoise
 import fields
 import former
 import graphics
@@ -75,6 +76,7 @@ def main() -> None:
         raise SystemExit(0 if cache.measure(arguments.binary, arguments.media, arguments.seconds) else 1)
     single = {"batch": batch.measure, "graphics": graphics.measure, "layout": layout.measure, "voices": voices.measure}
     single["window"] = window.measure
+    single["denoise"] = denoise.measure
     groups = {**single, "proofs": proofs.measure, **points.GROUPS, **reuse.GROUPS, **scale.GROUPS, **speech.GROUPS}
     groups |= text_motions.GROUPS
     if only and set(only) <= set(groups):

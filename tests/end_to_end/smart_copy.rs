@@ -151,6 +151,7 @@ async fn unprocessed_aac_is_copied_to_the_sample() -> Result<()> {
         ("a.mp4", 0.0, "volume", 100, true),
         ("short.mp4", 0.5, "volume", 100, true),
         ("a.mp4", 0.5, "gain_db", 1, false),
+        ("a.mp4", 0.5, "denoise", 100, false),
         ("a.mp4", 0.5, "fade_out_duration", 1, false),
     ] {
         let mut composition = trim(&origin.url(name));

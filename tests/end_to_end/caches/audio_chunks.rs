@@ -167,6 +167,7 @@ async fn mixed_chunks_equal_the_whole_mix() -> Result<()> {
         ),
         (json!({"time": 25, "speed": 1.3}), 48, 2),
         (json!({"speed": 0.9}), 80, 2),
+        (json!({"time": 25, "duration": 10, "denoise": 80}), 48, 2),
         (json!({"duck": {"under": ["voice"]}}), 48, 2),
         (json!({"duck": {"under": ["voice"], "threshold": 0}}), 48, 2),
         (

@@ -285,6 +285,13 @@ async fn a_cached_render_equals_an_uncached_one_after_any_edit() -> Result<()> {
     renamed["elements"][3]["text"] = "Retitled".into();
     assert_eq!(pair.compare(&renamed, "a title").await?.1, SEGMENTS - 1);
 
+    for (field, value) in [("denoise", json!(100)), ("audio_channel", json!("left"))] {
+        let before = audio_hits().await?;
+        renamed["elements"][0][field] = value;
+        let (_, hits) = pair.compare(&renamed, field).await?;
+        assert_eq!((hits, audio_hits().await?), (SEGMENTS, before), "{field}");
+    }
+
     // The same frames, but their warnings name another element, and then another time.
     let mut moved = base.clone();
     moved["elements"]

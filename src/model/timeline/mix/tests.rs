@@ -271,3 +271,21 @@ fn a_silent_track_is_added_on_request() {
         );
     }
 }
+
+#[test]
+fn filtered_audio_is_not_copied_and_denoised_audio_is_divided_only_near_its_start() {
+    for (fields, is_copied, chunks) in [
+        (json!({"denoise": 0}), true, 4),
+        (json!({"audio_channel": "left"}), false, 4),
+        (json!({"denoise": 100}), false, 2),
+    ] {
+        let body = json!({"duration": 128, "elements": [audio(&fields)]});
+        let timeline = timeline(&body, vec![sound(128)]);
+        assert_eq!(timeline.unprocessed_clip().is_some(), is_copied, "{fields}");
+        assert_eq!(
+            timeline.mix().unwrap().mix_ranges().len(),
+            chunks,
+            "{fields}"
+        );
+    }
+}
