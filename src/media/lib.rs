@@ -405,6 +405,22 @@ pub trait MediaEngine: Send + Sync {
         })
     }
 
+    /// [`MediaEngine::mix_with_report`] for the samples `window` of the mix. Reported damage counts from their start.
+    ///
+    /// # Errors
+    /// As [`MediaEngine::mix`], and when this engine mixes only as a whole.
+    #[doc(hidden)]
+    fn mix_window(
+        &self,
+        _plan: &MixPlan,
+        _window: &std::ops::Range<u64>,
+        _files: &[std::path::PathBuf],
+        _out: &Path,
+        _progress: chunks::Progress<'_>,
+    ) -> Result<MixReport, MediaError> {
+        Err(unavailable("window"))
+    }
+
     /// The steps of [`MediaEngine::mix`], for audio in chunks.
     ///
     /// # Errors

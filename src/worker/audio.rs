@@ -17,7 +17,7 @@ use crate::media::{DamagedClip, MediaError, MixReport};
 use crate::plan::Plan;
 use crate::timeline::SAMPLE_RATE;
 
-/// Mixes and encodes the whole timeline's sound.
+/// Mixes and encodes the output's audio.
 pub(super) fn audio(tools: &Tools, order: &AudioOrder, run: &Run) -> Result<(), Failure> {
     if !run.begin(0) {
         return Ok(());
@@ -32,17 +32,19 @@ pub(super) fn audio(tools: &Tools, order: &AudioOrder, run: &Run) -> Result<(), 
     {
         let engine = tools.engine()?;
         let copied = while_measured(&order.out, run, || {
-            engine.copy_audio(source, &clip, mix.samples, &file)
+            engine.copy_audio(source, &clip, plan.timeline.output_samples(), &file)
         });
         if copied.map_err(|error| of_mix(&error, &plan))? {
             return run.made(&Made::Audio { file });
         }
     }
-    let mut progress = |samples| run.reach(samples);
-    let report = tools
-        .engine()?
-        .mix_with_report(&mix, &order.sources, &file, &mut progress)
-        .map_err(|error| of_mix(&error, &plan))?;
+    let engine = tools.engine()?;
+    let sources = &order.sources;
+    let report = match plan.timeline.audio_window() {
+        Some(window) => engine.mix_window(&mix, &window, sources, &file, &|_| run.advance(1)),
+        None => engine.mix_with_report(&mix, sources, &file, &mut |samples| run.reach(samples)),
+    };
+    let report = report.map_err(|error| of_mix(&error, &plan))?;
     finish(&plan, report, file, run)
 }
 

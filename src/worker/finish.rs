@@ -52,11 +52,7 @@ pub(super) fn join(tools: &Tools, order: &JoinOrder, run: &Run) -> Result<(), Fa
         jpeg_quality: composition.encoding.jpeg_quality(),
         frames: plan.timeline.frames,
         rate,
-        samples: order
-            .audio
-            .as_ref()
-            .and_then(|_| plan.timeline.mix())
-            .map(|mix| mix.samples),
+        samples: order.audio.as_ref().map(|_| plan.timeline.output_samples()),
     };
     let file = order.out.join(format!("output.{}", container.facts().name));
     let engine = tools.engine()?;

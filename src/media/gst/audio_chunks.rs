@@ -2,6 +2,7 @@
 
 use std::fs::File;
 use std::io::{self, Read, Write};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -188,6 +189,25 @@ pub(super) fn limit(
     sink(&limited)
 }
 
+/// Limits the blocks of `next`, which start at `position`, and writes the samples in `kept`.
+pub(super) fn write_limited(
+    mut writer: SoundWriter,
+    kept: &Range<u64>,
+    gain: Option<&Gain>,
+    mut position: u64,
+    next: impl FnMut() -> Result<Option<Vec<Stereo>>, MediaError>,
+    progress: Progress<'_>,
+) -> Result<(), MediaError> {
+    limit(gain, position, next, |samples| {
+        let offset = |edge: u64| count(edge.saturating_sub(position)).min(samples.len());
+        writer.push(&samples[offset(kept.start)..offset(kept.end)])?;
+        position += samples.len() as u64;
+        progress(samples.len() as u64);
+        Ok(())
+    })?;
+    writer.finish()
+}
+
 /// Encodes a chunk from the blocks of its input. A normalised one is decoded again, and its levels are appended.
 pub(super) fn encode_from(
     encode: &Encode,
@@ -197,16 +217,16 @@ pub(super) fn encode_from(
     progress: Progress<'_>,
 ) -> Result<(), MediaError> {
     let encoded = encode.encoded();
-    let mut writer = SoundWriter::create(encode, out, stall)?;
-    let mut position = encode.input().start;
-    limit(encode.gain.as_ref(), position, next, |samples| {
-        let offset = |edge: u64| count(edge.saturating_sub(position)).min(samples.len());
-        writer.push(&samples[offset(encoded.start)..offset(encoded.end)])?;
-        position += samples.len() as u64;
-        progress(samples.len() as u64);
-        Ok(())
-    })?;
-    writer.finish()?;
+    let writer = SoundWriter::create(encode, out, stall)?;
+    let start = encode.input().start;
+    write_limited(
+        writer,
+        &encoded,
+        encode.gain.as_ref(),
+        start,
+        next,
+        progress,
+    )?;
     if encode.gain.is_none() {
         return Ok(());
     }

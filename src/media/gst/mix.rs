@@ -3,16 +3,19 @@
 use std::cell::{Cell, RefCell};
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use framelane_types::disk_space::DiskSpace;
 
 use super::GstEngine;
-use super::audio_chunks::encode_from;
+use super::audio_chunks::{encode_from, write_limited};
 use super::mixer::Mixer;
 use super::scratch::Scratch;
+use super::sound_writer::SoundWriter;
 use crate::chunks::{self, Assembly, ChunkEngine, Encode, Progress, SAMPLE_BYTES, summary};
-use crate::{MediaError, MixPlan, MixReport};
+use crate::sound::loudness::Gain;
+use crate::{DamagedClip, MediaError, MixPlan, MixReport};
 
 /// Mixes `plan` into a file at `out`.
 pub(super) fn mix(
@@ -44,9 +47,52 @@ pub(super) fn mix(
             &advance,
         );
     }
-    let report = normalize(engine, plan, files, out, &advance)?;
+    let (report, _) = normalize(engine, plan, files, out, &advance)?;
     progress.borrow_mut()(plan.samples);
     Ok(report)
+}
+
+/// Writes the samples `window` of `plan` to `out`. The gain is that of the whole mix, so a quiet part stays quiet.
+pub(super) fn mix_window(
+    engine: &GstEngine,
+    plan: &MixPlan,
+    window: &Range<u64>,
+    files: &[PathBuf],
+    out: &Path,
+    progress: Progress<'_>,
+) -> Result<MixReport, MediaError> {
+    let (whole, gain) = match plan.loudness {
+        Some(_) => normalize(engine, plan, files, out, progress)?,
+        // A part cannot tell whether ducking ever changes.
+        None => (MixReport::default(), None),
+    };
+    let chunk = plan.chunk_around(window);
+    let mut mixer = Mixer::new(&chunk.clips, chunk.mixed.clone(), files, engine.stall)?;
+    let encode = Encode {
+        is_last: true,
+        ..Encode::new(plan, 0..window.end - window.start, None)
+    };
+    let writer = SoundWriter::create(&encode, out, engine.stall)?;
+    let next = || mixer.next();
+    write_limited(
+        writer,
+        window,
+        gain.as_ref(),
+        chunk.mixed.start,
+        next,
+        progress,
+    )?;
+    let in_output = |sample: u64| sample.min(window.end).saturating_sub(window.start);
+    let mut damaged = Vec::new();
+    for (&clip, found) in chunk.indices.iter().zip(mixer.take_findings()) {
+        damaged.extend(found.damaged.into_iter().map(|(from, to)| DamagedClip {
+            clip,
+            from: in_output(from),
+            to: in_output(to),
+        }));
+    }
+    damaged.retain(|damage| damage.from < damage.to);
+    Ok(MixReport { damaged, ..whole })
 }
 
 fn stream(
@@ -62,14 +108,15 @@ fn stream(
     Ok(summary::report(plan, mixer.take_findings()))
 }
 
-/// The samples wait in a scratch file. Where the disk is short of space, each encode mixes them again.
+/// The samples wait in a scratch file. Where the disk is short of space, each encode mixes them again. Also returns
+/// the final gain.
 fn normalize(
     engine: &GstEngine,
     plan: &MixPlan,
     files: &[PathBuf],
     out: &Path,
     progress: Progress<'_>,
-) -> Result<MixReport, MediaError> {
+) -> Result<(MixReport, Option<Gain>), MediaError> {
     let whole = 0..plan.samples;
     let pcm = Scratch::beside(&out.with_extension("pcm"));
     let summary = Scratch::beside(&out.with_extension("summary"));
@@ -102,8 +149,10 @@ fn normalize(
     else {
         return Err(MediaError::Engine("the audio was not encoded".into()));
     };
+    let mut gain = None;
     for (encode, file) in chunks {
         encode.remove_levels(&file)?;
+        gain = encode.gain;
     }
-    Ok(report)
+    Ok((report, gain))
 }

@@ -334,6 +334,17 @@ impl MediaEngine for GstEngine {
         mix::mix(self, plan, files, out, progress)
     }
 
+    fn mix_window(
+        &self,
+        plan: &MixPlan,
+        window: &std::ops::Range<u64>,
+        files: &[PathBuf],
+        out: &Path,
+        progress: crate::chunks::Progress<'_>,
+    ) -> Result<MixReport, MediaError> {
+        mix::mix_window(self, plan, window, files, out, progress)
+    }
+
     fn audio_chunks(&self) -> Result<&dyn crate::chunks::ChunkEngine, MediaError> {
         Ok(self)
     }

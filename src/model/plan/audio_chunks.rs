@@ -98,6 +98,14 @@ impl MixPlan {
         SECOND.saturating_add(ducked.max().unwrap_or(0))
     }
 
+    /// The chunk that contains `window`, with margins in which the limiter settles and looks ahead. It starts near the
+    /// start of a clip that cannot seek, since skipping through that would report no progress.
+    pub fn chunk_around(&self, window: &Range<u64>) -> MixChunk {
+        let mut earlier = (0..window.start / SECOND).map(|second| second * SECOND);
+        let start = earlier.rfind(|start| self.can_start_at(*start));
+        self.chunk(start.unwrap_or(0)..self.samples.min(window.end + SECOND / 10))
+    }
+
     /// The chunk for one of [`Self::mix_ranges`], or for the whole.
     pub fn chunk(&self, range: Range<u64>) -> MixChunk {
         let from = range.start.saturating_sub(self.preroll(range.start));

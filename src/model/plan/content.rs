@@ -160,6 +160,7 @@ impl ContentHasher {
             settings,
             self.plan.copied_audio().is_some(),
             self.plan.parallel_audio,
+            self.plan.timeline.audio_window(),
         );
         Some(ContentDigest {
             content: digest(&("audio", settings, samples, clips, codec, kbps, loudness))?,

@@ -11,6 +11,8 @@ use crate::output::Holds;
 const MARGIN: f64 = 0.5;
 /// Seconds between two kept ranges that are read too: the mixer decodes through a gap of up to 2 s.
 const MIN_GAP: f64 = 2.5;
+/// Seconds around a `window`: its rounding, and the 3 s by which `MixPlan::chunk_around` may start earlier.
+const WINDOW_MARGIN: i128 = 4;
 /// The highest speed of a ramp.
 const MAX_SPEED: f64 = 16.0;
 
@@ -22,7 +24,8 @@ pub fn excerpt(composition: &Composition, is_source: impl Fn(&str) -> bool) -> O
     spans(composition, None, is_source)
 }
 
-/// The same for a render. Unlike a preview, that of an image needs only the frame at `encoding.at`.
+/// The same for a render. Unlike a preview, that of an image needs only the frame at `encoding.at`, and that of a
+/// `window` only the seconds around it.
 pub fn render_excerpt(
     composition: &Composition,
     is_source: impl Fn(&str) -> bool,
@@ -31,14 +34,36 @@ pub fn render_excerpt(
         && !composition.has_relative_times();
     let at = composition.encoding.at.unwrap_or(MediaTime::ZERO);
     let at = composition.duration.map_or(at, |end| end.min(at));
-    spans(composition, is_still.then_some(at), is_source)
+    let only = is_still.then_some((at, at));
+    spans(
+        composition,
+        only.or_else(|| around_window(composition)),
+        is_source,
+    )
 }
 
-/// `only`: the output time of the only frame.
+/// The times that the render of a `window` reads. `None`: its audio may depend on any earlier time, or its end is unknown.
+fn around_window(composition: &Composition) -> Option<(MediaTime, MediaTime)> {
+    let window = composition.window.as_ref()?;
+    let has_history = |element: &Element| {
+        element.has_speed_ramp()
+            || element
+                .clip()
+                .is_some_and(|clip| clip.speed != 1.0 || clip.duck.is_some() || clip.denoise > 0.0)
+    };
+    let is_local = composition.encoding.loudness.is_none()
+        && !composition.has_relative_times()
+        && !composition.elements.iter().any(has_history);
+    let margin = MediaTime::new(WINDOW_MARGIN, 1);
+    let to = window.to.or(composition.duration)?;
+    is_local.then_some((window.from - margin, to + margin))
+}
+
+/// `only`: the first and last time of the composition that is read.
 #[expect(clippy::cast_possible_truncation, reason = "it saturates")]
 fn spans(
     composition: &Composition,
-    only: Option<MediaTime>,
+    only: Option<(MediaTime, MediaTime)>,
     is_source: impl Fn(&str) -> bool,
 ) -> Option<Spans> {
     let elements = || {
@@ -69,12 +94,24 @@ fn spans(
         .map(|transition| transition.duration.as_f64())
         .fold(0.0, f64::max);
     let mut spans = Spans::new();
-    for element in elements().filter(|element| is_user(element)) {
+    let mut users = Vec::from_iter(elements().filter(|element| is_user(element)));
+    if let Some((from, to)) = only.filter(|_| composition.window.is_some())
+        && !elements().any(Element::has_hold)
+    {
+        let seconds = (from.as_f64() - handle, to.as_f64() + handle);
+        let is_near = |element: &&Element| may_play_in(element, seconds);
+        // A source is probed even if the window shows nothing of it.
+        if users.iter().any(is_near) {
+            users.retain(is_near);
+        }
+    }
+    for element in users {
         // A transition may play the element beyond its ends.
         let margin = (MARGIN + handle) * top_speed(element)?.max(1.0);
         let whole = span(composition, element);
-        let parts = match only.and_then(|at| span_at(composition, element, at, whole)) {
-            Some(frame) => vec![frame],
+        let at = |time| span_at(composition, element, time, whole);
+        let parts = match only.and_then(|(from, to)| Some((at(from)?.0, at(to)?.1))) {
+            Some(part) => vec![part],
             None => kept_parts(element, whole?),
         };
         for (start, end) in parts {
@@ -89,6 +126,15 @@ fn spans(
     spans.sort_unstable();
     spans.dedup();
     (!spans.is_empty()).then_some(spans)
+}
+
+/// Whether an element may play between two seconds of a composition without holds and relative times.
+fn may_play_in(element: &Element, (from, to): (f64, f64)) -> bool {
+    let common = element.common();
+    let start = common.time.as_f64();
+    let length = common.duration.map_or(f64::INFINITY, MediaTime::as_f64);
+    let is_dependent = common.parent.is_some() || element.masked_element().is_some();
+    is_dependent || (start <= to && from <= start + length)
 }
 
 /// `None`: the element is no clip.

@@ -92,7 +92,12 @@ impl Plan {
     /// The audio clip that smart copy may take from its source: the only one, unprocessed, and playing throughout.
     pub fn copied_audio(&self) -> Option<MixClip> {
         self.reuse.avc_config.as_ref()?;
-        self.timeline.unprocessed_clip()
+        let mut clip = self.timeline.unprocessed_clip()?;
+        if let Some(window) = self.timeline.audio_window() {
+            clip.source_start += window.start;
+            clip.length = clip.length.min(window.end).saturating_sub(window.start);
+        }
+        (clip.length > 0).then_some(clip)
     }
 
     /// The element that shows in frame `to` what `element` shows in the equal frame `from`.

@@ -111,7 +111,8 @@ pub(super) fn plan(
     }
     let longest = order.max_duration.frame_count(composition.frame_rate);
     let frames = plan.timeline.frames;
-    if frames == 0 || frames > longest {
+    let last = plan.timeline.last;
+    if frames == 0 || last >= longest || plan.timeline.first.saturating_add(frames) > last + 1 {
         return Err(impossible("frame count out of range"));
     }
     let is_consistent = facts.frames == frames

@@ -150,7 +150,11 @@ async fn reads(shared: &Shared, run: &[Assignment], known: &Arc<KnownPlan>) -> O
             }
             (TaskKind::Audio, _) => {
                 let mix = plan.timeline.mix()?;
-                return plan.audio_reads(&mix.chunk(0..mix.samples));
+                let chunk = match plan.timeline.audio_window() {
+                    Some(window) if mix.loudness.is_none() => mix.chunk_around(&window),
+                    _ => mix.chunk(0..mix.samples),
+                };
+                return plan.audio_reads(&chunk);
             }
             (_, Some((audio::MIX, index))) => {
                 return plan.audio_reads(&audio::chunk(shared, assignment, index).await.ok()?);
