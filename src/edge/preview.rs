@@ -1,27 +1,32 @@
-//! `POST /v1/preview`: single frames of a composition as a picture, or all findings of validation.
+//! `POST /v1/preview`: single frames of a composition as an image, the render of a window, or all findings of validation.
 
+mod failure;
 mod options;
+mod window;
 
 use axum::Json as JsonResponse;
 use axum::extract::State;
-use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Uri, header};
 use axum::response::{IntoResponse, Response};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use cluster::model::{AssetId, AssetStatus, ObjectRef};
+use cluster::model::{AssetId, AssetStatus, ObjectRef, Origin};
 use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
+use self::failure::refused;
 pub(super) use self::options::Options;
 use super::access::{Cost, strict_rejection};
-use super::body::WarningBody;
+use super::body::{RenderBody, WarningBody};
 use super::context::{Edge, Shared};
+use super::creation::Prologue;
 use super::describe::merged_warnings;
 use super::error::{ApiError, Code, Detail, ErrorBody};
 use super::extract::{JsonBody, Workspace};
 use super::openapi::FileBytes;
 use super::params::Params;
+use super::renders::{self, Checked};
 use crate::composition::time::MediaTime;
 use crate::composition::{
     Composition, Json, Outline, Violation, ViolationCode, Warning, WarningCode,
@@ -116,6 +121,9 @@ impl JudgedBody {
 /// contact sheet; `contact_sheet` spaces them evenly instead. The frames are identical to those of a
 /// render; `X-Frame-Digest` has their digests.
 ///
+/// A `window` bounds a `contact_sheet`. Without any option, it starts a render of that range instead,
+/// under the quotas and limits of a render.
+///
 /// With `Accept: application/json`, the response is JSON with the image and the full
 /// warnings. With `dry_run: true`, nothing is rendered and the response is the validation result as
 /// JSON.
@@ -139,16 +147,18 @@ impl JudgedBody {
                 ("X-Warnings" = String, description = "Warning codes and field paths, up to 1 KiB"),
                 ("X-Warnings-Omitted" = u32, description = "Number of warnings that did not fit into `X-Warnings`"),
             )),
+        (status = 202, body = RenderBody, description = "The render of a `window`, queued"),
         (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`"),
+        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
         (status = 404, body = ErrorBody, description = "`not_found`: the composition uses an unknown upload or import"),
         (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: an upload or import is not ready"),
         (status = 413, body = ErrorBody, description = "`body_too_large`"),
         (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
         (status = 422, body = ErrorBody, description = "`validation_failed`: invalid composition or unusable source"),
-        (status = 429, body = ErrorBody, description = "`queue_full`: the preview queue is full"),
+        (status = 429, body = ErrorBody, description = "`queue_full`: the preview or render queue is full"),
         (status = 500, body = ErrorBody, description = "`internal`"),
-        (status = 503, body = ErrorBody, description = "`not_ready`: no render node is reachable"),
+        (status = 503, body = ErrorBody, description = "`not_ready`: no render node is reachable; for a `window` also `no_leader`, `commit_unknown`, `draining`, `storage_full`"),
     )
 )]
 pub(crate) async fn preview(
@@ -156,10 +166,12 @@ pub(crate) async fn preview(
     Workspace(workspace): Workspace,
     params: Params,
     headers: HeaderMap,
+    uri: Uri,
     body: JsonBody,
 ) -> Result<Response, ApiError> {
     params.only(&[])?;
     let (shared, owner) = (edge.clone(), workspace.clone());
+    let base = edge.lasting_url(&headers, &uri);
     let check = move |mut json: Json| {
         let options = Options::take(&mut json)?;
         judge(
@@ -168,18 +180,20 @@ pub(crate) async fn preview(
             Template::new(json.into_value(), shared.config().dialect),
             &[],
             options,
+            base,
         )
     };
     let judged = body.judge(&edge, &workspace, check).await?;
-    respond(&edge, workspace, &headers, judged).await
+    respond(&edge, workspace, &headers, judged, None).await
 }
 
-/// Draws the frames, or returns the findings of a dry run.
+/// Draws the frames, admits a render from `origin`, or returns the findings of a dry run.
 pub(super) async fn respond(
     edge: &Edge,
     workspace: String,
     headers: &HeaderMap,
     judged: Judged,
+    origin: Option<Origin>,
 ) -> Result<Response, ApiError> {
     let Drawing {
         composition,
@@ -200,6 +214,10 @@ pub(super) async fn respond(
             }
             return Ok(JsonResponse(JsonResult::DryRun(findings)).into_response());
         }
+        Judged::Render(checked) => {
+            let begun = Ok(Prologue::New(*checked, None));
+            return Box::pin(renders::respond(edge, &workspace, begun, origin)).await;
+        }
         Judged::Frames(drawing) => *drawing,
     };
     let accepted = || {
@@ -219,8 +237,8 @@ pub(super) async fn respond(
             .duration
     };
     let (placeholders, at, is_spread) = match at {
-        // Every element's time depends on its source.
-        Frames::At(at) if with_layout => (Vec::new(), at, false),
+        // Every element's time depends on its source, and a window moves the frame.
+        Frames::At(at) if with_layout || composition.window.is_some() => (Vec::new(), at, false),
         Frames::At(at) => (placeholders(&composition, &at, length), at, false),
         Frames::Spread(count) => (Vec::new(), vec![MediaTime::ZERO; count], true),
     };
@@ -352,45 +370,6 @@ fn assets(
     objects.collect()
 }
 
-fn refused(error: PreviewError) -> ApiError {
-    let failure = match error {
-        PreviewError::Busy => {
-            return ApiError::new(
-                Code::QueueFull,
-                format!("Cannot draw the preview: {error}; retry the request."),
-            );
-        }
-        PreviewError::Unavailable => {
-            let message = "No render node is reachable; retry the request.";
-            return ApiError::new(Code::NotReady, message).with_detail(
-                "render",
-                "unavailable",
-                message,
-            );
-        }
-        PreviewError::Failed(failure) => failure,
-    };
-    if failure.is_for_want_of_space() {
-        return ApiError::new(Code::StorageFull, "The server's disk is full.");
-    }
-    if failure.is_of_store() {
-        return ApiError::store_unavailable();
-    }
-    if failure.code == "limit_exceeded" && !failure.permanent {
-        return ApiError::new(Code::NotReady, failure.message);
-    }
-    if failure.code == "engine_error" {
-        tracing::error!(reason = failure.message, "a preview failed");
-        return ApiError::internal();
-    }
-    let path = failure.path.as_deref().unwrap_or("");
-    ApiError::new(Code::ValidationFailed, failure.message.clone()).with_detail(
-        path,
-        &failure.code,
-        failure.message,
-    )
-}
-
 /// What a request comes to.
 pub(super) enum Judged {
     Findings {
@@ -399,11 +378,12 @@ pub(super) enum Judged {
         cost: Option<Cost>,
     },
     Frames(Box<Drawing>),
+    Render(Box<Checked>),
 }
 
 /// A valid request for frames.
 pub(super) struct Drawing {
-    pub(super) composition: Composition,
+    composition: Composition,
     at: Frames,
     validated: Vec<Warning>,
     expanded: Expanded,
@@ -419,12 +399,14 @@ enum Frames {
     Spread(usize),
 }
 
+/// `base` is that of a render's links.
 pub(super) fn judge(
     edge: &Edge,
     workspace: &str,
     template: Result<Template, Vec<Violation>>,
     values: &[&Values],
     options: Options,
+    base: String,
 ) -> Result<Judged, ApiError> {
     let Options {
         at,
@@ -432,6 +414,8 @@ pub(super) fn judge(
         is_dry,
         with_layout,
         is_proof,
+        is_render,
+        width,
     } = options;
     let missing = if is_proof {
         Missing::Reject
@@ -468,6 +452,18 @@ pub(super) fn judge(
         return Ok(Judged::Findings { findings, cost });
     }
     let (mut composition, validated, mut expanded) = judged.map_err(ApiError::validation)?;
+    let output_scale = composition.render_scale;
+    let scale = width.map_or(output_scale, |width| {
+        (f64::from(width) / f64::from(composition.width)).clamp(0.1, output_scale)
+    });
+    if is_render {
+        let checked = window::check(edge, workspace, &composition, expanded, scale, base)?;
+        return Ok(Judged::Render(Box::new(checked)));
+    }
+    composition.render_scale = scale;
+    if at.is_some() {
+        composition.window = None;
+    }
     // A preview that waits for a node needs only the origins.
     drop(expanded.json.take("elements"));
     if composition.output_format.facts().holds == Holds::Sound {
@@ -492,7 +488,6 @@ pub(super) fn judge(
         Some(one) => vec![moment(&one, "at")?],
     };
     let mut at = sheet.map_or(Frames::At(at), Frames::Spread);
-    let output_scale = composition.render_scale;
     if is_proof {
         let longer_side = f64::from(composition.width.max(composition.height));
         composition.render_scale = (PROOF_SIDE / longer_side).clamp(0.1, composition.render_scale);

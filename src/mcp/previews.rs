@@ -7,13 +7,15 @@ use image::imageops::FilterType;
 use rmcp::model::ContentBlock;
 use serde_json::{Value, json};
 
-use crate::tools::post_when_ready;
+use crate::tools::{STATE, pick, post_when_ready};
 use crate::{Backend, text};
 
 const MAX_SIDE: u32 = 1568;
 const MAX_BYTES: usize = 300_000;
 /// No tile of a sheet with several columns is wider.
 const TILE_WIDTH: u32 = MAX_SIDE / 2;
+/// Without any of these, a `window` starts a render.
+const IMAGE_OPTIONS: [&str; 4] = ["at", "contact_sheet", "max_cells", "proof"];
 
 /// `path` is the project's, and `arguments` are the tool's without `project_id`.
 pub(crate) async fn project(
@@ -22,7 +24,9 @@ pub(crate) async fn project(
     mut arguments: Value,
 ) -> anyhow::Result<Vec<ContentBlock>> {
     let mut body = crate::tools::take(&mut arguments, "options");
-    if body["at"].is_null() && body["contact_sheet"].is_null() {
+    let is_unset = |name: &&str| body[*name].is_null() || body[*name] == false;
+    let is_render = !body["window"].is_null() && IMAGE_OPTIONS.iter().all(is_unset);
+    if !is_render && body["at"].is_null() && body["contact_sheet"].is_null() {
         body["contact_sheet"] = true.into();
     }
     if body["width"].is_null() {
@@ -32,13 +36,16 @@ pub(crate) async fn project(
             TILE_WIDTH
         });
     }
-    body["layout"] = true.into();
+    body["layout"] = (!is_render).into();
     for (name, value) in arguments.as_object_mut().into_iter().flatten() {
         body[name] = value.take();
     }
     let preview = post_when_ready(api, &format!("{path}/preview"), &body).await?;
     if body["dry_run"] == true {
         return Ok(text(preview));
+    }
+    if is_render {
+        return Ok(text(pick(&preview, &STATE)));
     }
     let result =
         json!({"duration": preview["layout"]["duration"], "warnings": preview["warnings"]});

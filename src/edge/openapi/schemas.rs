@@ -203,6 +203,17 @@ fn preview_schema(mut schema: Value) -> Value {
         "maximum": 36,
         "description": "A sheet of this many evenly spaced frames, labelled with their times; `true` means 9. Excludes `at`.",
     });
+    schema["properties"]["max_cells"] = json!({
+        "type": ["integer", "null"],
+        "minimum": 2,
+        "maximum": 36,
+        "description": "The most frames of `contact_sheet`, and their number if that is `true`.",
+    });
+    schema["properties"]["window"] = json!({
+        "anyOf": [reference("TimeWindow"), {"type": "null"}],
+        "description": "The time range of `contact_sheet`. Without `contact_sheet`, `at`, `layout`, `proof` or `dry_run`, \
+            it starts a render of that range.",
+    });
     let time = json!({"type": "number", "minimum": 0});
     schema["properties"]["at"] = json!({
         "oneOf": [

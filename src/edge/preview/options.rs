@@ -8,11 +8,24 @@ use crate::error::ApiError;
 
 /// The fields that belong to a preview, not to its composition.
 pub(crate) struct Options {
-    pub(super) at: Option<Value>,
+    pub(crate) at: Option<Value>,
     pub(super) sheet: Option<usize>,
     pub(super) is_dry: bool,
     pub(super) with_layout: bool,
     pub(super) is_proof: bool,
+    /// Whether the request has a `window`, and asks for no image.
+    pub(super) is_render: bool,
+    /// The width that frames are reduced to, in pixels.
+    pub(crate) width: Option<u32>,
+}
+
+/// The number of frames on a sheet, from the field `name`.
+fn cells(name: &str, count: Value, expected: &str) -> Result<usize, ApiError> {
+    let message = format!("`{name}` must be {expected} of frames from 2 to {MOST}.");
+    serde_json::from_value::<usize>(count)
+        .ok()
+        .filter(|count| (2..=MOST).contains(count))
+        .ok_or_else(|| violation(name, ViolationCode::Range, message))
 }
 
 impl Options {
@@ -28,22 +41,24 @@ impl Options {
                 )
             })
         });
+        let max_cells = take("max_cells")
+            .map(|count| cells("max_cells", count, "a number"))
+            .transpose()?;
         let sheet = match take("contact_sheet") {
             None | Some(Value::Bool(false)) => None,
-            Some(Value::Bool(true)) => Some(9),
+            Some(Value::Bool(true)) => Some(max_cells.unwrap_or(9)),
             Some(count) => {
-                let count = serde_json::from_value(count)
-                    .ok()
-                    .filter(|count| (2..=MOST).contains(count));
-                let message = format!(
-                    "`contact_sheet` must be true, or a number of frames from 2 to {MOST}."
-                );
-                Some(
-                    count
-                        .ok_or_else(|| violation("contact_sheet", ViolationCode::Range, message))?,
-                )
+                let count = cells("contact_sheet", count, "true, or a number")?;
+                Some(count.min(max_cells.unwrap_or(MOST)))
             }
         };
+        if max_cells.is_some() && sheet.is_none() {
+            return Err(violation(
+                "max_cells",
+                ViolationCode::Conflict,
+                "`max_cells` requires `contact_sheet`.",
+            ));
+        }
         let at = take("at");
         if at.is_some() && sheet.is_some() {
             return Err(violation(
@@ -60,12 +75,17 @@ impl Options {
                 "`proof` excludes `at` and `contact_sheet`.",
             ));
         }
+        let is_dry = is_dry?;
+        let with_layout = with_layout? || is_proof;
+        let is_image = at.is_some() || sheet.is_some() || with_layout;
         Ok(Self {
             at,
             sheet,
-            is_dry: is_dry?,
-            with_layout: with_layout? || is_proof,
+            is_dry,
+            with_layout,
             is_proof,
+            is_render: !is_image && !json.value()["window"].is_null(),
+            width: None,
         })
     }
 }

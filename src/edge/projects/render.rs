@@ -12,7 +12,7 @@ use crate::creation::{Creation, Prologue};
 use crate::error::{ApiError, ErrorBody};
 use crate::extract::Accepts;
 use crate::openapi::FileBytes;
-use crate::preview::{self as previews, JsonResult, Judged, Options};
+use crate::preview::{self as previews, JsonResult, Options};
 use crate::renders::respond;
 use crate::template::{Fields, Values};
 
@@ -129,7 +129,9 @@ pub(crate) async fn render(
     responses(
         (status = 200, description = "An image, or JSON",
             content((FileBytes = "image/png"), (FileBytes = "image/jpeg"), (JsonResult = "application/json"))),
+        (status = 202, body = RenderBody, description = "The render of a `window`, queued"),
         (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`"),
+        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
         (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: an upload or import is not ready"),
@@ -137,8 +139,8 @@ pub(crate) async fn render(
         (status = 413, body = ErrorBody, description = "`body_too_large`"),
         (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
         (status = 422, body = ErrorBody, description = "`validation_failed`: invalid project, values or source"),
-        (status = 429, body = ErrorBody, description = "`queue_full`: the preview queue is full"),
-        (status = 503, body = ErrorBody, description = "`not_ready`: no render node is reachable"),
+        (status = 429, body = ErrorBody, description = "`queue_full`: the preview or render queue is full"),
+        (status = 503, body = ErrorBody, description = "`not_ready`: no render node is reachable; for a `window` also `no_leader`, `commit_unknown`, `draining`, `storage_full`"),
     ))]
 pub(crate) async fn preview(
     State(edge): State<Edge>,
@@ -147,10 +149,14 @@ pub(crate) async fn preview(
 ) -> Result<Response, ApiError> {
     let headers = request.headers().clone();
     let Creation {
-        workspace, body, ..
+        workspace,
+        base,
+        body,
+        ..
     } = Creation::read(&edge, request, Accepts::OptionalJson).await?;
     let read = |mut json: Json| {
-        let options = Options::take(&mut json)?;
+        let mut options = Options::take(&mut json)?;
+        let window = json.take("window").filter(|window| !window.is_null());
         let mut fields = Fields::of(json.value(), "");
         let request = PreviewRequest {
             values: fields.optional("values"),
@@ -160,16 +166,26 @@ pub(crate) async fn preview(
         if request.width.is_some_and(|width| width < 16) {
             fields.reject("width", ViolationCode::Range, "must be at least 16");
         }
+        if window.is_some() && options.at.is_some() {
+            fields.reject("window", ViolationCode::Conflict, "`window` excludes `at`.");
+        }
+        options.width = request.width;
         fields
             .finish()
-            .map(|()| (request, options))
+            .map(|()| (request, options, window))
             .map_err(ApiError::validation)
     };
     let memory = edge.reserve_project(&workspace, &id, body.size()).await;
-    let (request, options) = body.judge(&edge, &workspace, read).await?;
-    let (document, _) = edge
-        .document(&*edge.project(&workspace, &id)?, request.version)
-        .await?;
+    let (request, options, window) = body.judge(&edge, &workspace, read).await?;
+    let project = edge.project(&workspace, &id)?;
+    let (mut document, version) = edge.document(&project, request.version).await?;
+    if let Some((fields, window)) = document.render_request.as_object_mut().zip(window) {
+        fields.insert("window".to_owned(), window);
+    }
+    let origin = Origin {
+        project: Some((project.id, version)),
+        batch: None,
+    };
     let (shared, owner) = (edge.clone(), workspace.clone());
     let judge = move || {
         let _memory = memory;
@@ -179,13 +195,9 @@ pub(crate) async fn preview(
             document.template(),
             &[&request.values.unwrap_or_default()],
             options,
+            base,
         )
     };
-    let mut judged = edge.pool.run(&workspace, judge).await??;
-    if let (Judged::Frames(drawing), Some(width)) = (&mut judged, request.width) {
-        let composition = &mut drawing.composition;
-        composition.render_scale =
-            (f64::from(width) / f64::from(composition.width)).clamp(0.1, composition.render_scale);
-    }
-    previews::respond(&edge, workspace, &headers, judged).await
+    let judged = edge.pool.run(&workspace, judge).await??;
+    previews::respond(&edge, workspace, &headers, judged, Some(origin)).await
 }
