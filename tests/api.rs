@@ -37,6 +37,7 @@ mod slips;
 mod speech_admission;
 mod uploads;
 mod webhooks;
+mod window;
 mod work;
 mod workspaces;
 mod world;

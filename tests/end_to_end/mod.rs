@@ -70,5 +70,6 @@ mod uploads;
 mod verdicts;
 mod waiting;
 mod webhooks;
+mod window;
 mod workspaces;
 mod workspaces_cli;
