@@ -13,6 +13,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::access::reserve_asset;
+use super::body::WarningBody;
 use super::context::{Edge, Shared};
 use super::creation::{conflict, created, replayed};
 use super::error::{ApiError, Code};
@@ -52,6 +53,9 @@ pub(crate) struct ProbeBody {
     color: Option<ProbeColorBody>,
     /// Audio track.
     audio: Option<ProbeAudioBody>,
+    /// What an import left out; absent if nothing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<WarningBody>,
 }
 
 /// Colour matrix and range.
@@ -90,6 +94,7 @@ impl ProbeBody {
             }
         };
         Some(Self {
+            warnings: probe.warnings.iter().map(WarningBody::from).collect(),
             container: probe.container,
             codecs: probe.codecs,
             duration: probe.duration,

@@ -268,7 +268,7 @@ pub fn mistaken(head: &[u8]) -> Option<&'static str> {
     };
     let body = without_prologue(&text);
     Some(if body.starts_with("#extm3u") {
-        "the file is an HLS playlist; use a single file such as an MP4 (ffmpeg -i URL -c copy video.mp4)"
+        "the file is an HLS playlist; use POST /v1/imports with its URL, or a single file such as an MP4 (ffmpeg -i URL -c copy video.mp4)"
     } else if body.starts_with("<mpd") {
         "the file is a DASH manifest; use a single file such as an MP4 (ffmpeg -i URL -c copy video.mp4)"
     } else if body.starts_with("<tt ") {

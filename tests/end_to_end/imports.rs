@@ -1,13 +1,106 @@
 //! Files that clients name.
 
-use anyhow::Result;
-use chaos::claim::{Scale, imports};
+use std::fs;
 
-use crate::support::server::shared_turn;
+use anyhow::Result;
+use chaos::api::Api;
+use chaos::claim::{Scale, imports};
+use serde_json::{Value, json};
+
+use crate::support::clips::{HEIGHT, WIDTH, decoded_numbers, numbered_clip, sound_clip};
+use crate::support::server::{node, shared_turn};
+use crate::support::skip;
 
 #[tokio::test]
 async fn what_a_client_names_is_fetched_and_judged_by_what_it_is() -> Result<()> {
     let turn = shared_turn().await?;
     imports::check(&turn.bench, Scale::Small).await?;
+    Ok(())
+}
+
+/// The import of `url`, once it has a final status.
+async fn import(api: &Api, url: &str) -> Result<Value> {
+    let body = json!({"url": url}).to_string();
+    let id = api
+        .request("POST", "/v1/imports", &[], Some(body))
+        .await?
+        .id()?;
+    let path = format!("/v1/imports/{id}");
+    wait_until("the import has ended", async || {
+        Ok(api.get(&path).await?.body["status"] != "processing")
+    })
+    .await?;
+    Ok(api.get(&path).await?.body)
+}
+
+#[tokio::test]
+async fn hls_playlists_are_imported_whole_or_not_at_all() -> Result<()> {
+    const FRAMES: u64 = 75;
+    if framelane::store::fetch::YtDlp::find("auto").is_none() {
+        assert!(
+            std::env::var_os("FRAMELANE_REQUIRE_YTDLP").is_none(),
+            "yt-dlp is not installed"
+        );
+        skip::report("yt-dlp is not installed, so HLS imports are not tested");
+        return Ok(());
+    }
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    let origin = bench.origin().await?;
+    let server = node().start().await?;
+    let api = server.api()?;
+    for kind in ["mpegts", "fmp4"] {
+        let name = format!("{kind}.m3u8");
+        let options = ["-g", "25", "-hls_time", "1", "-hls_segment_type", kind];
+        numbered_clip(bench.scratch(), &name, "25", FRAMES, &options);
+        let imported = import(&api, &origin.url(&name)).await?;
+        assert_eq!(imported["status"], "ready", "{imported}");
+        assert_eq!(imported["probe"]["warnings"], Value::Null);
+        let composition = json!({"width": WIDTH, "height": HEIGHT, "frame_rate": 25,
+            "elements": [{"type": "video", "source_url": imported["source_url"]}]});
+        let rendered = bench.rendered(&api, &composition).await?;
+        assert_eq!(
+            decoded_numbers(&rendered.file),
+            Vec::from_iter(0..FRAMES),
+            "{kind}"
+        );
+    }
+
+    let playlist = fs::read_to_string(bench.file("mpegts.m3u8"))?;
+    for (name, content, reason) in [
+        (
+            "gap.m3u8",
+            playlist.replace("mpegts1.ts", "gone.ts"),
+            "yt-dlp failed",
+        ),
+        (
+            "live.m3u8",
+            playlist.replace("#EXT-X-ENDLIST", ""),
+            "live stream",
+        ),
+    ] {
+        fs::write(bench.file(name), content)?;
+        let imported = import(&api, &origin.url(name)).await?;
+        assert_eq!(imported["status"], "failed", "{imported}");
+        assert!(imported["error"].to_string().contains(reason), "{imported}");
+    }
+
+    sound_clip(
+        bench.scratch(),
+        "audio.m3u8",
+        &vec![0.1; 96_000],
+        &["-c:a", "aac"],
+    );
+    let master = "#EXTM3U\n#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"a\",NAME=\"a\",URI=\"audio.m3u8\"\n\
+                  #EXT-X-STREAM-INF:BANDWIDTH=90000,RESOLUTION=160x88,AUDIO=\"a\"\nmpegts.m3u8\n";
+    fs::write(bench.file("master.m3u8"), master)?;
+    let imported = import(&api, &origin.url("master.m3u8")).await?;
+    // Whether a variant without CODECS gets its audio is up to yt-dlp.
+    let has_warning = imported["probe"]["warnings"][0]["code"] == "tracks_ignored";
+    assert_eq!(
+        has_warning,
+        imported["probe"]["audio"].is_null(),
+        "{imported}"
+    );
     Ok(())
 }

@@ -29,6 +29,10 @@ pub struct Probe {
     pub color: Option<ProbeColor>,
     /// The sound, if there is any.
     pub audio: Option<ProbeAudio>,
+    /// What an import left out.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<crate::composition::Warning>,
 }
 
 /// What the numbers of pictures mean.
@@ -104,6 +108,7 @@ impl Probe {
                 range: range.to_owned(),
             }),
             audio,
+            warnings: Vec::new(),
         }
     }
 

@@ -9,11 +9,15 @@ use url::Url;
 use super::answer::clean;
 use super::download::Downloaded;
 use super::error::FetchError;
+use super::hls::{self, Playlist};
 use super::progress::{Meter as _, Progress};
 use super::sniff::{Sniffed, sniff};
 use super::{Fetcher, Scratch, UNASKED};
 use crate::landing::blocking;
 use crate::{hash_file, moving_file};
+
+const PLAYLIST_NEEDS_YT_DLP: &str = "the URL returned an HLS playlist, and importing one needs yt-dlp; \
+    install ffmpeg and yt-dlp (pip install 'yt-dlp[default,deno]') on the render nodes, and check media.yt_dlp";
 
 /// An import that is there.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -24,10 +28,13 @@ pub struct Imported {
     pub content_type: String,
     /// Its name, where the server or the link gives one.
     pub filename: Option<String>,
+    /// Whether its HLS playlist lists separate audio, which yt-dlp may have ignored.
+    #[doc(hidden)]
+    pub has_separate_audio: bool,
 }
 
 impl Fetcher {
-    /// Imports for `workspace` what a direct link, a share link or a web page's address leads
+    /// Imports for `workspace` what a direct link, a share link, an HLS playlist or a web page's address leads
     /// to. Files in the making lie in the directory `scratch`.
     ///
     /// # Errors
@@ -57,7 +64,7 @@ impl Fetcher {
     ) -> Result<Imported, FetchError> {
         let given = self.guard.admit(url)?;
         let _turn = self.turn(workspace, &given, progress).await?;
-        {
+        let has_separate_audio = {
             let file = Scratch::within(scratch);
             let Downloaded::Body(body) = self
                 .obtain(owner, &given, None, &file.0, None, progress)
@@ -69,20 +76,31 @@ impl Fetcher {
             let head = head_of(&file.0).await?;
             let declared = body.answer.content_type.as_deref();
             match sniff(&head, declared, filename.as_deref().unwrap_or_default()) {
+                _ if hls::is_playlist(&head) => {
+                    if self.pages.is_none() {
+                        return Err(FetchError::WrongKind(PLAYLIST_NEEDS_YT_DLP));
+                    }
+                    Playlist::read(&file.0).await?.has_separate_audio
+                }
                 Sniffed::Media(content_type) => {
                     return Ok(Imported {
                         object: self.put_body(owner, &body, &file.0, progress).await?,
                         content_type: content_type.to_owned(),
                         filename,
+                        has_separate_audio: false,
                     });
                 }
                 Sniffed::Other => {
                     return Err(rejection(&head));
                 }
-                Sniffed::Html => {}
+                Sniffed::Html => false,
             }
-        }
-        self.import_page(owner, &given, scratch, progress).await
+        };
+        let imported = self.import_page(owner, &given, scratch, progress).await?;
+        Ok(Imported {
+            has_separate_audio,
+            ..imported
+        })
     }
 
     async fn import_page(
@@ -127,6 +145,7 @@ impl Fetcher {
                 .await?,
             content_type: content_type.to_owned(),
             filename,
+            has_separate_audio: false,
         })
     }
 }

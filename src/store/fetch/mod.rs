@@ -11,6 +11,7 @@ mod error;
 mod excerpt;
 mod guard;
 mod gzip;
+mod hls;
 mod import;
 mod limits;
 mod pace;

@@ -24,18 +24,18 @@ const TRANSIENT: [&str; 10] = [
 pub(super) fn classify(stderr: &str) -> FetchError {
     let Some(error) = latest_first(stderr, "ERROR: ").next() else {
         return FetchError::Unsupported(
-            "the URL returned a web page with no downloadable video".to_owned(),
+            "the URL returned a web page or playlist with no downloadable video".to_owned(),
         );
     };
     if error.contains("multiple formats but ffmpeg is not installed") {
         return FetchError::Unsupported(
-            "the page has separate video and audio streams, and yt-dlp needs ffmpeg to mux them: \
+            "the source has separate video and audio streams, and yt-dlp needs ffmpeg to mux them: \
              install ffmpeg on the render nodes, or upload the file"
                 .to_owned(),
         );
     }
     let message = format!(
-        "the URL returned a web page, and yt-dlp failed to download its video: {}",
+        "the URL returned a web page or playlist, and yt-dlp failed to download its video: {}",
         excerpt(error)
     );
     if is_transient(error) {
