@@ -62,6 +62,7 @@ mod smart_copy;
 mod source_kinds;
 mod speech;
 mod stops;
+mod subtitle_files;
 mod templates;
 mod thumbnails;
 mod untidy;

@@ -118,6 +118,7 @@ async fn a_transcript_is_accurate_reused_and_purged() -> Result<()> {
         ("tasks", 1),
         ("tasks?type=super_resolution", 0),
         ("tasks?status=failed", 0),
+        ("tasks?status=ingesting", 0),
     ] {
         assert_eq!(
             list(&api.get(&format!("/v1/{collection}")).await?.body["data"]).len(),
