@@ -145,24 +145,7 @@ pub fn validate_probe(json: &Json) -> Result<String, Vec<Violation>> {
 /// Every violation at once, never an empty list.
 pub fn validate_transcription(json: &Json) -> Result<Value, Vec<Violation>> {
     let body = json.value();
-    let _: TranscribeRequest = request(json, |_: &TranscribeGiven, report| {
-        let flags = body
-            .as_object()
-            .into_iter()
-            .flatten()
-            .filter(|(name, value)| {
-                **value == true && !["word_timings", "markup"].contains(&name.as_str())
-            });
-        for (name, _) in flags {
-            if !report.has_at(name) {
-                report.violation(
-                    name,
-                    ViolationCode::UnsupportedFeature,
-                    format!("{name} is not supported; remove it"),
-                );
-            }
-        }
-    })?;
+    let _: TranscribeRequest = request(json, |_: &TranscribeGiven, _| {})?;
     let captions = json!({"type": "text", "transcript_source": "source", "language": body["language"],
         "word_boost": body["word_boost"], "script": body["script"]});
     Ok(

@@ -74,7 +74,7 @@ object! {
         custom_animations: CustomAnimations, or "{}" = Nested::<CustomAnimations>::NEW;
         /// `hosted` selects the hosted API's stacking order, anchors and defaults. Defaults to the server's `api.dialect`.
         dialect: Dialect, optional = Choice::<Dialect>::NEW;
-        /// Not supported.
+        /// Not supported: the `whip_*` motions have their own blur.
         motion_blur: bool, optional = Anything, unsupported;
         /// Not supported: add an image element with `"duration": "end"`.
         watermark_url: bool, optional = Anything, unsupported;

@@ -72,7 +72,7 @@ object! {
 
     /// A title, a block of text, or captions from a subtitle file.
     Text / TextGiven = "text", tagged {
-        /// Not supported on text: any value is rejected with `unsupported_feature`.
+        /// Not supported: on text, use `text_fit`.
         fit: Fit, optional = Choice::<Fit>::NEW, unsupported;
     } including {
         /// When it is there.

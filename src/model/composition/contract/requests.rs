@@ -68,21 +68,21 @@ object! {
         metadata: BTreeMap<String, String>, or "{}" = Labels;
         /// HTTP(S) URL that receives this task's events instead of the registered webhook endpoints.
         webhook_url: String, optional = PlainUrl { most: 1024 };
-        /// Not supported: `true` is rejected.
-        speaker_labels: bool, or "false" = Bool;
-        /// Not supported: `true` is rejected.
-        sentiment_analysis: bool, or "false" = Bool;
-        /// Not supported: `true` is rejected.
-        entity_detection: bool, or "false" = Bool;
-        /// Not supported: `true` is rejected.
-        auto_highlights: bool, or "false" = Bool;
-        /// Not supported: `true` is rejected.
-        content_safety: bool, or "false" = Bool;
-        /// Not supported: `true` is rejected.
-        iab_categories: bool, or "false" = Bool;
-        /// Not supported: `true` is rejected.
-        disfluencies: bool, or "false" = Bool;
-        /// Not supported: speakers are not told apart.
+        /// Not supported: label the speakers with another tool, and pass its file as `captions_url`.
+        speaker_labels: bool, or "false" = Bool, unsupported;
+        /// Not supported: analyse the transcript with another tool.
+        sentiment_analysis: bool, or "false" = Bool, unsupported;
+        /// Not supported: analyse the transcript with another tool.
+        entity_detection: bool, or "false" = Bool, unsupported;
+        /// Not supported: analyse the transcript with another tool.
+        auto_highlights: bool, or "false" = Bool, unsupported;
+        /// Not supported: analyse the transcript with another tool.
+        content_safety: bool, or "false" = Bool, unsupported;
+        /// Not supported: analyse the transcript with another tool.
+        iab_categories: bool, or "false" = Bool, unsupported;
+        /// Not supported: find filler words with another tool, and list their times in a clip's `remove`.
+        disfluencies: bool, or "false" = Bool, unsupported;
+        /// Not supported: label the speakers with another tool, and pass its file as `captions_url`.
         speakers_expected: bool, optional = Anything, unsupported;
         /// Not supported: the operator chooses the model.
         speech_model: bool, optional = Anything, unsupported;

@@ -141,7 +141,7 @@ object! {
         trim: Trim, or "{}" = Nested::<Trim>::NEW;
         /// Animates `trim`. Values are held before the first keyframe and after the last.
         trim_keyframes: Vec<TrimKeyframe>, optional = ascending(Nested::<TrimKeyframe>::NEW);
-        /// Not supported.
+        /// Not supported: animate `trim`, or fade between two shapes.
         path_keyframes: bool, optional = Anything, unsupported;
         /// Which parts of a path that overlaps itself are filled, as in SVG. With `evenodd`, inner subpaths are holes.
         fill_rule: FillRule, or "\"nonzero\"" = Choice::<FillRule>::NEW;

@@ -85,7 +85,7 @@ object! {
         offset_distance: f64, optional = Percent::FROM_ZERO;
         /// `auto` adds the direction of `offset_path` to `z_rotation`.
         offset_rotate: OffsetRotate, or "\"none\"" = Choice::<OffsetRotate>::NEW;
-        /// Not supported.
+        /// Not supported: the `whip_*` motions have their own blur.
         motion_blur: bool, optional = Anything, unsupported;
         /// Hosted dialect: `x` and `y` place the box's centre, and the anchor is only the pivot.
         is_centered: bool, implied = Computed(Some(false));

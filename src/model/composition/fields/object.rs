@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use super::misfit::type_name;
 use super::references::Referent;
 use super::report::{Report, member};
-use super::suggest::field_for;
+use super::suggest::{field_for, unsupported};
 use crate::composition::contract::Elements;
 use crate::composition::{Limits, ViolationCode};
 
@@ -306,7 +306,7 @@ impl<'a, 'l> Reader<'a, '_, 'l> {
             Some(field.name.to_owned())
         };
         if let Some(what) = refused {
-            let message = format!("{what} is not supported; see GET /v1/capabilities");
+            let message = unsupported(&what, field.doc);
             self.report
                 .violation(&path, ViolationCode::UnsupportedFeature, message);
         }

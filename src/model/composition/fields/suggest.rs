@@ -37,6 +37,15 @@ const SLIPS: &[(&str, &str)] = &[
     ("circle", "ellipse"),
 ];
 
+/// The message for an unsupported field or value, with the alternative from the field's description.
+pub(super) fn unsupported(what: &str, description: &str) -> String {
+    let alternative = description.trim().strip_prefix("Not supported: ");
+    let advice = alternative.map_or("see GET /v1/capabilities", |text| {
+        text.trim_end_matches('.')
+    });
+    format!("{what} is not supported; {advice}")
+}
+
 /// No longer name is compared with anything.
 const LONGEST: usize = 64;
 
