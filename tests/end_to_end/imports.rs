@@ -7,6 +7,7 @@ use chaos::api::Api;
 use chaos::claim::{Scale, imports};
 use serde_json::{Value, json};
 
+use super::observe::wait_until;
 use crate::support::clips::{HEIGHT, WIDTH, decoded_numbers, numbered_clip, sound_clip};
 use crate::support::server::{node, shared_turn};
 use crate::support::skip;

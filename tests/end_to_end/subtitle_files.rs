@@ -8,6 +8,7 @@ use anyhow::{Context as _, Result};
 use chaos::s3::S3Server;
 use serde_json::{Value, json};
 
+use super::observe::wait_until;
 use crate::support::clips::{decoded_sound, output_of, sound_clip};
 use crate::support::server::{cli, node, shared_turn};
 
@@ -178,7 +179,7 @@ async fn the_cli_and_archives_put_the_file_next_to_the_output() -> Result<()> {
         // A rerun restores the deleted file.
         ("batch job.json rows.csv -o out", Some("out/in.srt")),
     ] {
-        let output = cli()
+        let output = tokio::process::Command::from(cli())
             .args(arguments.split(' '))
             .current_dir(bench.scratch())
             .env("FRAMELANE_URL", api.edge())

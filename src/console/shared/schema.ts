@@ -218,6 +218,7 @@ export type Probe = {
   frame_rate?: number | null;
   height?: number | null;
   rotation?: number | null;
+  warnings?: Warning[];
   width?: number | null;
 };
 export type ProbeAudio = { channels: number; codec: string; duration: number; sample_rate: number };

@@ -184,6 +184,26 @@ fn a_value_that_renders_changes_the_composition() {
     }
 }
 
+#[test]
+fn an_unsupported_field_is_rejected_with_its_alternative() {
+    for (element, alternative) in [
+        (
+            json!({"type": "text", "text": "a", "duration": 1, "glow": true}),
+            "`shadow_blur`",
+        ),
+        (
+            json!({"type": "text", "text": "a", "duration": 1, "motion_blur": true}),
+            "`whip_*`",
+        ),
+    ] {
+        let violations = check(&json!({"elements": [element]})).unwrap_err();
+        assert!(
+            violations[0].message.contains(alternative),
+            "{violations:?}"
+        );
+    }
+}
+
 /// Whether nothing is wrong with a body but that this build does not render it.
 fn is_refused(body: &Value) -> bool {
     check(body).is_err_and(|violations| {
