@@ -15,6 +15,8 @@ mod request;
 mod reuse;
 mod segments;
 mod stored;
+#[cfg(test)]
+mod window_tests;
 
 use framelane_types::{FrameRange, ObjectRef};
 use serde::{Deserialize, Serialize};
