@@ -64,7 +64,7 @@ impl Fetcher {
     ) -> Result<Imported, FetchError> {
         let given = self.guard.admit(url)?;
         let _turn = self.turn(workspace, &given, progress).await?;
-        let has_separate_audio = {
+        let playlist = {
             let file = Scratch::within(scratch);
             let Downloaded::Body(body) = self
                 .obtain(owner, &given, None, &file.0, None, progress)
@@ -80,7 +80,7 @@ impl Fetcher {
                     if self.pages.is_none() {
                         return Err(FetchError::WrongKind(PLAYLIST_NEEDS_YT_DLP));
                     }
-                    Playlist::read(&file.0).await?.has_separate_audio
+                    Some(Playlist::read(&file.0).await?)
                 }
                 Sniffed::Media(content_type) => {
                     return Ok(Imported {
@@ -93,20 +93,18 @@ impl Fetcher {
                 Sniffed::Other => {
                     return Err(rejection(&head));
                 }
-                Sniffed::Html => false,
+                Sniffed::Html => None,
             }
         };
-        let imported = self.import_page(owner, &given, scratch, progress).await?;
-        Ok(Imported {
-            has_separate_audio,
-            ..imported
-        })
+        self.import_page(owner, &given, playlist, scratch, progress)
+            .await
     }
 
     async fn import_page(
         &self,
         owner: Option<AssetId>,
         url: &Url,
+        playlist: Option<Playlist>,
         scratch: &Path,
         progress: &Progress,
     ) -> Result<Imported, FetchError> {
@@ -117,7 +115,12 @@ impl Fetcher {
                     .to_owned(),
             ));
         };
-        let found = pages
+        let tool = if playlist.is_some() {
+            pages.for_playlist()
+        } else {
+            pages.clone()
+        };
+        let found = tool
             .download(&self.guard, &self.limits, url, scratch, progress)
             .await?;
         let head = head_of(&found.file).await?;
@@ -145,7 +148,7 @@ impl Fetcher {
                 .await?,
             content_type: content_type.to_owned(),
             filename,
-            has_separate_audio: false,
+            has_separate_audio: playlist.is_some_and(|playlist| playlist.has_separate_audio),
         })
     }
 }

@@ -35,6 +35,8 @@ pub struct YtDlp {
     program: PathBuf,
     /// Joins separate pictures and sound, which most large sites send.
     ffmpeg: bool,
+    /// Whether ffmpeg copies the result into a new container.
+    remuxes: bool,
 }
 
 impl YtDlp {
@@ -49,7 +51,16 @@ impl YtDlp {
         Some(Self {
             program,
             ffmpeg: on_path("ffmpeg").is_some(),
+            remuxes: false,
         })
+    }
+
+    /// The same for an HLS playlist. Joined fMP4 segments keep the stream's start time, unless they are remuxed.
+    pub(super) fn for_playlist(&self) -> Self {
+        Self {
+            remuxes: self.ffmpeg,
+            ..self.clone()
+        }
     }
 
     /// Where it is.

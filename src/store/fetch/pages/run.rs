@@ -187,6 +187,9 @@ impl ProgramRun<'_> {
             // With --abort-on-error, the second choice reports the missing ffmpeg.
             format!("b{allowed}/bv*{allowed}+ba{allowed}")
         };
+        if self.tool.remuxes {
+            command.args(["--use-postprocessor", "FFmpegCopyStream"]);
+        }
         command
             .args(["--abort-on-error", "--no-playlist"])
             .args(["--playlist-items", "1", "--match-filters", "!is_live"])
