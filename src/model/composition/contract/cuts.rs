@@ -1,5 +1,6 @@
 //! The parts of a source that a clip leaves out.
 
+use super::Clip;
 use crate::composition::fields::adapters::Array;
 use crate::composition::fields::nested::Nested;
 use crate::composition::fields::numbers::{Number, Seconds};
@@ -27,5 +28,20 @@ object! {
         min_duration: f64, or "0.7" = Number { min: 0.1, max: 60.0, above: false };
         /// Seconds of the pause that are kept before and after speech, 0 to 10.
         padding: f64, or "0.15" = Number { min: 0.0, max: 10.0, above: false };
+    }
+}
+
+impl Clip {
+    /// The first field that cuts it.
+    pub(crate) fn cut_field(&self) -> Option<&'static str> {
+        let fields = [
+            ("keep", self.keep.is_some()),
+            ("remove", !self.remove.is_empty()),
+            ("remove_silence", self.remove_silence.is_some()),
+            ("follow", self.follow.is_some()),
+        ];
+        fields
+            .into_iter()
+            .find_map(|(name, is_set)| is_set.then_some(name))
     }
 }

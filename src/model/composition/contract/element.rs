@@ -175,19 +175,6 @@ object! {
 }
 
 impl Clip {
-    /// The first field that cuts it.
-    pub(crate) fn cut_field(&self) -> Option<&'static str> {
-        let fields = [
-            ("keep", self.keep.is_some()),
-            ("remove", !self.remove.is_empty()),
-            ("remove_silence", self.remove_silence.is_some()),
-            ("follow", self.follow.is_some()),
-        ];
-        fields
-            .into_iter()
-            .find_map(|(name, is_set)| is_set.then_some(name))
-    }
-
     /// By how much `duration` may exceed a clip, which holds its last frame meanwhile.
     pub(crate) fn max_hold() -> MediaTime {
         MediaTime::new(1, 4)
