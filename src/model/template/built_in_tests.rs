@@ -219,3 +219,13 @@ fn the_short_names_a_voice_only_if_one_is_given() {
         assert_eq!(speech["voice"], voice);
     }
 }
+
+#[test]
+fn the_review_has_an_end_card_only_if_one_is_given() {
+    let mut values = json!({"name": "Ana", "stats": [{"value": 1, "label": "km"}]});
+    let plain = shown("year-in-review", &values);
+    values["end_card"] = json!("Thank you");
+    let closed = shown("year-in-review", &values);
+    assert!(closed.contains("|THANK YOU|"), "{closed}");
+    assert_eq!(closed.replace("THANK YOU|", ""), plain);
+}
