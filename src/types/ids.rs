@@ -113,7 +113,7 @@ counter! {
 
 impl Level {
     /// The newest level that this build supports.
-    pub const NEWEST: Self = Self(16);
+    pub const NEWEST: Self = Self(17);
 
     /// The first level with auxiliary tasks and the costs of attempts.
     pub const STAGES: Self = Self(13);
@@ -126,6 +126,9 @@ impl Level {
 
     /// The first level with workspace statuses, quota overrides and restricted keys.
     pub const WORKSPACES: Self = Self(16);
+
+    /// The first level at which an output can have a subtitle file. An older leader would delete it with the working files.
+    pub const SUBTITLE_FILES: Self = Self(17);
 
     /// The level, if this build supports it.
     ///

@@ -262,6 +262,19 @@ async fn nothing_is_stored_below_state_level_10() {
 }
 
 #[tokio::test]
+async fn a_subtitle_file_needs_state_level_17() {
+    let world = World::new();
+    let mut state = cluster::State::default();
+    state.level = Level::WORKSPACES;
+    world.coordinator.restore(&Arc::new(state));
+    for (output, status, text) in [("video", 202, "queued"), ("both", 503, "level 17")] {
+        let body = json!({"elements": [
+            {"type": "text", "captions_url": "https://example.com/a.srt", "captions_output": output}]});
+        assert_has(&world.post("/v1/renders", &body).await, status, text);
+    }
+}
+
+#[tokio::test]
 async fn a_stored_version_of_format_1_opens() {
     let world = World::new();
     let path = project(&world, &json!({})).await;

@@ -21,6 +21,7 @@
 //! | 14 | usage counts also if it is reported after its job has ended |
 //! | 15 | rows of batches are erased, and retries leave them out |
 //! | 16 | workspace statuses, quota overrides and erasure; the scope, expiry and last use of keys |
+//! | 17 | an output's key may name its subtitle file |
 
 use super::State;
 use crate::command::{Outcome, Rejection};

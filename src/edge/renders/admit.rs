@@ -14,7 +14,7 @@ use framelane_model::capability::Capability;
 
 use crate::accepted::AcceptedRequest;
 use crate::access::{ComingRender, Cost, reserve};
-use crate::composition::{Violation, canonical_bytes};
+use crate::composition::{ElementKind, Violation, canonical_bytes};
 use crate::context::Edge;
 use crate::creation::conflict;
 use crate::error::{ApiError, Code};
@@ -38,6 +38,7 @@ pub(crate) struct Checked {
     pub(crate) webhook_url: Option<String>,
     has_destination: bool,
     has_remote_sources: bool,
+    has_subtitle_file: bool,
     /// What it needs of render nodes, and its uploads and imports, each with a path.
     capabilities: BTreeMap<Capability, String>,
     assets: Vec<(AssetId, String)>,
@@ -129,6 +130,9 @@ impl Edge {
             webhook_url: composition.webhook_url.clone(),
             has_destination: composition.destination.is_some(),
             has_remote_sources: has_remote_sources(&composition),
+            has_subtitle_file: composition.elements.iter().any(
+                |element| matches!(&element.kind, ElementKind::Text(text) if text.style.exports_cues()),
+            ),
             capabilities: composition.capabilities(),
             assets: assets_used(&composition),
             task_type,
@@ -174,6 +178,7 @@ pub(crate) async fn admit(
         webhook_url,
         has_destination,
         has_remote_sources,
+        has_subtitle_file,
         capabilities,
         assets,
         bytes,
@@ -189,6 +194,9 @@ pub(crate) async fn admit(
     }
     if task_type.is_some_and(|task_type| task_type != Label::TRANSCRIBE) {
         edge.require_level("create the task", Level::STAGES)?;
+    }
+    if has_subtitle_file {
+        edge.require_level("write a subtitle file", Level::SUBTITLE_FILES)?;
     }
     let id = edge.fresh_job_id();
     let wanted = ComingRender {
