@@ -1,5 +1,6 @@
 //! The columns of a table with a row per item: `price` or `days.price` fills that field of the list `days`.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::cells::{is_near, loose_target, normalised, undecorated};
@@ -24,7 +25,11 @@ pub(super) fn canonical(header: &str) -> String {
 
 /// The fields of all lists, by canonical header.
 #[derive(Default)]
-pub(super) struct FieldNames<'a>(BTreeMap<String, Vec<ListField<'a>>>);
+pub(super) struct FieldNames<'a> {
+    own: BTreeMap<String, Vec<ListField<'a>>>,
+    /// Each with its position among its field's aliases.
+    aliases: BTreeMap<String, Vec<(usize, ListField<'a>)>>,
+}
 
 impl<'a> FieldNames<'a> {
     pub(super) fn of(variables: &'a Variables) -> Self {
@@ -34,10 +39,18 @@ impl<'a> FieldNames<'a> {
                 continue;
             };
             let list = variable.name.as_str();
-            for name in fields.names() {
+            for declared in fields.0.iter() {
+                let name = declared.name.as_str();
+                let field = ListField { list, fields, name };
                 for header in [canonical(name), canonical(&format!("{list}.{name}"))] {
-                    let field = ListField { list, fields, name };
-                    names.0.entry(header).or_default().push(field);
+                    names.own.entry(header).or_default().push(field);
+                }
+                for (rank, alias) in declared.aliases.iter().enumerate() {
+                    names
+                        .aliases
+                        .entry(canonical(alias))
+                        .or_default()
+                        .push((rank, field));
                 }
             }
         }
@@ -45,7 +58,11 @@ impl<'a> FieldNames<'a> {
     }
 
     pub(super) fn contains(&self, header: &str) -> bool {
-        !self.0.is_empty() && self.0.contains_key(&canonical(header))
+        if self.own.is_empty() {
+            return false;
+        }
+        let header = canonical(header);
+        self.own.contains_key(&header) || self.aliases.contains_key(&header)
     }
 
     /// The fields that `headers` name. A variable takes precedence over a field of the same name.
@@ -61,7 +78,7 @@ impl<'a> FieldNames<'a> {
             if loose_target(variables, header).is_some() {
                 continue;
             }
-            match self.0.get(&canonical(header)).map(Vec::as_slice) {
+            match self.own.get(&canonical(header)).map(Vec::as_slice) {
                 Some([field]) => {
                     if let Some(other) = taken.insert((field.list, field.name), header) {
                         return Err(conflict(format!(
@@ -79,6 +96,26 @@ impl<'a> FieldNames<'a> {
                 }
                 _ if columns.others.len() < MAX_OTHER_KEYS => _ = columns.others.insert(index),
                 _ => {}
+            }
+        }
+        let mut aliased = Vec::new();
+        for &index in &columns.others {
+            // An alias of two fields selects neither.
+            if let Some([(rank, field)]) = self
+                .aliases
+                .get(&canonical(&headers[index]))
+                .map(Vec::as_slice)
+            {
+                aliased.push((*rank, index, *field));
+            }
+        }
+        aliased.sort_by_key(|(rank, ..)| *rank);
+        for (_, index, field) in aliased {
+            if let Entry::Vacant(entry) = taken.entry((field.list, field.name)) {
+                entry.insert(&headers[index]);
+                columns.others.remove(&index);
+                columns.fields.insert(index, field);
+                columns.lists.insert(field.list, field.fields);
             }
         }
         if columns.fields.is_empty() {

@@ -68,6 +68,23 @@ fn a_list_is_read_as_it_was_downloaded() {
 }
 
 #[test]
+fn a_field_takes_its_own_column_or_else_its_first_alias() {
+    let mut request = request("{{ days[0].price }}");
+    request["variables"]["days"]["fields"]["price"]["aliases"] = json!(["close", "value"]);
+    for table in ["Value,Close,Volume\n3,2,9", "Close,Price\n3,2", "VALUE\n2"] {
+        let expanded = expansion(request.clone(), &json!({"days": {"csv": table}})).unwrap();
+        assert_eq!(expanded.json.value()["elements"][0]["text"], "2", "{table}");
+        assert!(expanded.warnings().is_empty(), "{table}");
+    }
+    request["variables"]["title"]["aliases"] = json!(["name"]);
+    assert_violation(
+        expand(&request, &json!({})),
+        "variables.title.aliases",
+        "fields of a list",
+    );
+}
+
+#[test]
 fn an_error_in_a_list_names_its_cause() {
     let cases = json!([
         [{"csv": "date,price\na,1\nb,#N/A"}, "values.days[1].price", "row 3: \"#N/A\""],

@@ -19,6 +19,7 @@ const _: () = assert!(MAX_VARIABLES <= 128);
 /// The default of a list's `max_items`.
 pub(super) const MAX_ITEMS: usize = 1000;
 pub(super) const HIGHEST_MAX_ITEMS: usize = 20_000;
+const MAX_ALIASES: usize = 8;
 const MAX_LIST_LEVELS: usize = 2;
 /// Violations after which no further declaration or list item is read.
 const MAX_ERRORS: usize = 1000;
@@ -48,11 +49,27 @@ pub(super) struct Variable {
     pub(super) example: Option<Datum>,
     /// Any value of its type.
     pub(super) sample: Datum,
+    /// Other column names for a list's field, in order of preference.
+    pub(super) aliases: Vec<String>,
 }
 
 /// The variables of a template, or the fields of a list's items with its `max_items`.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Variables(pub(super) Arc<[Variable]>, Option<usize>);
+
+/// `level` counts the lists around the declaration.
+fn read_aliases(fields: &mut Fields<'_>, level: usize) -> Vec<String> {
+    let aliases: Vec<String> = fields.optional("aliases").unwrap_or_default();
+    if level == 0 && !aliases.is_empty() {
+        let message = "only the fields of a list can have aliases";
+        fields.reject("aliases", ViolationCode::UnsupportedCombination, message);
+    }
+    if aliases.len() > MAX_ALIASES || aliases.iter().any(|alias| !(1..=64).contains(&alias.len())) {
+        let message = format!("must have at most {MAX_ALIASES} names of 1 to 64 bytes");
+        fields.reject("aliases", ViolationCode::Range, message);
+    }
+    aliases
+}
 
 pub(super) fn is_name(name: &str) -> bool {
     name.len() <= 64
@@ -293,6 +310,7 @@ impl Variable {
             _ => {}
         }
         fields.optional::<String>("description");
+        let aliases = read_aliases(&mut fields, level);
         let [default, example] = ["default", "example"].map(|field| {
             fields
                 .raw(field)
@@ -306,6 +324,7 @@ impl Variable {
             kind,
             default,
             example,
+            aliases,
         })
     }
 }
