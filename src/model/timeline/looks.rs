@@ -239,6 +239,8 @@ fn keep_seeding_fields(value: &mut Value, name: &str) {
         "backdrop_blur",
         "backdrop_pixelate",
         "letterbox",
+        "curve",
+        "strikethrough",
     ];
     let last = match name {
         "common" => "visible",
@@ -247,6 +249,7 @@ fn keep_seeding_fields(value: &mut Value, name: &str) {
         "look" => "vignette",
         "path" => "bounds",
         "style" => "animation_preset",
+        "word_animation" => "words",
         "Scene" => "look",
         _ => "",
     };
