@@ -44,6 +44,10 @@ fn body_of(object: &Table, extra: &[(&str, Value)]) -> Value {
         if ["captions_url", "spans"].contains(name) && !value.is_null() {
             fields["text"] = Value::Null;
         }
+        if *name == "captions_output" && !value.is_null() && *value != "video" {
+            fields["text"] = Value::Null;
+            fields["captions_url"] = json!("https://a.example/a.srt");
+        }
         if *name == "speech" && !value.is_null() {
             fields["source_url"] = Value::Null;
         }
