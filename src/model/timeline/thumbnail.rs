@@ -17,13 +17,10 @@ impl Timeline {
 
     pub(super) fn clamped_thumbnail(&self) -> Option<Warning> {
         let time = self.composition.thumbnail_time?;
-        let shown = self.first + self.thumbnail_frame()?;
-        (shown != time.frame_at(self.composition.frame_rate)).then(|| {
-            let problem = match self.composition.window {
-                Some(_) => "is outside the window; the nearest frame is used",
-                None => "is past the end; the last frame is used",
-            };
-            let message = format!("thumbnail_time ({time}) {problem}");
+        self.thumbnail_frame()?;
+        (self.last < time.frame_at(self.composition.frame_rate)).then(|| {
+            let message =
+                format!("thumbnail_time ({time}) is past the end; the last frame is used");
             Warning::of("thumbnail_time", WarningCode::Clamped, message)
         })
     }
