@@ -5,9 +5,13 @@ use std::sync::LazyLock;
 use regex::Regex;
 use url::Url;
 
-/// The `KEY:value;` fields of a record. A backslash escapes punctuation.
+/// The `KEY:value;` fields of a record. A backslash escapes only the reserved characters.
 static FIELDS: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(r"^(?:[A-Z][A-Z0-9-]*:(?:[^\\;]|\\[[:punct:]])*;)+;?$").ok());
+    LazyLock::new(|| Regex::new(r#"^(?:[A-Z][A-Z0-9-]*:(?:[^\\;]|\\[\\;,:"])*;)+;?$"#).ok());
+
+/// A value's trailing backslash, which escapes the end of its field.
+static LOST_SEPARATOR: LazyLock<Option<Regex>> =
+    LazyLock::new(|| Regex::new(r"[^\\](?:\\\\)*\\;(?:;$|[A-Z]+:)").ok());
 
 /// What is wrong with a code's text, with the remedy. It quotes nothing, because the text may hold a password.
 pub(super) fn fault(text: &str) -> Option<&'static str> {
@@ -25,7 +29,9 @@ pub(super) fn fault(text: &str) -> Option<&'static str> {
         ),
         // After a space, it is prose such as "WiFi: ask at the bar".
         "wifi" | "mecard" | "matmsg"
-            if !rest.starts_with(' ') && !FIELDS.as_ref()?.is_match(rest) =>
+            if !rest.starts_with(' ')
+                && (!FIELDS.as_ref()?.is_match(rest)
+                    || LOST_SEPARATOR.as_ref()?.is_match(rest)) =>
         {
             Some(
                 "the QR code's text is not a list of KEY:value; fields; put a backslash before each semicolon and backslash \

@@ -34,6 +34,9 @@ fn malformed_links_and_records_are_reported() {
     for (malformed, valid) in [
         ("WIFI:S:a;P:ab;cd;;", r"WIFI:S:a;P:ab\;cd;;"),
         (r"WIFI:S:a;P:ab\cd;;", r"WIFI:S:a;P:ab\\cd;;"),
+        (r"WIFI:S:a;P:ab\=;;", r"WIFI:S:a;P:ab\;;;"),
+        (r"WIFI:S:a;P:ab\;;", r"WIFI:S:a;P:ab\\;;"),
+        (r"WIFI:S:a\;P:b;;", r"WIFI:S:a\;P\:b;;"),
         ("WIFI:S:a;P:ab;;;", "WIFI:S:Café 1;P:;H:true;"),
         ("WIFI:T:WPA;S:;P:a;;", "WiFi: ask at the bar"),
         (
