@@ -380,8 +380,10 @@ pub(super) fn values_of<'a>(
         let is_text = matches!(kind, Kind::Text { .. });
         let cell = if is_text { cell } else { cell.trim() };
         if cell.is_empty()
-            || matches!(kind, Kind::Number { .. } | Kind::Duration { .. })
-                && notation::is_missing(cell)
+            || matches!(
+                kind,
+                Kind::Number { .. } | Kind::Duration { .. } | Kind::Date { .. }
+            ) && notation::is_missing(cell)
         {
             unchecked.extend(column.is_checkbox.then_some(target));
             continue;

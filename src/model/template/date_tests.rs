@@ -138,7 +138,11 @@ fn dates_and_durations_are_read_without_warnings() {
 fn a_bad_cell_gives_one_error() {
     for (kind, cells, message) in [
         ("date", "3/25/2026;TBD;3/5/2026", "not a date"),
-        ("date", "2026-03-05;3/5/2026", "give the variable an order"),
+        (
+            "date",
+            "2026-03-05;3/5/2026;3/6/2026",
+            "give the variable an order",
+        ),
         ("date", "2026;2026-03-05 25:00", "not a timestamp"),
         ("duration", "22:10;22:70", "not a duration"),
     ] {

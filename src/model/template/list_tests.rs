@@ -85,6 +85,19 @@ fn a_field_takes_its_own_column_or_else_its_first_alias() {
 }
 
 #[test]
+fn a_missing_date_or_duration_is_empty() {
+    for (kind, cell) in [("date", "NULL"), ("duration", "--:--:--")] {
+        let mut request = request("{{ days[0].price|default('none') }}");
+        request["variables"]["days"]["fields"]["price"]["type"] = json!(kind);
+        let values = json!({"days": {"csv": format!("date,price\na,{cell}")}});
+        assert_eq!(
+            expand(&request, &values).unwrap()["elements"][0]["text"],
+            "none"
+        );
+    }
+}
+
+#[test]
 fn an_error_in_a_list_names_its_cause() {
     let cases = json!([
         [{"csv": "date,price\na,1\nb,#N/A"}, "values.days[1].price", "row 3: \"#N/A\""],

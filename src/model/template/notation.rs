@@ -9,8 +9,8 @@ const TRUE: &str = "true t yes y 1 on checked x ✓ ✔ ✅ wahr ja vrai oui ver
                     sann tosi prawda pravda igaz doğru истина да";
 const FALSE: &str = "false f no n 0 off unchecked falsch nein faux non falso não onwaar nee falskt falsk usann epätosi fałsz \
                      nepravda hamis yanliş yanlış ложь нет";
-/// A missing number, as databases, statistics packages and data portals export it.
-const MISSING: &str = r"null none nil na n/a n.a. <na> nan \N . .. - -- – —";
+/// A missing number, duration or date, as databases, statistics packages and data portals export it.
+const MISSING: &str = r"null none nil na n/a n.a. <na> nan \N . .. - -- --:-- --:--:-- – —";
 /// Thousands separators that are never decimal marks.
 const SPACERS: [char; 5] = [' ', '\u{a0}', '\u{202f}', '\'', '’'];
 const MAX_RATIO_BYTES: usize = 64;

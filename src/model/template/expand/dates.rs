@@ -69,10 +69,14 @@ impl Expansion<'_> {
             let path_of = |row: usize| member(&path_of(row), &variable.name);
             let column = match &variable.kind {
                 Kind::Date { order } => {
+                    let remedy = match order.as_deref().and_then(sole_placeholder) {
+                        Some(name) => format!("set {name} to dmy, mdy or ymd"),
+                        None => "give the variable an order: dmy, mdy or ymd".to_owned(),
+                    };
                     let order = order
                         .as_deref()
                         .and_then(|order| self.order(order, &variable.name));
-                    self.date_column(&Vec::from_iter(cells), order, &path_of)
+                    self.date_column(&Vec::from_iter(cells), order, &remedy, &path_of)
                 }
                 Kind::List(fields) if fields.has_dates() => cells
                     .enumerate()
@@ -126,10 +130,12 @@ impl Expansion<'_> {
         None
     }
 
+    /// Only the first ambiguous date is reported, because `order_remedy` settles all of them.
     fn date_column(
         &mut self,
         cells: &[&Datum],
         order: Option<Order>,
+        order_remedy: &str,
         path_of: PathOf<'_>,
     ) -> Option<Vec<Datum>> {
         self.budget
@@ -138,6 +144,7 @@ impl Expansion<'_> {
         let texts = || cells.iter().copied().map(Datum::as_text);
         let settled = LazyCell::new(|| order.or_else(|| settled_order(texts().flatten())));
         let mut column = vec![Datum::Null; cells.len()];
+        let mut lacks_order = false;
         for (row, text) in texts().enumerate() {
             // A default may be empty.
             let Some(text) = text.filter(|text| !text.is_empty()) else {
@@ -155,9 +162,10 @@ impl Expansion<'_> {
             });
             match moment {
                 Ok(moment) => column[row] = Datum::Date(Arc::new(moment)),
+                Err(error) if lacks_order && error.contains(ORDER_REMEDY) => {}
                 Err(error) => {
-                    let message =
-                        error.replace(ORDER_REMEDY, "give the variable an order: dmy, mdy or ymd");
+                    lacks_order |= error.contains(ORDER_REMEDY);
+                    let message = error.replace(ORDER_REMEDY, order_remedy);
                     self.reject(&path_of(row), ViolationCode::Range, message);
                 }
             }
