@@ -26,14 +26,9 @@ def personalised(binary: Path, media: Path) -> list[bool]:
     with serve(binary, media, CACHE_SIZE) as server:
         start = time.monotonic()
         rows = [{"name": name} for name in names]
-        path = "/v1/batches/" + server.submit({"render_request": template, "rows": rows}, "/v1/batches")
-        hits = 0
-        # Like the single renders, each is downloaded while the others render.
-        for index in range(VIDEOS):
-            while not (render_id := json.loads(server.request(f"{path}/manifest?format=json"))[index]["render_id"]):
-                time.sleep(0.5)
-            hits += server.download(render_id, output)
-        wall, batch = time.monotonic() - start, json.loads(server.request(f"{path}?wait=30"))
+        batch_id = server.submit({"render_request": template, "rows": rows}, "/v1/batches")
+        hits = server.download_batch(batch_id, VIDEOS, output)
+        wall, batch = time.monotonic() - start, json.loads(server.request(f"/v1/batches/{batch_id}?wait=30"))
     graph = drawtext(names[-1], FONT_SIZE, "h/2", f":enable='lt(t,{TITLE_SECONDS})'")
     boundaries = peers.gop_boundaries(output)
     zones = peers.tail_zones(output, boundaries[-1])

@@ -1,17 +1,18 @@
-"""Benchmarks framelane against ffmpeg, melt, HyperFrames and its previous build. See docs/performance.md."""
+"""Benchmarks framelane against ffmpeg, melt, HyperFrames and its previous build. See docs/internals/benchmarks.md."""
 
 import argparse
 from pathlib import Path
-from statistics import median
 
 import batch
 import cache
 import denoise
+import everyday
 import fields
 import former
 import graphics
 import layout
 import peers
+import phones
 import points
 import proofs
 import report
@@ -45,7 +46,7 @@ def measure(row: Row, binary: Path, media: Path, pairs: int) -> report.Result:
     typical.peak_rss = ours[-1].peak_rss
     return report.Result(
         row,
-        ratio=median(own.wall / peer.wall for own, peer in zip(ours, ffmpeg, strict=True)),
+        ratios=[own.wall / peer.wall for own, peer in zip(ours, ffmpeg, strict=True)],
         ours=typical,
         ffmpeg=median_run(ffmpeg),
         melt=median_run(melt) if melt else None,
@@ -68,10 +69,15 @@ def main() -> None:
     # These two run commands in other directories.
     binary = arguments.binary.absolute()
     media = arguments.media.absolute()
+    if only[:1] == ["phones"]:
+        raise SystemExit(0 if phones.measure(binary, arguments.former, media, only[1:], arguments.pairs) else 1)
     if arguments.former:
         raise SystemExit(0 if former.measure(binary, arguments.former.absolute(), media, only, arguments.pairs) else 1)
     if only[:1] == ["templates"]:
         raise SystemExit(0 if templates.measure(binary, media, only[1:], arguments.pairs) else 1)
+    if only == ["everyday"]:
+        everyday.measure(binary, media, arguments.pairs)
+        return
     if only == ["cache"]:
         raise SystemExit(0 if cache.measure(arguments.binary, arguments.media, arguments.seconds) else 1)
     single = {"batch": batch.measure, "graphics": graphics.measure, "layout": layout.measure, "voices": voices.measure}
@@ -84,7 +90,7 @@ def main() -> None:
         raise SystemExit(0 if all(within_bounds) else 1)
     known = {row.name: row for row in ROWS + EXTRA_ROWS}
     if not arguments.fields and (unknown := set(only) - set(known)):
-        others = ", ".join(["cache", "templates", *groups])
+        others = ", ".join(["cache", "everyday", "phones", "templates", *groups])
         parser.error(f"unknown rows: {sorted(unknown)}; known: {', '.join(known)}; or: {others}")
     sources.derive(arguments.media)
     if arguments.fields:

@@ -3,7 +3,7 @@
 import re
 from dataclasses import dataclass
 from html import escape
-from statistics import geometric_mean
+from statistics import geometric_mean, median
 
 from rows import Row
 from server import Run
@@ -18,22 +18,38 @@ HEADER = (
 )
 
 
+def spread(values: list[float], digits: int = 2) -> str:
+    """The median, and the range if there are several values."""
+    extremes = f" ({min(values):.{digits}f}–{max(values):.{digits}f})" if len(values) > 1 else ""
+    return f"**{median(values):.{digits}f}**{extremes}"
+
+
+def means_by_pair(rows: list[list[float]]) -> list[float]:
+    """The geometric mean of all rows' first ratios, that of their second ratios, and so on."""
+    return [geometric_mean(ratios) for ratios in zip(*rows, strict=True)]
+
+
 @dataclass
 class Result:
     row: Row
-    ratio: float
+    # Of each pair.
+    ratios: list[float]
     ours: Run
     ffmpeg: Run
     melt: Run | None
     size_ratio: float
     ssim: float
 
+    @property
+    def ratio(self) -> float:
+        return median(self.ratios)
+
     def line(self) -> str:
         ours, peer = self.ours, self.ffmpeg
         stages = [*ours.stages.values(), ours.cpu - sum(ours.stages.values())]
         cells = [
             f"{self.row.title} (`{self.row.name}`)",
-            f"**{self.ratio:.2f}**",
+            spread(self.ratios),
             f"{ours.wall:.2f} / {peer.wall:.2f}",
             f"{ours.cpu:.1f} / {peer.cpu:.1f}",
             f"{ours.peak_rss:.0f} / {peer.peak_rss:.0f}",
@@ -45,13 +61,13 @@ class Result:
         return f"| {' | '.join(cells)} |"
 
 
-def clamped_ratios(results: list[Result]) -> list[float]:
-    return [max(result.ratio, MIN_RATIO) for result in results if result.row.has_video]
+def clamped_ratios(results: list[Result]) -> list[list[float]]:
+    return [[max(ratio, MIN_RATIO) for ratio in result.ratios] for result in results if result.row.has_video]
 
 
 def check_mean(results: list[Result]) -> None:
     """Exits with an error if the rows are slower than ffmpeg on average."""
-    if (mean := geometric_mean(clamped_ratios(results))) > MAX_MEAN:
+    if (mean := median(means_by_pair(clamped_ratios(results)))) > MAX_MEAN:
         raise SystemExit(f"bench: the geometric mean is {mean:.3f} × ffmpeg, above the bound of {MAX_MEAN}")
 
 
@@ -59,8 +75,10 @@ def summary(results: list[Result]) -> str:
     ratios = clamped_ratios(results)
     if not ratios:
         return ""
-    mean = f"**{geometric_mean(ratios):.2f} × ffmpeg**"
-    return f"Geometric mean of the {len(ratios)} rows with video sources, each clamped to ≥ {MIN_RATIO}: {mean}."
+    return (
+        f"On average, the {len(ratios)} rows with video sources take {spread(means_by_pair(ratios))} × ffmpeg's "
+        f"wall time. No row counts as less than {MIN_RATIO}."
+    )
 
 
 def chart(results: list[Result]) -> str:

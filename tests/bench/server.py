@@ -118,6 +118,16 @@ class Server:
         output.write_bytes(self.request(render["output"]["url"]))
         return int(render["timing"]["segments_from_cache"])
 
+    def download_batch(self, batch_id: str, rows: int, output: Path) -> int:
+        """Downloads each row while the others render. Returns their segment cache hits."""
+        manifest = f"/v1/batches/{batch_id}/manifest?format=json"
+        hits = 0
+        for index in range(rows):
+            while not (render_id := json.loads(self.request(manifest))[index]["render_id"]):
+                time.sleep(0.5)
+            hits += self.download(render_id, output)
+        return hits
+
     def render(self, composition: Json, output: Path) -> Run:
         return self.render_all([composition], output)
 

@@ -10,12 +10,13 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
-from statistics import geometric_mean
+from statistics import geometric_mean, median
 
 import floor
 import hyperframes
 import peers
 import sources
+from report import means_by_pair, spread
 from rows import Json
 from server import Run, Server, median_run, serve
 
@@ -42,8 +43,12 @@ HEADER = (
 
 @dataclass
 class Encode:
-    run: Run
+    runs: list[Run]
     quality: floor.Quality
+
+    @property
+    def run(self) -> Run:
+        return median_run(self.runs)
 
 
 @dataclass
@@ -54,8 +59,9 @@ class Result:
     crf: Encode
     constant_qp: Encode
 
-    def cpu(self, encode: Encode) -> float:
-        return encode.run.cpu / self.crf.run.cpu
+    def cpu(self, encode: Encode) -> list[float]:
+        """The ratio of each pair."""
+        return [run.cpu / crf.cpu for run, crf in zip(encode.runs, self.crf.runs, strict=True)]
 
     def size(self, encode: Encode) -> float:
         return encode.quality.video_bytes / self.crf.quality.video_bytes
@@ -77,14 +83,14 @@ class Result:
         cells = [
             f"`{self.name}`",
             str(self.frames),
-            f"**{self.cpu(ours):.2f}**",
+            spread(self.cpu(ours)),
             f"{ours.run.cpu:.1f} / {self.crf.run.cpu:.1f}",
             f"{ours.run.wall:.1f} / {self.crf.run.wall:.1f}",
             f"{self.size(ours):.2f}",
             f"{ours.quality.ssim:.1f} / {self.crf.quality.ssim:.1f}",
             f"{ours.quality.worst_ssim:.1f} / {self.crf.quality.worst_ssim:.1f}",
             ", ".join(f"{seconds:.1f}" for seconds in stages),
-            f"{self.cpu(tuned):.2f}, {self.size(tuned):.2f}, {self.gain(tuned):+.1f}",
+            f"{median(self.cpu(tuned)):.2f}, {self.size(tuned):.2f}, {self.gain(tuned):+.1f}",
         ]
         return f"| {' | '.join(cells)} |"
 
@@ -101,12 +107,22 @@ def model_directory(binary: Path, media: Path, names: list[str]) -> str:
     return directory
 
 
-def load(server: Server, name: str) -> Json:
-    """A hard case, or a template expanded with its example values. Sources are relative to the media directory."""
+def read(server: Server, name: str) -> Json:
+    """A built-in template whose media is at the server's origin."""
+    return dict(json.loads((EXAMPLES / f"{name}.json").read_text().replace('"media/', f'"{server.origin}/media/')))
+
+
+def load(server: Server, name: str, examples: Json | None = None) -> Json:
+    """A hard case, or a template expanded with its example values, which `examples` overrides.
+
+    Sources are relative to the media directory.
+    """
     if name not in TEMPLATES:
         case = (HARD_CASES / f"{name}.json").read_text()
         return dict(json.loads(case.replace("../../../docs/examples/", "")))
-    template = json.loads((EXAMPLES / f"{name}.json").read_text().replace('"media/', f'"{server.origin}/media/'))
+    template = read(server, name)
+    for variable, example in (examples or {}).items():
+        template["variables"][variable]["example"] = example
     response = server.request("/v1/preview", json.dumps({**template, "dry_run": True}).encode()).decode()
     result = json.loads(response.replace(f"{server.origin}/", ""))
     if not result["valid"]:
@@ -154,23 +170,23 @@ def compare(server: Server, name: str, media: Path, pairs: int) -> Result:
     return Result(
         name,
         frames.count,
-        ours=Encode(median_run(our_runs), our_quality),
-        crf=Encode(median_run(crf_runs), crf_quality),
-        constant_qp=Encode(median_run(qp_runs), qp_quality),
+        ours=Encode(our_runs, our_quality),
+        crf=Encode(crf_runs, crf_quality),
+        constant_qp=Encode(qp_runs, qp_quality),
     )
 
 
 def summarise(results: list[Result]) -> None:
     if counted := [result for result in results if result.name in TEMPLATES]:
-        cpu = geometric_mean(result.cpu(result.ours) for result in counted)
+        cpu = spread(means_by_pair([result.cpu(result.ours) for result in counted]))
         size = geometric_mean(result.size(result.ours) for result in counted)
-        tuned = geometric_mean(result.cpu(result.constant_qp) for result in counted)
+        tuned = spread(means_by_pair([result.cpu(result.constant_qp) for result in counted]))
         print(
-            f"\nGeometric mean of {len(counted)} of the {len(TEMPLATES)} templates: **{cpu:.2f} × the floor's CPU "
-            f"time**, at {size:.2f} × its size. ffmpeg at a constant QP takes {tuned:.2f} ×."
+            f"\nOn average, these {len(counted)} templates take {cpu} × the floor's CPU "
+            f"time, at {size:.2f} × its size. ffmpeg at a constant QP takes {tuned} ×."
         )
     for result in results:
-        if result.name in CPU_TARGETS and result.cpu(result.ours) > CPU_TARGETS[result.name]:
+        if result.name in CPU_TARGETS and median(result.cpu(result.ours)) > CPU_TARGETS[result.name]:
             print(f"{result.name} misses its target of {CPU_TARGETS[result.name]} × the floor")
         if not result.has_like_quality():
             print(f"{result.name} exceeds the bounds of size or SSIM")
