@@ -20,7 +20,7 @@ pub(super) fn are_requested(object: &Value) -> bool {
 pub(super) fn path_beside(output: &Path) -> Option<PathBuf> {
     let is_stream = render::is_stdout(output)
         || output.parent() == Some(Path::new("/dev"))
-        || (output.exists() && !output.is_file());
+        || output.metadata().is_ok_and(|found| !found.is_file());
     let name = subtitle_file::name_beside(&output.file_name()?.to_string_lossy(), "srt");
     (!is_stream).then(|| output.with_file_name(name))
 }

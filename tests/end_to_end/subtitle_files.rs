@@ -155,7 +155,7 @@ async fn the_file_is_delivered_and_purged_and_its_loss_is_reported() -> Result<(
     let purged = api.request("POST", &purge, &[], None).await?;
     assert_eq!(purged.status, 200);
     assert_eq!(purged.body["output"]["captions_url"], Value::Null);
-    wait_until("the file is deleted", async || Ok(!stored.exists())).await?;
+    wait_until("the file is deleted", async || Ok(!stored.try_exists()?)).await?;
     Ok(())
 }
 
