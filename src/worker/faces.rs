@@ -16,7 +16,7 @@ use super::prepare::{self, Known};
 use super::tools::Tools;
 use super::{failure, wrong_kind};
 use crate::composition::SourceKind;
-use crate::media::{FrameSource, MediaError, MediaInfo, VideoInfo, analysis};
+use crate::media::{FrameSource, MediaError, MediaInfo, VideoInfo, Window, WindowAxis, analysis};
 use crate::render::image::{Animation, decode_image};
 
 /// Bytes of a frame above which it is reduced at once. Cut detection holds five.
@@ -170,6 +170,11 @@ fn analyse(
     let engine = tools.engine()?;
     let mut decoder: Option<Box<dyn FrameSource>> = None;
     let mut is_damaged = false;
+    let [columns, rows] = size.map(|pixels| WindowAxis {
+        pixels,
+        edges: [0.0, 1.0],
+        crop: [0.0, 1.0],
+    });
     let mut read = |index: u64, time: i64| -> Result<_, MediaError> {
         let decoder = match &mut decoder {
             Some(decoder) => decoder,
@@ -178,7 +183,10 @@ fn analyse(
             }
             None => decoder.insert(Box::new(Animation::open(&source.file, max_pixels, index)?)),
         };
-        let mut frame = decoder.frame(index)?;
+        let mut frame = match decoder.window(index, &Window { columns, rows })? {
+            Some(reduced) => reduced,
+            None => decoder.frame(index)?,
+        };
         is_damaged |= decoder.is_damaged();
         if frame
             .planes
