@@ -207,6 +207,24 @@ fn a_tag_in_front_of_flac_and_adts_is_passed_over() {
 }
 
 #[test]
+fn the_name_libfaac_in_the_first_frame_does_not_move_the_audio() {
+    const NAME: &[u8] = b"libfaac 1.28";
+    let dir = tempfile::tempdir().unwrap();
+    let dir = dir.path();
+    let plain = sound_clip(dir, "a.aac", &clicks(2), &["-c:a", "aac"]);
+    let mut bytes = std::fs::read(&plain).unwrap();
+    let at = bytes.windows(4).position(|name| name == b"Lavc").unwrap();
+    bytes[at..at + NAME.len()].copy_from_slice(NAME);
+    let renamed = dir.join("faac.aac");
+    std::fs::write(&renamed, bytes).unwrap();
+    let [expected, found] = [plain, renamed].map(|file| {
+        let out = tempfile::tempdir().unwrap();
+        heard(out.path(), &[file], vec![whole(0, 96_000)], 96_000, 1)
+    });
+    assert!(found == expected);
+}
+
+#[test]
 fn clips_lie_where_the_plan_puts_them_and_from_where_it_takes_them() {
     let dir = tempfile::tempdir().unwrap();
     let files = [sound_clip(

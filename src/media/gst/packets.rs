@@ -17,6 +17,15 @@ const STEP: u64 = 40_000_000;
 /// How often the first packet is fed again: once for each of H.264's reference frames.
 const MAX_RETRIES: u32 = 16;
 
+/// libavcodec drops an AAC frame whose fill element names libfaac. GStreamer gives its timestamp to the next frame, so
+/// audio would be a frame earlier from the start of the file than after a seek.
+fn erase_faac_tag(packet: &mut [u8]) {
+    const TAG: &[u8] = b"libfaac ";
+    if let Some(at) = memchr::memmem::find(packet, TAG) {
+        packet[at..at + TAG.len()].fill(0);
+    }
+}
+
 /// A file taken apart, and what of it is fed.
 #[derive(Debug, Clone)]
 pub(super) struct Feeding {
@@ -251,9 +260,13 @@ impl Cursor {
             .get(usize::from(packet.description))
             .map_or(&[][..], |description| &description.config);
         let with_config = is_first || is_other || packet.flags.is_sync;
-        let bytes = self
+        let mut bytes = self
             .form
             .shaped(std::mem::take(&mut self.bytes), config, with_config);
+        let codec = track.description(index).map(|found| &found.codec);
+        if matches!(codec, Some(Codec::Aac | Codec::AacAdts)) {
+            erase_faac_tag(&mut bytes);
+        }
         let rank = match &self.feeding.ranks {
             Some(ranks) => ranks.get(index).copied().unwrap_or(u32::MAX).into(),
             None => index as u64,
