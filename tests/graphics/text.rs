@@ -91,10 +91,15 @@ fn a_span_is_struck_through_like_a_whole_text() {
 
 #[test]
 fn a_highlight_has_its_own_color_on_a_background() {
-    for style in ["color", "box", "glow"] {
+    for (style, background) in [
+        ("color", "black"),
+        ("box", "black"),
+        ("glow", "black"),
+        ("glow", "white"),
+    ] {
         let words = json!([{"text": "Hi", "start": 0, "end": 2}]);
         let pixels = drawn(
-            &json!({"background": true, "background_color": "black", "max_words": 1,
+            &json!({"background": true, "background_color": background, "max_words": 1,
             "word_animation": {"style": style, "color": "lime", "words": words}}),
         );
         assert!(

@@ -252,7 +252,7 @@ impl TextEngine {
             }));
         }
         let drawn = if words::are_apart(drawing.marks) {
-            words::draw(&block, drawing.marks, paint, ink, scale)
+            words::draw(&block, style, drawing.marks, paint, ink, scale)
         } else {
             ink(&block.glyphs, &paint(&block))
         };

@@ -6,7 +6,7 @@ use super::layout::{Block, Glyph, Line, SpokenPart, narrow};
 use super::paint::Paint;
 use super::raster::{self, Bounds};
 use super::soften::{self, Picture};
-use framelane_model::composition::Rgba;
+use framelane_model::composition::{Rgba, TextStyle};
 use framelane_model::scene::{Mark, WordLook};
 
 /// Pixels of a text's picture for its lengths.
@@ -29,6 +29,7 @@ pub(super) fn are_apart(marks: &[Mark]) -> bool {
 /// draws letters, `paint` is how. `None`: there is no ink.
 pub(super) fn draw(
     block: &Block,
+    style: &TextStyle,
     marks: &[Mark],
     paint: impl Fn(&Block) -> Paint,
     mut ink: impl FnMut(&[Glyph], &Paint) -> Option<Picture>,
@@ -44,9 +45,12 @@ pub(super) fn draw(
         plates: Vec::new(),
         ..paint(block)
     };
+    // Screen blending would hide a chosen colour on a white background.
+    let animation = style.word_animation.as_ref();
+    let is_screened = animation.is_none_or(|animation| animation.color.is_none());
     let lights = marks.iter().filter_map(|mark| {
         let light = light(block, mark, &mut ink, scale)?;
-        Some((light, true))
+        Some((light, is_screened))
     });
     sheets.extend(lights);
     for mark in marks.iter().filter(|mark| !mark.look.is_in_place()) {
