@@ -37,7 +37,8 @@ pub(super) fn export(
     let exported = cues.iter().map(|cue| ExportedCue {
         start: (origin + millis(cue.start)).max(shown.start),
         end: (origin + millis(cue.end)).min(shown.end),
-        text: if style.captions_url.is_some() {
+        // A line that a rolling caption repeats may have been cut.
+        text: if style.captions_url.is_some() && style.follow.is_some() {
             plain_text(&cue.without_carried_line())
         } else {
             plain_text(cue)
@@ -170,6 +171,15 @@ mod tests {
                 .collect();
             assert_eq!(found.join(", "), expected, "{body}");
         }
+    }
+
+    #[test]
+    fn a_repeated_line_of_dialogue_stays() {
+        let file = "1\n00:00:00,000 --> 00:00:01,000\nNo.\n\n2\n00:00:01,000 --> 00:00:02,000\nNo.\nPlease.\n\n";
+        let source = subtitles::probe(file.as_bytes()).unwrap();
+        let (timeline, _) =
+            try_resolve(&json!({"elements": [text("file", 0.0)]}), vec![source]).unwrap();
+        assert_eq!(srt(&timeline).unwrap(), file);
     }
 
     #[test]
