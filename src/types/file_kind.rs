@@ -11,11 +11,10 @@ pub mod mp3;
 #[doc(hidden)]
 pub mod search;
 
-/// The remedy for a file that is not recognised.
+/// The remedy for a file that is not recognised. It is short, because the state truncates messages at 192 bytes.
 #[doc(hidden)]
-pub const SUPPORTED: &str = "use MP4, MOV, MKV, WebM, AVI, MPEG-TS or MPEG-PS for video; MP3, AAC, M4A, WAV, AIFF, FLAC or Ogg \
-    for audio; PNG, JPEG, WebP, GIF, TIFF, BMP, AVIF, HEIC or SVG for images; TTF, OTF or WOFF for fonts; SRT, WebVTT or ASS \
-    for captions; .cube for LUTs";
+pub const SUPPORTED: &str = "use MP4, MOV, MKV, WebM, AVI, TS, MPG, MP3, AAC, M4A, WAV, AIFF, FLAC, Ogg, PNG, JPEG, WebP, GIF, \
+    TIFF, BMP, AVIF, HEIC or SVG";
 
 /// Bytes of a file's begin that are worth looking at.
 pub const LOOK: usize = 4096;

@@ -41,7 +41,13 @@ async fn a_file_gets_the_same_verdict_by_url_upload_and_import() -> Result<()> {
         ("a.flv", b"", video, "video", Some("FLV")),
         ("a.h264", b"", video, "video", Some("H.264")),
         ("amr.wav", b"#!AMR\n", audio, "audio", Some("AMR")),
-        ("unknown.png", b"\x01\x02", video, "video", Some("MP4, MOV")),
+        (
+            "unknown.png",
+            b"\x01\x02",
+            video,
+            "video",
+            Some("HEIC or SVG"),
+        ),
     ];
     let mut files = Vec::new();
     for (name, prefix, source, kind, rejection) in samples {

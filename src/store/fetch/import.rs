@@ -16,8 +16,7 @@ use super::{Fetcher, Scratch, UNASKED};
 use crate::landing::blocking;
 use crate::{hash_file, moving_file};
 
-const PLAYLIST_NEEDS_YT_DLP: &str = "the URL returned an HLS playlist, and importing one needs yt-dlp; \
-    install ffmpeg and yt-dlp (pip install 'yt-dlp[default,deno]') on the render nodes, and check media.yt_dlp";
+const PLAYLIST_NEEDS_YT_DLP: &str = "an HLS playlist needs ffmpeg and yt-dlp on the render nodes: pip install 'yt-dlp[default,deno]'";
 
 /// An import that is there.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -124,7 +124,7 @@ impl ProgramRun<'_> {
         // However this function is left, the group is killed.
         let (mut child, _group) = started.map_err(|error| {
             tracing::warn!(program = %self.tool.program.display(), %error, "failed to start yt-dlp");
-            FetchError::Unsupported("failed to start yt-dlp on this node".to_owned())
+            FetchError::Unsupported("failed to start yt-dlp on this node; check media.yt_dlp, or pip install 'yt-dlp[default,deno]'".to_owned())
         })?;
         let (out, err) = (child.stdout.take(), child.stderr.take());
         let mut talk = std::pin::pin!(async { tokio::join!(tail(out), tail(err), child.wait()) });
