@@ -293,13 +293,27 @@ fn accumulate<const N: usize>(out: &mut [f32], mut taps: [(&[f32], f32); N], is_
 struct HorizontalFilter {
     /// The row to filter, padded so that every block can load whole vectors.
     input: Channel,
-    /// For each block: its lowest input, and each lane's offset from there.
-    blocks: Vec<(usize, [u32; LANES])>,
+    /// For each block: its lowest input, each lane's offset from there, and its [`uniform_step`].
+    blocks: Vec<(usize, [u32; LANES], Option<u32>)>,
     /// For each block, for each tap.
     weights: Vec<[f32; LANES]>,
     taps: usize,
     /// Vectors that the offsets of a block span at most.
     vectors: usize,
+}
+
+/// The distance between the inputs of a block's lanes, if it is constant and they all have the same weights.
+fn uniform_step(offsets: [u32; LANES], weights: &[[f32; LANES]]) -> Option<u32> {
+    let step = offsets[1];
+    let is_even = offsets[0] == 0
+        && offsets
+            .windows(2)
+            .all(|pair| pair[1].checked_sub(pair[0]) == Some(step));
+    let is_shared = |tap: &[f32; LANES]| {
+        tap.iter()
+            .all(|weight| weight.to_bits() == tap[0].to_bits())
+    };
+    (is_even && weights.iter().all(is_shared)).then_some(step)
 }
 
 impl HorizontalFilter {
@@ -318,7 +332,7 @@ impl HorizontalFilter {
                     tap[lane] = *weight;
                 }
             }
-            blocks.push((base, offsets));
+            blocks.push((base, offsets, uniform_step(offsets, weights)));
         }
         let input = Channel::new(axis.span().end + taps + vectors * LANES);
         Self {
@@ -333,7 +347,7 @@ impl HorizontalFilter {
     fn apply(&self, out: &mut [f32]) {
         let done = self.apply_avx2(out.as_chunks_mut().0);
         let blocks = self.blocks.iter().zip(self.weights.chunks_exact(self.taps));
-        for (out, ((base, offsets), weights)) in out.chunks_mut(LANES).zip(blocks).skip(done) {
+        for (out, ((base, offsets, _), weights)) in out.chunks_mut(LANES).zip(blocks).skip(done) {
             let input = &self.input[*base..][..self.taps + self.vectors * LANES];
             for (lane, (out, offset)) in out.iter_mut().zip(offsets).enumerate() {
                 let taps = input[*offset as usize..].iter().zip(weights);
@@ -378,7 +392,8 @@ impl HorizontalFilter {
     fn permute<const VECTORS: usize, const TAPS: usize>(&self, out: &mut [[f32; LANES]]) {
         use std::arch::x86_64::{
             _mm256_add_ps, _mm256_blendv_ps, _mm256_cmpgt_epi32, _mm256_mul_ps,
-            _mm256_permutevar8x32_ps, _mm256_set1_epi32, _mm256_setzero_ps,
+            _mm256_permute4x64_pd, _mm256_permutevar8x32_ps, _mm256_set1_epi32, _mm256_setzero_ps,
+            _mm256_shuffle_ps,
         };
 
         use bytemuck::cast;
@@ -386,10 +401,27 @@ impl HorizontalFilter {
         let input = &self.input[..];
         let taps = if TAPS == 0 { self.taps } else { TAPS };
         let blocks = self.blocks.iter().zip(self.weights.chunks_exact(taps));
-        for (out, ((base, offsets), weights)) in out.iter_mut().zip(blocks) {
+        for (out, ((base, offsets, step), weights)) in out.iter_mut().zip(blocks) {
             let offsets = cast(*offsets);
             let input = &input[*base..*base + taps + VECTORS * LANES];
             let mut sum = _mm256_setzero_ps();
+            // Steps of 1 and 2, as from 4K to 1080p, need no permutation for each tap.
+            if matches!((VECTORS, step), (1, Some(1)) | (2, Some(2))) {
+                for (inputs, weights) in input.windows(VECTORS * LANES).zip(weights) {
+                    let vectors = inputs.as_chunks::<LANES>().0;
+                    let mut values = cast(vectors[0]);
+                    if let Some(second) = vectors.get(1) {
+                        values = _mm256_shuffle_ps::<0b10_00_10_00>(values, cast(*second));
+                    }
+                    sum = _mm256_add_ps(sum, _mm256_mul_ps(values, cast(*weights)));
+                }
+                if VECTORS == 2 {
+                    // The shuffle has swapped the two middle pairs of lanes.
+                    sum = cast(_mm256_permute4x64_pd::<0b11_01_10_00>(cast(sum)));
+                }
+                *out = cast(sum);
+                continue;
+            }
             for (tap, weights) in weights.iter().enumerate() {
                 let vectors = input[tap..tap + VECTORS * LANES].as_chunks::<LANES>().0;
                 let mut values = _mm256_permutevar8x32_ps(cast(vectors[0]), offsets);
