@@ -145,11 +145,21 @@ fn upright(mut rgba: Vec<u8>, size: (u32, u32), orientation: Orientation) -> (Ve
 
 fn transposed(pixels: &[[u8; 4]], width: usize, height: usize) -> Vec<u8> {
     let mut out = vec![[0; 4]; pixels.len()];
-    for left in (0..width).step_by(TILE) {
-        for top in (0..height).step_by(TILE) {
-            for x in left..width.min(left + TILE) {
-                for y in top..height.min(top + TILE) {
-                    out[x * height + y] = pixels[y * width + x];
+    let mut tile = vec![[[0; 4]; TILE]; TILE];
+    for top in (0..height).step_by(TILE) {
+        let rows = TILE.min(height - top);
+        for left in (0..width).step_by(TILE) {
+            let columns = TILE.min(width - left);
+            // Copying rows first lets their cache misses overlap.
+            for (y, row) in tile[..rows].iter_mut().enumerate() {
+                row[..columns].copy_from_slice(&pixels[(top + y) * width + left..][..columns]);
+            }
+            for x in 0..columns {
+                for (pixel, row) in out[(left + x) * height + top..][..rows]
+                    .iter_mut()
+                    .zip(&tile)
+                {
+                    *pixel = row[x];
                 }
             }
         }

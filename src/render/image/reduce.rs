@@ -16,8 +16,9 @@ use crate::shown_size;
 pub(crate) const SMALL_IMAGE: u64 = 2048 * 2048;
 /// The fewest texels per shown pixel. Closer to 1, the tent turns the texel grid into moiré.
 pub(crate) const MIN_DENSITY: f64 = 4.0 / 3.0;
-/// The sides of each level, in 64ths of the full size. Each has about half the pixels of the previous one.
-const SIDES: [u32; 7] = [64, 45, 32, 23, 16, 11, 8];
+/// The sides of each level, in 64ths of the full size. Each has about half the pixels of the previous one. A Ken Burns
+/// zoom of a 12 or 24 MP photo on 1920 pixels stays within one level.
+const SIDES: [u32; 7] = [64, 49, 35, 24, 17, 12, 8];
 /// The lowest PSNR of full-range luma, in dB, between an image and its reduction as the compositor shows them. It
 /// has a margin, because a frame may show only the most detailed part.
 const MIN_PSNR: f64 = 44.0;
