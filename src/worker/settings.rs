@@ -169,6 +169,11 @@ impl WorkerSettings {
         ] {
             variables.push((name.to_owned(), bytes.to_string()));
         }
+        // Transparent huge pages, where the kernel grants them only on request: a frame spans thousands of small ones.
+        variables.push((
+            "GLIBC_TUNABLES".to_owned(),
+            "glibc.malloc.hugetlb=1".to_owned(),
+        ));
         variables
     }
 
