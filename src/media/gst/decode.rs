@@ -416,6 +416,8 @@ impl VideoReader {
                 self.begin(from, packet)?;
             }
             if let Some(picture) = self.picture(mark).cloned() {
+                // No substitute is needed, and a 4K HDR frame holds 24 MiB.
+                self.before.take_if(|before| before.rank < mark);
                 self.is_damaged = picture.is_damaged;
                 self.given = Some((index, picture.clone()));
                 return Ok(picture);

@@ -2,7 +2,8 @@
 
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, PoisonError};
+use std::sync::mpsc::{self, SyncSender};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -23,6 +24,8 @@ use super::packets::{Fault, Feeding, rank_of, source};
 /// Decoded pictures that may wait, so that decoding overlaps with what the caller does. Those that still wait at
 /// the end of a run were decoded in vain.
 const AHEAD: u32 = 1;
+/// Bytes from which a frame is not queued. The decoder still works one frame ahead.
+const LARGE_FRAME: usize = 16 << 20;
 /// Threads for a picture that somebody waits for, on two cores too: while one decodes a keyframe, the others work on what
 /// follows as far as it is done. More hold more pictures and gain little.
 const THREADS: u32 = 4;
@@ -32,6 +35,8 @@ const LOOK: gst::ClockTime = gst::ClockTime::from_mseconds(200);
 /// A running decoder.
 #[derive(Debug)]
 pub(super) struct Pictures {
+    /// Admits one large frame to the sink. It is dropped before `running`, which waits for the decoder's thread.
+    demand: SyncSender<()>,
     running: Running,
     sink: gst_app::AppSink,
     fault: Fault,
@@ -88,8 +93,10 @@ impl Pictures {
         let errors = DecodeErrors::of(&decoder.element);
         count_cpu_time(&decoder.element);
         let running = Running::new(pipeline, stall)?;
+        let demand = hold_large_frames(&sink);
         running.start()?;
         Ok(Self {
+            demand,
             running,
             sink,
             fault,
@@ -102,7 +109,13 @@ impl Pictures {
     pub(super) fn next(&self) -> Result<Option<Decoded>, MediaError> {
         let deadline = Instant::now() + self.running.stall();
         loop {
-            if let Some(sample) = self.sink.try_pull_sample(LOOK) {
+            let queued = self.sink.try_pull_sample(gst::ClockTime::ZERO);
+            let pulled = queued.or_else(|| {
+                // It fails only while an earlier demand is still open.
+                let _ = self.demand.try_send(());
+                self.sink.try_pull_sample(LOOK)
+            });
+            if let Some(sample) = pulled {
                 let whole = (sample.buffer_owned(), sample.caps_owned());
                 let (Some(buffer), Some(caps)) = whole else {
                     continue;
@@ -126,6 +139,27 @@ impl Pictures {
             }
         }
     }
+}
+
+/// Makes each large frame wait in the decoder's thread until the result sends a demand, or is dropped.
+fn hold_large_frames(sink: &gst_app::AppSink) -> SyncSender<()> {
+    let (demand, demands) = mpsc::sync_channel(1);
+    let demands = Mutex::new(demands);
+    if let Some(pad) = sink.static_pad("sink") {
+        pad.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
+            if info
+                .buffer()
+                .is_some_and(|frame| frame.size() >= LARGE_FRAME)
+            {
+                let _ = demands
+                    .lock()
+                    .unwrap_or_else(PoisonError::into_inner)
+                    .recv();
+            }
+            gst::PadProbeReturn::Ok
+        });
+    }
+    demand
 }
 
 fn count_cpu_time(decoder: &gst::Element) {
