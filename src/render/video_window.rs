@@ -10,15 +10,18 @@ use crate::{Picture, offscreen, shown_size};
 
 /// The side of the frame that is placed instead of the video. It is large because placements snap to whole texels.
 const STAND_IN: u32 = 1 << 16;
-/// Texels per pixel of a rotated layer, which is filtered twice. That widens its filter by 5%.
-const ROTATED_DENSITY: f64 = 3.0;
+/// Texels per pixel of a rotated or small layer, which is filtered twice. That widens its filter by 5%.
+const OVERSAMPLING: f64 = 3.0;
+/// The reduction from which a layer is small. Many of its pixels span an edge, where tone mapping an average differs from
+/// averaging tone-mapped pixels.
+const SMALL_LAYER: f64 = 5.0;
 
-/// The visible part of a layer's video. If the layer is upright, the window's pixels are those of the first target, an
-/// effect's raster or the canvas, and the compositor only copies them.
+/// The visible part of a layer's video. If the layer is upright and not small, the window's pixels are those of the first
+/// target, an effect's raster or the canvas, and the compositor only copies them.
 ///
 /// `None`: the layer is no video, is tilted or invisible, or has effects that read earlier frames.
 #[must_use]
-pub fn video_window(scene: &Scene, layer: &Layer) -> Option<Window> {
+pub fn video_window(scene: &Scene, layer: &Layer, source_size: (u32, u32)) -> Option<Window> {
     if !matches!(layer.content, Content::Video { .. }) || !layer.earlier.is_empty() {
         return None;
     }
@@ -39,11 +42,12 @@ pub fn video_window(scene: &Scene, layer: &Layer) -> Option<Window> {
     };
     let crop_x = [layer.part.x, layer.part.x + layer.part.width];
     let crop_y = [layer.part.y, layer.part.y + layer.part.height];
-    if !placement.is_upright() {
-        let (width, height) = shown_size(layer)?;
+    let shown = shown_size(layer)?;
+    let reduction = (f64::from(source_size.0) / shown.0).min(f64::from(source_size.1) / shown.1);
+    if !placement.is_upright() || reduction >= SMALL_LAYER {
         return Some(Window {
-            columns: oversampled(width, crop_x)?,
-            rows: oversampled(height, crop_y)?,
+            columns: oversampled(shown.0, crop_x)?,
+            rows: oversampled(shown.1, crop_y)?,
         });
     }
     let bounds = placement.bounds(width, height)?;
@@ -66,9 +70,9 @@ pub fn video_window(scene: &Scene, layer: &Layer) -> Option<Window> {
     })
 }
 
-/// All of `crop`, for a rotated frame that is `shown` pixels long.
+/// All of `crop`, for a frame that is `shown` pixels long.
 fn oversampled(shown: f64, crop: [f64; 2]) -> Option<WindowAxis> {
-    let pixels = (shown * (crop[1] - crop[0]) * ROTATED_DENSITY).round();
+    let pixels = (shown * (crop[1] - crop[0]) * OVERSAMPLING).round();
     Some(WindowAxis {
         pixels: u32::try_from(whole(pixels)).ok()?.max(1),
         edges: crop,

@@ -39,7 +39,7 @@ fn difference(source: &mut dyn FrameSource, fields: &Value) -> (f64, f64) {
     let composition = json!({"width": 320, "height": 180, "duration": 2, "elements": [element]});
     let (scene, _) = staged_at(&composition, 30);
     let layer = scene.layers().next().unwrap();
-    let window = video_window(&scene, layer).unwrap();
+    let window = video_window(&scene, layer, (640, 360)).unwrap();
     let resampled = source.window(0, &window).unwrap().unwrap();
     assert!(
         resampled.width * resampled.height <= 640 * 360 / 2,
@@ -87,6 +87,7 @@ fn a_window_looks_like_the_whole_frame_in_every_placement() {
         json!({"contrast": 20, "saturation": 30}),
         json!({"width": 200, "height": 100, "border_radius": 20, "z_rotation": 5}),
         json!({"width": 128, "height": 72, "z_rotation": 33}),
+        json!({"width": 96, "height": 54}),
     ];
     for transfer in TRANSFERS {
         let dir = tempfile::tempdir().unwrap();

@@ -365,7 +365,13 @@ impl<'a> Painter<'a> {
             Some(other) if frames.is_empty() => *other,
             _ => element,
         };
-        let mut window = video_window(scene, layer);
+        let source = match element {
+            Some(element) => timeline.source_of(element),
+            None => timeline.background_source(),
+        };
+        let track = source.and_then(|(_, info)| info.video.as_ref());
+        let mut window =
+            track.and_then(|track| video_window(scene, layer, (track.width, track.height)));
         let decode = |frame| {
             if let Some(scene) = &nested {
                 return Ok(scene.placeholder(composition.coding()));
@@ -373,10 +379,6 @@ impl<'a> Painter<'a> {
             let is_round_before = frame > now;
             let round = frames.iter().filter(|one| (**one > now) == is_round_before);
             let oldest = round.min().copied();
-            let source = match element {
-                Some(element) => timeline.source_of(element),
-                None => timeline.background_source(),
-            };
             let Some((source, info)) = source else {
                 let message = "a layer has no source".to_owned();
                 return Err(Unseen::Media(MediaError::Engine(message)));
