@@ -164,7 +164,8 @@ impl WorkerSettings {
     pub fn preview_environment(&self) -> Vec<(String, String)> {
         let mut variables = self.slot_environment();
         for (name, bytes) in [
-            ("MALLOC_MMAP_THRESHOLD_", 32_u64 << 20),
+            // Above an 8-bit 4K frame. HDR ones would fragment the heap.
+            ("MALLOC_MMAP_THRESHOLD_", 20_u64 << 20),
             ("MALLOC_TRIM_THRESHOLD_", 256 << 20),
         ] {
             variables.push((name.to_owned(), bytes.to_string()));

@@ -8,6 +8,8 @@
 
 mod run;
 mod serve;
+#[cfg(target_env = "gnu")]
+mod stacks;
 #[cfg(test)]
 mod tests;
 
@@ -46,6 +48,8 @@ pub fn run_with(before: impl FnMut(&[u8])) -> ExitCode {
 }
 
 fn try_run(mut before: impl FnMut(&[u8])) -> anyhow::Result<()> {
+    #[cfg(target_env = "gnu")]
+    stacks::reduce_default();
     ignore_requests_to_stop();
     let parent = getppid();
     set_parent_process_death_signal(Some(Signal::KILL))?;
