@@ -40,6 +40,9 @@ const PATIENCE: Duration = Duration::from_secs(300);
 /// Longest that the golden render may take. It takes a fraction of a second; a device that hangs is
 /// then a reason in words, and not the end of a node that has other work.
 const GOLDEN_LIMIT: Duration = Duration::from_secs(30);
+/// Address space for the code of the plugins that GStreamer loads on first use. Without it, FFmpeg's dependencies would take
+/// about a sixth of a 1 GiB worker's memory.
+const CODEC_LIBRARIES: u64 = 256 << 20;
 
 /// What a node can do and what its output depends on.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,7 +69,7 @@ pub struct RenderFacts {
     /// Where the libraries are.
     #[serde(default)]
     pub paths: Vec<PathBuf>,
-    /// Address space that the libraries and the driver took before anything was drawn, in bytes.
+    /// Address space that the libraries and the driver took before anything was drawn, and that codecs will take, in bytes.
     #[serde(default)]
     pub reserved: u64,
     /// All Vulkan adapters; empty if `render.backend` is `cpu`, or a one-shot node has no GPU device.
@@ -141,7 +144,7 @@ fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Resul
         golden_failure: None,
         libraries: Vec::new(),
         paths: Vec::new(),
-        reserved: reserved(),
+        reserved: reserved() + CODEC_LIBRARIES,
         adapters: Vec::new(),
         gpus: Vec::new(),
         warnings,
