@@ -40,7 +40,7 @@ const PATIENCE: Duration = Duration::from_secs(300);
 /// Longest that the golden render may take. It takes a fraction of a second; a device that hangs is
 /// then a reason in words, and not the end of a node that has other work.
 const GOLDEN_LIMIT: Duration = Duration::from_secs(30);
-/// Address space for the code of the plugins that GStreamer loads on first use. Without it, FFmpeg's dependencies would take
+/// Address space for the code of the plugins that GStreamer loads on first use. Without it, libavcodec's dependencies would take
 /// about a sixth of a 1 GiB worker's memory.
 const CODEC_LIBRARIES: u64 = 256 << 20;
 
