@@ -41,13 +41,7 @@ async fn a_file_gets_the_same_verdict_by_url_upload_and_import() -> Result<()> {
         ("a.flv", b"", video, "video", Some("FLV")),
         ("a.h264", b"", video, "video", Some("H.264")),
         ("amr.wav", b"#!AMR\n", audio, "audio", Some("AMR")),
-        (
-            "unknown.png",
-            b"\x01\x02",
-            video,
-            "video",
-            Some("HEIC or SVG"),
-        ),
+        ("unknown.png", b"\x01\x02", video, "video", Some("MP4, MOV")),
     ];
     let mut files = Vec::new();
     for (name, prefix, source, kind, rejection) in samples {
@@ -96,6 +90,8 @@ async fn a_file_gets_the_same_verdict_by_url_upload_and_import() -> Result<()> {
                 None => verdict["status"] != "failed",
             };
             ensure!(is_expected, "{name}: {verdict}");
+            let length = error["message"].as_str().map_or(0, str::len);
+            ensure!(length < 192, "the state has truncated {error}");
         }
     }
     Ok(())

@@ -4,7 +4,7 @@ use super::Input;
 use crate::MediaError;
 pub use framelane_types::file_kind::Container;
 pub(super) use framelane_types::file_kind::transport_stride;
-use framelane_types::file_kind::{LOOK, SUPPORTED, is_page, search, text};
+use framelane_types::file_kind::{LOOK, is_page, search, text};
 
 /// Reads the head of a file and decides; also where the container begins, behind tags.
 pub(super) fn sniff(input: &mut Input) -> Result<(Container, u64), MediaError> {
@@ -34,7 +34,9 @@ pub(super) fn sniff(input: &mut Input) -> Result<(Container, u64), MediaError> {
         Some(text) if is_unicode(&text) => "not a media file: found text",
         _ => "not a media file: unrecognised format",
     };
-    Err(MediaError::Invalid(format!("{what}; {SUPPORTED}")))
+    Err(MediaError::Invalid(format!(
+        "{what}; use MP4, MOV, MKV, WebM, AVI, TS, MPG, MP3, AAC, M4A, WAV, AIFF, FLAC or Ogg"
+    )))
 }
 
 /// Whether decoding `text` met nothing but UTF-8; its end may lie within a character. Other bytes
