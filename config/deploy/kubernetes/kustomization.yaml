@@ -15,4 +15,4 @@ configMapGenerator:
 images:
   - name: framelane
     newName: registry.example.com/framelane
-    newTag: "0.1.1"
+    newTag: "0.1.2"
