@@ -101,7 +101,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     env:
-      LAST_RELEASE: 98efc75b010363b101bbbf01ecf4b5cbce3b9e8e
+      LAST_RELEASE: 6c4bc567951f40da6cf40ed31ced216cebf8d496
     steps:
       - uses: actions/checkout@v4
         with:
