@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import type { BatchDryRunRow } from "../shared/api";
 import type { Values, Variable } from "./composition";
+import { wordsOf } from "./labels";
 import { without } from "./values";
 import { Fields } from "./variables";
 
@@ -20,8 +21,7 @@ export function Form({ variables, values, shared, row, onEnter, onDownload }: Fo
   const names = Object.keys(shared);
   const enter = (name: string, value: unknown): void => onEnter((entered) => ({ ...entered, [name]: value }));
   return (
-    <details open>
-      <summary>Variables</summary>
+    <section class="variables" aria-label="Variables">
       <p class="row">
         <button onClick={onDownload}>Download CSV</button>
         <span class="muted">Drop a CSV file to render each row.</span>
@@ -37,12 +37,12 @@ export function Form({ variables, values, shared, row, onEnter, onDownload }: Fo
         <div class="row entered" role="group" aria-label="Entered values">
           <span class="muted">For every row:</span>
           {names.map((name) => (
-            <button key={name} title={`Reset ${name}`} onClick={() => onEnter((entered) => without(entered, [name]))}>
-              {name} <span aria-hidden="true">×</span>
+            <button key={name} title={`Reset ${wordsOf(name)}`} onClick={() => onEnter((entered) => without(entered, [name]))}>
+              {wordsOf(name)} <span aria-hidden="true">×</span>
             </button>
           ))}
         </div>
       )}
-    </details>
+    </section>
   );
 }

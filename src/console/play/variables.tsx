@@ -1,10 +1,9 @@
 /** The form for a template's variables. */
 import type { JSX } from "preact";
 import { useId, useMemo, useState } from "preact/hooks";
-import { Alert } from "../shared/components";
-import { useAction } from "../shared/hooks";
 import { type Composition, type Values, type Variable, asText } from "./composition";
-import { upload } from "./upload";
+import { wordsOf } from "./labels";
+import { MediaInput } from "./media";
 
 /** A text with a longer example or default gets a row of its own. */
 const LONG_TEXT = 40;
@@ -102,17 +101,11 @@ function Field({ name, variable, value, onChange }: FieldProps): JSX.Element {
   const id = useId();
   // A number's text, such as `1.0`, stays as it is typed.
   const [typed, setTyped] = useState("");
-  const action = useAction();
+  const label = wordsOf(name);
   function onInput({ currentTarget: { value: text } }: { currentTarget: { value: string } }): void {
     setTyped(text);
     if (text && type === "number") onChange(Number.isFinite(Number(text)) ? Number(text) : text);
     else onChange(text && type === "boolean" ? text === "true" : text || null);
-  }
-  function browse(): void {
-    const input = Object.assign(document.createElement("input"), { type: "file" });
-    input.onchange = () =>
-      action.run(async () => input.files?.[0] && onChange((await upload(input.files[0], () => undefined)).source_url));
-    input.click();
   }
   const choices = type === "boolean" ? ["true", "false"] : Array.isArray(options) && options;
   const props = { id, value: typed && Number(typed) === value ? typed : asText(value), onInput };
@@ -121,6 +114,18 @@ function Field({ name, variable, value, onChange }: FieldProps): JSX.Element {
   let control = <input {...props} {...hints} inputMode={type === "number" ? "decimal" : "text"} />;
   // An input would drop line breaks.
   if (type === "text") control = <textarea {...props} {...hints} rows={1} dir="auto" />;
+  if (type === "url")
+    control = (
+      <MediaInput
+        id={id}
+        label={label}
+        value={props.value}
+        placeholder={asText(fallback)}
+        onInput={(text) => onChange(text || null)}
+        onUpload={onChange}
+      />
+    );
+  const isLong = type === "url" || (type === "text" && hints.placeholder.length > LONG_TEXT);
   if (choices)
     control = (
       <select {...props}>
@@ -131,18 +136,12 @@ function Field({ name, variable, value, onChange }: FieldProps): JSX.Element {
       </select>
     );
   return (
-    <div class="field" title={description} data-long={type === "text" && hints.placeholder.length > LONG_TEXT}>
-      <label for={id}>{name}</label>
+    <div class="field" title={description ? `${name}: ${description}` : name} data-long={isLong}>
+      <label for={id}>{label}</label>
       <div class="control">
-        {type === "color" && <Swatch name={name} variable={variable} value={value} onChange={onChange} />}
+        {type === "color" && <Swatch name={label} variable={variable} value={value} onChange={onChange} />}
         {control}
-        {type === "url" && (
-          <button aria-label={`Upload ${name}`} disabled={action.isBusy} onClick={browse}>
-            Upload…
-          </button>
-        )}
       </div>
-      <Alert error={action.error} />
     </div>
   );
 }

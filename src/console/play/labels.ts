@@ -1,0 +1,14 @@
+/** Labels for the names of fields and variables. */
+
+const ACRONYM = /\b(crf|csv|cta|fps|gif|hdr|hsl|id|lut|qr|rgb|s3|sku|srt|svg|url|vtt)(s?)\b/gi;
+
+/** `font_size` and `fontSize` are "Font size", and `lut_url` is "LUT". */
+export function wordsOf(name: string): string {
+  const words = name
+    .replace(/(?<=[a-z])[A-Z](?=[a-z])/g, (initial) => `_${initial.toLowerCase()}`)
+    .replace(/(?<=.)_url$/, "")
+    .replace(/_+/g, " ")
+    .trim()
+    .replace(ACRONYM, (_, acronym: string, plural: string) => acronym.toUpperCase() + plural);
+  return words.charAt(0).toUpperCase() + words.slice(1) || name;
+}
