@@ -315,7 +315,7 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
         />
       )}
       {dialog === "projects" ? (
-        <Projects view={view} project={project} onLoad={open} onOpen={setProject} onClose={close} />
+        <Projects view={view} project={project} entered={entered} onLoad={open} onOpen={setProject} onClose={close} />
       ) : (
         dialog
       )}
