@@ -6,46 +6,24 @@ import {
   type Batch,
   type BatchDryRun,
   type BatchDryRunRow,
-  type Project,
-  type SendOptions,
   asApiError,
-  request,
-  send,
 } from "../shared/api";
 import { Alert, Dialog, Problems } from "../shared/components";
 import { plural } from "../shared/format";
 import { useAction } from "../shared/hooks";
 import "./batch.css";
-import { asText, inline } from "./composition";
 import { Grid } from "./grid";
 import { Warnings } from "./groups";
+import { Matches } from "./matches";
 import { isAudio } from "./preview";
 import { useProofs } from "./proofs";
 import { type Proof, severityOf } from "./ranking";
-import type { BatchInput } from "./rows";
+import { type BatchInput, type Rows, postBatch } from "./rows";
 import { Running } from "./running";
-import { without } from "./values";
+import { NamedValue } from "./value";
 
-/** Proxies commonly limit a URL to 8 kB. Longer values are sent as the template's own. */
-const MAX_QUERY_VALUES = 6000;
-/** The proofs may have exhausted the rate limit. */
-const RETRY: SendOptions = { retryOn: ["rate_limited"] };
-
-/** CSV needs a project. A temporary one leaves the open project unchanged; the batch has its own copy of the template. */
-async function post<T>({ template, shared, rows }: BatchInput, options: string): Promise<T> {
-  const encoded = new URLSearchParams({ values: JSON.stringify(shared) }).toString();
-  const fits = encoded.length <= MAX_QUERY_VALUES;
-  // An emptied field means the default, not the template's own value.
-  const values = { ...without(template.values ?? {}, Object.keys(shared)), ...(!fits && shared) };
-  const { id } = await request<Project>("POST", "v1/projects", { render_request: { ...template, values } }, RETRY);
-  const query = `project_id=${id}${options}${fits ? `&${encoded}` : ""}`;
-  try {
-    return await request<T>("POST", `v1/batches?${query}`, rows.file, RETRY);
-  } finally {
-    // An error here would hide that the batch has started.
-    await send("DELETE", `v1/projects/${id}`, undefined, RETRY).catch(() => undefined);
-  }
-}
+/** The server's advice for a local path is meant for API clients. */
+const UPLOAD_ADVICE = /; to use a local file.*/;
 
 interface Validation {
   checked?: BatchDryRun;
@@ -55,18 +33,18 @@ interface Validation {
 /** The dry run. An equal template with equal values keeps it, and so its proofs. */
 function useDryRun(input: BatchInput, options: string): Validation {
   const key = JSON.stringify([input.template, input.shared, options]);
-  const [state, setState] = useState<Validation & { key?: string }>({});
+  const [state, setState] = useState<Validation & { key?: string; rows?: Rows }>({});
   useEffect(() => {
     let isStale = false;
-    post<BatchDryRun>(input, `${options}&dry_run=true&include_rows=true`).then(
-      (checked) => isStale || setState({ key, checked }),
-      (error: unknown) => isStale || setState({ key, error: asApiError(error) }),
+    postBatch<BatchDryRun>(input, `${options}&dry_run=true&include_rows=true`).then(
+      (checked) => isStale || setState({ key, rows: input.rows, checked }),
+      (error: unknown) => isStale || setState({ key, rows: input.rows, error: asApiError(error) }),
     );
     return () => {
       isStale = true;
     };
-  }, [key]);
-  return state.key === key ? state : {};
+  }, [key, input.rows]);
+  return state.key === key && state.rows === input.rows ? state : {};
 }
 
 function statusOf(checked: BatchDryRun | undefined, proofs: Proof[]): string {
@@ -81,24 +59,33 @@ interface BatchProps {
   /** While a row is open, the dialog keeps its proofs. */
   isHidden: boolean;
   onOpen: (proof: Proof) => void;
+  /** Adds media that the cells name. */
+  onFiles: (files: File[]) => void;
   onClose: () => void;
 }
 
 /** For one file: another needs another `key`. */
-export function BatchDialog({ input, isHidden, onOpen, onClose }: BatchProps): JSX.Element | null {
+export function BatchDialog({ input, isHidden, onOpen, onFiles, onClose }: BatchProps): JSX.Element | null {
   const { template, rows } = input;
   const [id, setId] = useState("");
   const [numbersDuplicates, setNumbersDuplicates] = useState(false);
+  const [groupBy, setGroupBy] = useState("");
   const [visited, setVisited] = useState<number>();
   const action = useAction();
-  const options = numbersDuplicates ? "&number_duplicates=true" : "";
+  const options = (numbersDuplicates ? "&number_duplicates=true" : "") + (groupBy && `&group_by=${encodeURIComponent(groupBy)}`);
   const { checked, error } = useDryRun(input, options);
   const hasProofs = !!checked?.valid && !isAudio(template);
   const proofs = useProofs(input, checked, hasProofs && !isHidden && !action.isBusy && !id);
   if (isHidden) return null;
-  const errors = checked?.violations.filter(({ severity }) => severity === "error") ?? [];
+  const failures = checked?.violations.filter(({ severity }) => severity === "error") ?? [];
+  const errors = failures.filter(({ message }) => !UPLOAD_ADVICE.test(message));
+  const unmatched = failures
+    .filter(({ message }) => UPLOAD_ADVICE.test(message))
+    .map((problem) => ({ ...problem, message: problem.message.replace(UPLOAD_ADVICE, "") }));
+  const hasList = Object.values(template.variables ?? {}).some((variable) => variable?.type === "list");
+  const metadata = new URLSearchParams({ metadata: JSON.stringify({ file: rows.file.name }) }).toString();
   const warnings = checked?.violations.filter(({ severity }) => severity !== "error") ?? [];
-  const start = (): void => action.run(async () => setId((await post<Batch>(input, options)).id));
+  const start = (): void => action.run(async () => setId((await postBatch<Batch>(input, `${options}&${metadata}`)).id));
   function open(proof: Proof): void {
     if (action.isBusy) return;
     setVisited(proof.row);
@@ -124,6 +111,22 @@ export function BatchDialog({ input, isHidden, onOpen, onClose }: BatchProps): J
       ) : (
         <div class="stack review">
           {!error && !action.error && <p role="status">{statusOf(checked, proofs.all)}</p>}
+          {hasList && !rows.columns.some((column) => /\.\d+\./.test(column)) && (
+            <label class="row">
+              One video for each
+              <select value={groupBy} onChange={(event) => setGroupBy(event.currentTarget.value)}>
+                <option value="">row</option>
+                {rows.columns.map((column) => <option value={column}>value of {column}</option>)}
+              </select>
+            </label>
+          )}
+          <Matches rows={rows} onFiles={onFiles} />
+          {unmatched.length > 0 && (
+            <details class="group" open={!rows.missing.length}>
+              <summary>Cells without a file</summary>
+              <Problems problems={unmatched} />
+            </details>
+          )}
           {errors.length > 0 && (
             <div class="notice bad">
               <Problems problems={errors} />
@@ -157,17 +160,10 @@ function SharedValues({ input, rows }: { input: BatchInput; rows: BatchDryRunRow
       <h3>Values from the form</h3>
       <dl class="row">
         {entries.map(([name, entered]) => {
-          const variable = input.template.variables?.[name];
-          const value = entered ?? variable?.default;
-          const text = Array.isArray(value) ? `${plural(value.length, "item")}: ${inline(value)}` : asText(value);
           const overrides = rows.filter(({ values }) => Object.hasOwn(values, name)).length;
           return (
             <div>
-              <dt class="muted clipped">{name}</dt>
-              <dd class="clipped" title={text}>
-                {variable?.type === "color" && <i style={{ backgroundColor: text }} />}
-                {text || <em>none</em>}
-              </dd>
+<NamedValue name={name} variable={input.template.variables?.[name]} value={entered} />
               {overrides > 0 && <dd class="warn">The file overrides it in {plural(overrides, "row")}.</dd>}
             </div>
           );

@@ -24,7 +24,7 @@ export function Form({ variables, values, shared, row, onEnter, onDownload }: Fo
     <section class="variables" aria-label="Variables">
       <p class="row">
         <button onClick={onDownload}>Download CSV</button>
-        <span class="muted">Drop a CSV file to render each row.</span>
+        <span class="muted">Drop a CSV file and its media to render each row.</span>
       </p>
       {row && (
         <fieldset class="cells" disabled>

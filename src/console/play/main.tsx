@@ -23,7 +23,7 @@ import { type Opened, Projects } from "./projects";
 import { timeOf } from "./proofs";
 import type { Proof } from "./ranking";
 import { Result } from "./result";
-import { type BatchInput, type Rows, withSamples } from "./rows";
+import { type BatchInput, type Rows, isCsv, withMedia } from "./rows";
 import "./style.css";
 import { addFile, sampleFile } from "./upload";
 import { rowValues, sharedValues, valuesOf } from "./values";
@@ -115,11 +115,11 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
   function addFiles(files: File[]): void {
     if (!row) setBatch(undefined);
     run(async () => {
+      const csv = files.find(isCsv) ?? (row ? undefined : batch?.input.rows.original);
+      const media = [...(batch?.input.rows.media ?? []), ...files.filter((file) => file !== csv)];
+      if (csv) return showBatch(await withMedia(csv, media, read(view), onProgress));
       let end = layout?.duration ?? 0;
-      for (const file of files) {
-        if (!/\.[ct]sv$/i.test(file.name)) end = await addFile(view, file, end, onProgress);
-        else showBatch(await withSamples(file, onProgress));
-      }
+      for (const file of files) end = await addFile(view, file, end, onProgress);
     });
   }
   async function downloadRows(): Promise<void> {
@@ -311,6 +311,7 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
           input={batch.input}
           isHidden={!!row}
           onOpen={(row) => openRow(batch.input, row)}
+          onFiles={addFiles}
           onClose={closeBatch}
         />
       )}

@@ -1,17 +1,35 @@
-/** The rows of a dropped CSV file. */
-import { asApiError } from "../shared/api";
-import { type Composition, type Values, asText } from "./composition";
-import { type OnProgress, sampleUrl } from "./upload";
+/** The rows of a dropped CSV file, and the media that they name. */
+import { type BatchDryRun, type Problem, type Project, type SendOptions, ApiError, asApiError, request, send } from "../shared/api";
+import { type Composition, type Values, type Variable, asText } from "./composition";
+import { groupBy } from "./groups";
+import { readSheet } from "./sheet";
+import { type OnProgress, sampleUrl, upload } from "./upload";
+import { without } from "./values";
 
-/** A whole cell, quoted or not, such as `media/photo.jpg`. */
-const SAMPLE_CELL = /(?<=(?:^|[,;\t])"?)media\/[\w-]+\.\w+(?="?(?:$|[,;\t]))/gm;
+const SAMPLE_PATH = /^media\/[\w-]+\.\w+$/;
 /** Each path that is not among the examples costs a request. */
 const MAX_UNKNOWN = 10;
+/** Proxies commonly limit a URL to 8 kB. Longer values are sent as the template's own. */
+const MAX_QUERY_VALUES = 6000;
+/** The proofs may have exhausted the rate limit. */
+const RETRY: SendOptions = { retryOn: ["rate_limited"] };
+const GROUP_COLUMN = "__playground";
 
 export interface Rows {
+  /** `original` with the URLs of its media. */
   file: File;
-  /** The paths that were replaced by the examples' media. */
+  original: File;
+  /** The files that came with it. */
+  media: File[];
+  columns: string[];
+  /** The paths that stand for the examples' media. */
   samples: string[];
+  /** The paths that match no file. */
+  missing: string[];
+  /** The names of the files that no cell names. */
+  unused: string[];
+  /** The names of the files that cells name in several folders. A browser does not reveal a file's folder. */
+  ambiguous: string[];
 }
 
 export interface BatchInput {
@@ -26,26 +44,115 @@ export function firstText({ variables }: Composition, values?: Values | null): s
   return texts.map(([name]) => asText(values?.[name])).find(Boolean) ?? "";
 }
 
-/** Replaces the paths of the examples' media with uploads. All other bytes stay, as the server detects the encoding. */
-export async function withSamples(file: File, onProgress: OnProgress): Promise<Rows> {
-  const parts: BlobPart[] = [];
-  const samples = new Set<string>();
-  const bytes = new Uint8Array(await file.arrayBuffer());
-  const unknown = new Set<string>();
-  let copied = 0;
-  for (const { 0: path, index } of new TextDecoder("latin1").decode(bytes).matchAll(SAMPLE_CELL)) {
-    if (unknown.has(path)) continue;
-    if (unknown.size >= MAX_UNKNOWN) break;
-    try {
-      parts.push(bytes.subarray(copied, index), await sampleUrl(path, onProgress));
-    } catch (error) {
-      // Validation reports the path with its row.
-      if (asApiError(error).status !== 404) throw error;
-      unknown.add(path);
-      continue;
+export function isCsv(file: File): boolean {
+  return /\.[ct]sv$/i.test(file.name);
+}
+
+const uploads = new WeakMap<File, Promise<string>>();
+
+function uploadOnce(file: File, onProgress: OnProgress): Promise<string> {
+  const url = uploads.get(file) ?? upload(file, onProgress).then(({ source_url }) => source_url);
+  uploads.set(file, url);
+  url.catch(() => uploads.delete(file));
+  return url;
+}
+
+function folded(name: string): string {
+  return name.normalize().toLowerCase().replace(/(\s|%20)+/g, " ").trim();
+}
+
+function splitPath(path: string): { folder: string; name: string } {
+  const segments = path.replace(/^["'“‘](.*)["'”’]$/, "$1").split(/[\\/]/);
+  return { name: segments.pop() ?? "", folder: folded(segments.filter((segment) => segment !== ".").join("/")) };
+}
+
+/** Prefers the exact name, and of equal names the last. The extension may be omitted if that leaves one file. */
+function finderOf(files: File[]): (name: string) => File | undefined {
+  const stemOf = (file: File): string => folded(file.name.replace(/\.\w+$/, ""));
+  const exact = new Map(files.map((file) => [file.name, file]));
+  const loose = new Map(files.map((file) => [folded(file.name), file]));
+  const unique = groupBy([...exact.values()], stemOf).filter((group) => group.length === 1);
+  const stems = new Map(unique.map(([file]) => [stemOf(file), file]));
+  return (name) => exact.get(name) ?? loose.get(folded(name)) ?? stems.get(folded(name));
+}
+
+/** Uploads what the cells of `url` variables name, from `files` or else from the examples. */
+export async function withMedia(csv: File, files: File[], template: Composition, onProgress: OnProgress): Promise<Rows> {
+  const sheet = await readSheet(csv, template.variables ?? {});
+  const cells = sheet.rows
+    .flatMap((row) => row.filter((_, column) => sheet.types[column] === "url"))
+    .filter(({ text }) => text && !/https?:\/\//i.test(text));
+  const find = finderOf(files);
+  const urls = new Map<string, string>();
+  const folders = new Map<File, string[]>();
+  const samples: string[] = [];
+  const missing: string[] = [];
+  for (const path of new Set(cells.map(({ text }) => text))) {
+    const { folder, name } = splitPath(path);
+    const file = find(name);
+    if (file) {
+      urls.set(path, await uploadOnce(file, onProgress));
+      folders.set(file, [...(folders.get(file) ?? []), folder].filter(Boolean));
+    } else if (SAMPLE_PATH.test(path) && missing.length < MAX_UNKNOWN) {
+      try {
+        urls.set(path, await sampleUrl(path, onProgress));
+        samples.push(path);
+      } catch (error) {
+        if (asApiError(error).status !== 404) throw error;
+      }
     }
-    samples.add(path);
-    copied = index + path.length;
+    if (!urls.has(path)) missing.push(path);
   }
-  return { file: new File([...parts, bytes.subarray(copied)], file.name), samples: [...samples] };
+  // The attachment format, `name.png (URL)`, keeps the user's path in the manifest.
+  const matched = cells.filter(({ text }) => urls.has(text));
+  const used = new Set([...folders.keys()].map(({ name }) => name));
+  return {
+    file: sheet.withInserted(matched.map(({ text, end }) => ({ at: end, text: ` (${urls.get(text)})` }))),
+    original: csv,
+    media: files,
+    columns: sheet.header.map(({ text }) => text).filter(Boolean),
+    samples,
+    missing,
+    unused: [...new Set(files.map(({ name }) => name))].filter((name) => !used.has(name)),
+    ambiguous: [...folders].filter(([, names]) => new Set(names).size > 1).map(([file]) => file.name),
+  };
+}
+
+/** CSV needs a project. A temporary one leaves the open project unchanged; the batch has its own copy of the template. */
+export async function postBatch<T>({ template, shared, rows }: BatchInput, options: string): Promise<T> {
+  const encoded = new URLSearchParams({ values: JSON.stringify(shared) }).toString();
+  const fits = encoded.length <= MAX_QUERY_VALUES;
+  // An emptied field means the default, not the template's own value.
+  const values = { ...without(template.values ?? {}, Object.keys(shared)), ...(!fits && shared) };
+  const { id } = await request<Project>("POST", "v1/projects", { render_request: { ...template, values } }, RETRY);
+  const query = `project_id=${id}${options}${fits ? `&${encoded}` : ""}`;
+  try {
+    return await request<T>("POST", `v1/batches?${query}`, rows.file, RETRY);
+  } finally {
+    // An error here would hide that the batch has started.
+    await send("DELETE", `v1/projects/${id}`, undefined, RETRY).catch(() => undefined);
+  }
+}
+
+/** The items of a list, as the server reads them: a dry run of a batch in which all rows are one group. */
+export async function itemsOf(rows: Rows, name: string, list: Variable): Promise<{ items: unknown; warnings: Problem[] }> {
+  const variables = { [name]: list };
+  const sheet = await readSheet(rows.file, variables);
+  if (!sheet.types.some(Boolean)) {
+    const fields = Object.keys(list.fields ?? {}).join(", ");
+    throw new Error(`${rows.file.name} needs a header row with the list's fields: ${fields}.`);
+  }
+  const text = GROUP_COLUMN + sheet.delimiter;
+  const file = sheet.withInserted([sheet.header, ...sheet.rows].map(([first]) => ({ at: first?.start ?? 0, text })));
+  const checked = await postBatch<BatchDryRun>(
+    { template: { variables, duration: 1 }, shared: {}, rows: { ...rows, file } },
+    `&group_by=${GROUP_COLUMN}&dry_run=true&include_rows=true`,
+  );
+  const problems = checked.violations
+    .filter(({ code, path }) => code !== "quota_exceeded" && path.startsWith("rows"))
+    .map((problem) => ({ ...problem, path: problem.path.replace(/^rows(\[0\]\.?)?/, "") }));
+  const items = checked.rows?.[0]?.values[name];
+  if (!items) throw new ApiError(`Failed to read ${file.name}.`, 422, problems.length ? problems : checked.violations);
+  // An item that is out of range or incomplete can be corrected in the form.
+  return { items, warnings: problems };
 }

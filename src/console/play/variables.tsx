@@ -4,9 +4,12 @@ import { useId, useMemo, useState } from "preact/hooks";
 import { type Composition, type Values, type Variable, asText } from "./composition";
 import { wordsOf } from "./labels";
 import { MediaInput } from "./media";
+import { TableImport } from "./table";
 
 /** A text with a longer example or default gets a row of its own. */
 const LONG_TEXT = 40;
+/** An imported list may have thousands of items. */
+const ITEMS_PER_PAGE = 50;
 
 type Variables = Record<string, Variable>;
 
@@ -148,11 +151,18 @@ function Field({ name, variable, value, onChange }: FieldProps): JSX.Element {
 
 function Items({ name, variable, value, onChange }: FieldProps): JSX.Element {
   const items = [value, variable.default, []].find(Array.isArray) as Values[];
+  const [shown, setShown] = useState(ITEMS_PER_PAGE);
+  const label = wordsOf(name);
+  function add(): void {
+    setShown(Math.max(shown, items.length + 1));
+    onChange([...items, {}]);
+  }
   return (
     <fieldset>
-      <legend>{name}</legend>
-      {items.map((item, index) => (
-        <div class="row" role="group" aria-label={`${name} ${index + 1}`}>
+      <legend title={name}>{label}</legend>
+<TableImport name={name} variable={variable} onChange={onChange} />
+      {items.slice(0, shown).map((item, index) => (
+        <div class="row" role="group" aria-label={`${label} ${index + 1}`}>
           <Fields
             variables={variable.fields ?? {}}
             values={item ?? {}}
@@ -163,7 +173,7 @@ function Items({ name, variable, value, onChange }: FieldProps): JSX.Element {
           </button>
         </div>
       ))}
-      <button onClick={() => onChange([...items, {}])}>Add to {name}</button>
+      {items.length > shown ? <button onClick={() => setShown(shown + ITEMS_PER_PAGE)}>Show more of {items.length} items</button> : <button onClick={add}>Add to {label}</button>}
     </fieldset>
   );
 }
