@@ -14,22 +14,32 @@ import {
 import { Alert, Badge, Progress, RowCounts, Thumbnail } from "../shared/components";
 import { useAction, usePoll } from "../shared/hooks";
 import type { Composition } from "./composition";
+import { Warnings } from "./groups";
 import { firstText } from "./rows";
 
 /** The output's file name. Until there is one, or if it is only the render's ID, the row's first text. */
-function labelOf({ values, render }: Pick<BatchRow, "values" | "render">, template: Composition): string {
+function labelOf({ values, render }: Pick<BatchRow, "values" | "render">, template?: Composition): string {
+  if (!template) return render?.output?.filename ?? "";
   return render?.output && template.output_filename ? render.output.filename : firstText(template, values);
 }
 
 export function Running({ id, template }: { id: string; template: Composition }): JSX.Element {
-  const path = `v1/batches/${id}`;
-  const { data: batch, error, reload } = usePoll<Batch>(path, (batch) => !isActive(batch.status), 1000);
-  const page = usePoll<BatchRowList>(
-    `${path}/rows?limit=100`,
-    ({ data }) => data.every((row) => !isActive(row.status)),
-    1000,
+  const { data: batch, error, reload } = usePoll<Batch>(`v1/batches/${id}`, (batch) => !isActive(batch.status), 1000);
+  return (
+    <>
+      {batch && <BatchStatus batch={batch} onChange={reload} />}
+      <Alert error={error} />
+      <BatchRows id={id} template={template} />
+      <p class="muted">
+        <code>{id}</code> {isActive(batch?.status) ? "continues" : "stays"} under Recent if you close this.
+      </p>
+    </>
   );
-  const action = useAction(reload);
+}
+
+export function BatchStatus({ batch, onChange }: { batch: Batch; onChange: () => void }): JSX.Element {
+  const path = `v1/batches/${batch.id}`;
+  const action = useAction(onChange);
   async function downloadManifest(): Promise<void> {
     download(await (await send("GET", `${path}/manifest?format=csv`)).blob(), "manifest.csv");
   }
@@ -40,7 +50,6 @@ export function Running({ id, template }: { id: string; template: Composition })
   }
   return (
     <>
-      {batch && (
         <div class="row">
           <span role="status">
             <Badge state={batch.status} /> <RowCounts batch={batch} />
@@ -51,16 +60,27 @@ export function Running({ id, template }: { id: string; template: Composition })
               Cancel batch
             </button>
           )}
-          <button onClick={() => action.run(downloadManifest)}>Download manifest</button>
+          {!batch.purged && <button onClick={() => action.run(downloadManifest)}>Download manifest</button>}
           {!isActive(batch.status) && batch.rows.completed > 0 && !batch.purged && (
             <button class="primary" onClick={() => action.run(downloadArchive)}>
               Download ZIP
             </button>
           )}
         </div>
-      )}
-      <Alert error={error ?? action.error ?? batch?.error} />
-      <ul>
+      <Alert error={action.error ?? batch.error} />
+    </>
+  );
+}
+
+export function BatchRows({ id, template }: { id: string; template?: Composition }): JSX.Element {
+  const page = usePoll<BatchRowList>(
+    `v1/batches/${id}/rows?limit=100`,
+    ({ data }) => data.every((row) => !isActive(row.status)),
+    1000,
+  );
+  return (
+    <>
+      <ul class="batch-rows">
         {page.data?.data.map(({ row, status, values, render }) => (
           <li class="row" key={row}>
             <Thumbnail output={render?.output} />
@@ -75,14 +95,9 @@ export function Running({ id, template }: { id: string; template: Composition })
               <Badge state={status} />
             )}
             <Alert error={render?.error} />
+<Warnings warnings={render?.warnings ?? []} />
           </li>
         ))}
-      </ul>
-      <p class="muted">
-        <code>{id}</code>
-        {isActive(batch?.status) && " continues if you close this."}
-        {page.data?.has_more && " The manifest has all rows."}
-      </p>
-    </>
-  );
-}
+</ul>
+{page.data?.has_more && <p class="muted">The manifest has all rows.</p>}
+</>);}

@@ -310,6 +310,7 @@ export type RenderDestination = {
   type: string;
 };
 export type RenderError = { code: string; details: ErrorDetail[]; message: string };
+export type RenderList = { data: Render[]; has_more: boolean; next_cursor?: string | null };
 export type RenderOutput = {
   captions_url?: string | null;
   destination?: RenderDestination | null;

@@ -6,7 +6,7 @@ import { test } from "./fixtures";
 
 const FILE = "shared/schema.ts";
 const ROOTS = `Actor AdminUsage AdminWorkspaceList BatchDryRun BatchList BatchRowList Download DryRun EditResult JobList
-  KeyList NodeList Overview PreviewImage ProjectList Raft Upload WebhookDeliveryList`.split(/\s+/);
+  KeyList NodeList Overview PreviewImage ProjectList Raft RenderList Upload WebhookDeliveryList`.split(/\s+/);
 
 test("the API's types are those of the OpenAPI document (UPDATE_DOCS=1 rewrites them)", async ({ request }) => {
   const all = (await (await request.get("/openapi.json")).json()).components.schemas;
