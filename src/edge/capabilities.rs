@@ -1,6 +1,8 @@
 //! `GET /v1/capabilities`: what this build renders, listed by the code that renders it, and
 //! what this server allows.
 
+use std::collections::BTreeMap;
+
 use axum::Json;
 use axum::extract::State;
 use framelane_model::capability::Capability;
@@ -32,6 +34,10 @@ pub(crate) struct CapabilitiesBody {
     blend_modes: Features,
     /// Motion types.
     motions: Features,
+    /// What each motion can be for a whole element: `entrance`, `exit` or `continuous`. An entrance needs `reversed`
+    /// to be an exit.
+    #[schema(value_type = BTreeMap<String, Vec<String>>)]
+    motion_roles: BTreeMap<&'static str, Vec<&'static str>>,
     /// Text animation presets.
     animation_presets: Features,
     /// Word animation styles.
@@ -130,6 +136,7 @@ pub(crate) async fn capabilities(
         fits: features.fits.into(),
         blend_modes: features.blend_modes.into(),
         motions: features.motions.into(),
+        motion_roles: features.motion_roles,
         animation_presets: features.animation_presets.into(),
         word_animations: features.word_animations.into(),
         effects: features.effects.into(),

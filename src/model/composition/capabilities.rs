@@ -1,7 +1,9 @@
 //! What this build understands and what of it renders, listed from what fields take.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
-use shaders::catalogue::{Blend, EFFECTS, Effect, Motion, PRESETS, Transition};
+use shaders::catalogue::{Blend, EFFECTS, Effect, Exit, MOTIONS, Motion, PRESETS, Transition};
 
 use super::contract::{ElementType, Fit, Quality, WordStyle};
 use super::fields::names::Named;
@@ -24,6 +26,8 @@ pub struct Capabilities {
     pub blend_modes: FeatureList,
     /// Movements of elements.
     pub motions: FeatureList,
+    /// What each motion can be for a whole element: `entrance`, `exit` or `continuous`.
+    pub motion_roles: BTreeMap<&'static str, Vec<&'static str>>,
     /// Names for how a text comes.
     pub animation_presets: FeatureList,
     /// Looks of spoken words.
@@ -58,6 +62,15 @@ impl FeatureList {
     }
 }
 
+fn roles(motion: &Motion) -> Vec<&'static str> {
+    match motion.exit {
+        Exit::Never if motion.loops || !motion.hides => vec!["continuous"],
+        Exit::Never | Exit::ReversedByCharacter => vec!["entrance"],
+        Exit::Reversed => vec!["entrance", "exit"],
+        Exit::Always => vec!["exit"],
+    }
+}
+
 /// What this build can do.
 pub fn capabilities() -> Capabilities {
     Capabilities {
@@ -68,6 +81,7 @@ pub fn capabilities() -> Capabilities {
         fits: FeatureList::of::<Fit>(),
         blend_modes: FeatureList::of::<&'static Blend>(),
         motions: FeatureList::of::<&'static Motion>(),
+        motion_roles: MOTIONS.iter().map(|row| (row.name, roles(row))).collect(),
         animation_presets: FeatureList {
             supported: PRESETS.iter().map(|row| row.name).collect(),
             unsupported: Vec::new(),
@@ -108,5 +122,17 @@ mod tests {
             [(47, 0), (43, 0), (44, 0)]
         );
         assert_eq!(capabilities.photosensitive_effects, ["strobe_light"]);
+        let roles = ["fade", "zoom_in", "zoom_out", "ken_burns_in", "loop_orbit"]
+            .map(|name| capabilities.motion_roles[name].join(" "));
+        assert_eq!(
+            roles,
+            [
+                "entrance exit",
+                "entrance",
+                "exit",
+                "continuous",
+                "continuous"
+            ]
+        );
     }
 }
