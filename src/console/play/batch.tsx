@@ -1,13 +1,7 @@
 /** Validates a CSV file, shows its proofs and starts its batch. */
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import {
-  type ApiError,
-  type Batch,
-  type BatchDryRun,
-  type BatchDryRunRow,
-  asApiError,
-} from "../shared/api";
+import { type ApiError, type Batch, type BatchDryRun, type BatchDryRunRow, asApiError } from "../shared/api";
 import { Alert, Dialog, Problems } from "../shared/components";
 import { plural } from "../shared/format";
 import { useAction } from "../shared/hooks";
@@ -72,7 +66,8 @@ export function BatchDialog({ input, isHidden, onOpen, onFiles, onClose }: Batch
   const [groupBy, setGroupBy] = useState("");
   const [visited, setVisited] = useState<number>();
   const action = useAction();
-  const options = (numbersDuplicates ? "&number_duplicates=true" : "") + (groupBy && `&group_by=${encodeURIComponent(groupBy)}`);
+  const options =
+    (numbersDuplicates ? "&number_duplicates=true" : "") + (groupBy && `&group_by=${encodeURIComponent(groupBy)}`);
   const { checked, error } = useDryRun(input, options);
   const hasProofs = !!checked?.valid && !isAudio(template);
   const proofs = useProofs(input, checked, hasProofs && !isHidden && !action.isBusy && !id);
@@ -116,7 +111,9 @@ export function BatchDialog({ input, isHidden, onOpen, onFiles, onClose }: Batch
               One video for each
               <select value={groupBy} onChange={(event) => setGroupBy(event.currentTarget.value)}>
                 <option value="">row</option>
-                {rows.columns.map((column) => <option value={column}>value of {column}</option>)}
+                {rows.columns.map((column) => (
+                  <option value={column}>value of {column}</option>
+                ))}
               </select>
             </label>
           )}
@@ -163,7 +160,7 @@ function SharedValues({ input, rows }: { input: BatchInput; rows: BatchDryRunRow
           const overrides = rows.filter(({ values }) => Object.hasOwn(values, name)).length;
           return (
             <div>
-<NamedValue name={name} variable={input.template.variables?.[name]} value={entered} />
+              <NamedValue name={name} variable={input.template.variables?.[name]} value={entered} />
               {overrides > 0 && <dd class="warn">The file overrides it in {plural(overrides, "row")}.</dd>}
             </div>
           );

@@ -37,7 +37,11 @@ export function Form({ variables, values, shared, row, onEnter, onDownload }: Fo
         <div class="row entered" role="group" aria-label="Entered values">
           <span class="muted">For every row:</span>
           {names.map((name) => (
-            <button key={name} title={`Reset ${wordsOf(name)}`} onClick={() => onEnter((entered) => without(entered, [name]))}>
+            <button
+              key={name}
+              title={`Reset ${wordsOf(name)}`}
+              onClick={() => onEnter((entered) => without(entered, [name]))}
+            >
               {wordsOf(name)} <span aria-hidden="true">×</span>
             </button>
           ))}

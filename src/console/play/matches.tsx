@@ -26,7 +26,8 @@ export function Matches({ rows, onFiles }: { rows: Rows; onFiles: (files: File[]
       {unused.length > 0 && <p class="notice warn">No cell of a media column names {listed(unused)}.</p>}
       {ambiguous.length > 0 && (
         <p class="notice warn">
-          Cells name {listed(ambiguous)} in several folders, and all get the same file. If the files differ, rename them.
+          Cells name {listed(ambiguous)} in several folders, and all get the same file. If the files differ, rename
+          them.
         </p>
       )}
     </>

@@ -1,7 +1,15 @@
 /** Lists the workspace's recent renders and batches, with their downloads. */
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { type Batch, type BatchList, type Render, type RenderList, isActive, reachableUrl, request } from "../shared/api";
+import {
+  type Batch,
+  type BatchList,
+  type Render,
+  type RenderList,
+  isActive,
+  reachableUrl,
+  request,
+} from "../shared/api";
 import { Alert, Badge, Dialog, Empty, Progress, Thumbnail } from "../shared/components";
 import { bytes, dateTime, duration } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
@@ -44,11 +52,15 @@ function Renders(): JSX.Element {
       <h3>Renders</h3>
       {list?.data.length === 0 && !list.has_more && <Empty>No renders yet.</Empty>}
       <ul>
-        {list?.data.map((render) => <RenderItem key={render.id} listed={render} />)}
+        {list?.data.map((render) => (
+          <RenderItem key={render.id} listed={render} />
+        ))}
       </ul>
       <Alert error={action.error} />
       {list?.has_more && (
-        <button disabled={action.isBusy} onClick={() => action.run(loadOlder)}>Older renders</button>
+        <button disabled={action.isBusy} onClick={() => action.run(loadOlder)}>
+          Older renders
+        </button>
       )}
     </section>
   );
@@ -71,8 +83,16 @@ function RenderItem({ listed }: { listed: Render }): JSX.Element {
         <span class="grow muted">
           {isActive(status) ? <Progress fraction={render.progress} /> : facts?.filter(Boolean).join(", ")}
         </span>
-        {output?.captions_url && <a href={reachableUrl(output.captions_url)} download>Subtitles</a>}
-        {output?.url && <a href={reachableUrl(output.url)} download>Download</a>}
+        {output?.captions_url && (
+          <a href={reachableUrl(output.captions_url)} download>
+            Subtitles
+          </a>
+        )}
+        {output?.url && (
+          <a href={reachableUrl(output.url)} download>
+            Download
+          </a>
+        )}
         {output && !output.url && <span class="muted">Expired or purged</span>}
       </div>
       <Alert error={render.error} />
@@ -83,16 +103,21 @@ function RenderItem({ listed }: { listed: Render }): JSX.Element {
 
 function Batches(): JSX.Element | null {
   const [cursor, setCursor] = useState("");
-  const { data: list, error, reload } = usePoll<BatchList>(
-    `v1/batches?limit=${BATCHES_PER_PAGE}${cursor && `&cursor=${cursor}`}`,
-    ({ data }) => data.every(({ status }) => !isActive(status)),
+  const {
+    data: list,
+    error,
+    reload,
+  } = usePoll<BatchList>(`v1/batches?limit=${BATCHES_PER_PAGE}${cursor && `&cursor=${cursor}`}`, ({ data }) =>
+    data.every(({ status }) => !isActive(status)),
   );
   if (!list?.data.length) return <Alert error={error} />;
   return (
     <section class="recent" aria-label="Batches">
       <h3>Batches</h3>
       <ul>
-        {list.data.map((batch) => <BatchItem key={batch.id} batch={batch} onChange={reload} />)}
+        {list.data.map((batch) => (
+          <BatchItem key={batch.id} batch={batch} onChange={reload} />
+        ))}
       </ul>
       <Alert error={error} />
       <div class="row">
@@ -127,8 +152,12 @@ function Heading({ name, time, output }: { name: string; time: string; output: R
     <div class="row">
       <Thumbnail output={output} />
       <div class="grow clipped">
-        <p class="clipped" title={name}><b>{name}</b></p>
-        <time class="muted" dateTime={time}>{dateTime(time)}</time>
+        <p class="clipped" title={name}>
+          <b>{name}</b>
+        </p>
+        <time class="muted" dateTime={time}>
+          {dateTime(time)}
+        </time>
       </div>
     </div>
   );

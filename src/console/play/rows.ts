@@ -1,5 +1,14 @@
 /** The rows of a dropped CSV file, and the media that they name. */
-import { type BatchDryRun, type Problem, type Project, type SendOptions, ApiError, asApiError, request, send } from "../shared/api";
+import {
+  type BatchDryRun,
+  type Problem,
+  type Project,
+  type SendOptions,
+  ApiError,
+  asApiError,
+  request,
+  send,
+} from "../shared/api";
 import { type Composition, type Values, type Variable, asText } from "./composition";
 import { groupBy } from "./groups";
 import { readSheet } from "./sheet";
@@ -58,7 +67,11 @@ function uploadOnce(file: File, onProgress: OnProgress): Promise<string> {
 }
 
 function folded(name: string): string {
-  return name.normalize().toLowerCase().replace(/(\s|%20)+/g, " ").trim();
+  return name
+    .normalize()
+    .toLowerCase()
+    .replace(/(\s|%20)+/g, " ")
+    .trim();
 }
 
 function splitPath(path: string): { folder: string; name: string } {
@@ -77,7 +90,12 @@ function finderOf(files: File[]): (name: string) => File | undefined {
 }
 
 /** Uploads what the cells of `url` variables name, from `files` or else from the examples. */
-export async function withMedia(csv: File, files: File[], template: Composition, onProgress: OnProgress): Promise<Rows> {
+export async function withMedia(
+  csv: File,
+  files: File[],
+  template: Composition,
+  onProgress: OnProgress,
+): Promise<Rows> {
   const sheet = await readSheet(csv, template.variables ?? {});
   const cells = sheet.rows
     .flatMap((row) => row.filter((_, column) => sheet.types[column] === "url"))
@@ -135,7 +153,11 @@ export async function postBatch<T>({ template, shared, rows }: BatchInput, optio
 }
 
 /** The items of a list, as the server reads them: a dry run of a batch in which all rows are one group. */
-export async function itemsOf(rows: Rows, name: string, list: Variable): Promise<{ items: unknown; warnings: Problem[] }> {
+export async function itemsOf(
+  rows: Rows,
+  name: string,
+  list: Variable,
+): Promise<{ items: unknown; warnings: Problem[] }> {
   const variables = { [name]: list };
   const sheet = await readSheet(rows.file, variables);
   if (!sheet.types.some(Boolean)) {
@@ -153,6 +175,6 @@ export async function itemsOf(rows: Rows, name: string, list: Variable): Promise
     .map((problem) => ({ ...problem, path: problem.path.replace(/^rows(\[0\]\.?)?/, "") }));
   const items = checked.rows?.[0]?.values[name];
   if (!items) throw new ApiError(`Failed to read ${file.name}.`, 422, problems.length ? problems : checked.violations);
-  // An item that is out of range or incomplete can be corrected in the form.
-  return { items, warnings: problems };
+  // The preview reports invalid items, which can be corrected in the form.
+  return { items, warnings: problems.filter(({ severity }) => severity !== "error") };
 }

@@ -50,23 +50,23 @@ export function BatchStatus({ batch, onChange }: { batch: Batch; onChange: () =>
   }
   return (
     <>
-        <div class="row">
-          <span role="status">
-            <Badge state={batch.status} /> <RowCounts batch={batch} />
-          </span>
-          <span class="grow">{isActive(batch.status) && <Progress fraction={batch.progress} />}</span>
-          {isActive(batch.status) && (
-            <button class="danger" onClick={() => action.run(() => request("DELETE", path))}>
-              Cancel batch
-            </button>
-          )}
-          {!batch.purged && <button onClick={() => action.run(downloadManifest)}>Download manifest</button>}
-          {!isActive(batch.status) && batch.rows.completed > 0 && !batch.purged && (
-            <button class="primary" onClick={() => action.run(downloadArchive)}>
-              Download ZIP
-            </button>
-          )}
-        </div>
+      <div class="row">
+        <span role="status">
+          <Badge state={batch.status} /> <RowCounts batch={batch} />
+        </span>
+        <span class="grow">{isActive(batch.status) && <Progress fraction={batch.progress} />}</span>
+        {isActive(batch.status) && (
+          <button class="danger" onClick={() => action.run(() => request("DELETE", path))}>
+            Cancel batch
+          </button>
+        )}
+        {!batch.purged && <button onClick={() => action.run(downloadManifest)}>Download manifest</button>}
+        {!isActive(batch.status) && batch.rows.completed > 0 && !batch.purged && (
+          <button class="primary" onClick={() => action.run(downloadArchive)}>
+            Download ZIP
+          </button>
+        )}
+      </div>
       <Alert error={action.error ?? batch.error} />
     </>
   );
@@ -95,9 +95,11 @@ export function BatchRows({ id, template }: { id: string; template?: Composition
               <Badge state={status} />
             )}
             <Alert error={render?.error} />
-<Warnings warnings={render?.warnings ?? []} />
+            <Warnings warnings={render?.warnings ?? []} />
           </li>
         ))}
-</ul>
-{page.data?.has_more && <p class="muted">The manifest has all rows.</p>}
-</>);}
+      </ul>
+      {page.data?.has_more && <p class="muted">The manifest has all rows.</p>}
+    </>
+  );
+}

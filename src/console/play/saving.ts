@@ -15,13 +15,15 @@ export interface Change {
 /** A list's items lose their emptied cells, and the unrelated keys that only `values` may have. */
 function declarable(value: unknown, { fields }: Variable): unknown {
   if (!Array.isArray(value) || !fields) return value;
-  return value.filter(isObject).map((item) =>
-    Object.fromEntries(
-      Object.entries(item).flatMap(([name, cell]) =>
-        fields[name] && cell !== null ? [[name, declarable(cell, fields[name])]] : [],
+  return value
+    .filter(isObject)
+    .map((item) =>
+      Object.fromEntries(
+        Object.entries(item).flatMap(([name, cell]) =>
+          fields[name] && cell !== null ? [[name, declarable(cell, fields[name])]] : [],
+        ),
       ),
-    ),
-  );
+    );
 }
 
 /** The text whose form shows `entered` when it is opened, and the variables that this changes. */

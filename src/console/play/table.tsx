@@ -11,9 +11,10 @@ import { Matches } from "./matches";
 import { browse } from "./media";
 import { type Rows, isCsv, itemsOf, withMedia } from "./rows";
 
-/** The form offers fonts as a text's `options`, which the server rejects. */
-function declared(variable: Variable): Variable {
+/** A declaration that is valid by itself: the form adds fonts as `options`, and `order` may read another variable. */
+function declared(variable: Variable): Variable & { order?: string } {
   if (variable?.type === "text") return { ...variable, options: undefined };
+  if (variable?.type === "date") return { ...variable, order: undefined };
   if (!variable?.fields) return variable;
   const fields = Object.entries(variable.fields).map(([name, field]) => [name, declared(field)] as const);
   return { ...variable, fields: Object.fromEntries(fields) };

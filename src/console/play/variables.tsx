@@ -160,7 +160,7 @@ function Items({ name, variable, value, onChange }: FieldProps): JSX.Element {
   return (
     <fieldset>
       <legend title={name}>{label}</legend>
-<TableImport name={name} variable={variable} onChange={onChange} />
+      <TableImport name={name} variable={variable} onChange={onChange} />
       {items.slice(0, shown).map((item, index) => (
         <div class="row" role="group" aria-label={`${label} ${index + 1}`}>
           <Fields
@@ -173,7 +173,11 @@ function Items({ name, variable, value, onChange }: FieldProps): JSX.Element {
           </button>
         </div>
       ))}
-      {items.length > shown ? <button onClick={() => setShown(shown + ITEMS_PER_PAGE)}>Show more of {items.length} items</button> : <button onClick={add}>Add to {label}</button>}
+      {items.length > shown ? (
+        <button onClick={() => setShown(shown + ITEMS_PER_PAGE)}>Show more of {items.length} items</button>
+      ) : (
+        <button onClick={add}>Add to {label}</button>
+      )}
     </fieldset>
   );
 }

@@ -1,11 +1,27 @@
 import { readFileSync } from "node:fs";
 import { expect } from "@playwright/test";
 import { readSheet } from "../play/sheet";
-import { MARKUP, audit, choose, corner, draft, draftText, dropRows, expectDraftText, finished, replace, test, title } from "./fixtures";
+import {
+  MARKUP,
+  audit,
+  choose,
+  corner,
+  draft,
+  draftText,
+  dropRows,
+  expectDraftText,
+  finished,
+  replace,
+  test,
+  title,
+} from "./fixtures";
 
 const file = (name, content) => ({ name, mimeType: "application/octet-stream", buffer: Buffer.from(content) });
 const square = (name, fill) =>
-  file(name, `<svg xmlns="http://www.w3.org/2000/svg" width="32" height="18"><path d="M0 0h32v18H0z" fill="${fill}"/></svg>`);
+  file(
+    name,
+    `<svg xmlns="http://www.w3.org/2000/svg" width="32" height="18"><path d="M0 0h32v18H0z" fill="${fill}"/></svg>`,
+  );
 const button = (scope, name) => scope.getByRole("button", { name, exact: true });
 const form = (page) => page.getByRole("region", { name: "Variables" });
 const list = async (request, path) => (await (await request.get(`/v1/${path}`)).json()).data;
@@ -78,7 +94,10 @@ test("saving writes the form's valid values in one undo step, and opening restor
 });
 
 test("media cells are located in every dialect of CSV", async () => {
-  const variables = { name: { type: "text" }, shots: { type: "list", fields: { photo: { type: "url", aliases: ["image"] } } } };
+  const variables = {
+    name: { type: "text" },
+    shots: { type: "list", fields: { photo: { type: "url", aliases: ["image"] } } },
+  };
   const cases = [
     ["utf8", 'name,Photo *\n"a, ""b""\nc",é.jpg@\n\n'],
     ["latin1", 'Export\r\nname;shots.1.photo\r\nRenée;"é.jpg@"\r\n'],
