@@ -37,6 +37,16 @@ export function parse(text: string): Composition {
   }
 }
 
+/** Nothing if the text is no JSON object. */
+export function compositionOf(text: string): Composition | undefined {
+  try {
+    const composition = parse(text);
+    return isObject(composition) ? composition : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 export function isObject(value: unknown): value is Values {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
@@ -46,7 +56,9 @@ export function isContainer(element?: Element): boolean {
 }
 
 export function labelOf(element?: Element): string {
-  return [element?.name, element?.id, element?.text, element?.type].map(asText).find(Boolean) ?? "element";
+  // An ID such as `text-2` says less than the text.
+  const id = asText(element?.id).replace(/^text(-\d+)?$/, "");
+  return [element?.name, id, element?.text, element?.type].map(asText).find(Boolean) ?? "element";
 }
 
 /** `name`, or else `name` with the lowest free number. */
@@ -95,6 +107,10 @@ export function steps(path: string): JSONPath {
   return [...path.matchAll(/\[(\d+)\]|\["((?:[^"\\]|\\.)*)"\]|[^.[]+/g)].map(([step, index, quoted]) =>
     index ? Number(index) : (quoted?.replace(/\\(.)/g, "$1") ?? step),
   );
+}
+
+export function pathOf(location: JSONPath): string {
+  return location.map((step) => `[${JSON.stringify(step)}]`).join("");
 }
 
 /** JSON on one line, with spaces. */

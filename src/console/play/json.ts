@@ -1,6 +1,6 @@
 /** Changes to JSON text that keep its formatting. `modify` of jsonc-parser reformats whole lines. */
 import { type JSONPath, type Node, findNodeAtLocation, parseTree } from "jsonc-parser";
-import { inline } from "./composition";
+import { type Values, inline } from "./composition";
 
 interface Change {
   from: number;
@@ -40,7 +40,7 @@ export function change(text: string, path: JSONPath, value: unknown): Change {
   const above = path.slice(0, -1);
   const last = nodeAt(text, above)?.children?.at(-1);
   if (!last) return change(text, above, typeof key === "number" ? [value] : { [key]: value });
-  const insert = `,${gapBefore(text, last)}${typeof key === "number" ? "" : `"${key}": `}${inline(value)}`;
+  const insert = `,${gapBefore(text, last)}${typeof key === "number" ? "" : `${JSON.stringify(key)}: `}${inline(value)}`;
   return { from: endOf(last), to: endOf(last), insert };
 }
 
@@ -62,11 +62,27 @@ export function without(text: string, path: JSONPath): string {
   return previous ? cut(endOf(previous), endOf(node)) : cut(node.parent.offset + 1, endOf(node.parent) - 1);
 }
 
+/** Sets fields of the object at `path`, and removes those that are `undefined`. */
+export function withFields(original: string, path: JSONPath, fields: Values): string {
+  return Object.entries(fields).reduce(
+    (text, [name, value]) =>
+      value === undefined ? without(text, [...path, name]) : withValue(text, [...path, name], value),
+    original,
+  );
+}
+
 /** Inserts JSON text into an array, which is created if necessary. */
 export function withItem(text: string, list: JSONPath, index: number, source: string): string {
   const items = nodeAt(text, list)?.children ?? [];
   const neighbour = items[index - 1] ?? items[0];
-  if (!neighbour) return withValue(text, list, [JSON.parse(source)]);
+  if (!neighbour) {
+    const created = withValue(text, list, []);
+    const node = nodeAt(created, list);
+    // If the field starts a line, so does each item.
+    const gap = node?.parent ? gapBefore(created, node.parent) : "";
+    const from = (node?.offset ?? 0) + 1;
+    return apply(created, { from, to: from, insert: gap.includes("\n") ? `${gap}  ${source}${gap}` : source });
+  }
   const separator = `,${gapBefore(text, items[Math.max(1, index)] ?? neighbour)}`;
   const from = index ? endOf(neighbour) : neighbour.offset;
   return apply(text, { from, to: from, insert: index ? separator + source : source + separator });

@@ -1,6 +1,15 @@
 /** The IDs of a composition's elements and groups, and the references to them. */
 import type { JSONPath } from "jsonc-parser";
-import { type Composition, type Values, asText, elementsOf, isObject, parentOf, steps } from "./composition";
+import {
+  type Composition,
+  type Values,
+  asText,
+  childrenOf,
+  elementsOf,
+  isObject,
+  parentOf,
+  steps,
+} from "./composition";
 
 /** The fields of a composition or element that hold an ID. `*` is any index. */
 export const REFERRING_FIELDS = [
@@ -86,4 +95,24 @@ export function masksOf(composition: Composition, path: string): string[] {
   const targets = targetsOf(elements.get(path)?.mask, idsOf(composition));
   const siblings = [...elements.keys()].filter((other) => other !== path && parentOf(other) === parentOf(path));
   return siblings.filter((sibling) => targets.includes(asText(elements.get(sibling)?.id)));
+}
+
+/** The paths of the siblings that caption a clip. */
+export function captionsOf(composition: Composition, path: string): string[] {
+  const siblings = childrenOf(composition, parentOf(path));
+  const id = siblings.get(path)?.id;
+  // Siblings with conditions may share an ID, and so their captions.
+  if (!id || [...siblings].some(([other, element]) => other !== path && element.id === id)) return [];
+  return [...siblings]
+    .filter(([, { type, follow, transcript_source }]) => type === "text" && (follow ?? transcript_source) === id)
+    .map(([captions]) => captions);
+}
+
+/** The transitions between the children of `parent`. */
+export function transitionsOf(composition: Composition, parent: string): { location: JSONPath; transition: Values }[] {
+  const { transitions } = elementsOf(composition).get(parent) ?? composition;
+  return (Array.isArray(transitions) ? transitions : []).map((transition, index) => ({
+    location: [...steps(parent), "transitions", index],
+    transition: isObject(transition) ? transition : {},
+  }));
 }

@@ -5,7 +5,7 @@ import { type Composition, childrenOf, elementsOf, indexOf, isWithin } from "./c
 import { labelOf, parentOf, parse, steps } from "./composition";
 import type { Edit } from "./edits";
 import { nodeAt, withValue, without } from "./json";
-import { type Reference, idsOf, masksOf, referencesOf, targetsOf } from "./references";
+import { type Reference, captionsOf, idsOf, masksOf, referencesOf, targetsOf } from "./references";
 
 /** The references that an element can do without, and the fields that need them. */
 const OPTIONAL: Record<string, string[]> = {
@@ -51,7 +51,9 @@ export function removed(original: string, path: string, layout?: FrameLayout): E
   const composition = parse(original);
   const elements = elementsOf(composition);
   const ids = idsOf(composition);
-  const roots = [path, ...ownMasks(composition, path)].sort((one, other) => indexOf(other) - indexOf(one));
+  const masks = ownMasks(composition, path);
+  const captions = captionsOf(composition, path);
+  const roots = [path, ...masks, ...captions].sort((one, other) => indexOf(other) - indexOf(one));
   const withoutRoots = (text: string): string => roots.reduce((text, root) => without(text, steps(root)), text);
   const quoted = (path: string): string => (path ? `“${labelOf(elements.get(path))}”` : "the composition");
   function dangling(text: string): Reference | undefined {
@@ -61,7 +63,8 @@ export function removed(original: string, path: string, layout?: FrameLayout): E
       .find(({ value }) => targetsOf(value, ids).some((id) => !remaining.has(id)));
   }
 
-  const notes = new Set([`Deleted ${quoted(path)}${roots.length > 1 ? " and its mask" : ""}.`]);
+  const deleted = [quoted(path), masks.length && "its mask", captions.length && "its captions"];
+  const notes = new Set([`Deleted ${deleted.filter(Boolean).join(" and ")}.`]);
   let text = original;
   // The elements are removed last, so that paths match the layout. An emptied group leaves further references.
   for (let reference = dangling(text); reference; reference = dangling(text)) {
