@@ -1,8 +1,10 @@
 /** Validation and previews that follow the editor and the playhead. */
 import { useEffect, useRef, useState } from "preact/hooks";
-import { type ApiError, type DryRun, type FrameLayout, type PreviewImage, asApiError, request } from "../shared/api";
+import { type ApiError, type DryRun, type FrameLayout, type PreviewImage, type SendOptions } from "../shared/api";
+import { asApiError, request } from "../shared/api";
 import { sleep } from "../shared/hooks";
-import type { Composition, Values } from "./composition";
+import type { Inspection } from "./commands";
+import { type Composition, type Values, parse } from "./composition";
 import { type Diagnostic, type Violation, locate, syntaxError } from "./diagnostics";
 
 const TYPING_PAUSE_MS = 200;
@@ -130,6 +132,27 @@ async function draw(validation: Validation | undefined, at: number): Promise<Fra
         details.map((detail) => ({ ...detail, severity: "error" })),
       ),
     };
+  }
+}
+
+/** The layout and the problems of a text. `known` saves the requests if it shows that text. */
+export async function inspect(text: string, values: Values | undefined, known?: Frame): Promise<Inspection> {
+  if (known?.text === text && known.values === values)
+    return {
+      layout: known.layout,
+      problems: known.diagnostics.map(({ code = "", source, message }) => ({ code, path: source, message })),
+    };
+  const body = { ...asVideo(parse(text)), ...(values && { values }) };
+  const options: SendOptions = { retryOn: ["rate_limited", "queue_full"] };
+  const { valid, violations } = await request<DryRun>("POST", "v1/preview", { ...body, dry_run: true }, options);
+  if (!valid) return { problems: violations.filter(({ severity }) => severity === "error") };
+  try {
+    const { layout, warnings } = await request<PreviewImage>("POST", "v1/preview", { ...body, proof: true }, options);
+    return { layout: layout ?? undefined, problems: warnings };
+  } catch (error) {
+    const { status, details } = asApiError(error);
+    if (status !== 422 && status !== 404) throw error;
+    return { problems: details };
   }
 }
 
