@@ -1,12 +1,15 @@
 /** New elements: their fields, and their place next to the selection. */
 import { inserted } from "./arrange";
+import { clipsOf } from "./clips";
+import { type Context, rounded, spanOf } from "./commands";
 import { type Composition, type Element, type Values, childPath, childrenOf, elementsOf } from "./composition";
-import { indexOf, inline, isContainer, parentOf, parse } from "./composition";
+import { indexOf, inline, isContainer, parentOf, parse, steps } from "./composition";
 import type { Edit } from "./edits";
 import { inheritedValue } from "./fields";
+import { withFields } from "./json";
 
 const SECONDS = 3;
-const TEXT = { type: "text", text: "Your text", font_size: "6vmin" };
+const TEXT = { type: "text", text: "Your text", font_size: "6vmin", max_width: "88vw" };
 /** Readable on any background. */
 const LABEL = {
   text_color: "#ffffff",
@@ -28,25 +31,48 @@ export const PRESETS = {
     background_color: "#16161d",
     elements: [{ ...TEXT, text_color: "#ffffff" }],
   },
-  scene: { type: "scene", duration: SECONDS, elements: [{ ...TEXT, ...LABEL, duration: "end" }] },
+  scene: {
+    type: "scene",
+    duration: SECONDS,
+    background_color: "#1e1b4b",
+    elements: [{ ...TEXT, text_color: "#ffffff", duration: "end" }],
+  },
 } satisfies Record<string, Element>;
 
 /** The font and colour of a sibling. The names that `repeat` and `let` declare are not visible outside their element. */
 function textStyle(composition: Composition, path: string, siblings: Element[]): Values {
-  const model = siblings.find((one) => one.type === "text" && !one.repeat && !one.let && !one.background);
+  const model = siblings.find((one) => one.text && !one.repeat && !one.let && !one.background);
   if (model) return { font_family: model.font_family, font_url: model.font_url, text_color: model.text_color };
   return parentOf(path) && inheritedValue(composition, path, "text_color") ? {} : LABEL;
 }
 
-/** Adds an element to the selected box or scene, or else to the selection's list. A scene follows the selected one. */
+function levelOf({ type, z_index }: Element): number {
+  return Number(z_index ?? ["text", "box"].includes(type)) || 0;
+}
+
+/** The highest `z_index`. */
+export function topLevel(elements: Element[]): number {
+  return Math.max(0, ...elements.map(levelOf));
+}
+
+/** Over clips, an element starts at the playhead. It is not added to a container that is hidden. */
+export async function withPreset(context: Context, preset: Element): Promise<Edit> {
+  const { text } = context;
+  const { layout } = await context.inspect(text);
+  let { selected } = context;
+  while (layout && selected && (spanOf(layout, selected)?.start ?? Infinity) >= layout.duration)
+    selected = parentOf(selected);
+  const edit = added(text, selected, preset);
+  if (!layout || parentOf(edit.selected) || !clipsOf(parse(text), "").size) return edit;
+  const time = rounded(Math.max(0, Math.min(context.time, layout.duration - 1)));
+  const duration = time + SECONDS < layout.duration ? SECONDS : "end";
+  return { ...edit, text: withFields(edit.text, steps(edit.selected), { duration, time }) };
+}
+
+/** Adds an element to the selected box or scene, or else to the selection's list. */
 export function added(text: string, selected: string, preset: Element): Edit {
   const composition = parse(text);
   const elements = elementsOf(composition);
-  if (preset.type === "scene") {
-    const [outermost] = selected.split(".");
-    const index = outermost ? indexOf(outermost) + 1 : childrenOf(composition, "").size;
-    return inserted(text, childPath("", index), inline(preset));
-  }
   const parent = isContainer(elements.get(selected)) ? selected : parentOf(selected);
   const container = elements.get(parent) ?? composition;
   const siblings = [...childrenOf(composition, parent).values()];
@@ -54,12 +80,11 @@ export function added(text: string, selected: string, preset: Element): Edit {
   let index = 0;
   if (container.type === "box") {
     index = parent === selected ? siblings.length : indexOf(selected) + 1;
+    if (preset.type === "text") Object.assign(element, { max_width: "100%", text_fit: "shrink" });
   } else {
     element.duration = container.duration || siblings.length ? "end" : SECONDS;
     // At equal `z_index`, the first element is on top.
-    const level = ({ type, z_index }: Element): number => Number(z_index ?? ["text", "box"].includes(type)) || 0;
-    const top = Math.max(...siblings.map(level));
-    if (top > level(element)) element.z_index = top;
+    if (topLevel(siblings) > levelOf(element)) element.z_index = topLevel(siblings);
   }
   const path = childPath(parent, index);
   return inserted(

@@ -1,0 +1,71 @@
+/** Commands that apply the catalogue's effects and motions. */
+import { FOOTAGE } from "./clips";
+import { type Context, spanOf, validated } from "./commands";
+import { type Values, asText, elementsOf, inline, isObject, parse, steps } from "./composition";
+import type { Edit } from "./edits";
+import { withItem, withValue } from "./json";
+
+export const ROLES = ["entrance", "exit", "continuous"] as const;
+export type Role = (typeof ROLES)[number];
+/** The roles that each type of motion can have. */
+export type MotionRoles = Record<string, Role[]>;
+
+const VISUAL = [...FOOTAGE, "text", "shape", "waveform", "scene", "box"];
+
+/** The selected element if it has one of `types`, otherwise one at the playhead, otherwise the first. */
+export async function targetOf(
+  { text, selected, time, inspect }: Context,
+  types: string[],
+): Promise<string | undefined> {
+  const paths = [...elementsOf(parse(text))].filter(([, { type }]) => types.includes(type)).map(([path]) => path);
+  if (paths.includes(selected)) return selected;
+  const spans = (paths.length > 1 && (await inspect(text)).layout?.elements) || [];
+  return spans.find(({ path, start, end }) => paths.includes(path) && start <= time && time < end)?.path ?? paths[0];
+}
+
+export function roleOf(motion: Values, roles: MotionRoles): Role {
+  if (motion.loop) return "continuous";
+  return motion.reversed ? "exit" : (roles[asText(motion.type ?? motion.preset)]?.[0] ?? "entrance");
+}
+
+export function itemsOf(list: unknown): Values[] {
+  return Array.isArray(list) ? list.map((item) => (isObject(item) ? item : {})) : [];
+}
+
+function listAt(text: string, path: string, name: string): Values[] {
+  const list = elementsOf(parse(text)).get(path)?.[name];
+  if (typeof list === "string") throw new Error(`An expression sets this element's ${name}. Reset that field first.`);
+  return itemsOf(list);
+}
+
+/** Effects add up. */
+export async function withEffect(context: Context, type: string): Promise<Edit> {
+  const { text, selected } = context;
+  const isContainer = elementsOf(parse(text)).get(selected)?.elements;
+  const path = isContainer ? selected : await targetOf(context, FOOTAGE);
+  if (!path) throw new Error("An effect needs a video, an image, a box or a scene.");
+  const effects = listAt(text, path, "effects");
+  if (effects.some((effect) => effect.type === type))
+    return { text, selected: path, note: "It already has that effect." };
+  const edit = { text: withItem(text, [...steps(path), "effects"], effects.length, inline({ type })), selected: path };
+  return isContainer ? validated(context, edit) : edit;
+}
+
+/** A motion replaces only the one that has its role. */
+export async function withMotion(context: Context, type: string, role: Role, roles: MotionRoles): Promise<Edit> {
+  const path = await targetOf(context, VISUAL);
+  if (!path) throw new Error("A motion needs a visual element. Add one first.");
+  const motions = listAt(context.text, path, "motion");
+  const index = motions.findIndex((motion) => roleOf(motion, roles) === role);
+  const { time, delay, duration } = (role !== "continuous" && motions[index]) || {};
+  const motion = { type, reversed: roles[type]?.[0] !== role || undefined, time, delay, duration };
+  const list = [...steps(path), "motion"];
+  const text =
+    index < 0
+      ? withItem(context.text, list, motions.length, inline(motion))
+      : withValue(context.text, [...list, index], motion);
+  const span = spanOf((await context.inspect(context.text)).layout, path, context.time);
+  if (!span) return { text, selected: path };
+  const margin = Math.min(0.5, (span.end - span.start) / 2);
+  return { text, selected: path, time: role === "exit" ? span.end - margin : span.start + margin };
+}

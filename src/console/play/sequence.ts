@@ -1,0 +1,119 @@
+/** Commands that add, copy and move clips, so that they stay visible and touch. */
+import { duplicated, inserted, reordered } from "./arrange";
+import { withCaptionsCopied } from "./captions";
+import { chainOf, chainedAfter, clipsOf, fillsCanvas, isSingle, rechained, timeAfter, unchained } from "./clips";
+import { type Context, layoutOf, rounded, spanOf, withRoom, withoutBrokenTransitions } from "./commands";
+import { type Element, childPath, childrenOf, elementsOf, indexOf, inline } from "./composition";
+import { isContainer, parentOf, parse, steps } from "./composition";
+import type { Edit } from "./edits";
+import { withFields, without } from "./json";
+import { topLevel } from "./presets";
+import { transitionsOf } from "./references";
+import { removed } from "./removal";
+
+const INSET = { width: "36%", height: "auto", x: "96%", x_anchor: "100%", y: "6%", y_anchor: 0 };
+
+/** Whether the scene at `path` is timed by its place among the scenes. */
+function isSequenced(text: string, path: string): boolean {
+  const composition = parse(text);
+  const element = elementsOf(composition).get(path);
+  return element?.type === "scene" && (element.time ?? null) === null && chainOf(composition, path).length < 2;
+}
+
+/** The first clip goes beneath the titles. After a design that would hide it, it plays at the end and on top. */
+async function withFirstClip(context: Context, clip: Element): Promise<Edit> {
+  const composition = parse(context.text);
+  const siblings = [...childrenOf(composition, "").values()];
+  const path = childPath("", siblings.length);
+  const wouldHide = (one: Element): boolean =>
+    clip.type === "scene" ? one.type !== "audio" : fillsCanvas(one) && (one.type !== "scene" || !!one.background_color);
+  if (!siblings.some(wouldHide)) return inserted(context.text, path, inline(clip));
+  const time = timeAfter(composition.duration) ?? rounded((await layoutOf(context)).duration);
+  return withRoom(context, inserted(context.text, path, inline({ ...clip, time, z_index: topLevel(siblings) + 1 })));
+}
+
+/** Adds footage after the last clip, and a scene after the selected one. */
+export async function withClip(context: Context, element: Element): Promise<Edit> {
+  const { text, selected } = context;
+  const composition = parse(text);
+  const clips = clipsOf(composition, "");
+  const spans = clips.size ? (await layoutOf(context)).elements.filter(({ path }) => clips.has(path)) : [];
+  const isScene = element.type === "scene";
+  const chosen = spans.findLast(({ path }) => isScene && path === selected.split(".")[0]);
+  const last = spans.toSorted((one, other) => one.end - other.end).at(-1);
+  // Clips with fixed times would not make room.
+  const makesRoom = chosen && (isSequenced(text, chosen.path) || chainOf(composition, chosen.path).length > 1);
+  const previous = makesRoom ? chosen : last;
+  if (!previous) return withFirstClip(context, element);
+
+  const { z_index } = clips.get(previous.path) ?? element;
+  const path = childPath("", indexOf(previous.path) + 1);
+  const insert = (clip: Element): Edit =>
+    inserted(text, path, inline({ ...clip, z_index: typeof z_index === "number" ? z_index : undefined }));
+  if (isSequenced(text, previous.path)) {
+    if (isScene) return withRoom(context, insert(element));
+    // A template's scenes vary in number, and only a scene follows whichever is last.
+    const wrapper = { type: "scene", name: element.name, elements: [element] };
+    if (composition.variables) return withRoom(context, { ...insert(wrapper), selected: childPath(path, 0) });
+  }
+  const edit = insert({ ...element, time: rounded(previous.end) });
+  if (isSingle(clips.get(previous.path))) edit.text = chainedAfter(edit.text, path, previous.path);
+  return withRoom(context, edit);
+}
+
+/** The copy of a clip plays after it. */
+export async function duplicate(context: Context): Promise<Edit> {
+  const { text, selected } = context;
+  const clip = clipsOf(parse(text), parentOf(selected)).get(selected);
+  const edit = duplicated(text, selected);
+  if (!clip) return edit;
+  if (isSingle(clip) && !isSequenced(text, selected))
+    edit.text = withCaptionsCopied(chainedAfter(edit.text, edit.selected, selected), selected, edit.selected);
+  return withRoom(context, await withoutBrokenTransitions(context, edit));
+}
+
+/** Moves an element in its list. A chain that played in the order of the list continues to. */
+export function move(text: string, path: string, index: number): Edit {
+  const inListOrder = (chain: string[]): string[] => chain.toSorted((one, other) => indexOf(one) - indexOf(other));
+  const before = chainOf(parse(text), path);
+  const edit = reordered(text, path, index);
+  if (before.length < 2 || before.join() !== inListOrder(before).join()) return edit;
+  const chain = chainOf(parse(edit.text), edit.selected);
+  return { ...edit, text: rechained(edit.text, chain, inListOrder(chain)) };
+}
+
+/** The clips after a deleted one move up. */
+export async function remove({ text: original, selected, inspect }: Context): Promise<Edit> {
+  const text = unchained(original, selected);
+  try {
+    return removed(text, selected);
+  } catch {
+    // Times that refer to it need the layout.
+    return removed(text, selected, (await inspect(original)).layout);
+  }
+}
+
+/** Makes the selected clip a picture in picture over its neighbour. */
+export async function overlay(context: Context): Promise<Edit> {
+  const { selected } = context;
+  const composition = parse(context.text);
+  const chain = chainOf(composition, selected);
+  const siblings = childrenOf(composition, parentOf(selected));
+  const clip = siblings.get(selected);
+  if (chain.length < 2 || isContainer(clip)) throw new Error("Select one of several clips to put it over the others.");
+  const layout = await layoutOf(context);
+  const lengthOf = (path: string): number => (spanOf(layout, path)?.end ?? 0) - (spanOf(layout, path)?.start ?? 0);
+  const below = chain.filter((path) => path !== selected).slice(Math.max(0, chain.indexOf(selected) - 1));
+  const room = below.reduce((sum, path) => sum + lengthOf(path), 0);
+  let text = unchained(context.text, selected);
+  for (const { location, transition } of transitionsOf(parse(text), parentOf(selected)).reverse()) {
+    if (clip?.id && [transition.from_id, transition.to_id].includes(clip.id)) text = without(text, location);
+  }
+  const fields = {
+    ...INSET,
+    time: { with: elementsOf(parse(text)).get(below[0] ?? "")?.id },
+    z_index: (Number(clip?.z_index) || 0) + 1,
+    ...(lengthOf(selected) > room && { duration: rounded(room) }),
+  };
+  return { text: withFields(text, steps(selected), fields), selected };
+}
