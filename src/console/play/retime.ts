@@ -1,0 +1,166 @@
+/** Commands of the timeline: move, trim, split and close a gap. */
+import type { ElementSpan } from "../shared/api";
+import { duplicated } from "./arrange";
+import { withCaptionsCopied } from "./captions";
+import { type MotionRoles, type Role, itemsOf, roleOf } from "./catalogue";
+import { clipsOf, isSingle, named } from "./clips";
+import { type Context, layoutOf, rounded, spanOf, withoutBrokenTransitions } from "./commands";
+import { type Composition, type Element, type Values, childrenOf, elementsOf, isContainer } from "./composition";
+import { isObject, labelOf, parentOf, parse, steps } from "./composition";
+import type { Gap } from "./cuts";
+import type { Edit } from "./edits";
+import { withFields, withValue, without } from "./json";
+import { wordsOf } from "./labels";
+import { referencesOf } from "./references";
+
+export type Grip = "body" | "start" | "end";
+
+/** With these, a time in the output does not give the time in the source. */
+const NONLINEAR = ["keep", "remove", "remove_silence", "follow"];
+/** These run from the element's start, and would restart in its second part. */
+const UNSPLITTABLE = `keyframes loop hold captions_url transcript_source word_animation counter marquee trim_keyframes
+  mask`.split(/\s+/);
+
+/** Whether seconds can be added to a value: it is absent, a number or relative, but no expression. */
+function isShiftable(value: unknown): boolean {
+  return typeof (isObject(value) ? value.offset : value) !== "string";
+}
+
+function shifted(value: unknown, by: number): unknown {
+  if (!isObject(value)) return Math.max(0, rounded(Number(value ?? 0) + by));
+  return { ...value, offset: rounded(Number(value.offset ?? 0) + by) || undefined };
+}
+
+/** Whether its ends trim a source. */
+function playsSource({ type, loop, freeze_at }: Element): boolean {
+  return ["video", "audio"].includes(type) && !loop && (freeze_at ?? null) === null;
+}
+
+function isLinear(element: Element): boolean {
+  const isPlain = [element.in_point, element.out_point, element.speed].every(isShiftable);
+  return isPlain && !element.keyframes?.speed && !NONLINEAR.some((field) => element[field]);
+}
+
+function sourceTime({ in_point, speed }: Element, elapsed: number): number {
+  return Math.max(0, rounded(Number(in_point ?? 0) + elapsed * Number(speed ?? 1)));
+}
+
+export function canDrag(element: Element, grip: Grip): boolean {
+  // A scene without a time follows the previous one.
+  const canMove = isShiftable(element.time) && (element.type !== "scene" || (element.time ?? null) !== null);
+  const canResize = element.duration === "end" || isShiftable(element.duration);
+  if (grip === "start") return canMove && canResize && (!playsSource(element) || isLinear(element));
+  return grip === "body" ? canMove : canResize;
+}
+
+/** Whether trimming its start leaves no gap: it is the first clip, or follows one. */
+export function staysInPlace(composition: Composition, path: string): boolean {
+  const clip = clipsOf(composition, parentOf(path)).get(path);
+  return clip !== undefined && (isObject(clip.time) ? Boolean(clip.time.after) : !clip.time);
+}
+
+/** The seconds of source before its start. */
+export function headroom(element: Element): number {
+  return playsSource(element) ? Number(element.in_point ?? 0) / Number(element.speed ?? 1) : Infinity;
+}
+
+function startTrimmed(element: Element, by: number): Values {
+  const { duration } = element;
+  const isLength = typeof duration === "number" || (isObject(duration) && "of" in duration);
+  return {
+    ...(isLength && { duration: shifted(duration, -by) }),
+    ...(playsSource(element) && { in_point: sourceTime(element, by) }),
+  };
+}
+
+function endTrimmed(element: Element, { start, end }: ElementSpan, time: number): Values {
+  const { type, duration, hold, out_point } = element;
+  // An `out_point` survives a change of speed, but on audio it would extend the output.
+  const setsOutPoint =
+    playsSource(element) && isLinear(element) && !hold && (out_point ?? (type === "video" && !duration));
+  const fields: Values = setsOutPoint ? { out_point: sourceTime(element, time - start) } : {};
+  if (duration || !setsOutPoint)
+    fields.duration = isObject(duration) ? shifted(duration, time - end) : rounded(time - start);
+  return fields;
+}
+
+/** Moves a grip to `time`. That of the body is the element's start. */
+export async function retimed(context: Context, span: ElementSpan, grip: Grip, time: number): Promise<Edit> {
+  const { path } = span;
+  const composition = parse(context.text);
+  const element = elementsOf(composition).get(path) ?? { type: "" };
+  const by = time - span.start;
+  const moves = grip === "body" || (grip === "start" && !staysInPlace(composition, path));
+  const fields = {
+    ...(moves && { time: shifted(element.time, by) }),
+    ...(grip === "start" && startTrimmed(element, by)),
+    ...(grip === "end" && endTrimmed(element, span, time)),
+  };
+  const edit: Edit = { text: withFields(context.text, steps(path), fields), selected: path };
+  if (grip === "end" && time > span.end && playsSource(element)) {
+    const whole = withFields(context.text, steps(path), { duration: undefined, out_point: undefined });
+    const limit = spanOf((await context.inspect(whole)).layout, path, span.start)?.end ?? Infinity;
+    if (time > limit && !element.hold && isLinear(element))
+      Object.assign(edit, { text: whole, note: "Its source ends there." });
+  }
+  return withoutBrokenTransitions(context, edit);
+}
+
+/** Moves up the clip after a gap, and everything that starts later. */
+export async function withoutGap(context: Context, { start, next }: Gap): Promise<Edit> {
+  let { text } = context;
+  for (const [path, { time }] of childrenOf(parse(text), "")) {
+    if (path === next.path || (typeof time === "number" && time >= rounded(next.start)))
+      text = withValue(text, [...steps(path), "time"], shifted(time, start - next.start));
+  }
+  return withoutBrokenTransitions(context, { text, selected: next.path });
+}
+
+function obstacleToSplit(element: Element, parent?: Element): string | undefined {
+  if (isContainer(element)) return "split the elements in it instead";
+  if (parent?.type === "box") return "its box lays it out";
+  if (element.type === "media") return "it may be a video or an image";
+  const field = [...NONLINEAR, ...UNSPLITTABLE].find((field) => element[field]);
+  if (field) return `its second part cannot continue “${wordsOf(field)}”`;
+  if (itemsOf(element.motion).some((motion) => "time" in motion)) return "one of its motions has a time";
+  return isSingle(element) && isLinear(element) && canDrag(element, "end") ? undefined : "the template computes it";
+}
+
+/** Splits the selected element at the playhead, or else the clip there. Selects the second part. */
+export async function split(context: Context, roles: MotionRoles): Promise<Edit> {
+  const layout = await layoutOf(context);
+  const time = Math.round(context.time * layout.frame_rate) / layout.frame_rate;
+  const composition = parse(context.text);
+  const elements = elementsOf(composition);
+  const spans = layout.elements.filter(
+    ({ start, end }) => Math.min(time - start, end - time) > 0.9 / layout.frame_rate,
+  );
+  const span =
+    spans.find(({ path }) => path === context.selected) ??
+    spans.findLast(({ path }) => clipsOf(composition, parentOf(path)).has(path));
+  const element = span && elements.get(span.path);
+  if (!span || !element) throw new Error("Move the playhead into the element that you want to split.");
+  const first = span.path;
+  const { text: original, id } = named(context.text, first);
+  const isMask = [...elements.values()].some(({ mask }) => mask === id);
+  const obstacle = isMask ? "it is a mask" : obstacleToSplit(element, elements.get(parentOf(first)));
+  if (obstacle) throw new Error(`Cannot split “${labelOf(element)}”: ${obstacle}.`);
+
+  const { text: copied, selected: second } = duplicated(original, first);
+  let text = copied;
+  // What refers to the element's end now means that of the second part.
+  for (const { field, location, value } of referencesOf(parse(copied))) {
+    if (value === id && ["after", "until", "from_id"].includes(String(field.at(-1))))
+      text = withValue(text, location, named(copied, second).id);
+  }
+  function edit(path: string, fields: Values, dropped: Role): void {
+    for (const [index, motion] of [...itemsOf(element?.motion).entries()].reverse()) {
+      if (roleOf(motion, roles) === dropped) text = without(text, [...steps(path), "motion", index]);
+    }
+    text = withFields(text, steps(path), fields);
+  }
+  edit(first, { ...endTrimmed(element, span, time), fade_out_duration: undefined }, "exit");
+  const entrance = { fade_in_duration: undefined, animation_preset: undefined };
+  edit(second, { time: { after: id }, ...startTrimmed(element, time - span.start), ...entrance }, "entrance");
+  return withoutBrokenTransitions(context, { text: withCaptionsCopied(text, first, second), selected: second });
+}
