@@ -83,7 +83,13 @@ export function move(placement: Placement, pointer: Vector, snapping: Snapping):
   const guides = perAxis((axis) =>
     straight[axis] && isFree[axis] ? snap(placement, linesOf(dragged, axis), axis, snapping) : undefined,
   );
-  const snapped = perAxis((axis) => straight[axis] + (guides[axis]?.offset ?? 0));
+  const snapped = perAxis((axis) => {
+    const distance = straight[axis] + (guides[axis]?.offset ?? 0);
+    if (element.type !== "text" || !snapping.distance) return distance;
+    // A text stops at the edges of the canvas.
+    const [, near = 0, far = 0] = linesOf(outline, axis);
+    return Math.max(Math.min(0, -near), Math.min(distance, Math.max(0, layout[SIZE[axis]] - far)));
+  });
   const local = toBasis(axes, snapped);
   const by = perAxis((axis) => {
     if (!isFree[axis]) return 0;
