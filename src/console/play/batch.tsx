@@ -1,5 +1,5 @@
 /** Validates a CSV file, shows its proofs and starts its batch. */
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type ApiError, type Batch, type BatchDryRun, type BatchDryRunRow, asApiError } from "../shared/api";
 import { Alert, Dialog, Problems } from "../shared/components";
@@ -56,10 +56,12 @@ interface BatchProps {
   /** Adds media that the cells name. */
   onFiles: (files: File[]) => void;
   onClose: () => void;
+  /** The progress or failure of `onFiles`. */
+  children: ComponentChildren;
 }
 
 /** For one file: another needs another `key`. */
-export function BatchDialog({ input, isHidden, onOpen, onFiles, onClose }: BatchProps): JSX.Element | null {
+export function BatchDialog({ input, isHidden, onOpen, onFiles, onClose, children }: BatchProps): JSX.Element | null {
   const { template, rows } = input;
   const [id, setId] = useState("");
   const [numbersDuplicates, setNumbersDuplicates] = useState(false);
@@ -99,6 +101,7 @@ export function BatchDialog({ input, isHidden, onOpen, onFiles, onClose }: Batch
         )
       }
     >
+      {children}
       <Alert error={error ?? action.error} />
       <Warnings warnings={warnings} />
       {id ? (

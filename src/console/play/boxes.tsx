@@ -1,17 +1,21 @@
-/** The elements' boxes over the preview: a click selects one, a drag moves or reorders it, and handles resize it. */
+/**
+ * The elements' boxes over the preview: a click selects one, a drag moves or reorders it, handles resize it, and a
+ * double click edits its text.
+ */
 import type { EditorView } from "@codemirror/view";
 import type { JSX } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
 import type { FrameLayout } from "../shared/api";
 import { percent } from "../shared/format";
 import { reordered } from "./arrange";
-import type { Composition } from "./composition";
+import { type Composition, labelOf } from "./composition";
 import { drag } from "./drag";
 import { commit, select, set } from "./edits";
 import { type Draggable, draggablesOf, reorder } from "./flow";
 import { type Vector, cornersOf, pointAt } from "./geometry";
 import { type Handle, type Outcome, type Snapping, handlesOf, move, resize } from "./gestures";
 import { type Placement, placementsOf } from "./placement";
+import { TextEditor, type TextVariables } from "./typing";
 
 /** In CSS pixels. */
 const SNAP_DISTANCE = 6;
@@ -23,13 +27,15 @@ interface BoxesProps {
   selected: string;
   /** Whether the layout is that of the editor's text. */
   isCurrent: boolean;
+  variables: TextVariables;
 }
 
-export function Boxes({ view, composition, layout, selected, isCurrent }: BoxesProps): JSX.Element {
+export function Boxes({ view, composition, layout, selected, isCurrent, variables }: BoxesProps): JSX.Element {
   const svg = useRef<SVGSVGElement>(null);
   const [dragged, setDragged] = useState<Outcome & { placement: Placement; isDone: boolean }>();
   /** The index of the last pressed box, which tells the copies of a repeated element apart. */
   const [pressed, setPressed] = useState(0);
+  const [edited, setEdited] = useState<Placement>();
   const placements = useMemo(() => placementsOf(composition, layout), [composition, layout]);
   const draggables = useMemo(() => draggablesOf(placements), [placements]);
   const chosen = [placements[pressed], ...placements].find((placement) => placement?.box.path === selected);
@@ -58,11 +64,13 @@ export function Boxes({ view, composition, layout, selected, isCurrent }: BoxesP
       if (isDone && outcome.index !== undefined) commit(view, reordered(doc.toString(), path, outcome.index));
     });
   }
-  /** A handle outside the canvas stays within reach at its edge. */
+  /** A handle lies outside its element, which it would otherwise cover, but stays within reach at the canvas's edge. */
   function handleStyle({ quad, at }: Handle): JSX.CSSProperties {
     const [x, y] = pointAt(quad, at);
     const within = (fraction: number): string => percent(Math.max(0, Math.min(1, fraction)));
-    return { left: within(x / layout.width), top: within(y / layout.height) };
+    const outwards = (distance: number): string => percent((Math.sign(Math.round(distance)) - 1) / 2);
+    const translate = `${outwards(x - quad.centre[0])} ${outwards(y - quad.centre[1])}`;
+    return { left: within(x / layout.width), top: within(y / layout.height), translate };
   }
   return (
     <>
@@ -83,8 +91,9 @@ export function Boxes({ view, composition, layout, selected, isCurrent }: BoxesP
               data-selected={path === selected && !shown}
               data-draggable={target !== undefined}
               onPointerDown={press}
+              onDblClick={() => typeof placement.element.text === "string" && setEdited(placement)}
             >
-              <title>{target ? path : `${path} ${obstacle}`}</title>
+              <title>{`${labelOf(placement.element)} ${target ? "" : obstacle}`}</title>
             </polygon>
           );
         })}
@@ -105,6 +114,7 @@ export function Boxes({ view, composition, layout, selected, isCurrent }: BoxesP
           ))}
         </div>
       )}
+      {edited && <TextEditor view={view} placement={edited} variables={variables} onEnd={() => setEdited(undefined)} />}
     </>
   );
 }

@@ -10,6 +10,11 @@ export interface Schema {
   oneOf?: Schema[];
   items?: Schema;
   properties?: Record<string, Schema>;
+  additionalProperties?: Schema | boolean;
+  required?: string[];
+  minItems?: number;
+  maxItems?: number;
+  exclusiveMinimum?: number;
   enum?: unknown[];
   const?: string;
   type?: string | string[];

@@ -44,7 +44,7 @@ export function declarationOf(composition: Composition, field: Field, value: unk
     case "boolean":
     case "url":
       return declare();
-    case "json":
+    case "group":
       return undefined;
   }
 }
@@ -74,7 +74,7 @@ function withBracesEscaped(text: string): string {
   return [...strings].reduce((text, [path, value]) => withValue(text, path, value.replaceAll("{{", "\\{{")), text);
 }
 
-/** Throws if the name is invalid or taken. */
+/** `path` is that of the object that has the field. Throws if the name is invalid or taken. */
 export function declared(original: string, path: string, name: string, { field, variable, unit }: Declaration): Edit {
   if (!NAME.test(name) || new Blob([name]).size > MAX_NAME_BYTES)
     throw new Error(

@@ -1,3 +1,4 @@
+import { history } from "@codemirror/commands";
 import { json, jsonLanguage } from "@codemirror/lang-json";
 import { HighlightStyle, syntaxHighlighting } from "@codemirror/language";
 import { lintGutter, setDiagnostics } from "@codemirror/lint";
@@ -6,11 +7,10 @@ import { tags } from "@lezer/highlight";
 import { basicSetup } from "codemirror";
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
-import { plural } from "../shared/format";
 import { type Schema, completion } from "./completion";
 import type { Diagnostic } from "./diagnostics";
-import { Group, groupBy } from "./groups";
 
+const UNDO_STEPS = 10_000;
 const HIGHLIGHTS = HighlightStyle.define([
   { tag: tags.propertyName, color: "var(--accent)" },
   { tag: tags.string, color: "var(--good)" },
@@ -34,6 +34,7 @@ export function createEditor(
     doc,
     extensions: [
       basicSetup,
+      history({ minDepth: UNDO_STEPS }),
       json(),
       jsonLanguage.data.of({ autocomplete: completion(schema, fonts) }),
       syntaxHighlighting(HIGHLIGHTS),
@@ -66,36 +67,5 @@ export function Editor({ view, checked, diagnostics }: EditorProps): JSX.Element
   useEffect(() => {
     if (checked === view.state.sliceDoc()) view.dispatch(setDiagnostics(view.state, diagnostics));
   }, [view, checked, diagnostics]);
-  function jump(offset: number): void {
-    view.dispatch({ selection: { anchor: Math.min(offset, view.state.doc.length) }, scrollIntoView: true });
-    view.focus();
-  }
-  const entry = ({ from, severity, source, message }: Diagnostic): JSX.Element => (
-    <button class={severity === "error" ? "bad" : "warn"} onClick={() => jump(from)}>
-      <code>{source}</code> {message}
-    </button>
-  );
-  // Each error needs a correction of its own.
-  const groups = groupBy(diagnostics, (diagnostic) => (diagnostic.severity === "error" ? diagnostic : diagnostic.code));
-  return (
-    <>
-      <div id="editor" ref={host} />
-      <div class="problems" role="log" aria-label="Problems">
-        {diagnostics.length === 0 && (
-          <span class="muted">
-            {checked === undefined ? "Not checked yet." : "No problems."} Ctrl-Space completes fields and values.
-          </span>
-        )}
-        {groups.map((group) =>
-          group.length === 1 ? (
-            entry(group[0])
-          ) : (
-            <Group key={group[0].code} count={plural(group.length, "warning")} first={group[0]} tone="warn">
-              {group.map(entry)}
-            </Group>
-          ),
-        )}
-      </div>
-    </>
-  );
+  return <div id="editor" data-tab="JSON" ref={host} />;
 }

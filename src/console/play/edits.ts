@@ -2,8 +2,8 @@
 import { isolateHistory } from "@codemirror/commands";
 import { EditorView } from "@codemirror/view";
 import { type Node, findNodeAtLocation, parseTree } from "jsonc-parser";
-import { type Composition, type Element, type Values, elementsOf, parse, steps } from "./composition";
-import { change, difference, nodeAt } from "./json";
+import { type Composition, type Element, type Values, parse, steps } from "./composition";
+import { difference, nodeAt, withFields } from "./json";
 import { quantity } from "./lengths";
 
 export interface Edit {
@@ -12,6 +12,8 @@ export interface Edit {
   selected: string;
   /** Tells the user what else has changed. */
   note?: string;
+  /** A time at which the change shows. */
+  time?: number;
 }
 
 /** The path of the innermost element at an offset, or "". */
@@ -26,7 +28,9 @@ export function elementAt(text: string, offset: number): string {
   return path.join(".");
 }
 
+/** "" selects nothing. */
 export function select(view: EditorView, path: string): void {
+  if (!path) return view.dispatch({ selection: { anchor: 0 } });
   const node = nodeAt(view.state.sliceDoc(), steps(path));
   if (node)
     view.dispatch({
@@ -53,23 +57,9 @@ export function commit(view: EditorView, { text, selected }: Edit, history: "iso
   });
 }
 
-/** Sets fields of the object at `path`, or items of an array by index. */
+/** Sets fields of the element at `path`, and selects it. */
 export function set(view: EditorView, path: string, fields: Values): void {
-  read(view);
-  const text = view.state.sliceDoc();
-  const changes = Object.entries(fields).map(([key, value]) =>
-    change(text, [...steps(path), /^\d/.test(key) ? Number(key) : key], value),
-  );
-  view.dispatch({ changes, annotations: isolateHistory.of("full") });
-  if (path) select(view, path);
-}
-
-/** Appends an element, and returns its path. */
-export function append(view: EditorView, element: object): string {
-  const index = read(view).elements?.length ?? 0;
-  set(view, "elements", { [index]: element });
-  select(view, `elements[${index}]`);
-  return `elements[${index}]`;
+  commit(view, { text: withFields(view.state.sliceDoc(), steps(path), fields), selected: path });
 }
 
 export function replaceAll(view: EditorView, insert: string): void {
@@ -81,19 +71,10 @@ export function replaceAll(view: EditorView, insert: string): void {
   });
 }
 
-/** The path of the selected element if it has one of `types`, otherwise of the first that has. */
-export function target(view: EditorView, types: string[]): string | undefined {
-  const selected = elementAt(view.state.sliceDoc(), view.state.selection.main.from);
-  const suitable = [...elementsOf(read(view))].filter(([, element]) => types.includes(element.type));
-  return (suitable.find(([path]) => path === selected) ?? suitable[0])?.[0];
-}
-
 /** Whether a field is absent or a plain quantity: not relative, keyframed, set by a path or a placeholder. */
 export function isDraggable(element: Element | undefined, field: string): boolean {
   const value = element?.[field];
   if (!element || element.keyframes?.[field]) return false;
   if (element.offset_path && (field === "x" || field === "y")) return false;
-  // A scene without a time follows the previous one.
-  if (value === undefined || value === null) return field !== "time" || element.type !== "scene";
-  return quantity(value) !== undefined;
+  return quantity(value ?? 0) !== undefined;
 }

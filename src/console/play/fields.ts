@@ -1,11 +1,24 @@
-/** An element's fields as the property panel shows them, derived from the server's JSON Schema. */
+/** Fields as the property panel shows them, derived from the server's JSON Schema. */
 import { type Schema, variantsOf } from "./completion";
-import { type Composition, type Element, type Values, asText, elementsOf, parentOf } from "./composition";
+import { type Composition, type Element, type Values, asText, elementsOf, isObject, parentOf } from "./composition";
 
 /** These come first, and show even if they are not set. `TYPE.FIELD` applies to one element type. */
 const COMMON = `text source_url speech text.font_family text.font_size text.font_weight text.text_color text_align
   shape fill color fit flex_direction gap justify_content align_items padding box.background_color
-  scene.background_color audio.volume video.volume x y width height time duration opacity visible`.split(/\s+/);
+  scene.background_color audio.volume video.volume video.speed video.muted audio.loop audio.fade_in_duration
+  audio.fade_out_duration motion effects x y width height time duration video.in_point video.out_point opacity
+  visible`.split(/\s+/);
+const COMMON_ON_CANVAS = "width height duration background_color output_format frame_rate".split(" ");
+const COMMON_IN_GROUP = ["type", "duration", "reversed", "quality"];
+/** An object with no more fields shows them all. */
+const SMALL_GROUP = 6;
+const DIRECTIVES = ["let", "if", "unless", "repeat"];
+/** A text that may be this long gets several lines. */
+const LONG_TEXT = 4096;
+/** The schema of a value in an object that declares no fields. */
+const ANY: Schema = {
+  anyOf: [{ type: "string" }, { type: "object" }, { type: "array" }],
+};
 const FONT = ["font_family", "font_url"];
 const INHERITED = [...FONT, "font_size", "font_weight", "text_color"];
 /** The defaults of an element that a box lays out, which the schema cannot express. */
@@ -13,13 +26,18 @@ const IN_FLOW: Values = { x: "", y: "", width: "auto", height: "auto", text_alig
 
 export interface Field {
   name: string;
-  /** A `number` may also take units or keywords. A `json` field takes only objects or arrays. */
-  kind: "text" | "number" | "color" | "url" | "enum" | "boolean" | "json";
+  /** A `number` may also take units or keywords. A `group` takes only objects or arrays. */
+  kind: "text" | "number" | "color" | "url" | "enum" | "boolean" | "group";
   description?: string;
   /** An enum's values, otherwise suggestions. */
   options: string[];
   /** The schema of its numbers. */
   range?: Schema;
+  /** The schemas of its objects and arrays. */
+  groups: Schema[];
+  /** Whether it holds the IDs of elements. */
+  isReference: boolean;
+  isRequired: boolean;
   isMultiline: boolean;
   isCommon: boolean;
   /** What applies while it is not set. */
@@ -35,7 +53,75 @@ function kindOf(root: Schema, variants: Schema[]): Field["kind"] {
   if (variants.some(({ type }) => [type].flat().includes("string")))
     return variants.some((one) => one.format === "color" || one === root.$defs?.gradient) ? "color" : "text";
   if (variants.some(({ type }) => type === "boolean")) return "boolean";
-  return variants.some((one) => one.enum ?? one.const) ? "enum" : "json";
+  return variants.some((one) => one.enum ?? one.const) ? "enum" : "group";
+}
+
+function hasType({ type }: Schema, name: string): boolean {
+  return [type].flat().includes(name);
+}
+
+export function fieldOf(root: Schema, name: string, property: Schema, parent?: Schema): Field {
+  const variants = variantsOf(root, property);
+  const unsupported = [property["x-unsupported"]].flat();
+  const options = variants.flatMap((one) => one.enum ?? one.const ?? []);
+  const kind = kindOf(root, variants);
+  const isLong = ({ type, maxLength = Infinity }: Schema): boolean => type === "string" && maxLength >= LONG_TEXT;
+  return {
+    name,
+    kind,
+    description: property.description,
+    options: options.filter((option) => !unsupported.includes(option)).map(asText),
+    range: variants.find(isNumeric),
+    groups: variants.filter((one) => hasType(one, "object") || hasType(one, "array")),
+    isReference: /^(IDs?|`id`) of |with this ID/.test(property.description ?? ""),
+    isRequired: parent?.required?.includes(name) ?? false,
+    isMultiline: kind === "text" && variants.some(isLong),
+    isCommon: false,
+    fallback: property.default,
+    isInherited: false,
+  };
+}
+
+function declaredFields(root: Schema, schema?: Schema): Field[] {
+  return Object.entries(schema?.properties ?? {})
+    .filter(([name, property]) => property["x-unsupported"] !== true && name !== "elements" && name !== "$schema")
+    .map(([name, property]) => fieldOf(root, name, property, schema));
+}
+
+/** Of a field's schemas, the one that suits an object or array. */
+export function groupSchemaOf({ groups }: Field, value: unknown): Schema {
+  const suitable = groups.filter((one) => hasType(one, Array.isArray(value) ? "array" : "object"));
+  const names = isObject(value) ? Object.keys(value) : [];
+  return suitable.find(({ properties }) => names.every((name) => properties?.[name])) ?? suitable[0] ?? {};
+}
+
+/** An item of a list, or an entry of an object that declares no fields. */
+export function entryOf(root: Schema, group: Field, schema: Schema, name: string, value?: unknown): Field {
+  const declared = schema.items ?? schema.additionalProperties;
+  const inferred = typeof value === "number" || typeof value === "boolean" ? { type: typeof value } : ANY;
+  const field = fieldOf(root, name, typeof declared === "object" ? declared : inferred);
+  return { ...field, isCommon: true, isRequired: true, isReference: group.isReference };
+}
+
+/** The fields of an object that is the value of `group`. */
+export function fieldsIn(root: Schema, group: Field, value: Values): Field[] {
+  const schema = groupSchemaOf(group, value);
+  if (!schema.properties) return Object.entries(value).map(([name, one]) => entryOf(root, group, schema, name, one));
+  const fields = declaredFields(root, schema);
+  const own = fields.filter(({ name }) => !DIRECTIVES.includes(name));
+  return fields.map((field) => {
+    const isPlain = own.length <= SMALL_GROUP && own.includes(field) && field.kind !== "group";
+    return { ...field, isCommon: isPlain || field.isRequired || COMMON_IN_GROUP.includes(field.name) };
+  });
+}
+
+function ranked(fields: Field[], rank: (name: string) => number): Field[] {
+  const common = fields.filter(({ name }) => rank(name) >= 0).sort((one, other) => rank(one.name) - rank(other.name));
+  return [...common.map((field) => ({ ...field, isCommon: true })), ...fields.filter(({ name }) => rank(name) < 0)];
+}
+
+export function canvasFieldsOf(root: Schema): Field[] {
+  return ranked(declaredFields(root, root), (name) => COMMON_ON_CANVAS.indexOf(name));
 }
 
 /** The value that the element at `path` takes from the nearest box, scene or composition. */
@@ -53,39 +139,32 @@ export function fieldsOf(root: Schema, composition: Composition, path: string, e
     one.properties?.type?.enum?.includes(element.type),
   );
   const isInFlow = elementsOf(composition).get(parentOf(path))?.type === "box" && element.position !== "absolute";
+  // These exclude what the element has.
+  const replaced = [
+    isInFlow && ["x", "y"],
+    (element.captions_url ?? element.transcript_source) && "text",
+    element.speech ? "source_url" : "speech",
+  ].flat();
   function rank(name: string): number {
-    const index = COMMON.findIndex((common) => common === name || common === `${element.type}.${name}`);
-    return index < 0 || (isInFlow && (name === "x" || name === "y")) ? COMMON.length : index;
+    return replaced.includes(name)
+      ? -1
+      : COMMON.findIndex((common) => [name, `${element.type}.${name}`].includes(common));
   }
-  function defaultOf(name: string, property: Schema): unknown {
+  function defaultOf({ name, fallback }: Field): unknown {
     // A scene follows the previous one, and a transcript has a style of its own.
     if (element.type === "scene" && name === "time") return undefined;
-    if (element.transcript_source && typeof property.default !== "boolean") return undefined;
-    return (isInFlow ? IN_FLOW[name] : undefined) ?? property.default;
+    if (element.transcript_source && typeof fallback !== "boolean") return undefined;
+    return (isInFlow ? IN_FLOW[name] : undefined) ?? fallback;
   }
-  const fields = Object.entries(schema?.properties ?? {}).flatMap(([name, property]): Field[] => {
-    const unsupported = property["x-unsupported"] ?? [];
-    if (unsupported === true || name === "type" || name === "elements") return [];
-    const variants = variantsOf(root, property);
-    const options = variants.flatMap((one) => one.enum ?? one.const ?? []);
-    const hasOwnFont = FONT.includes(name) && FONT.some((field) => element[field]);
-    const inherited = hasOwnFont ? undefined : inheritedValue(composition, path, name);
-    const kind = kindOf(root, variants);
-    return [
-      {
-        name,
-        kind,
-        description: property.description,
-        options: options.filter((option) => !unsupported.includes(option)).map(asText),
-        range: variants.find(isNumeric),
-        isMultiline: kind === "text" && variants.some(({ type, maxLength }) => type === "string" && !maxLength),
-        isCommon: rank(name) < COMMON.length,
-        fallback: inherited ?? defaultOf(name, property),
-        isInherited: inherited !== undefined,
-      },
-    ];
+  const fields = declaredFields(root, schema).map((field) => {
+    const hasOwnFont = FONT.includes(field.name) && FONT.some((name) => element[name]);
+    const inherited = hasOwnFont ? undefined : inheritedValue(composition, path, field.name);
+    return { ...field, fallback: inherited ?? defaultOf(field), isInherited: inherited !== undefined };
   });
-  return fields.sort((one, other) => rank(one.name) - rank(other.name));
+  return ranked(
+    fields.filter(({ name }) => name !== "type"),
+    rank,
+  );
 }
 
 /** Whether a value has a placeholder. Without variables, all text is literal. */

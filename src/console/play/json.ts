@@ -33,7 +33,7 @@ export function sourceAt(text: string, path: JSONPath): string {
 }
 
 /** Sets a value. A new field or item follows the last one. */
-export function change(text: string, path: JSONPath, value: unknown): Change {
+function change(text: string, path: JSONPath, value: unknown): Change {
   const node = nodeAt(text, path);
   if (node) return { from: node.offset, to: endOf(node), insert: inline(value) };
   const key = path.at(-1) ?? "";

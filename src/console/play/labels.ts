@@ -1,6 +1,7 @@
 /** Labels for the names of fields and variables. */
 
-const ACRONYM = /\b(crf|csv|cta|fps|gif|hdr|hsl|id|lut|qr|rgb|s3|sku|srt|svg|url|vtt)(s?)\b/gi;
+const ACRONYM =
+  /\b(av1|crf|crt|csv|cta|fps|gif|hdr|hsl|id|jpg|lut|m4a|mov|mp[34]|png|qr|rgb|s3|sku|srt|svg|url|vhs|vp9|vtt|wav)(s?)\b/gi;
 
 /** `font_size` and `fontSize` are "Font size", and `lut_url` is "LUT". */
 export function wordsOf(name: string): string {

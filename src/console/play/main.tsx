@@ -1,46 +1,58 @@
 /** The playground: an editor, a preview, a timeline and a property panel. */
-import { redo, undo, undoDepth } from "@codemirror/commands";
+import { redo, redoDepth, undo, undoDepth } from "@codemirror/commands";
 import { type JSX, render } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { type Render, apiKey, download, request } from "../shared/api";
+import { type Render, apiKey, asApiError, download, request } from "../shared/api";
 import "../shared/base.css";
-import { Alert, CopyButton, Progress } from "../shared/components";
+import { Alert, CopyButton, Empty, Progress } from "../shared/components";
 import { useAction, usePoll, useSessionState } from "../shared/hooks";
 import { Brand, KeyGate, OTHER_PAGE, SessionButtons } from "../shared/session";
 import { BatchDialog, OpenedRow } from "./batch";
 import type { Schema } from "./completion";
-import { type Values, asCurl, typeFirst, withValues } from "./composition";
+import { type Values, asCurl, compositionOf, elementsOf, typeFirst, withValues } from "./composition";
 import { asCsv, withoutColumns } from "./csv";
+import { useEditing } from "./editing";
 import { Editor, createEditor } from "./editor";
 import { elementAt, read, replaceAll } from "./edits";
 import example from "./example.json";
+import { withFile } from "./files";
 import { Form } from "./form";
+import { Icon, IconButton } from "./icons";
 import { Inspector } from "./inspector";
 import { Monitor } from "./monitor";
-import { type Family, Picker, catalogue, loadExample, pick, pickVoice, useExamples } from "./pickers";
+import { type Tab, Tabs } from "./panes";
+import { Picker, loadExample, useExamples } from "./pickers";
 import { usePreview } from "./preview";
+import { ProblemList } from "./problems";
 import { type Opened, Projects } from "./projects";
 import { timeOf } from "./proofs";
+import { Properties, SIZES } from "./properties";
 import type { Proof } from "./ranking";
+import { Recent } from "./recent";
 import { Result } from "./result";
 import { type BatchInput, type Rows, isCsv, withMedia } from "./rows";
+import { type Capabilities, Toolbar, showTransitions } from "./toolbar";
+import { sampleFile, upload } from "./upload";
+import { rowValues, sharedValues, valuesOf, without } from "./values";
+import { withFontOptions } from "./variables";
 import "./style.css";
-import { addFile, sampleFile } from "./upload";
-import { rowValues, sharedValues, valuesOf } from "./values";
-import { withFontOptions, variablesOf } from "./variables";
-
-type Capabilities = Record<Family, { supported: string[] }> & Record<"fonts" | "voices" | "speech_providers", string[]>;
+import "./inspector.css";
+import "./layout.css";
 
 const STARTER = JSON.stringify(example, null, 2);
-const FAMILIES = [
-  ["effects", "Effect"],
-  ["motions", "Motion"],
-  ["transitions", "Transition"],
-] as const;
+/** Captions and audio are added after the footage that comes with them. */
+const CAPTIONS = /\.(srt|vtt|ass|ssa)$/i;
+
+/** The declarations without the values that saving changes. */
+function shapeOf(variables: unknown): string {
+  return JSON.stringify(variables, (name, value: unknown) =>
+    ["example", "default"].includes(name) ? undefined : value,
+  );
+}
 
 /** Space plays, unless a button has the focus. Only the keyboard leaves it there. */
 function releaseFocus({ detail, target }: MouseEvent): void {
-  if (detail > 0 && target instanceof HTMLButtonElement && !target.closest("dialog")) target.blur();
+  if (detail > 0) (target as Element).closest<HTMLElement>("button:not(dialog *)")?.blur();
 }
 
 function Playground({ schema, capabilities }: { schema: Schema; capabilities: Capabilities }): JSX.Element {
@@ -60,10 +72,15 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
   const [uploading, setUploading] = useState<{ name: string; fraction: number }>();
   /** The opened example's CSV file, and the declarations that it suits. */
   const [sample, setSample] = useSessionState<{ rows?: string; variables?: string }>("sample", {});
-  const fileInput = useRef<HTMLInputElement>(null);
+  const [showsJson, setShowsJson] = useState(localStorage.getItem("json") !== "hidden");
+  const [chosenTab, setTab] = useState<Tab>("Timeline");
+  /** The text that was last opened or saved. */
+  const stored = useRef(STARTER);
   const action = useAction();
   const examples = useExamples();
-  const template = useMemo(() => variablesOf(text), [text]);
+  const composition = useMemo(() => compositionOf(text), [text]);
+  const elements = useMemo(() => elementsOf(composition), [composition]);
+  const template = composition?.variables ? composition : undefined;
   const row = batch?.row;
   const values = useMemo(
     () => template && (row ? rowValues(template, entered, row.values) : valuesOf(template, entered)),
@@ -71,7 +88,12 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
   );
   const shared = sharedValues(template ?? {}, entered);
   const preview = usePreview(text, values, time);
-  const layout = preview.frame?.layout;
+  const editing = useEditing(view, { preview, values, time }, setTime);
+  const tools = { editing, capabilities, setDialog: (dialog?: JSX.Element) => setDialog(dialog) };
+  const tabs: Tab[] = ["Timeline", "Elements", "Properties"];
+  if (template) tabs.push("Variables");
+  if (showsJson) tabs.push("JSON");
+  const tab = tabs.includes(chosenTab) ? chosenTab : "Timeline";
   const selected = elementAt(text, cursor);
   const close = (): void => setDialog(undefined);
   const onProgress = (name: string, fraction: number): void => setUploading({ name, fraction });
@@ -94,9 +116,20 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
     setEntered({});
     setBatch(undefined);
     setProject(undefined);
+    setTab("Variables");
+    stored.current = text;
+  }
+  function onStored(project: Opened): void {
+    setProject(project);
+    stored.current = view.state.sliceDoc();
+  }
+  function toggleJson(): void {
+    localStorage.setItem("json", showsJson ? "hidden" : "shown");
+    setShowsJson(!showsJson);
+    if (!showsJson) setTab("JSON");
   }
   function submit(): void {
-    if (action.isBusy || dialog || (batch && !row)) return;
+    if (action.isBusy || editing.isBusy || dialog || (batch && !row)) return;
     action.run(async () => {
       const { id } = await request<Render>("POST", "v1/renders", withValues(text, values));
       setDialog(<Result id={id} onClose={closeAndRedraw} />);
@@ -112,20 +145,33 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
     setBatch({ input, row });
     action.run(async () => setTime(await timeOf(input, row)));
   }
+  /** A file that fails does not stop the others. */
+  async function addMedia(files: File[]): Promise<void> {
+    read(view);
+    const isLate = ({ name, type }: File): number => Number(type.startsWith("audio/") || CAPTIONS.test(name));
+    const failures = [];
+    for (const file of files.toSorted((one, other) => isLate(one) - isLate(other))) {
+      try {
+        const uploaded = await upload(file, onProgress);
+        await editing.apply((context) => withFile(context, file, uploaded));
+      } catch (error) {
+        const { message } = asApiError(error);
+        failures.push(message.includes(file.name) ? message : `${file.name}: ${message}`);
+      }
+    }
+    if (failures.length) throw new Error(failures.join(" "));
+  }
+  /** Files that come with a CSV file, or while its dialog is open, are the media of its rows. */
   function addFiles(files: File[]): void {
-    if (!row) setBatch(undefined);
-    run(async () => {
-      const csv = files.find(isCsv) ?? (row ? undefined : batch?.input.rows.original);
-      const media = [...(batch?.input.rows.media ?? []), ...files.filter((file) => file !== csv)];
-      if (csv) return showBatch(await withMedia(csv, media, read(view), onProgress));
-      let end = layout?.duration ?? 0;
-      for (const file of files) end = await addFile(view, file, end, onProgress);
-    });
+    const csv = files.find(isCsv) ?? (row ? undefined : batch?.input.rows.original);
+    const media = [...(batch?.input.rows.media ?? []), ...files.filter((file) => file !== csv)];
+    if (!row && files.some(isCsv)) setBatch(undefined);
+    run(async () => (csv ? showBatch(await withMedia(csv, media, read(view), onProgress)) : addMedia(files)));
   }
   async function downloadRows(): Promise<void> {
     const variables = template?.variables ?? {};
     const omitted = Object.keys(shared);
-    const path = sample.variables === JSON.stringify(variables) && sample.rows;
+    const path = sample.variables === shapeOf(variables) && sample.rows;
     const rows = path && (await withoutColumns(await sampleFile(path), variables, omitted));
     const file = rows || asCsv(variables, values ?? {}, omitted);
     download(file, file.name);
@@ -145,6 +191,7 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
       if (!event.ctrlKey && !event.metaKey) return;
       if (event.key === "Enter") submit();
       else if (event.key.toLowerCase() === "z" && !isTyping) (event.shiftKey ? redo : undo)(view);
+      else if (event.key === "y" && !isTyping) redo(view);
       else return;
       event.preventDefault();
     }
@@ -154,6 +201,12 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
   useLayoutEffect(() => {
     if (undoDepth(view.state) < (project?.depth ?? 0)) setProject(undefined);
   }, [text]);
+  useEffect(() => {
+    const confirmLoss = (event: Event): void =>
+      void (view.state.sliceDoc() === stored.current || event.preventDefault());
+    addEventListener("beforeunload", confirmLoss);
+    return () => removeEventListener("beforeunload", confirmLoss);
+  }, []);
   // The console's "Open in playground".
   useEffect(() => {
     const linked = location.hash.slice(1);
@@ -165,7 +218,7 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
     open(name ? await loadExample(name, onProgress) : STARTER);
     const rows = examples.find((example) => example.name === name)?.rows;
     const { variables, thumbnail_time } = read(view);
-    setSample({ rows, variables: JSON.stringify(variables) });
+    setSample({ rows, variables: shapeOf(variables) });
     if (typeof thumbnail_time === "number") setTime(thumbnail_time);
   }
   function showExamples(): void {
@@ -174,29 +227,27 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
       <Picker title="Examples" choices={[...examples, { name: "", title: "Starter" }]} onPick={load} onClose={close} />,
     );
   }
-  function showVoices(): void {
-    action.run(async () => {
-      const { voices, speech_providers } = await request<Capabilities>("GET", "v1/capabilities");
-      const choices = [...voices, ...speech_providers].map((name) => ({ name, title: name }));
-      if (!choices.length) throw new Error("No render node has a voice. On one, run: framelane models pull af_heart");
-      function apply(name: string): void {
-        close();
-        action.run(() => pickVoice(view, voices.includes(name) ? { voice: name } : { provider: name }));
-      }
-      setDialog(<Picker title="Voices" choices={choices} onPick={apply} onClose={close} />);
-    });
+  function showSizes(): void {
+    const choices = SIZES.map(({ ratio, use }) => ({ name: ratio, title: `${ratio} ${use}` }));
+    function create(name: string): void {
+      const { width, height } = SIZES.find(({ ratio }) => ratio === name) ?? {};
+      close();
+      action.run(() => open(JSON.stringify({ width, height, elements: [] }, null, 2)));
+      setTime(0);
+    }
+    setDialog(<Picker title="Blank canvas" choices={choices} onPick={create} onClose={close} />);
   }
-  function showCatalogue(family: Family, title: string): void {
-    const apply = (name: string): void => run(async () => setTime(await pick(view, family, name, layout, onProgress)));
-    setDialog(
-      <Picker
-        title={title}
-        choices={catalogue(family, capabilities[family].supported)}
-        onPick={apply}
-        onClose={close}
-      />,
-    );
-  }
+  const progress = uploading && (
+    <div class="notice row" role="status">
+      <span class="grow">Uploading {uploading.name}</span>
+      <Progress fraction={uploading.fraction} />
+    </div>
+  );
+  const variables = {
+    declared: without(template?.variables ?? {}, Object.keys(row?.values ?? {})),
+    values,
+    onEnter: (name: string, value: unknown) => setEntered({ ...entered, [name]: value }),
+  };
   return (
     <div
       class="playground"
@@ -206,10 +257,42 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
     >
       <header class="row">
         <Brand />
+        <div class="row documents">
+          <button class="quiet" onClick={showSizes}>
+            New
+          </button>
+          <button class="quiet" disabled={!examples.length} onClick={showExamples}>
+            Examples
+          </button>
+          <button class="quiet" title="Save or open" onClick={() => setDialog("projects")}>
+            Projects
+          </button>
+          <button class="quiet" onClick={() => setDialog(<Recent onClose={close} />)}>
+            Recent
+          </button>
+          <IconButton icon="braces" label="JSON" caption="JSON" isPressed={showsJson} onClick={toggleJson} />
+        </div>
         <h1 class="grow muted clipped">
           {project ? `${project.name ?? project.id}, version ${project.version}` : "Playground"}
         </h1>
-        <nav class="row">
+        <IconButton
+          icon="undo"
+          label="Undo"
+          shortcut="Ctrl-Z"
+          isDisabled={!undoDepth(view.state)}
+          onClick={() => undo(view)}
+        />
+        <IconButton
+          icon="redo"
+          label="Redo"
+          shortcut="Ctrl-Shift-Z"
+          isDisabled={!redoDepth(view.state)}
+          onClick={() => redo(view)}
+        />
+        <button class="quiet icon menu" aria-label="Menu" popovertarget="menu">
+          <Icon name="more" />
+        </button>
+        <nav id="menu" popover="auto">
           <a href="docs" target="_blank">
             Docs
           </a>
@@ -221,55 +304,36 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
           <SessionButtons />
           <CopyButton label="Copy as curl" text={asCurl(withValues(text, values), apiKey() !== "")} />
         </nav>
-        <button class="primary" title="Ctrl-Enter" disabled={action.isBusy} onClick={submit}>
+        <button class="primary" title="Ctrl-Enter" disabled={action.isBusy || editing.isBusy} onClick={submit}>
           Render
         </button>
       </header>
-      <main>
-        <section class="source">
-          <div class="row toolbar">
-            <button disabled={!examples.length} onClick={showExamples}>
-              Examples
-            </button>
-            <button onClick={() => setDialog("projects")}>Projects</button>
-            <button
-              title="Media, a font, a LUT, captions, or CSV for a batch"
-              onClick={() => fileInput.current?.click()}
-            >
-              Add file…
-            </button>
-            <input
-              ref={fileInput}
-              type="file"
-              multiple
-              hidden
-              onChange={({ currentTarget }) => {
-                addFiles([...(currentTarget.files ?? [])]);
-                currentTarget.value = "";
-              }}
-            />
-            {FAMILIES.map(([family, title]) => (
-              <button onClick={() => showCatalogue(family, title)}>{title}</button>
-            ))}
-            <button onClick={showVoices}>Voice</button>
-            <button class="quiet" title="Ctrl-Z" onClick={() => undo(view)}>
-              Undo
-            </button>
-          </div>
+      <main data-shown={tab} data-json={showsJson} aria-busy={action.isBusy || editing.isBusy}>
+        <Toolbar {...tools} onFiles={addFiles} />
+        <div class="side left">
+          <Inspector {...{ editing, elements, selected }} />
           {values && (
-            <Form
-              variables={withFontOptions(template?.variables ?? {}, text, capabilities.fonts)}
-              values={values}
-              shared={shared}
-              row={row}
-              onEnter={setEntered}
-              onDownload={() => action.run(downloadRows)}
-            />
+            <div class="form" data-tab="Variables">
+              <h2 class="row heading">Variables</h2>
+              <Form
+                variables={withFontOptions(template?.variables ?? {}, text, capabilities.fonts)}
+                values={values}
+                shared={shared}
+                row={row}
+                onEnter={setEntered}
+                onDownload={() => action.run(downloadRows)}
+              />
+            </div>
           )}
-          <Editor view={view} checked={preview.checked} diagnostics={preview.diagnostics} />
-        </section>
-        <div class="stack stage">
-          <Alert error={action.error ?? preview.error} />
+        </div>
+        <Editor view={view} checked={preview.checked} diagnostics={preview.diagnostics} />
+        <Monitor
+          {...{ view, preview, text, editing, variables, selected, time }}
+          roles={capabilities.motion_roles}
+          onSeek={setTime}
+          onCut={(cut) => showTransitions(tools, cut)}
+        >
+          <Alert error={editing.error ?? action.error ?? preview.error} />
           {row && (
             <OpenedRow
               row={row.row}
@@ -278,45 +342,44 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
               onClose={closeBatch}
             />
           )}
-          {uploading && (
-            <div class="notice row" role="status">
-              <span class="grow">Uploading {uploading.name}</span>
-              <Progress fraction={uploading.fraction} />
-            </div>
-          )}
-          <Monitor
-            view={view}
-            preview={preview}
-            text={text}
-            values={values}
-            selected={selected}
-            time={time}
-            onSeek={setTime}
-          />
+          {progress}
+        </Monitor>
+        <div class="side right">
+          <section
+            key={`${selected} of ${elements.size}`}
+            class="properties"
+            aria-label="Properties"
+            data-tab="Properties"
+          >
+            {composition ? (
+              <Properties
+                {...{ view, schema, composition, selected }}
+                fonts={capabilities.fonts}
+                diagnostics={preview.diagnostics}
+              />
+            ) : (
+              <Empty>Fix the JSON to edit its elements.</Empty>
+            )}
+          </section>
+          <ProblemList {...{ view, preview, elements }} />
         </div>
-        <Inspector
-          view={view}
-          schema={schema}
-          fonts={capabilities.fonts}
-          preview={preview}
-          text={text}
-          selected={selected}
-          time={time}
-          onSeek={setTime}
-        />
+        <Tabs {...{ tabs, tab }} onChange={setTab} />
       </main>
       {batch && (
         <BatchDialog
-          key={batch.input.rows}
+          key={batch.input.rows.original}
           input={batch.input}
           isHidden={!!row}
           onOpen={(row) => openRow(batch.input, row)}
           onFiles={addFiles}
           onClose={closeBatch}
-        />
+        >
+          <Alert error={action.error} />
+          {progress}
+        </BatchDialog>
       )}
       {dialog === "projects" ? (
-        <Projects view={view} project={project} entered={entered} onLoad={open} onOpen={setProject} onClose={close} />
+        <Projects view={view} project={project} entered={entered} onLoad={open} onOpen={onStored} onClose={close} />
       ) : (
         dialog
       )}

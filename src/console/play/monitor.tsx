@@ -1,14 +1,19 @@
 /** The preview and the timeline. It shows exact frames while paused, and a draft render while playing. */
 import type { EditorView } from "@codemirror/view";
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { ApiError } from "../shared/api";
 import { Alert, Empty, Progress } from "../shared/components";
 import { Boxes } from "./boxes";
-import type { Composition, Values } from "./composition";
+import type { MotionRoles } from "./catalogue";
+import type { Composition } from "./composition";
+import type { Cut } from "./cuts";
 import { useDraft } from "./draft";
+import type { Editing } from "./editing";
+import { IconButton } from "./icons";
 import type { Preview } from "./preview";
 import { Timeline } from "./timeline";
+import type { TextVariables } from "./typing";
 
 /** The work that previews leave to a render, by warning. */
 const PENDING = { speech_pending: "voice", transcript_pending: "captions", faces_pending: "face tracking" };
@@ -17,13 +22,19 @@ interface MonitorProps {
   view: EditorView;
   preview: Preview;
   text: string;
-  values?: Values;
+  editing: Editing;
+  variables: TextVariables;
+  roles: MotionRoles;
   selected: string;
   time: number;
   onSeek: (time: number) => void;
+  onCut: (cut: Cut) => void;
+  /** Notices, above the preview. */
+  children: ComponentChildren;
 }
 
-export function Monitor({ view, preview, text, values, selected, time, onSeek }: MonitorProps): JSX.Element {
+export function Monitor(props: MonitorProps): JSX.Element {
+  const { view, preview, text, editing, variables, roles, selected, time, onSeek, onCut, children } = props;
   const { frame, expanded, diagnostics } = preview;
   /** The playhead while playing. */
   const [played, setPlayed] = useState<number>();
@@ -50,7 +61,7 @@ export function Monitor({ view, preview, text, values, selected, time, onSeek }:
     if (isPlaying) pause();
     else if (!hasErrors) setPlayed(layout && time < layout.duration - 0.1 ? time : 0);
   }
-  useLayoutEffect(() => pause(), [text, values, hasErrors]);
+  useLayoutEffect(() => pause(), [text, variables.values, hasErrors]);
   useEffect(() => {
     if (!draft.error) return;
     pause();
@@ -59,8 +70,8 @@ export function Monitor({ view, preview, text, values, selected, time, onSeek }:
   useLayoutEffect(() => {
     function onKeyDown(event: KeyboardEvent): void {
       const target = event.target as HTMLElement;
-      if (target !== document.body && !target.closest(".stage")) return;
-      if (target.closest(".notice")) return;
+      if (target !== document.body && !target.closest(".stage, .timeline")) return;
+      if (target.closest(".notice, textarea") || (event.key === " " && target.closest("button"))) return;
       const frames = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
       if (frames && layout) pause(Math.max(0, Math.min(time, layout.duration) + frames / layout.frame_rate));
       else if (event.key !== " ") return;
@@ -70,61 +81,85 @@ export function Monitor({ view, preview, text, values, selected, time, onSeek }:
     addEventListener("keydown", onKeyDown);
     return () => removeEventListener("keydown", onKeyDown);
   });
-  const editing = layout && composition && { view, composition, layout, selected, isCurrent: frame?.text === text };
+  const drawn = layout && composition && { composition, layout, selected, isCurrent: frame?.text === text };
   return (
     <>
-      <Alert error={failure ?? draft.error} />
-      <div
-        class="frame"
-        data-stale={hasErrors}
-        tabIndex={-1}
-        style={{ "--ratio": layout && layout.width / layout.height }}
-      >
-        {url ? (
-          <img src={url} alt="Preview" />
-        ) : (
-          <Empty>{hasErrors ? "Fix the errors to see a preview." : "Drawing…"}</Empty>
-        )}
-        {isPlaying && draft.url ? (
-          <Playback
-            url={draft.url}
-            from={played}
-            onTime={(time) => setPlayed((played) => (played === undefined ? played : time))}
-            onError={(message) => {
-              setFailure(new ApiError(message));
-              pause();
-            }}
+      <div class="stack stage">
+        {children}
+        <Alert error={failure ?? draft.error} />
+        <div
+          class="frame"
+          data-stale={hasErrors}
+          tabIndex={-1}
+          onPointerDown={({ target }) => (target as Element).matches(".frame, .frame > svg") && editing.select("")}
+          style={{ "--ratio": layout && layout.width / layout.height }}
+        >
+          {url ? (
+            <img src={url} alt="Preview" />
+          ) : (
+            <Empty>{hasErrors ? "Fix the errors to see a preview." : "Drawing…"}</Empty>
+          )}
+          {isPlaying && draft.url ? (
+            <Playback
+              url={draft.url}
+              from={played}
+              onTime={(time) => setPlayed((played) => (played === undefined ? played : time))}
+              onError={(message) => {
+                setFailure(new ApiError(message));
+                pause();
+              }}
+            />
+          ) : (
+            drawn && <Boxes {...drawn} view={view} variables={variables} />
+          )}
+          {layout?.elements.length === 0 && (
+            <p class="hint">Drop your clips, photos and music here, or use Add file.</p>
+          )}
+        </div>
+        <div class="row transport">
+          <IconButton
+            icon={isPlaying ? "pause" : "play"}
+            label={isPlaying ? "Pause" : "Play"}
+            shortcut="Space"
+            isDisabled={hasErrors}
+            onClick={toggle}
           />
-        ) : (
-          editing && <Boxes {...editing} />
-        )}
-      </div>
-      <div class="row">
-        <button class="transport" title="Space" disabled={hasErrors} onClick={toggle}>
-          {isPlaying ? "Pause" : "Play"}
-        </button>
-        {isPlaying && !draft.url ? (
-          <Progress fraction={draft.progress} />
-        ) : (
-          <small class="muted grow">Playing renders a small draft, which counts as a render.</small>
-        )}
-      </div>
-      {pending.length > 0 && !draft.url && !hasErrors && (
-        <div class="notice row">
-          <button disabled={!expanded || isApproved || isPlaying} onClick={() => setApproved(expanded)}>
-            Generate {new Intl.ListFormat("en-GB").format(pending)}
-          </button>
-          {isApproved ? (
+          {isPlaying && !draft.url ? (
             <Progress fraction={draft.progress} />
           ) : (
-            <small class="muted">
-              Renders a draft to complete the preview.
-              {pending.includes(PENDING.speech_pending) && " A voice provider may charge for it."}
+            <small class={editing.note ? "grow" : "muted grow"} aria-live="polite">
+              {editing.note ?? "Playing renders a small draft, which counts as a render."}
             </small>
           )}
         </div>
-      )}
-      {editing && <Timeline {...editing} time={played ?? time} onSeek={pause} />}
+        {pending.length > 0 && !draft.url && !hasErrors && (
+          <div class="notice row">
+            <button disabled={!expanded || isApproved || isPlaying} onClick={() => setApproved(expanded)}>
+              Generate {new Intl.ListFormat("en-GB").format(pending)}
+            </button>
+            {isApproved ? (
+              <Progress fraction={draft.progress} />
+            ) : (
+              <small class="muted">
+                Renders a draft to complete the preview.
+                {pending.includes(PENDING.speech_pending) && " A voice provider may charge for it."}
+              </small>
+            )}
+          </div>
+        )}
+      </div>
+      <section class="timeline" aria-label="Timeline" data-tab="Timeline">
+        {drawn && (
+          <Timeline
+            {...drawn}
+            {...{ view, editing, roles, onCut }}
+            text={frame?.text ?? ""}
+            expanded={frame?.expanded}
+            time={played ?? time}
+            onSeek={pause}
+          />
+        )}
+      </section>
     </>
   );
 }

@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type Element, asText, childPath, indexOf, isWithin, labelOf, parentOf } from "./composition";
 import { drag } from "./drag";
+import { Icon, iconOf } from "./icons";
 
 interface OutlineProps {
   elements: Map<string, Element>;
@@ -14,7 +15,6 @@ interface OutlineProps {
 function tagsOf(element: Element): string {
   const tags = ["repeat", "if", "unless"].filter((field) => element[field]);
   if (element.visible === false) tags.push("hidden");
-  if (labelOf(element) !== element.type) tags.push(asText(element.type));
   return tags.join(" · ");
 }
 
@@ -80,6 +80,7 @@ export function Outline({ elements, selected, onSelect, onReorder }: OutlineProp
           onPointerDown={(event) => press(event, path)}
           onClick={() => onSelect(path)}
         >
+          <Icon name={iconOf(asText(element.type))} />
           <span class="grow clipped">{labelOf(element)}</span>
           <small>{tagsOf(element)}</small>
         </div>

@@ -1,13 +1,17 @@
 /** The pickers of examples, of voices, and of effects, motions and transitions. */
-import type { EditorView } from "@codemirror/view";
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { FrameLayout } from "../shared/api";
 import { Dialog } from "../shared/components";
-import { elementsOf, steps } from "./composition";
-import { append, elementAt, read, set, target } from "./edits";
-import { nodeAt } from "./json";
+import { type MotionRoles, ROLES, type Role } from "./catalogue";
+import type { Command } from "./commands";
+import { type Composition, asText, elementsOf, labelOf, parentOf } from "./composition";
+import { type Cut, withTransition } from "./cuts";
+import { without } from "./json";
+import { wordsOf } from "./labels";
 import { type OnProgress, sampleFile, sampleUrl } from "./upload";
+
+const FEW_CHOICES = 6;
+const TRANSITION_SECONDS = 0.8;
 
 export type Family = "effects" | "motions" | "transitions";
 
@@ -24,9 +28,11 @@ interface PickerProps {
   choices: Choice[];
   onPick: (name: string) => void;
   onClose: () => void;
+  /** Options, above the choices. */
+  children?: ComponentChildren;
 }
 
-export function Picker({ title, choices, onPick, onClose }: PickerProps): JSX.Element {
+export function Picker({ title, choices, onPick, onClose, children }: PickerProps): JSX.Element {
   const [search, setSearch] = useState("");
   const filter = (
     <input
@@ -37,7 +43,8 @@ export function Picker({ title, choices, onPick, onClose }: PickerProps): JSX.El
     />
   );
   return (
-    <Dialog title={title} actions={filter} onClose={onClose}>
+    <Dialog title={title} actions={choices.length > FEW_CHOICES && filter} onClose={onClose}>
+      {children}
       <div class="choices" data-kind={title}>
         {choices
           .filter((choice) => choice.title.toLowerCase().includes(search))
@@ -72,66 +79,109 @@ export async function loadExample(name: string, onProgress: OnProgress): Promise
   return text;
 }
 
-/** Changes the voice of the selected speech, or adds a narrated scene. */
-export function pickVoice(view: EditorView, voice: { voice: string } | { provider: string }): void {
-  const elements = elementsOf(read(view));
-  const selected = elementAt(view.state.sliceDoc(), view.state.selection.main.from);
-  const speech = selected && elements.get(selected)?.speech;
-  if (selected && speech && typeof speech === "object") {
-    set(view, selected, { speech: { ...speech, voice: undefined, provider: undefined, ...voice } });
-    return;
-  }
-  const ids = new Set([...elements.values()].map((element) => element.id));
-  let number = 1;
-  while (ids.has(`voice-${number}`)) number++;
-  const id = `voice-${number}`;
-  append(view, {
-    type: "scene",
-    z_index: 2,
-    elements: [
-      { type: "audio", id, speech: { text: "Type what the voice should say.", ...voice } },
-      { type: "text", transcript_source: id, max_words: 3 },
-    ],
-  });
-}
-
+/** In the server's order, which starts with the most common. */
 export function catalogue(family: Family, names: string[]): Choice[] {
-  return [...names]
-    .sort()
-    .map((name) => ({ name, title: name, image: name === "cut" ? undefined : `play/catalogue/${family}-${name}.jpg` }));
+  return names.map((name) => ({
+    name,
+    title: wordsOf(name),
+    image: name === "cut" ? undefined : `play/catalogue/${family}-${name}.jpg`,
+  }));
 }
 
-/** Replaces the type of the first effect, motion or transition, or adds one. Returns a time at which it shows. */
-export async function pick(
-  view: EditorView,
-  family: Family,
-  type: string,
-  layout: FrameLayout | undefined,
-  onProgress: OnProgress,
-): Promise<number> {
-  function setFirst(path: string, list: string, defaults: object = {}): void {
-    if (nodeAt(view.state.sliceDoc(), [...steps(path), list, 0])) set(view, `${path}.${list}[0]`, { type });
-    else set(view, path, { [list]: [{ type, ...defaults }] });
+interface MotionPickerProps {
+  names: string[];
+  roles: MotionRoles;
+  onPick: (type: string, role: Role) => void;
+  onClose: () => void;
+}
+
+export function MotionPicker({ names, roles, onPick, onClose }: MotionPickerProps): JSX.Element {
+  const [role, setRole] = useState<Role>("entrance");
+  const suitable = names.filter((name) => roles[name]?.includes(role));
+  return (
+    <Picker
+      title="Motion"
+      choices={catalogue("motions", suitable)}
+      onPick={(type) => onPick(type, role)}
+      onClose={onClose}
+    >
+      <div class="segments">
+        {ROLES.map((one) => (
+          <button aria-pressed={one === role} onClick={() => setRole(one)}>
+            {wordsOf(one)}
+          </button>
+        ))}
+      </div>
+    </Picker>
+  );
+}
+
+interface TransitionPickerProps {
+  names: string[];
+  composition: Composition;
+  cuts: Cut[];
+  cut: Cut;
+  onPick: (command: Command) => void;
+  onClose: () => void;
+}
+
+export function TransitionPicker({
+  names,
+  composition,
+  cuts,
+  cut,
+  onPick,
+  onClose,
+}: TransitionPickerProps): JSX.Element {
+  const { from, to, transition, location } = cut;
+  const [seconds, setSeconds] = useState(asText(transition?.duration ?? TRANSITION_SECONDS));
+  const [isForAll, setForAll] = useState(false);
+  const siblings = cuts.filter((other) => parentOf(other.to.path) === parentOf(to.path));
+  const [outgoing, incoming] = [from, to].map(({ path }) => labelOf(elementsOf(composition).get(path)));
+  function apply(type: unknown): void {
+    const fields = {
+      type,
+      duration: Number(seconds) > 0 ? Number(seconds) : (transition?.duration ?? TRANSITION_SECONDS),
+    };
+    onPick(({ text, selected }) => ({
+      text: (isForAll ? siblings : [cut]).reduce((text, one) => withTransition(text, one, fields), text),
+      selected,
+      time: (from.end + to.start) / 2,
+    }));
   }
-  const spans = layout?.elements ?? [];
-  if (family === "transitions") {
-    setFirst("", "transitions", { duration: 0.8 });
-    return spans.find(({ path, start }) => start > 0 && !path.includes("."))?.start ?? 0;
-  }
-  const isEffect = family === "effects";
-  const path =
-    target(
-      view,
-      isEffect ? ["video", "image", "media"] : ["video", "image", "text", "shape", "waveform", "scene", "box", "media"],
-    ) ??
-    append(view, {
-      type: "image",
-      source_url: await sampleUrl("media/photo-1.jpg", onProgress),
-      duration: spans.length ? "end" : 5,
-      fit: "cover",
-      z_index: -1,
-    });
-  setFirst(path, isEffect ? "effects" : "motion");
-  const { start = 0, end = Infinity } = spans.find((span) => span.path === path) ?? {};
-  return Math.min(start + (isEffect ? 1 : 0.5), (start + end) / 2);
+  return (
+    <Picker title="Transition" choices={catalogue("transitions", names)} onPick={apply} onClose={onClose}>
+      <div class="row options">
+        <span class="muted">
+          From “{outgoing}” to “{incoming}”
+        </span>
+        <label class="row">
+          Seconds
+          <input
+            type="number"
+            min={0.1}
+            step={0.1}
+            value={seconds}
+            onInput={(event) => setSeconds(event.currentTarget.value)}
+          />
+        </label>
+        {siblings.length > 1 && (
+          <label class="row">
+            <input type="checkbox" checked={isForAll} onChange={() => setForAll(!isForAll)} /> At every cut
+          </label>
+        )}
+        {transition && location && (
+          <>
+            <button onClick={() => apply(transition.type)}>Keep {wordsOf(asText(transition.type))}</button>
+            <button
+              class="danger"
+              onClick={() => onPick(({ text, selected }) => ({ text: without(text, location), selected }))}
+            >
+              {transition.from_id ? "Remove" : "Remove from every cut"}
+            </button>
+          </>
+        )}
+      </div>
+    </Picker>
+  );
 }

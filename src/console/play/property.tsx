@@ -1,30 +1,63 @@
-/** One field of the property panel. */
+/** A field of the property panel whose value is no object or array. */
 import type { EditorView } from "@codemirror/view";
+import type { JSONPath } from "jsonc-parser";
 import type { JSX } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Alert } from "../shared/components";
 import { useAction } from "../shared/hooks";
-import { type Composition, asText, inline, steps, unusedName } from "./composition";
+import type { Schema } from "./completion";
+import { type Composition, asText, elementsOf, labelOf, pathOf, unusedName } from "./composition";
 import { type Declaration, declarationOf, declared, takenNames } from "./declare";
-import { commit, select } from "./edits";
+import { commit } from "./edits";
 import { type Field, amountOf, isExpression, typedValue } from "./fields";
 import { IconButton } from "./icons";
-import { nodeAt, sourceAt, withValue, without } from "./json";
-import { upload } from "./upload";
+import { nodeAt, sourceAt } from "./json";
+import { wordsOf } from "./labels";
+import { MediaInput } from "./media";
+import { withField, withSeed } from "./seeds";
 import { Swatch } from "./variables";
 
 /** A longer value gets a row of its own. */
 const SHORT_VALUE = 16;
+const NO_PLACEHOLDERS: JSONPath = ["variables", "values", "let", "repeat"];
 
-interface PropertyProps {
+/** What all fields of the panel share. */
+export interface Panel {
   view: EditorView;
+  schema: Schema;
   composition: Composition;
-  /** The element's path. */
-  path: string;
+  /** The element's path, or "" for the canvas. */
+  selected: string;
+  fonts: string[];
+  errors: { location: JSONPath; message: string }[];
+}
+
+export interface PropertyProps {
+  panel: Panel;
+  location: JSONPath;
+  label: string;
   field: Field;
   value: unknown;
-  error?: string;
-  onFocus: () => void;
+  onFocus?: () => void;
+}
+
+/** The errors at a location, and within it. */
+export function errorsAt({ errors }: Panel, location: JSONPath): Panel["errors"] {
+  return errors.filter((error) => location.every((step, index) => error.location[index] === step));
+}
+
+/** Applies a change of the text as one undo step. */
+export function change({ view, selected }: Panel, edit: (text: string) => string): void {
+  commit(view, { text: edit(view.state.sliceDoc()), selected });
+}
+
+/** The values that a field offers, with their labels. */
+function choicesOf({ composition, fonts, selected }: Panel, { name, options, isReference }: Field): [string, string][] {
+  if (name === "font_family") return fonts.map((font) => [font, font]);
+  if (!isReference) return options.map((option) => [option, wordsOf(option)]);
+  return [...elementsOf(composition)].flatMap(([path, one]) =>
+    one.id && path !== selected ? [[one.id, labelOf(one)]] : [],
+  );
 }
 
 /** Input since the field got the focus. It is one undo step, and a field that is emptied and refilled keeps its place. */
@@ -38,34 +71,35 @@ interface Typing {
   wasExpression: boolean;
 }
 
-export function Property({ view, composition, path, field, value, error, onFocus }: PropertyProps): JSX.Element {
-  const { name, kind, options, range, fallback } = field;
+export function Property({ panel, location, label, field, value, onFocus }: PropertyProps): JSX.Element {
+  const { view, composition, selected } = panel;
+  const { name, kind, range, fallback } = field;
   const id = useId();
-  const action = useAction();
+  const error = errorsAt(panel, location)[0]?.message;
+  const choices = choicesOf(panel, field);
+  const owner = location.slice(0, -1);
+  /** The object as it was when the user last clicked in this field, as to upload a file. */
+  const visited = useRef("");
   const [lastTyping, setTyping] = useState<Typing>();
   const [isNaming, setNaming] = useState(false);
   // It is fixed, so that fields do not move under the pointer.
   const [isLong] = useState(asText(value).length > SHORT_VALUE);
   const typing = lastTyping && lastTyping.after === view.state.sliceDoc() ? lastTyping : undefined;
-  const location = [...steps(path), name];
   const isSet = value !== undefined;
   const holdsExpression = isExpression(composition, value);
   const asExpression = holdsExpression || Boolean(typing?.wasExpression);
-  const isJson = typeof value === "object" || (kind === "json" && !asExpression);
-  const declaration = declarationOf(composition, field, value);
+  const canDeclare = typeof location.at(-1) === "string" && !location.some((step) => NO_PLACEHOLDERS.includes(step));
+  const declaration = canDeclare ? declarationOf(composition, field, value) : undefined;
 
-  function withField(text: string, value: unknown): string {
-    return value === undefined ? without(text, location) : withValue(text, location, value);
-  }
   function write(value: unknown): void {
-    commit(view, { text: withField(view.state.sliceDoc(), value), selected: path });
+    change(panel, (text) => withField(text, location, value));
   }
   function type(typed: string): void {
     const before = typing?.before ?? view.state.sliceDoc();
-    // An empty field means its default, but a text element needs its text.
-    const isKept = typed !== "" || (name === "text" && nodeAt(before, location));
-    const after = withField(before, isKept ? typedValue(field, typed) : undefined);
-    commit(view, { text: after, selected: path }, typing?.hasUndoStep ? "join" : "isolate");
+    // An empty field means its default, if it has one.
+    const isKept = typed !== "" || ((name === "text" || field.isRequired) && nodeAt(before, location));
+    const after = withField(before, location, isKept ? typedValue(field, typed) : undefined);
+    commit(view, { text: after, selected }, typing?.hasUndoStep ? "join" : "isolate");
     setTyping({
       typed,
       before,
@@ -86,7 +120,7 @@ export function Property({ view, composition, path, field, value, error, onFocus
   }
   /** The button that had the focus disappears, and the control may be replaced. */
   function refocus(): void {
-    onFocus();
+    onFocus?.();
     requestAnimationFrame(() => document.activeElement === document.body && document.getElementById(id)?.focus());
   }
   function reset(): void {
@@ -97,35 +131,23 @@ export function Property({ view, composition, path, field, value, error, onFocus
     setNaming(false);
     refocus();
   }
-  function showJson(): void {
-    if (!isSet) write(null);
-    view.focus();
-    select(view, `${path}.${name}`);
-  }
-  function browse(): void {
-    const input = Object.assign(document.createElement("input"), { type: "file" });
-    async function replace(file: File): Promise<void> {
-      const source = (): string => sourceAt(view.state.sliceDoc(), steps(path));
-      const element = source();
-      const { source_url } = await upload(file, () => undefined);
-      if (source() !== element)
-        throw new Error(`The element changed during the upload. ${file.name} is at ${source_url}`);
-      write(source_url);
-    }
-    input.onchange = () => action.run(() => input.files?.[0] && replace(input.files[0]));
-    input.click();
+  function replaceMedia(url: string): void {
+    if (sourceAt(view.state.sliceDoc(), owner) !== visited.current)
+      throw new Error(`The element changed during the upload. The file is at ${url}`);
+    write(url);
   }
 
   function control(): JSX.Element {
     const shared = { id, "aria-invalid": Boolean(error), "aria-describedby": error && `${id}-error` };
-    if (isJson)
+    if (kind === "url" && (typing ? !typing.wasExpression : !holdsExpression))
       return (
-        <div class="json">
-          {isSet && <code class="clipped">{inline(value)}</code>}
-          <button id={id} aria-label={`Edit ${name} in JSON`} onClick={showJson}>
-            JSON
-          </button>
-        </div>
+        <MediaInput
+          {...{ id, label }}
+          value={asText(value)}
+          placeholder={asText(fallback)}
+          onInput={type}
+          onUpload={replaceMedia}
+        />
       );
     if (kind === "boolean" && !asExpression)
       return (
@@ -139,9 +161,9 @@ export function Property({ view, composition, path, field, value, error, onFocus
     if (kind === "enum" && !asExpression)
       return (
         <select {...shared} value={asText(value)} onChange={(event) => write(event.currentTarget.value || undefined)}>
-          <option value="">{asText(fallback) && `Default: ${asText(fallback)}`}</option>
-          {[...new Set([...options, asText(value)])].filter(Boolean).map((option) => (
-            <option>{option}</option>
+          <option value="">{asText(fallback) && `${wordsOf(asText(fallback))} (default)`}</option>
+          {[...new Set([...field.options, asText(value)])].filter(Boolean).map((option) => (
+            <option value={option}>{wordsOf(option)}</option>
           ))}
         </select>
       );
@@ -156,21 +178,20 @@ export function Property({ view, composition, path, field, value, error, onFocus
       <>
         <input
           {...props}
-          list={options.length ? `${id}-options` : undefined}
+          list={choices.length ? `${id}-options` : undefined}
           autocomplete="off"
           autocapitalize="off"
           spellcheck={false}
           onKeyDown={step}
         />
         <datalist id={`${id}-options`}>
-          {options.map((option) => (
-            <option value={option} />
+          {choices.map(([value, label]) => (
+            <option value={value} label={label} />
           ))}
         </datalist>
       </>
     );
   }
-  const hasPicker = !isJson && !holdsExpression;
   return (
     <div
       class="property"
@@ -178,61 +199,62 @@ export function Property({ view, composition, path, field, value, error, onFocus
       data-set={isSet}
       data-expression={holdsExpression}
       onFocusIn={onFocus}
+      onClickCapture={() => (visited.current = sourceAt(view.state.sliceDoc(), owner))}
       onFocusOut={() => setTyping(undefined)}
     >
       <div class="caption">
-        <label for={id} class="clipped" title={field.description}>
-          {name}
+        <label for={id} class="clipped" title={`${name}: ${field.description ?? ""}`}>
+          {label}
         </label>
         {field.isInherited && !isSet && <small>inherited</small>}
-        {declaration && (
-          <IconButton
-            icon="braces"
-            caption="Make variable"
-            label={`Make variable from ${name}`}
-            onClick={() => setNaming(true)}
-          />
-        )}
-        {isSet && <IconButton icon="reset" label={`Reset ${name}`} onClick={reset} />}
+        <span class="actions">
+          {field.groups.some(({ properties, items }) => properties ?? items) && (
+            <IconButton
+              icon="sliders"
+              label={`Advanced ${label}`}
+              onClick={() => change(panel, (text) => withSeed(panel, text, location, field))}
+            />
+          )}
+          {declaration && (
+            <IconButton icon="braces" label={`Make variable from ${label}`} onClick={() => setNaming(true)} />
+          )}
+          {isSet && <IconButton icon="reset" label={`Reset ${label}`} onClick={reset} />}
+        </span>{" "}
       </div>
       <div class="control">
-        {hasPicker && kind === "color" && (
+        {!holdsExpression && kind === "color" && (
           <Swatch
-            name={name}
+            name={label}
             variable={{ type: kind, default: fallback }}
             value={value}
             onChange={(color) => type(asText(color))}
           />
         )}
         {control()}
-        {hasPicker && kind === "url" && (
-          <button aria-label={`Upload ${name}`} disabled={action.isBusy} onClick={browse}>
-            Upload…
-          </button>
-        )}
       </div>
       {error && (
         <small id={`${id}-error`} class="bad">
           {error}
         </small>
       )}
-      <Alert error={action.error} />
-      {isNaming && declaration && <Naming view={view} path={path} declaration={declaration} onEnd={endNaming} />}
+      {isNaming && declaration && (
+        <Naming panel={panel} path={pathOf(owner)} declaration={declaration} onEnd={endNaming} />
+      )}
     </div>
   );
 }
 
 interface NamingProps {
-  view: EditorView;
+  panel: Panel;
   path: string;
   declaration: Declaration;
   onEnd: () => void;
 }
 
 /** Asks for a new variable's name. */
-function Naming({ view, path, declaration, onEnd }: NamingProps): JSX.Element {
+function Naming({ panel, path, declaration, onEnd }: NamingProps): JSX.Element {
   const input = useRef<HTMLInputElement>(null);
-  const [name, setName] = useState(() => unusedName(declaration.field, "_", takenNames(view.state.sliceDoc())));
+  const [name, setName] = useState(() => unusedName(declaration.field, "_", takenNames(panel.view.state.sliceDoc())));
   const action = useAction(onEnd);
   useLayoutEffect(() => {
     input.current?.focus();
@@ -240,7 +262,7 @@ function Naming({ view, path, declaration, onEnd }: NamingProps): JSX.Element {
   }, []);
   function submit(event: Event): void {
     event.preventDefault();
-    action.run(() => commit(view, declared(view.state.sliceDoc(), path, name.trim(), declaration)));
+    action.run(() => change(panel, (text) => declared(text, path, name.trim(), declaration).text));
   }
   return (
     <form class="naming" onSubmit={submit} onKeyDown={({ key }) => key === "Escape" && onEnd()}>

@@ -1,9 +1,8 @@
 /** Writes the form's values into a template's declarations. */
 import { type DryRun, request } from "../shared/api";
-import { type Values, type Variable, isObject, parse, steps } from "./composition";
+import { type Values, type Variable, isObject, parse, steps, compositionOf } from "./composition";
 import { withValue, without } from "./json";
 import { wordsOf } from "./labels";
-import { variablesOf } from "./variables";
 
 export interface Change {
   name: string;
@@ -28,7 +27,7 @@ function declarable(value: unknown, { fields }: Variable): unknown {
 
 /** The text whose form shows `entered` when it is opened, and the variables that this changes. */
 export function withEntered(text: string, entered: Values): { text: string; changes: Change[] } {
-  const { variables, values } = variablesOf(text) ?? {};
+  const { variables, values } = compositionOf(text) ?? {};
   const changes: Change[] = [];
   for (const [name, variable] of Object.entries(variables ?? {})) {
     if (!Object.hasOwn(entered, name) || !isObject(variable)) continue;

@@ -1,7 +1,7 @@
 /** The form for a template's variables. */
 import type { JSX } from "preact";
 import { useId, useMemo, useState } from "preact/hooks";
-import { type Composition, type Values, type Variable, asText } from "./composition";
+import { type Values, type Variable, asText } from "./composition";
 import { wordsOf } from "./labels";
 import { MediaInput } from "./media";
 import { TableImport } from "./table";
@@ -12,16 +12,6 @@ const LONG_TEXT = 40;
 const ITEMS_PER_PAGE = 50;
 
 type Variables = Record<string, Variable>;
-
-/** The declarations in text that may be invalid. */
-export function variablesOf(text: string): Composition | undefined {
-  try {
-    const composition = JSON.parse(text) as Composition;
-    return composition.variables ? composition : undefined;
-  } catch {
-    return undefined;
-  }
-}
 
 /** Offers `fonts` for the texts that fill a `font_family`, as `{{ name }}` or, in a list, `{{ item.name }}`. */
 export function withFontOptions(variables: Variables, text: string, fonts: string[]): Variables {

@@ -47,10 +47,13 @@ export function Progress({ fraction }: { fraction: number }): JSX.Element {
 }
 
 /** A time axis with ticks at round numbers. */
-export function Ruler({ milliseconds }: { milliseconds: number }): JSX.Element {
+export function Ruler({ milliseconds, maxTicks = 8 }: { milliseconds: number; maxTicks?: number }): JSX.Element {
   const steps = [1, 5, 20, 50, 100, 200, 500, 1e3, 2e3, 5e3, 1e4, 3e4, 6e4, 3e5, 6e5, 18e5, 72e5];
-  const step = steps.find((step) => milliseconds / step <= 8) ?? milliseconds / 8;
-  const ticks = Array.from({ length: Math.ceil((milliseconds * 0.95) / step) }, (_, index) => index * step);
+  const step = steps.find((step) => milliseconds / step <= maxTicks) ?? milliseconds / maxTicks;
+  const ticks = Array.from(
+    { length: Math.ceil((milliseconds * (1 - 0.4 / maxTicks)) / step) },
+    (_, index) => index * step,
+  );
   return (
     <div class="ruler" aria-hidden="true">
       {ticks.map((tick) => (

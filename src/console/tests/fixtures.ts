@@ -154,3 +154,55 @@ export function corner(page) {
     }),
   );
 }
+
+/** On a phone, shows a pane of the playground. */
+export async function showTab(page, name) {
+  if (page.viewportSize().width < 900) await page.getByRole("tab", { name }).click();
+}
+
+/** Waits until the playground has applied and drawn every edit. */
+export function settled(page) {
+  return page.locator("main[aria-busy=false] .tracks[data-current=true]").waitFor({ state: "attached" });
+}
+
+/** Drags by CSS pixels. */
+export async function dragFrom(page, { x, y }, right, down = 0) {
+  await page.mouse.move(x, y);
+  await page.mouse.down();
+  await page.mouse.move(x + right, y + down, { steps: 2 });
+  await page.mouse.up();
+}
+
+export async function dragBy(page, locator, right, down) {
+  await locator.scrollIntoViewIfNeeded();
+  const { x, y, width, height } = await locator.boundingBox();
+  await dragFrom(page, { x: x + width / 2, y: y + height / 2 }, right, down);
+}
+
+/** Drags a bar of the timeline, or its grip. */
+export async function dragSeconds(page, locator, seconds) {
+  await settled(page);
+  const duration = Number(await page.getByRole("slider").getAttribute("max"));
+  await dragBy(page, locator, ((await page.locator(".tracks").boundingBox()).width * seconds) / duration);
+}
+
+/** Moves the playhead to the nearest frame. */
+export async function seek(page, seconds) {
+  await settled(page);
+  await page.getByRole("slider").evaluate((slider, seconds) => {
+    slider.value = seconds;
+    slider.dispatchEvent(new Event("input"));
+  }, seconds);
+}
+
+export async function saveAs(page, name) {
+  await page.getByRole("button", { name: "Projects" }).click();
+  await page.getByLabel("Project name").fill(name);
+  await page.getByRole("button", { name: "Save as new" }).click();
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText(`${name}, version 1`);
+}
+
+export function seededRandom(seed) {
+  let state = Math.imul(seed + 1, 0x9e3779b1);
+  return () => (state = (Math.imul(state, 1664525) + 1013904223) >>> 0) / 2 ** 32;
+}

@@ -1,7 +1,7 @@
 /** Box elements against Chromium's flexbox, and in the playground. */
 import { readFileSync } from "node:fs";
 import { expect } from "@playwright/test";
-import { expectDraft, post, replace, test } from "./fixtures";
+import { expectDraft, post, replace, seededRandom, test } from "./fixtures";
 
 const TREES = 200;
 const TREES_PER_REQUEST = 8;
@@ -32,8 +32,7 @@ const KNOWN_GALLERIES = Object.values({
 }).flat();
 
 function generator(seed) {
-  let state = Math.imul(seed + 1, 0x9e3779b1);
-  const random = () => (state = (Math.imul(state, 1664525) + 1013904223) >>> 0) / 2 ** 32;
+  const random = seededRandom(seed);
   const between = (min, max) => min + Math.floor(random() * (max - min + 1));
   const pick = (values) => values[between(0, values.length - 1)];
   const maybe = (chance, value) => (random() < chance ? value : undefined);

@@ -6,10 +6,10 @@ import {
   corner,
   draft,
   draftText,
-  editor,
   expectDraft,
   expectDraftText,
   replace,
+  showTab,
   test,
   title,
 } from "./fixtures";
@@ -36,36 +36,34 @@ test("fields come from the schema, keep the formatting, and undo", async ({ page
   await page.goto("/play");
   await replace(page, original);
   await row(page, "Hi").click();
-  await expect(field(page, "font_family")).toHaveAttribute("placeholder", "Poppins");
-  await field(page, "font_size").press("ArrowUp");
+  await expect(field(page, "Font family")).toHaveAttribute("placeholder", "Poppins");
+  await field(page, "Font size").press("ArrowUp");
   await expectDraftText(page).toBe(original.replace("9vmin", "10vmin"));
-  await field(page, "font_size").clear();
+  await field(page, "Font size").clear();
   await page.keyboard.type("20.05");
   await expectDraftText(page).toBe(text(`"font_size": 20.05, "duration": 1.0`));
   await page.keyboard.press("Control+z");
   await expectDraftText(page).toBe(original);
-  await expect(field(page, "font_size")).toHaveValue("9vmin");
+  await expect(field(page, "Font size")).toHaveValue("9vmin");
 
-  await field(page, "Pick text_color").fill("#ff0000");
-  await field(page, "text_align").selectOption("left");
-  await button(page, "Reset font_size").click();
+  await field(page, "Pick Text color").fill("#ff0000");
+  await field(page, "Text align").selectOption("left");
+  await button(page, "Reset Font size").click();
   await expectDraftText(page).toBe(text(`"duration": 1.0, "text_color": "#ff0000", "text_align": "left"`));
-  await field(page, "visible").clear();
+  await field(page, "Visible").clear();
   await page.keyboard.type("false");
-  await field(page, "opacity").fill("200");
+  await field(page, "Opacity").fill("200");
   await expectDraft(page).toHaveProperty("elements.0.visible", false);
-  await field(page, "visible").check();
-  await expect(field(page, "opacity")).toHaveAccessibleDescription(/100/);
-  await field(page, "opacity").clear();
+  await field(page, "Visible").check();
+  await expect(field(page, "Opacity")).toHaveAccessibleDescription(/100/);
+  await field(page, "Opacity").clear();
 
   await page.getByRole("button", { name: /Show all/ }).click();
-  await expect(field(page, "novelty").locator("option")).toHaveText(["", "new"]);
+  await expect(field(page, "Novelty").locator("option")).toHaveText(["", "New"]);
   await field(page, "Find a field").fill("motion");
-  await expect(page.locator(".property label")).toHaveText(["motion"]);
-  await button(page, "Edit motion in JSON").click();
-  await expect(editor(page)).toBeFocused();
-  await page.keyboard.insertText("[]");
-  await expectDraft(page).toMatchObject({ elements: [{ motion: [], visible: true }] });
+  await expect(page.locator(".properties .caption")).toHaveText(["Motion"]);
+  await button(page, "Add Motion").click();
+  await expectDraft(page).toMatchObject({ elements: [{ motion: [{ type: "fade" }], visible: true }] });
 
   for (const elements of [7, [null, 7, { type: {}, text: {} }], [{ type: "text", text: [], x: {}, name: MARKUP }]]) {
     await replace(page, { elements, groups: [null] });
@@ -77,6 +75,48 @@ test("fields come from the schema, keep the formatting, and undo", async ({ page
   await expect(row(page, MARKUP)).toBeVisible();
 });
 
+test("objects and lists are edited to any depth, also those of a new field", async ({ page }) => {
+  await page.route("**/schemas/composition.json", async (route) => {
+    const json = await (await route.fetch()).json();
+    const items = { type: "object", required: ["tone"], properties: { tone: { enum: ["warm", "cold"] } } };
+    json.properties.moods = { type: "array", items };
+    await route.fulfill({ json });
+  });
+  const group = (name) => page.getByRole("group", { name, exact: true });
+  await page.goto("/play");
+  await replace(page, { duration: 2, elements: [{ type: "shape", shape: "rectangle", duration: 2 }] });
+  await row(page, "shape").click();
+  await button(page, "Advanced Fill").click();
+  await group("Fill").getByRole("button", { name: "Add Stops" }).click();
+  await group("Stops 3").getByLabel("Color", { exact: true }).fill("lime");
+  await expectDraft(page).toHaveProperty("elements.0.fill.stops.2.color", "lime");
+  await button(page, "Remove Stops 2").click();
+  await group("Fill").getByLabel("Angle", { exact: true }).fill("north");
+  await expect(group("Fill").getByLabel("Angle", { exact: true })).toHaveAttribute("aria-invalid", "true");
+  await audit(page);
+  await button(page, "Remove Fill").click();
+
+  await button(page, "Canvas").click();
+  await field(page, "Width").fill("400");
+  await field(page, "Background color").fill("red");
+  await field(page, "Output format").selectOption("gif");
+  await page.getByRole("button", { name: /Show all/ }).click();
+  await button(page, "Add Metadata").click();
+  await field(page, "New key of Metadata").fill('a "b"');
+  await button(page, "Add key").click();
+  await field(page, 'A "b"').fill("c");
+  await expectValid(page);
+  await button(page, "Add Moods").click();
+  await field(page, "Tone").selectOption("cold");
+  await expectDraft(page).toEqual({
+    duration: 2,
+    elements: [{ type: "shape", shape: "rectangle", duration: 2 }],
+    ...{ width: 400, height: 720, background_color: "red", output_format: "gif" },
+    metadata: { 'a "b"': "c" },
+    moods: [{ tone: "cold" }],
+  });
+});
+
 test("a value becomes a variable, and literal braces stay literal", async ({ page }) => {
   const { elements, ...canvas } = title({ text: "{{ braces" });
   await page.goto("/play");
@@ -86,16 +126,16 @@ test("a value becomes a variable, and literal braces stay literal", async ({ pag
   });
   const original = await draftText(page);
   await row(page, "shape").click();
-  await button(page, "Make variable from fill").click();
+  await button(page, "Make variable from Fill").click();
   await field(page, "Variable name").fill("my paint");
   await page.keyboard.press("Enter");
   await expect(page.getByRole("alert")).toContainText("letters, digits and underscores");
   await audit(page);
   await field(page, "Variable name").fill("paint");
   await button(page, "Make variable").click();
-  await expect(field(page, "fill")).toHaveValue("{{paint}}");
+  await expect(field(page, "Fill")).toHaveValue("{{paint}}");
   await expectDraft(page).toHaveProperty("variables", { paint: { type: "color", default: "red" } });
-  await page.getByLabel("Pick paint").fill("#0000ff");
+  await page.getByLabel("Pick Paint").fill("#0000ff");
   await corner(page).toBe("0011");
   await button(page, "Undo").click();
   await expectDraftText(page).toBe(original);
@@ -123,10 +163,10 @@ test("elements are added, duplicated, reordered and deleted by mouse and keyboar
     await button(page, `Add ${type}`).press("Enter");
   // The playhead has moved to the second scene.
   await expect(box(page, "elements[2].elements[0].elements[2]")).toHaveAttribute("data-selected", "true");
-  const sample = await field(page, "source_url").inputValue();
-  const [chooser] = await Promise.all([page.waitForEvent("filechooser"), button(page, "Upload source_url").click()]);
+  await expect(field(page, "Source")).toHaveText("photo-1.jpg");
+  const [chooser] = await Promise.all([page.waitForEvent("filechooser"), button(page, "Upload Source").click()]);
   await chooser.setFiles(browserCopy("../../docs/examples/media/logo.svg"));
-  await expect(field(page, "source_url")).not.toHaveValue(sample);
+  await expect(field(page, "Source")).toHaveText("logo.svg");
   await expectValid(page);
 });
 
@@ -150,14 +190,22 @@ test("on a phone, the ad's headline is reordered and edited with the preview in 
   await page.setViewportSize({ width: 390, height: 800 });
   await page.goto("/play");
   await choose(page, "Examples", "Product ad");
-  await row(page, "{{product}}").click();
+  await expectDraft(page).toHaveProperty("variables");
+  await showTab(page, "Elements");
+  await row(page, /^Product$/).click();
   const expected = await draft(page);
   const column = expected.elements[0].elements[0].elements;
   column.push(...column.splice(1, 1));
   const child = (index) => box(page, `elements[0].elements[0].elements[${index}]`);
   await child(1).dragTo(child(column.length - 1));
   await expectDraft(page).toEqual(expected);
-  for (const input of [field(page, "opacity"), page.getByLabel("price", { exact: true }), field(page, "text")]) {
+  for (const [tab, name] of [
+    ["Properties", "Opacity"],
+    ["Variables", "Price"],
+    ["Properties", "Text"],
+  ]) {
+    const input = page.getByLabel(name, { exact: true });
+    await showTab(page, tab);
     await input.fill("50");
     await expectValid(page);
     await expect(page.getByAltText("Preview")).toBeInViewport({ ratio: 1 });

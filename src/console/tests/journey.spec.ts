@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { expect } from "@playwright/test";
-import { audit, choose, downloadRows, draft, dropRows, expectDraft, test } from "./fixtures";
+import { audit, choose, downloadRows, draft, dropRows, expectDraft, showTab, test } from "./fixtures";
 
 /** The most that a channel of a block's mean may differ after JPEG and H.264, of 255. */
 const TOLERANCE = 30;
@@ -49,20 +49,24 @@ for (const width of [1440, 390]) {
     await page.setViewportSize({ width, height: 844 });
     await page.goto("/play");
     await choose(page, "Examples", "Product ad");
-    await field("ratio").selectOption("16:9");
-    await field("font").selectOption("Inter");
-    await field("Pick brand_color").fill("#1040c0");
+    await field("Ratio").selectOption("16:9");
+    await field("Font").selectOption("Inter");
+    await field("Pick Brand color").fill("#1040c0");
 
-    await page.getByRole("treeitem", { name: "{{product}}" }).click();
+    await showTab(page, "Elements");
+    await page.getByRole("treeitem", { name: "Product", exact: true }).click();
     await button("Add text").click();
-    await field("text").fill("Free delivery");
-    await field("text_color").fill("black");
-    await field("font_size").fill("5vmin");
-    await button("Make variable from text").click();
+    await showTab(page, "Properties");
+    await expect(field("Text")).toHaveValue("Your text");
+    await field("Text").fill("Free delivery");
+    await field("Text color").fill("black");
+    await field("Font size").fill("5vmin");
+    await button("Make variable from Text").click();
     await field("Variable name").fill("offer");
     await button("Make variable").click();
     await expectDraft(page).toHaveProperty("variables.offer");
     await page.reload();
+    await showTab(page, "Variables");
 
     const [header, row] = String(await downloadRows(page)).split("\r\n");
     expect(header).toContain("offer");
@@ -78,7 +82,7 @@ for (const width of [1440, 390]) {
     const badProof = await proofOf("Red mallow");
     await grid.getByRole("button").first().click();
     await expect(page.getByRole("log")).toContainText("no font has a glyph");
-    await expect(field("product")).toHaveValue("Red mallow");
+    await expect(field("Product")).toHaveValue("Red mallow");
     await expect(button("Back to proofs")).toBeInViewport();
     await review("row");
 

@@ -20,7 +20,7 @@ test("editing completes fields, marks errors and updates the preview", async ({ 
   await page.goto(server.playground);
   await corner(page).toBe("0001");
   await expect(page.getByRole("log")).toContainText("No problems");
-  await choose(page, "Transition", "dip_to_white");
+  await choose(page, "Transition", "Dip to white");
   await expectDraft(page).toMatchObject({ transitions: [{ type: "dip_to_white", duration: 0.8 }] });
 
   await replace(page, "{,");
@@ -39,7 +39,7 @@ test("editing completes fields, marks errors and updates the preview", async ({ 
   await page.getByRole("listbox").getByRole("option", { name: "text_align" }).click();
   await page.keyboard.type('"ri');
   await page.getByRole("listbox").getByRole("option", { name: "right" }).click();
-  await choose(page, "Motion", "fade");
+  await choose(page, "Motion", "Fade");
   await expectDraft(page).toMatchObject({ elements: [{ text_align: "right", motion: [{ type: "fade" }] }] });
 
   await page.getByRole("button", { name: "Copy as curl" }).click();
@@ -82,6 +82,8 @@ test("a voice adds a narrated scene, whose length the preview estimates", async 
   await replace(page, title());
   await choose(page, "Voice", "af_heart");
   await expectDraft(page).toHaveProperty("elements.1.elements.0.speech.voice", "af_heart");
+  await page.getByRole("group", { name: "Speech" }).getByLabel("Text", { exact: true }).fill("Good morning.");
+  await expectDraft(page).toHaveProperty("elements.1.elements.0.speech.text", "Good morning.");
   await expect(page.getByRole("log")).toContainText("word times are estimated");
 });
 
@@ -110,12 +112,16 @@ test("a dropped file is uploaded, scrubbed, rendered and played", async ({ page,
   await page.mouse.down();
   await page.mouse.move(grip.x + 2 + (await page.locator(".tracks").boundingBox()).width / 3, grip.y + 5);
   await page.mouse.up();
-  await expectDraft(page).toMatchObject({ elements: [{}, { time: 1, duration: 2, in_point: 1 }] });
+  await expectDraft(page).toMatchObject({ elements: [{}, { in_point: 1 }] });
+  await expect(page.getByLabel("Timeline")).toContainText("/ 2.00 s");
   await page.keyboard.press("Control+z");
+  await expect(page.getByLabel("Timeline")).toContainText("/ 3.00 s");
   await page.keyboard.press("ArrowRight");
   await expect(page.getByLabel("Timeline")).toContainText("2.60 /");
-  await choose(page, "Effect", "invert");
-  await corner(page).toBe("0111");
+  await choose(page, "Effect", "Invert");
+  await corner(page).toBe("1101");
+  await choose(page, "Effect", "Glow");
+  await expectDraft(page).toHaveProperty("elements.1.effects", [{ type: "invert" }, { type: "glow" }]);
 
   const media = ["teal-orange.cube", "captions.srt", "photo-3.jpg"].map((name) => `../../docs/examples/media/${name}`);
   await page.locator("[type=file]").setInputFiles([...media, logo].map(browserCopy));
@@ -126,9 +132,9 @@ test("a dropped file is uploaded, scrubbed, rendered and played", async ({ page,
       elements: [
         {},
         { lut_url: uploaded },
-        { captions_url: uploaded },
-        { type: "image", time: 3 },
+        { type: "image", time: { after: "video" } },
         { duration: "end", z_index: 10 },
+        { captions_url: uploaded, follow: "video" },
       ],
     });
   await editor(page).press("Control+Enter");
@@ -141,7 +147,7 @@ test("an effect on the starter adds a photo, and an example opens with its media
   await page.goto("/play");
   await corner(page).toBe("0001");
   await expect(page.getByAltText("Preview")).toBeInViewport({ ratio: 1 });
-  await choose(page, "Effect", "sepia");
+  await choose(page, "Effect", "Sepia");
   await expect(page.locator(".track [data-type=image]")).toBeVisible();
   await page.getByRole("button", { name: "Examples" }).click();
   await expect
@@ -156,7 +162,7 @@ test("an effect on the starter adds a photo, and an example opens with its media
   await page.getByRole("button", { name: "Year in review" }).click();
   await expect(page.locator(".track [data-type=audio]").first()).toBeAttached();
   await expect(page.getByRole("log")).toContainText("No problems");
-  await expect(page.getByLabel("photo", { exact: true }).first()).toHaveValue(/upload_/);
+  await expect(page.getByLabel("Photo", { exact: true }).first()).toHaveText(/\.(jpg|webp)$/);
   await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
   await audit(page);
 });
@@ -193,7 +199,7 @@ test("Space plays a draft with audio in a loop, and an edit cancels an unfinishe
   expect((await (await request.get("/v1/webhooks/deliveries")).json()).data).toEqual([]);
 });
 
-test("drags keep formatting and units, skip relative values, and can be undone", async ({ page }) => {
+test("drags keep formatting and units, skip keyframed values, and can be undone", async ({ page }) => {
   const source = (fields) => `{"width": 200, "height": 100, "frame_rate": 10, "duration": 4, "elements": [
   {"type": "shape", "shape": "rectangle", "id": "a", "width": 20, "height": 20,   ${fields}},
   {"type": "scene", "id": "s", "time": {"with": "a"}, "duration": 3, "scale": 50, "elements": [
@@ -220,6 +226,8 @@ test("drags keep formatting and units, skip relative values, and can be undone",
   await expectDraftText(page).toBe(edited);
 
   await drag(".tracks", '[data-path="elements[1]"]', 0.1);
+  await expectDraftText(page).toBe(edited.replace('"a"}', '"a", "offset": 0.4}'));
+  await page.keyboard.press("Control+z");
   await expect(page.locator(`.tracks ${inner}`)).toHaveCount(0);
   await drag("svg", inner, 0.1, 0.2);
   await expectDraftText(page).toBe(edited.replace("100px", "140px"));
@@ -231,6 +239,8 @@ test("drags keep formatting and units, skip relative values, and can be undone",
   await expectDraftText(page).toBe(edited);
   await page.getByRole("button", { name: "Undo" }).click();
   await expectDraftText(page).toBe(source(`"x": "20%", "y": 50, "duration": 2, "time": 0.5`));
+  await page.getByRole("button", { name: "Redo" }).click();
+  await expectDraftText(page).toBe(edited);
 });
 
 test("a template has a form, is saved and opened, and renders a CSV file", async ({ page, request }) => {
@@ -241,8 +251,8 @@ test("a template has a form, is saved and opened, and renders a CSV file", async
   await page.goto("/play");
   await replace(page, { variables, background_color: "{{tint}}", ...title({ text: "{{name}}", font_size: 8 }) });
   await corner(page).toBe("1001");
-  await expect(page.getByLabel("name", { exact: true })).toHaveValue(MARKUP);
-  await page.getByLabel("tint").selectOption("blue");
+  await expect(page.getByLabel("Name", { exact: true })).toHaveValue(MARKUP);
+  await page.getByLabel("Tint").selectOption("blue");
   await corner(page).toBe("0011");
 
   await page.getByRole("button", { name: "Projects" }).click();
@@ -256,7 +266,10 @@ test("a template has a form, is saved and opened, and renders a CSV file", async
   await page.getByRole("button", { name: MARKUP }).click();
   await expect(page.getByRole("dialog")).toHaveCount(0);
   await expect(page.getByRole("heading", { level: 1 })).toContainText("version 2");
-  await expectDraft(page).toHaveProperty("variables", variables);
+  await expectDraft(page).toHaveProperty("variables", {
+    ...variables,
+    tint: { ...variables.tint, default: "blue", example: "blue" },
+  });
   await page.getByRole("button", { name: "Undo" }).click();
   await expect(page.getByRole("heading", { level: 1 })).toHaveText("Playground");
   await page.keyboard.press("Control+Shift+z");

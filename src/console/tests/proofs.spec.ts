@@ -55,20 +55,21 @@ test("entered values survive a reload, and leave the example's CSV until they ar
   const original = readFileSync("../../docs/examples/product-ad.csv", "utf8");
   await page.goto("/play");
   await choose(page, "Examples", "Product ad");
-  await field(page, "brand_color").fill("navy");
-  await field(page, "logo").clear();
-  await field(page, "product").clear();
+  await field(page, "Brand color").fill("navy");
+  await field(page, "Logo").click();
+  await field(page, "Logo").clear();
+  await field(page, "Product").clear();
   await page.reload();
-  await expect(field(page, "brand_color")).toHaveValue("navy");
+  await expect(field(page, "Brand color")).toHaveValue("navy");
   const rows = String(await downloadRows(page));
   expect(rows).toContain("Wild calla");
   expect(rows).not.toMatch(/logo|brand_color|#/);
-  await page.getByTitle("Reset logo").click();
-  await page.getByTitle("Reset brand_color").click();
+  await page.getByTitle("Reset Logo").click();
+  await page.getByTitle("Reset Brand color").click();
   expect(String(await downloadRows(page))).toBe(original);
-  await field(page, "brand_color").fill("navy");
+  await field(page, "Brand color").fill("navy");
   await choose(page, "Examples", "Chart");
-  await expect(field(page, "brand_color")).toHaveValue("");
+  await expect(field(page, "Brand color")).toHaveValue("");
 });
 
 test("a row renders its cells, then entered values of any length, and never an example", async ({ page }) => {
@@ -82,14 +83,14 @@ test("a row renders its cells, then entered values of any length, and never an e
   };
   await page.goto("/play");
   await replace(page, { ...template, variables: { ...variables, removed: text } });
-  await field(page, "removed").fill("stale");
+  await field(page, "Removed").fill("stale");
   await replace(page, template);
-  await field(page, "typed").fill("A&B");
-  await field(page, "emptied").clear();
+  await field(page, "Typed").fill("A&B");
+  await field(page, "Emptied").clear();
   for (const length of [1, 8000]) {
-    await field(page, "long").fill("€".repeat(length));
+    await field(page, "Long").fill("€".repeat(length));
     await dropRows(page, "name,typed\nAna,\nBo,cell");
-    await expect(page.getByRole("term")).toHaveText(["typed", "emptied", "long"]);
+    await expect(page.getByRole("term")).toHaveText(["Typed", "Emptied", "Long"]);
     await expect(page.getByLabel("Values from the form")).toContainText("A&BThe file overrides it in 1 row.");
     await button(page, "Start 2 renders").click();
     await expect(page.getByRole("listitem")).toHaveText([
@@ -110,21 +111,21 @@ test("a proof opens its row at its time, and only an edit draws the proofs again
   await card.click();
   await corner(page).toBe("1001");
   await expect(page.getByRole("slider")).toHaveValue("0.3");
-  await expect(field(page, "name")).toBeDisabled();
+  await expect(field(page, "Name")).toBeDisabled();
   await button(page, "Back to proofs").press("Space");
   await expect(card).toBeFocused();
   await expect(grid(page)).toContainText("2 of 2 rows");
   expect(requested).toHaveLength(2);
 
   await card.click();
-  await field(page, "tint").fill("blue");
+  await field(page, "Tint").fill("blue");
   await corner(page).toBe("0011");
   await button(page, "Back to proofs").click();
-  await expect(page.getByRole("term")).toHaveText(["tint"]);
+  await expect(page.getByRole("term")).toHaveText(["Tint"]);
   await expect(grid(page)).toContainText("2 of 2 rows");
   await expect.poll(() => requested).toHaveLength(4);
   await button(page, "Close").click();
-  await expect(field(page, "name")).toHaveValue("Bo");
+  await expect(field(page, "Name")).toHaveValue("Bo");
 });
 
 test("repeated warnings are grouped in the editor and in a render", async ({ page }) => {

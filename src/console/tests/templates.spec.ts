@@ -21,17 +21,17 @@ test("a form that is filled in completely becomes one row, labelled by file name
   const line = { repeat: { over: "lines", as: "line" }, text: "{{line.say}}", font_family: "{{ face }}" };
   await page.goto("/play");
   await replace(page, { variables, output_filename: "for {{name}}", background_color: "{{tint}}", ...title(line) });
-  await expect(page.getByLabel("Pick tint")).toHaveValue("#ff0000");
-  await page.getByLabel("name", { exact: true }).fill("José");
-  await page.getByLabel("Pick tint").fill("#0000ff");
+  await expect(page.getByLabel("Pick Tint")).toHaveValue("#ff0000");
+  await page.getByLabel("Name", { exact: true }).fill("José");
+  await page.getByLabel("Pick Tint").fill("#0000ff");
   await corner(page).toBe("0011");
-  const [face] = await page.getByLabel("face").selectOption({ index: 1 });
+  const [face] = await page.getByLabel("Face").selectOption({ index: 1 });
   const say = 'One, "two"\nthree';
-  await page.getByRole("button", { name: "Add to lines" }).click();
-  await page.getByLabel("say").last().fill(say);
+  await page.getByRole("button", { name: "Add to Lines" }).click();
+  await page.getByLabel("Say").last().fill(say);
   await dropRows(page, await downloadRows(page));
   await page.getByRole("button", { name: "Start 1 render" }).click();
-  await expect(page.getByRole("listitem")).toHaveText("1. for José.mp4Download");
+  await expect(page.getByRole("listitem")).toHaveText(/^1\. for José\.mp4Download.*copies have the same time/);
   const id = await page.getByText(/^batch_\w+$/).textContent();
   const { data } = await (await request.get(`/v1/batches/${id}/rows`)).json();
   expect(data[0].values).toEqual({ name: "José", tint: "#0000ff", face, lines: [{ say: "Hi" }, { say }] });
@@ -52,7 +52,7 @@ test("an emptied field means its default, not its example", async ({ page }) => 
   await page.goto("/play");
   await replace(page, { variables, background_color: "{{ 'red' if note else 'blue' }}", ...title() });
   await corner(page).toBe("1001");
-  await page.getByLabel("note").clear();
+  await page.getByLabel("Note").clear();
   await corner(page).toBe("0011");
 });
 

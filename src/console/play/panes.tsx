@@ -1,0 +1,37 @@
+/** The tabs that show one pane at a time on a narrow screen. */
+import type { JSX } from "preact";
+import { Icon } from "./icons";
+
+const ICONS = {
+  Timeline: "timeline",
+  Elements: "layers",
+  Properties: "sliders",
+  Variables: "table",
+  JSON: "braces",
+} as const;
+
+export type Tab = keyof typeof ICONS;
+
+export function Tabs({ tabs, tab, onChange }: { tabs: Tab[]; tab: Tab; onChange: (tab: Tab) => void }): JSX.Element {
+  function onKeyDown({ key, currentTarget }: JSX.TargetedKeyboardEvent<HTMLElement>): void {
+    const by = { ArrowLeft: -1, ArrowRight: 1 }[key];
+    if (by) currentTarget.querySelectorAll("button")[(tabs.indexOf(tab) + by + tabs.length) % tabs.length]?.focus();
+  }
+  return (
+    <div class="tabs" role="tablist" aria-label="Panes" onKeyDown={onKeyDown}>
+      {tabs.map((one) => (
+        <button
+          role="tab"
+          class="quiet icon"
+          aria-selected={one === tab}
+          tabIndex={one === tab ? 0 : -1}
+          onFocus={() => onChange(one)}
+          onClick={() => onChange(one)}
+        >
+          <Icon name={ICONS[one]} />
+          {one}
+        </button>
+      ))}
+    </div>
+  );
+}
