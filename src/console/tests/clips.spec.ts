@@ -1,0 +1,116 @@
+/** Clips are visible when they are added, and touch whatever is done to them. */
+import { execSync } from "node:child_process";
+import { expect } from "@playwright/test";
+import { choose, corner, draft, dragSeconds, expectDraft, replace, seek, settled, test, title } from "./fixtures";
+
+const CANVAS = { width: 64, height: 36, frame_rate: 10 };
+const button = (page, name) => page.getByRole("button", { name, exact: true });
+const bar = (page, name) => page.locator(".bar", { hasText: name });
+
+/** A clip of 2 s in one colour. */
+function clip(color) {
+  const path = test.info().outputPath(`${color}.mp4`);
+  execSync(`ffmpeg -v error -y -f lavfi -i color=${color}:64x36:d=2:r=10 '${path}'`);
+  return path;
+}
+
+/** Polls the clips in the order of play, as in `red 0-2`. */
+function expectClips(page) {
+  return expect.poll(async () => {
+    await settled(page);
+    const titles = await page.locator(".bar[data-type=video]").evaluateAll((bars) => bars.map(({ title }) => title));
+    return titles
+      .map((text) => /(\w+)\.mp4: (\S+) to (\S+)/.exec(text))
+      .sort((one, other) => one[2] - other[2])
+      .map(([, name, start, end]) => `${name} ${Number(start)}-${Number(end)}`)
+      .join(", ");
+  });
+}
+
+test("an added clip is selected and shows, whatever the composition has", async ({ page, browserCopy }) => {
+  const red = browserCopy(clip("red"));
+  const design = { type: "box", width: "100%", height: "100%", background_color: "blue" };
+  const scenes = { type: "scene", repeat: { over: "[1, 2, 3]", as: "n" }, duration: 1, background_color: "blue" };
+  await page.goto("/play");
+  for (const [fields, expected] of [
+    [{}, "red 0-2"],
+    [{ duration: 5, elements: [design] }, "red 5-7"],
+    [{ variables: {}, duration: 3, elements: [scenes] }, "red 3-5"],
+    [{ variables: {}, duration: "{{ 2 + 2 }}", elements: [design] }, "red 4-6"],
+  ]) {
+    await replace(page, { ...CANVAS, ...fields });
+    await page.locator("[type=file]").setInputFiles(red);
+    await expectClips(page).toBe(expected);
+    await corner(page).toBe("1001");
+    await expect(page.locator(".bar[data-type=video]")).toHaveAttribute("data-selected", "true");
+  }
+  await button(page, "Delete").click();
+  await expectDraft(page).toHaveProperty("duration", "{{ 2 + 2 }}");
+});
+
+test("clips touch after a split, a trim, a move and a change of speed, and a gap closes", async ({
+  page,
+  browserCopy,
+}) => {
+  await page.goto("/play");
+  await replace(page, CANVAS);
+  await page.locator("[type=file]").setInputFiles(["red", "blue"].map(clip).map(browserCopy));
+  await expectClips(page).toBe("red 0-2, blue 2-4");
+  await choose(page, "Transition", "Cross dissolve");
+  await bar(page, "red").click();
+  await button(page, "Add captions").click();
+  await bar(page, "red").click();
+  await seek(page, 0.5);
+  await page.keyboard.press("s");
+  await expectClips(page).toBe("red 0-0.5, red 0.5-2, blue 2-4");
+  await expect(bar(page, "Captions")).toHaveCount(2);
+  await expect(button(page, "Cross dissolve at 2.0 s")).toBeVisible();
+  await bar(page, "red").first().click();
+  await page.keyboard.press("Delete");
+  await expectClips(page).toBe("red 0-1.5, blue 1.5-3.5");
+  expect((await draft(page)).elements).toMatchObject([{ in_point: 0.5 }, {}, { name: "Captions" }]);
+
+  await dragSeconds(page, bar(page, "red").locator(".end"), -0.5);
+  await expectClips(page).toBe("red 0-1, blue 1-3");
+  await dragSeconds(page, bar(page, "red").locator(".end"), 1.5);
+  await expectClips(page).toBe("red 0-1.5, blue 1.5-3.5");
+  await dragSeconds(page, bar(page, "blue"), -1);
+  await expectClips(page).toBe("blue 0-2, red 2-3.5");
+  await page.getByLabel("Speed", { exact: true }).fill("2");
+  await expectClips(page).toBe("blue 0-1, red 1-2.5");
+  await expect(button(page, "Cross dissolve at 1.0 s")).toBeVisible();
+
+  await dragSeconds(page, bar(page, "red"), 0.5);
+  await expectClips(page).toBe("blue 0-1, red 1.5-3");
+  await expect(page.getByText("Removed a transition")).toBeVisible();
+  await button(page, "Close gap").click();
+  await button(page, "Duplicate").click();
+  await expectClips(page).toBe("blue 0-1, red 1-2.5, red 2.5-4");
+  await button(page, "Overlay").click();
+  await expectClips(page).toBe("blue 0-1, red 1-2.5, red 1-2.5");
+  const { width } = await bar(page, "blue").boundingBox();
+  await button(page, "Zoom in").click();
+  expect((await bar(page, "blue").boundingBox()).width).toBeCloseTo(2 * width, 0);
+});
+
+test("a double click edits a variable's value, and handles lie outside a small text", async ({ page }) => {
+  const template = { variables: { name: { type: "text", example: "Bo" } }, ...title({ text: "{{name}}" }) };
+  await page.goto("/play");
+  await replace(page, template);
+  await page.setViewportSize({ width: 390, height: 800 });
+  const text = page.locator("svg[data-current=true] polygon");
+  await text.dblclick();
+  await expect(page.getByLabel("Edit text")).toHaveValue("Bo");
+  await page.keyboard.type("Al s");
+  await page.keyboard.press("Enter");
+  await expect(page.getByLabel("Name", { exact: true })).toHaveValue("Al s");
+  expect(await draft(page)).toEqual(template);
+  await expect(page.locator("[data-handle=se]")).toBeVisible();
+  const covering = await text.evaluate((polygon) => {
+    const { left, top, right, bottom } = polygon.getBoundingClientRect();
+    return [document.elementFromPoint(left + 2, top + 2), document.elementFromPoint(right - 2, bottom - 2)].map(
+      (one) => one.tagName,
+    );
+  });
+  expect(covering).toEqual(["polygon", "polygon"]);
+});

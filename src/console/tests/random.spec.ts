@@ -1,0 +1,130 @@
+/** Random actions in the editor: 20 for each start, or `FRAMELANE_CASES`. */
+import { writeFileSync } from "node:fs";
+import { expect } from "@playwright/test";
+import {
+  choose,
+  draft,
+  draftText,
+  dragFrom,
+  expectDraft,
+  expectDraftText,
+  post,
+  saveAs,
+  seededRandom,
+  seek,
+  settled,
+  test,
+} from "./fixtures";
+
+const ACTIONS = Number(process.env.FRAMELANE_CASES) || 20;
+const SEED = Number(process.env.FRAMELANE_SEED ?? 1);
+const STARTS = [
+  ["Examples", "Product ad"],
+  ["Examples", "Property listing"],
+  ["Examples", "Chart"],
+  ["New", "9:16 Reel or story"],
+];
+const FILES = ["screen.mp4", "green-screen.mp4", "photo-2.jpg", "photo-3.jpg", "logo.svg", "music.mp3", "captions.srt"];
+
+function actionsOf(page, random, browserCopy) {
+  const pick = (values) => values[Math.floor(random() * values.length)];
+  const offset = (most) => (random() * 2 - 1) * most;
+  const dialog = page.getByRole("dialog");
+  /** Also if it is disabled or covered. */
+  const click = (locator) => locator?.dispatchEvent("click");
+  const press = (name) => click(page.getByLabel(name, { exact: true }).and(page.locator("button")).first());
+  const any = async (selector) => pick(await page.locator(selector).all());
+  async function drag(selector, right, down) {
+    // One query, as a new frame may replace the preview's boxes.
+    const [x, y] = await page.locator(`${selector}:visible`).evaluateAll((targets, share) => {
+      const target = targets[Math.floor(share * targets.length)];
+      target?.scrollIntoView({ block: "center" });
+      const box = target?.getBoundingClientRect();
+      return box ? [box.x + box.width / 2, box.y + box.height / 2] : [];
+    }, random());
+    if (x) await dragFrom(page, { x, y }, right, down);
+  }
+  async function fromCatalogue(name) {
+    await press(name);
+    await settled(page);
+    if (!(await dialog.count())) return;
+    await click(await any("dialog .segments button, dialog [type=checkbox]"));
+    await click(await any("dialog .choices button"));
+  }
+  const addFile = (names) =>
+    page.locator("[type=file]").setInputFiles(browserCopy(`../../docs/examples/media/${pick(names)}`));
+  const actions = {
+    clip: () => addFile(FILES.slice(0, 4)),
+    file: () => addFile(FILES),
+    add: () => press(`Add ${pick(["text", "shape", "image", "box", "scene"])}`),
+    captions: () => press("Add captions"),
+    duplicate: () => press("Duplicate"),
+    delete: () => press("Delete"),
+    reorder: () => press(pick(["Move up", "Move down"])),
+    overlay: () => press("Overlay"),
+    motion: () => fromCatalogue("Motion"),
+    effect: () => fromCatalogue("Effect"),
+    transition: () => fromCatalogue("Transition"),
+    shift: () => drag(".bar[data-draggable=true]", offset(200)),
+    trim: () => drag(".bar i[data-draggable=true]", offset(100)),
+    closeGap: async () => click(await any(".gap button")),
+    history: () => press(pick(["Undo", "Redo"])),
+    move: () => drag(pick(["polygon[data-draggable=true]", "[data-handle]"]), offset(60), offset(60)),
+    async split() {
+      await seek(page, random() * Number(await page.getByRole("slider").getAttribute("max")));
+      await press("Split");
+    },
+    async property() {
+      const inputs = await page
+        .getByRole("region", { name: "Properties" })
+        .getByLabel(/^(Opacity|Volume|Font size)$/)
+        .all();
+      await pick(inputs)?.fill(String(pick([30, 55, 80])));
+    },
+  };
+  return { actions, pick, select: async () => click(await any("[role=treeitem]")) };
+}
+
+for (const [index, [menu, name]] of STARTS.entries()) {
+  test(`${name} stays valid under random edits, which undo and save`, async ({ page, request, browserCopy }) => {
+    test.setTimeout(30_000 * ACTIONS);
+    const random = seededRandom(SEED * STARTS.length + index);
+    const { actions, pick, select } = actionsOf(page, random, browserCopy);
+    // Small frames are faster to draw, and have the same layout.
+    await page.route("**/v1/preview", (route) => {
+      const body = route.request().postDataJSON();
+      return route.continue(body.layout || body.proof ? { postData: { ...body, render_scale: 0.1 } } : {});
+    });
+    await page.goto("/play");
+    await choose(page, menu, name);
+    await expectDraft(page).toHaveProperty("elements");
+    // The undo history starts here.
+    await page.reload();
+    const texts = [await draftText(page)];
+    const history = [];
+    while (history.length < ACTIONS) {
+      await settled(page);
+      if (random() < 0.6) await select();
+      history.push(pick(Object.keys(actions)));
+      await actions[history.at(-1)]();
+      await page.locator("main[aria-busy=false]").waitFor();
+      // A drag that is too short may have clicked a cut.
+      if (await page.getByRole("dialog").count()) await page.keyboard.press("Escape");
+      texts.push(await draftText(page));
+      const { violations } = await post(request, "/v1/preview", { ...JSON.parse(texts.at(-1)), dry_run: true });
+      const errors = violations.filter(({ severity }) => severity === "error");
+      writeFileSync(test.info().outputPath(`${history.length}-${history.at(-1)}.json`), texts.at(-1));
+      expect(errors, `after ${history.join(", ")}`).toEqual([]);
+    }
+    await settled(page);
+    expect(new Set(texts).size).toBeGreaterThan(ACTIONS / 5);
+
+    const edited = await draft(page);
+    await saveAs(page, "Edited");
+    const undo = page.getByRole("button", { name: "Undo" });
+    while (await undo.isEnabled()) await undo.dispatchEvent("click");
+    await expectDraftText(page).toBe(texts[0]);
+    await choose(page, "Projects", "Edited");
+    await expectDraft(page).toEqual(edited);
+  });
+}
