@@ -94,7 +94,7 @@ test: $(CONSOLE_TOOLS) ## everything: units, properties, goldens, media, end to 
 test-long: ## the large forms of the simulation, the corpus and the property tests, with a new seed, and real faces (FACES=directory)
 	@.ci/seeded $@ $$SRANDOM $(MAKE) --no-print-directory long-tests
 
-long-tests:
+long-tests: $(CONSOLE_TOOLS)
 	@# This also builds framelane-speech, which the speech tests start: `--test main` alone does not.
 	$(MAKE) --no-print-directory -j1 test-rust test-schema
 	$(MAKE) --no-print-directory simulation SEEDS=1000
@@ -105,6 +105,7 @@ long-tests:
 	FRAMELANE_CASES=all FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::edits:: --nocapture
 	FRAMELANE_CASES=500 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::sequences:: caches::audio_chunks:: gpu_traffic:: --nocapture
 	FRAMELANE_CASES=500 $(TEST) --test main -- speech::voices::rows
+	FRAMELANE_CASES=100 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) npm --prefix src/console test -- random reel
 	.ci/vulkan
 	.ci/setup portraits
 	$(TEST) --test main -- speech::portraits --ignored
