@@ -33,7 +33,13 @@ function withCaptions({ text, selected }: Context, clips: [string, Element][], f
   let edit = { text, selected };
   for (const [path, clip] of clips) {
     const { text, id } = named(edit.text, path);
-    edit = withOnTop(text, parentOf(path), { type: "text", ...fields(id), if: clip.if, unless: clip.unless });
+    edit = withOnTop(text, parentOf(path), {
+      type: "text",
+      ...fields(id),
+      time: { with: id },
+      if: clip.if,
+      unless: clip.unless,
+    });
   }
   return edit;
 }
@@ -56,8 +62,9 @@ export function transcribe(context: Context): Edit {
   ].find((clips) => clips.length > 0);
   if (!candidates) throw new Error("Add a clip with speech first. For existing captions, add an SRT or WebVTT file.");
   const clips = candidates.filter(([path]) => !captionsOf(composition, path).length);
-  if (!clips.length) throw new Error("That clip already has captions.");
-  const style = { max_words: 4, text_color: "#ffffff", word_animation: { style: "color" } };
+  if (!clips.length)
+    throw new Error("That clip already has captions. Double-click them in the preview to correct them.");
+  const style = { max_words: 4, text_wrap: "balance", text_color: "#ffffff", word_animation: { style: "color" } };
   return withCaptions(context, clips, (id) => ({ name: "Captions", transcript_source: id, ...style }));
 }
 
@@ -80,7 +87,8 @@ export function withCaptionsCopied(original: string, path: string, copy: string)
   const elements = elementsOf(composition);
   return captionsOf(composition, path).reduce((text, captions) => {
     const element = elements.get(captions);
-    const link = { id: undefined, [element?.follow ? "follow" : "transcript_source"]: elements.get(copy)?.id };
+    const clip = elements.get(copy)?.id;
+    const link = { id: undefined, time: { with: clip }, [element?.follow ? "follow" : "transcript_source"]: clip };
     const last = childPath(parentOf(path), childrenOf(parse(text), parentOf(path)).size);
     return inserted(text, last, inline({ ...element, ...link })).text;
   }, original);

@@ -1,7 +1,7 @@
 /** What a command of the editor gets, and the repairs that several of them share. */
 import type { ElementSpan, FrameLayout, Problem } from "../shared/api";
 import { chainOf, isSingle, named } from "./clips";
-import { elementsOf, parse, steps } from "./composition";
+import { childrenOf, elementsOf, parentOf, parse, steps } from "./composition";
 import type { Edit } from "./edits";
 import { nodeAt, withValue, without } from "./json";
 
@@ -38,6 +38,17 @@ export function spanOf(layout: FrameLayout | undefined, path: string, time = 0):
 /** To milliseconds, which the server maps to frames. */
 export function rounded(seconds: number): number {
   return Number(seconds.toFixed(3));
+}
+
+/** Moves the siblings of a clip that have a fixed time after its end, so that titles stay with their footage. */
+export function rippled(original: string, layout: FrameLayout, clip: ElementSpan, by: number): string {
+  const origin = spanOf(layout, parentOf(clip.path), clip.start)?.start ?? 0;
+  let text = original;
+  for (const [path, { time }] of childrenOf(parse(original), parentOf(clip.path))) {
+    if (path !== clip.path && typeof time === "number" && origin + time > clip.end - 0.5 / layout.frame_rate)
+      text = withValue(text, [...steps(path), "time"], Math.max(0, rounded(time + by)));
+  }
+  return text;
 }
 
 /** For combinations that only the server knows: throws its error if the edit makes the composition invalid. */

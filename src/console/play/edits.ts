@@ -5,6 +5,7 @@ import { type Node, findNodeAtLocation, parseTree } from "jsonc-parser";
 import { type Composition, type Element, type Values, parse, steps } from "./composition";
 import { difference, nodeAt, withFields } from "./json";
 import { quantity } from "./lengths";
+import { withTwinsRestyled } from "./twins";
 
 export interface Edit {
   text: string;
@@ -14,6 +15,8 @@ export interface Edit {
   note?: string;
   /** A time at which the change shows. */
   time?: number;
+  /** The path of a text that the user is about to type. */
+  typing?: string;
 }
 
 /** The path of the innermost element at an offset, or "". */
@@ -59,7 +62,8 @@ export function commit(view: EditorView, { text, selected }: Edit, history: "iso
 
 /** Sets fields of the element at `path`, and selects it. */
 export function set(view: EditorView, path: string, fields: Values): void {
-  commit(view, { text: withFields(view.state.sliceDoc(), steps(path), fields), selected: path });
+  const before = view.state.sliceDoc();
+  commit(view, { text: withTwinsRestyled(before, withFields(before, steps(path), fields), path), selected: path });
 }
 
 export function replaceAll(view: EditorView, insert: string): void {

@@ -3,6 +3,7 @@ import type { ElementSpan, FrameLayout } from "../shared/api";
 import { chainOf, chainsOf } from "./clips";
 import { type Composition, type Element, elementsOf, isContainer, isObject, isWithin, parentOf } from "./composition";
 import { type Grip, headroom, staysInPlace } from "./retime";
+import { captionStyleOf } from "./twins";
 
 export interface Bar {
   span: ElementSpan;
@@ -23,7 +24,7 @@ function enabledOf(container?: Composition | Element): Element[] {
     .flatMap((one) => [one, ...enabledOf(one)]);
 }
 
-/** The footage of a chain shares a row. */
+/** The footage of a chain shares a row, and so do its captions. */
 export function lanesOf(
   composition: Composition,
   expanded: Composition | undefined,
@@ -40,8 +41,9 @@ export function lanesOf(
     const candidates = copy.type === "scene" ? enabledOf(copy) : [copy];
     const footage = candidates.findLast(({ type, source_url }) => type !== "audio" && source_url);
     const bar = { span, element, footage };
-    const key =
-      (!isContainer(element) && chains.find((chain) => chain.length > 1 && chain.includes(span.path))) || span;
+    const chain = chains.find((chain) => chain.length > 1 && chain.includes(span.path) && !isContainer(element));
+    const style = isObject(element.time) && captionStyleOf(element);
+    const key = chain ?? (style ? parentOf(span.path) + style : span);
     const lane = lanes.get(key);
     if (lane) lane.push(bar);
     else lanes.set(key, [bar]);

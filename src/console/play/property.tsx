@@ -15,6 +15,7 @@ import { nodeAt, sourceAt } from "./json";
 import { wordsOf } from "./labels";
 import { MediaInput } from "./media";
 import { withField, withSeed } from "./seeds";
+import { withTwinsRestyled } from "./twins";
 import { Swatch } from "./variables";
 
 /** A longer value gets a row of its own. */
@@ -48,7 +49,8 @@ export function errorsAt({ errors }: Panel, location: JSONPath): Panel["errors"]
 
 /** Applies a change of the text as one undo step. */
 export function change({ view, selected }: Panel, edit: (text: string) => string): void {
-  commit(view, { text: edit(view.state.sliceDoc()), selected });
+  const before = view.state.sliceDoc();
+  commit(view, { text: withTwinsRestyled(before, edit(before), selected), selected });
 }
 
 /** The values that a field offers, with their labels. */
@@ -98,7 +100,8 @@ export function Property({ panel, location, label, field, value, onFocus }: Prop
     const before = typing?.before ?? view.state.sliceDoc();
     // An empty field means its default, if it has one.
     const isKept = typed !== "" || ((name === "text" || field.isRequired) && nodeAt(before, location));
-    const after = withField(before, location, isKept ? typedValue(field, typed) : undefined);
+    const changed = withField(before, location, isKept ? typedValue(field, typed) : undefined);
+    const after = withTwinsRestyled(before, changed, selected);
     commit(view, { text: after, selected }, typing?.hasUndoStep ? "join" : "isolate");
     setTyping({
       typed,

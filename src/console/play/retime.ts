@@ -3,15 +3,16 @@ import type { ElementSpan } from "../shared/api";
 import { duplicated } from "./arrange";
 import { withCaptionsCopied } from "./captions";
 import { type MotionRoles, type Role, itemsOf, roleOf } from "./catalogue";
-import { clipsOf, isSingle, named } from "./clips";
-import { type Context, layoutOf, rounded, spanOf, withoutBrokenTransitions } from "./commands";
-import { type Composition, type Element, type Values, childrenOf, elementsOf, isContainer } from "./composition";
+import { chainOf, clipsOf, isSingle, named } from "./clips";
+import { type Context, layoutOf, rippled, rounded, spanOf, withoutBrokenTransitions } from "./commands";
+import { type Composition, type Element, type Values, elementsOf, isContainer } from "./composition";
 import { isObject, labelOf, parentOf, parse, steps } from "./composition";
 import type { Gap } from "./cuts";
 import type { Edit } from "./edits";
 import { withFields, withValue, without } from "./json";
 import { wordsOf } from "./labels";
 import { referencesOf } from "./references";
+import { captionStyleOf } from "./twins";
 
 export type Grip = "body" | "start" | "end";
 
@@ -97,22 +98,26 @@ export async function retimed(context: Context, span: ElementSpan, grip: Grip, t
     ...(grip === "end" && endTrimmed(element, span, time)),
   };
   const edit: Edit = { text: withFields(context.text, steps(path), fields), selected: path };
-  if (grip === "end" && time > span.end && playsSource(element)) {
+  let growth = grip === "end" ? time - span.end : -by;
+  if (grip === "end" && growth > 0 && playsSource(element) && !element.hold && isLinear(element)) {
     const whole = withFields(context.text, steps(path), { duration: undefined, out_point: undefined });
     const limit = spanOf((await context.inspect(whole)).layout, path, span.start)?.end ?? Infinity;
-    if (time > limit && !element.hold && isLinear(element))
-      Object.assign(edit, { text: whole, note: "Its source ends there." });
+    if (time > limit) Object.assign(edit, { text: whole, note: "Its source ends there." });
+    growth = Math.min(growth, limit - span.end);
   }
+  if (!moves && staysInPlace(composition, path) && isSingle(element))
+    edit.text = rippled(edit.text, await layoutOf(context), span, growth);
+  if (grip === "body" && chainOf(composition, path).length > 1)
+    edit.text = rippled(edit.text, await layoutOf(context), { ...span, end: span.start }, by);
   return withoutBrokenTransitions(context, edit);
 }
 
 /** Moves up the clip after a gap, and everything that starts later. */
 export async function withoutGap(context: Context, { start, next }: Gap): Promise<Edit> {
-  let { text } = context;
-  for (const [path, { time }] of childrenOf(parse(text), "")) {
-    if (path === next.path || (typeof time === "number" && time >= rounded(next.start)))
-      text = withValue(text, [...steps(path), "time"], shifted(time, start - next.start));
-  }
+  const by = start - next.start;
+  const time = shifted(elementsOf(parse(context.text)).get(next.path)?.time, by);
+  const moved = withValue(context.text, [...steps(next.path), "time"], time);
+  const text = rippled(moved, await layoutOf(context), { ...next, end: next.start }, by);
   return withoutBrokenTransitions(context, { text, selected: next.path });
 }
 
@@ -136,7 +141,7 @@ export async function split(context: Context, roles: MotionRoles): Promise<Edit>
     ({ start, end }) => Math.min(time - start, end - time) > 0.9 / layout.frame_rate,
   );
   const span =
-    spans.find(({ path }) => path === context.selected) ??
+    spans.find(({ path }) => path === context.selected && !captionStyleOf(elements.get(path))) ??
     spans.findLast(({ path }) => clipsOf(composition, parentOf(path)).has(path));
   const element = span && elements.get(span.path);
   if (!span || !element) throw new Error("Move the playhead into the element that you want to split.");

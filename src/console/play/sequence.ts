@@ -2,7 +2,7 @@
 import { duplicated, inserted, reordered } from "./arrange";
 import { withCaptionsCopied } from "./captions";
 import { chainOf, chainedAfter, clipsOf, fillsCanvas, isSingle, rechained, timeAfter, unchained } from "./clips";
-import { type Context, layoutOf, rounded, spanOf, withRoom, withoutBrokenTransitions } from "./commands";
+import { type Context, layoutOf, rippled, rounded, spanOf, withRoom, withoutBrokenTransitions } from "./commands";
 import { type Element, childPath, childrenOf, elementsOf, indexOf, inline } from "./composition";
 import { isContainer, parentOf, parse, steps } from "./composition";
 import type { Edit } from "./edits";
@@ -82,9 +82,11 @@ export function move(text: string, path: string, index: number): Edit {
   return { ...edit, text: rechained(edit.text, chain, inListOrder(chain)) };
 }
 
-/** The clips after a deleted one move up. */
+/** What follows a deleted clip of a chain moves up. */
 export async function remove({ text: original, selected, inspect }: Context): Promise<Edit> {
-  const text = unchained(original, selected);
+  const layout = chainOf(parse(original), selected).length > 1 ? (await inspect(original)).layout : undefined;
+  const span = spanOf(layout, selected);
+  const text = unchained(layout && span ? rippled(original, layout, span, span.start - span.end) : original, selected);
   try {
     return removed(text, selected);
   } catch {
