@@ -7,8 +7,8 @@ const COMMON = `text source_url speech text.font_family text.font_size text.font
   shape fill color fit flex_direction gap justify_content align_items padding box.background_color
   scene.background_color audio.volume video.volume video.speed video.muted audio.loop audio.fade_in_duration
   audio.fade_out_duration motion effects x y width height time duration video.in_point video.out_point opacity
-  visible`.split(/\s+/);
-const COMMON_ON_CANVAS = "width height duration background_color output_format frame_rate".split(" ");
+  z_rotation border_radius visible`.split(/\s+/);
+const COMMON_ON_CANVAS = "width height duration background_color output_format frame_rate output_filename".split(" ");
 const COMMON_IN_GROUP = ["type", "duration", "reversed", "quality"];
 /** An object with no more fields shows them all. */
 const SMALL_GROUP = 6;

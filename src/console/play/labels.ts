@@ -13,3 +13,22 @@ export function wordsOf(name: string): string {
     .replace(ACRONYM, (_, acronym: string, plural: string) => acronym.toUpperCase() + plural);
   return words.charAt(0).toUpperCase() + words.slice(1) || name;
 }
+
+/** What people search for in place of these names. */
+const SYNONYMS = new Map([
+  ["chroma_key", "green screen greenscreen"],
+  ["cross_dissolve", "fade crossfade"],
+  ["dip_to_black", "fade to black"],
+  ["mosaic", "pixelate"],
+  ["border_radius", "rounded corners circle"],
+  ["z_rotation", "rotate angle"],
+  ["stroke_color", "outline"],
+  ["saturation", "black and white grayscale greyscale"],
+  ["opacity", "transparency"],
+  ["render_scale", "resolution"],
+]);
+
+/** Whether a search finds a field or a choice. */
+export function matches(search: string, name: string, label = wordsOf(name)): boolean {
+  return [name, label, SYNONYMS.get(name)].join("\n").toLowerCase().includes(search.trim().toLowerCase());
+}

@@ -7,7 +7,7 @@ import { type Values, asText, isObject } from "./composition";
 import { type Field, entryOf, fieldsIn, groupSchemaOf } from "./fields";
 import { IconButton } from "./icons";
 import { withItemMoved, withValue, without } from "./json";
-import { wordsOf } from "./labels";
+import { matches, wordsOf } from "./labels";
 import { type Panel, Property, type PropertyProps, change, errorsAt } from "./property";
 import { withSeed } from "./seeds";
 
@@ -32,7 +32,7 @@ export function Fields({ panel, location, fields, values, query }: FieldsProps):
   const isInUse = (name: string): boolean =>
     Object.hasOwn(values, name) || touched.includes(name) || errorsAt(panel, [...location, name]).length > 0;
   const shown = fields.filter(({ name, isCommon }) =>
-    query ? `${name} ${wordsOf(name).toLowerCase()}`.includes(query) : showsAll || isCommon || isInUse(name),
+    query ? matches(query, name) : showsAll || isCommon || isInUse(name),
   );
   return (
     <div class="fields">

@@ -1,13 +1,13 @@
 /** The pickers of examples, of voices, and of effects, motions and transitions. */
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { Dialog } from "../shared/components";
+import { Dialog, Empty } from "../shared/components";
 import { type MotionRoles, ROLES, type Role } from "./catalogue";
 import type { Command } from "./commands";
 import { type Composition, asText, elementsOf, labelOf, parentOf } from "./composition";
 import { type Cut, withTransition } from "./cuts";
 import { without } from "./json";
-import { wordsOf } from "./labels";
+import { matches, wordsOf } from "./labels";
 import { type OnProgress, sampleFile, sampleUrl } from "./upload";
 
 const FEW_CHOICES = 6;
@@ -34,26 +34,26 @@ interface PickerProps {
 
 export function Picker({ title, choices, onPick, onClose, children }: PickerProps): JSX.Element {
   const [search, setSearch] = useState("");
+  const found = choices.filter(({ name, title }) => matches(search, name, title));
   const filter = (
     <input
       type="search"
       aria-label="Filter"
       placeholder="Filter"
-      onInput={(event) => setSearch(event.currentTarget.value.toLowerCase())}
+      onInput={(event) => setSearch(event.currentTarget.value)}
     />
   );
   return (
     <Dialog title={title} actions={choices.length > FEW_CHOICES && filter} onClose={onClose}>
       {children}
       <div class="choices" data-kind={title}>
-        {choices
-          .filter((choice) => choice.title.toLowerCase().includes(search))
-          .map(({ name, title, image }) => (
-            <button key={name} onClick={() => onPick(name)}>
-              {image && <img src={image} alt="" loading="lazy" />}
-              {title}
-            </button>
-          ))}
+        {found.length === 0 && <Empty>Nothing matches.</Empty>}
+        {found.map(({ name, title, image }) => (
+          <button key={name} onClick={() => onPick(name)}>
+            {image && <img src={image} alt="" loading="lazy" />}
+            {title}
+          </button>
+        ))}
       </div>
     </Dialog>
   );

@@ -55,12 +55,7 @@ export function Properties({
           ))}
         </div>
       )}
-      <Fields
-        {...{ panel, fields }}
-        location={steps(selected)}
-        values={element ?? composition}
-        query={search.trim().toLowerCase()}
-      />
+      <Fields {...{ panel, fields }} location={steps(selected)} values={element ?? composition} query={search.trim()} />
       {fields.length === 0 && <Empty>The element's type is unknown.</Empty>}
     </>
   );
