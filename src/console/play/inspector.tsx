@@ -1,6 +1,6 @@
 /** The panel that lists and arranges the elements. */
 import type { JSX } from "preact";
-import { useLayoutEffect } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { type Element, childPath, indexOf, parentOf } from "./composition";
 import type { Editing } from "./editing";
 import { IconButton } from "./icons";
@@ -25,12 +25,25 @@ export function Inspector({ editing, elements, selected }: InspectorProps): JSX.
   const reorder = (path: string, index: number): void => editing.run(({ text }) => move(text, path, index));
   const canStep = (by: number): boolean => elements.has(childPath(parentOf(selected), indexOf(selected) + by));
   const step = (by: number): void => void (canStep(by) && reorder(selected, indexOf(selected) + by));
+  /** The copied element as JSON, as its path may change. */
+  const copied = useRef("");
+  function paste(): void {
+    const [selected] = [...elements].find(([, element]) => JSON.stringify(element) === copied.current) ?? [];
+    editing.show((context) => {
+      if (!selected) throw new Error("The copied element has changed or is gone. Copy it again.");
+      return duplicate({ ...context, selected });
+    });
+  }
   useLayoutEffect(() => {
     function onKeyDown(event: KeyboardEvent): void {
       const { key, altKey, ctrlKey, metaKey } = event;
-      if (!isSelected || !isShortcut(event)) return;
+      if (!isShortcut(event)) return;
+      const chord = (ctrlKey || metaKey) && key.toLowerCase();
+      if (chord === "v" && copied.current) paste();
+      if (!isSelected) return;
+      if (chord === "c") copied.current = JSON.stringify(elements.get(selected));
       if (key === "Delete" || key === "Backspace") editing.run(remove);
-      else if (key.toLowerCase() === "d" && (ctrlKey || metaKey)) editing.show(duplicate);
+      else if (chord === "d") editing.show(duplicate);
       else if (key === "ArrowUp" && altKey) step(-1);
       else if (key === "ArrowDown" && altKey) step(1);
       else if (key === "Escape") editing.select("");

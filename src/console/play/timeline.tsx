@@ -47,6 +47,8 @@ export function Timeline(props: TimelineProps): JSX.Element {
   const { duration, frame_rate } = layout;
   const scroller = useRef<HTMLDivElement>(null);
   const tracks = useRef<HTMLDivElement>(null);
+  /** The point of the tracks that stays under the pointer while the wheel zooms. */
+  const pivot = useRef<{ x: number; fraction: number; time: number }>();
   const [open, setOpen] = useState<Record<string, boolean>>({});
   const [zoom, setZoom] = useState(1);
   const [dragged, setDragged] = useState<Landing & { bar: Bar; isDone: boolean }>();
@@ -78,12 +80,16 @@ export function Timeline(props: TimelineProps): JSX.Element {
       Math.max(least, scroller.current.scrollTop),
     );
   }, [selected, lanes.length]);
-  // The playhead stays in view.
+  // The playhead stays in view, unless the wheel zooms.
   useLayoutEffect(() => {
     if (!scroller.current || !tracks.current) return;
     const visible = scroller.current.clientWidth - tracks.current.offsetLeft;
     const x = position(time) * tracks.current.clientWidth - scroller.current.scrollLeft;
-    if (x < 0 || x > visible) scroller.current.scrollLeft += x - visible / 2;
+    const { left, width } = tracks.current.getBoundingClientRect();
+    if (pivot.current?.time === time)
+      scroller.current.scrollLeft += left + pivot.current.fraction * width - pivot.current.x;
+    else if (x < 0 || x > visible) scroller.current.scrollLeft += x - visible / 2;
+    pivot.current = undefined;
   }, [zoom, time]);
   useLayoutEffect(() => {
     function onKeyDown(event: KeyboardEvent): void {
@@ -96,6 +102,8 @@ export function Timeline(props: TimelineProps): JSX.Element {
   function onWheel(event: WheelEvent): void {
     if (!event.ctrlKey && !event.metaKey) return;
     event.preventDefault();
+    const { left = 0, width = 1 } = tracks.current?.getBoundingClientRect() ?? {};
+    pivot.current = { x: event.clientX, fraction: (event.clientX - left) / width, time };
     zoomBy(Math.exp(-event.deltaY / 200));
   }
   function press(event: PointerEvent, bar: Bar, grip: Grip): void {
@@ -131,7 +139,7 @@ export function Timeline(props: TimelineProps): JSX.Element {
           <Icon name={iconOf(element.type)} />
         )}
         <button aria-current={path === selected && !others.length} onClick={() => editing.select(path)}>
-          {others.length ? "Clips" : labelOf(element)}
+          {others.length && element.type !== "text" ? "Clips" : labelOf(element)}
         </button>
       </div>
     );
@@ -199,7 +207,13 @@ export function Timeline(props: TimelineProps): JSX.Element {
         <IconButton icon="minus" label="Zoom out" isDisabled={zoom === 1} onClick={() => zoomBy(0.5)} />
         <IconButton icon="plus" label="Zoom in" isDisabled={zoom === MAX_ZOOM} onClick={() => zoomBy(2)} />
       </div>
-      <div class="lanes" ref={scroller} style={{ "--zoom": zoom }} onWheel={onWheel}>
+      <div
+        class="lanes"
+        ref={scroller}
+        style={{ "--zoom": zoom }}
+        onWheel={onWheel}
+        onClick={({ target, currentTarget }) => target === currentTarget && editing.select("")}
+      >
         <div class="names" style={rows}>
           <span />
           {lanes.map(nameOf)}
