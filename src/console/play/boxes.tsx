@@ -15,7 +15,6 @@ import { type Draggable, draggablesOf, reorder } from "./flow";
 import { type Vector, cornersOf, pointAt } from "./geometry";
 import { type Handle, type Outcome, type Snapping, handlesOf, move, resize } from "./gestures";
 import { type Placement, placementsOf } from "./placement";
-import { TextEditor, type TextVariables } from "./typing";
 
 /** In CSS pixels. */
 const SNAP_DISTANCE = 6;
@@ -27,15 +26,14 @@ interface BoxesProps {
   selected: string;
   /** Whether the layout is that of the editor's text. */
   isCurrent: boolean;
-  variables: TextVariables;
+  onEdit: (path: string) => void;
 }
 
-export function Boxes({ view, composition, layout, selected, isCurrent, variables }: BoxesProps): JSX.Element {
+export function Boxes({ view, composition, layout, selected, isCurrent, onEdit }: BoxesProps): JSX.Element {
   const svg = useRef<SVGSVGElement>(null);
   const [dragged, setDragged] = useState<Outcome & { placement: Placement; isDone: boolean }>();
   /** The index of the last pressed box, which tells the copies of a repeated element apart. */
   const [pressed, setPressed] = useState(0);
-  const [edited, setEdited] = useState<Placement>();
   const placements = useMemo(() => placementsOf(composition, layout), [composition, layout]);
   const draggables = useMemo(() => draggablesOf(placements), [placements]);
   const chosen = [placements[pressed], ...placements].find((placement) => placement?.box.path === selected);
@@ -91,7 +89,7 @@ export function Boxes({ view, composition, layout, selected, isCurrent, variable
               data-selected={path === selected && !shown}
               data-draggable={target !== undefined}
               onPointerDown={press}
-              onDblClick={() => typeof placement.element.text === "string" && setEdited(placement)}
+              onDblClick={() => onEdit(path)}
             >
               <title>{`${labelOf(placement.element)} ${target ? "" : obstacle}`}</title>
             </polygon>
@@ -114,7 +112,6 @@ export function Boxes({ view, composition, layout, selected, isCurrent, variable
           ))}
         </div>
       )}
-      {edited && <TextEditor view={view} placement={edited} variables={variables} onEnd={() => setEdited(undefined)} />}
     </>
   );
 }

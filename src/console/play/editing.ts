@@ -16,6 +16,9 @@ export interface Editing {
   show: (command: Command) => void;
   /** Selects an element, and moves the playhead into it. */
   select: (path: string) => void;
+  /** The path of the text that is being edited in the preview. */
+  typing?: string;
+  setTyping: (path?: string) => void;
   isBusy: boolean;
   /** The last command's note or error, until the text changes. */
   note?: string;
@@ -32,6 +35,7 @@ export function useEditing(view: EditorView, state: State, onSeek: (time: number
   const latest = useRef(state);
   latest.current = state;
   const queue = useRef<Promise<unknown>>(Promise.resolve());
+  const [typing, setTyping] = useState<string>();
   const [pending, setPending] = useState(0);
   const [outcome, setOutcome] = useState<{ text: string; note?: string; error?: ApiError }>();
   /** The element to bring into the preview once its time is known, unless the playhead has left `time`. */
@@ -62,6 +66,7 @@ export function useEditing(view: EditorView, state: State, onSeek: (time: number
     const { selected } = contextOf(before);
     commit(view, edit.selected === context.selected ? { ...edit, selected } : edit);
     setOutcome(edit);
+    if (edit.typing) setTyping(edit.typing);
     if (edit.time === undefined) return edit.selected;
     onSeek(edit.time);
     return undefined;
@@ -77,6 +82,8 @@ export function useEditing(view: EditorView, state: State, onSeek: (time: number
   const apply = (command: Command): Promise<void> => enqueue(command).then(seek);
   return {
     ...(outcome?.text === text && { note: outcome.note, error: outcome.error }),
+    typing,
+    setTyping,
     isBusy: pending > 0,
     run: (command) => void enqueue(command).catch(report),
     apply,

@@ -31,7 +31,7 @@ import type { Proof } from "./ranking";
 import { Recent } from "./recent";
 import { Result } from "./result";
 import { type BatchInput, type Rows, isCsv, withMedia } from "./rows";
-import { type Capabilities, Toolbar, showTransitions } from "./toolbar";
+import { type Capabilities, Toolbar, editWords, showTransitions } from "./toolbar";
 import { sampleFile, upload } from "./upload";
 import { rowValues, sharedValues, valuesOf, without } from "./values";
 import { withFontOptions } from "./variables";
@@ -272,7 +272,7 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
           </button>
           <IconButton icon="braces" label="JSON" caption="JSON" isPressed={showsJson} onClick={toggleJson} />
         </div>
-        <h1 class="grow muted clipped">
+        <h1 class="grow muted clipped" data-saved={!!project}>
           {project ? `${project.name ?? project.id}, version ${project.version}` : "Playground"}
         </h1>
         <IconButton
@@ -332,6 +332,7 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
           roles={capabilities.motion_roles}
           onSeek={setTime}
           onCut={(cut) => showTransitions(tools, cut)}
+          onEdit={(path) => editWords(tools, composition ?? {}, path)}
         >
           <Alert error={editing.error ?? action.error ?? preview.error} />
           {row && (

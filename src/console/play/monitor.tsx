@@ -13,7 +13,7 @@ import type { Editing } from "./editing";
 import { IconButton } from "./icons";
 import type { Preview } from "./preview";
 import { Timeline } from "./timeline";
-import type { TextVariables } from "./typing";
+import { TextEditor, type TextVariables } from "./typing";
 
 /** The work that previews leave to a render, by warning. */
 const PENDING = { speech_pending: "voice", transcript_pending: "captions", faces_pending: "face tracking" };
@@ -29,12 +29,14 @@ interface MonitorProps {
   time: number;
   onSeek: (time: number) => void;
   onCut: (cut: Cut) => void;
+  /** A double click on an element. */
+  onEdit: (path: string) => void;
   /** Notices, above the preview. */
   children: ComponentChildren;
 }
 
 export function Monitor(props: MonitorProps): JSX.Element {
-  const { view, preview, text, editing, variables, roles, selected, time, onSeek, onCut, children } = props;
+  const { view, preview, text, editing, variables, roles, selected, time, onSeek, onCut, onEdit, children } = props;
   const { frame, expanded, diagnostics } = preview;
   /** The playhead while playing. */
   const [played, setPlayed] = useState<number>();
@@ -110,7 +112,16 @@ export function Monitor(props: MonitorProps): JSX.Element {
               }}
             />
           ) : (
-            drawn && <Boxes {...drawn} view={view} variables={variables} />
+            drawn && <Boxes {...drawn} view={view} onEdit={onEdit} />
+          )}
+          {editing.typing && (
+            <TextEditor
+              key={editing.typing}
+              {...{ view, variables }}
+              path={editing.typing}
+              layout={drawn?.isCurrent ? layout : undefined}
+              onEnd={() => editing.setTyping()}
+            />
           )}
           {layout?.elements.length === 0 && (
             <p class="hint">Drop your clips, photos and music here, or use Add file.</p>

@@ -19,9 +19,17 @@ const LABEL = {
   y_padding: "1vmin",
 };
 
+const SHAPE = { type: "shape", fill: "#4f46e5", width: "20vmin", height: "20vmin" };
+export const SHAPES: Element[] = [
+  { ...SHAPE, name: "Rectangle", shape: "rectangle" },
+  { ...SHAPE, name: "Circle", shape: "ellipse" },
+  { ...SHAPE, name: "Line", shape: "rectangle", width: "40vmin", height: "1vmin" },
+  { ...SHAPE, name: "Arrow", path: "M0 35H60V0L100 50L60 100V65H0Z", height: "12vmin" },
+  { ...SHAPE, name: "Star", path: "M50 0L62 38H100L69 62L81 100L50 76L19 100L31 62L0 38H38Z" },
+];
+
 export const PRESETS = {
   text: TEXT,
-  shape: { type: "shape", shape: "rectangle", fill: "#4f46e5", width: "20vmin", height: "20vmin" },
   image: { type: "image", fit: "cover", width: "30vmin", height: "20vmin" },
   box: {
     type: "box",
@@ -63,6 +71,7 @@ export async function withPreset(context: Context, preset: Element): Promise<Edi
   while (layout && selected && (spanOf(layout, selected)?.start ?? Infinity) >= layout.duration)
     selected = parentOf(selected);
   const edit = added(text, selected, preset);
+  if (preset.type === "text") edit.typing = edit.selected;
   if (!layout || parentOf(edit.selected) || !clipsOf(parse(text), "").size) return edit;
   const time = rounded(Math.max(0, Math.min(context.time, layout.duration - 1)));
   const duration = time + SECONDS < layout.duration ? SECONDS : "end";

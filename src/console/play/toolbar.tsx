@@ -2,19 +2,22 @@
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
 import { request } from "../shared/api";
+import { inserted } from "./arrange";
 import { transcribe, withVoice } from "./captions";
 import { type MotionRoles, targetOf, withEffect, withMotion } from "./catalogue";
 import { FOOTAGE } from "./clips";
 import { type Command, layoutOf } from "./commands";
-import { type Element, childPath, childrenOf, elementsOf, inline, isContainer, isWithin, parse } from "./composition";
-import { inserted } from "./arrange";
+import { type Composition, type Element, childPath, childrenOf, elementsOf, inline } from "./composition";
+import { isContainer, isWithin, labelOf, parse } from "./composition";
 import { type Cut, cutsOf } from "./cuts";
 import { type Editing, onlyFor } from "./editing";
+import { isExpression } from "./fields";
 import { IconButton } from "./icons";
 import { wordsOf } from "./labels";
 import { type Family, MotionPicker, Picker, TransitionPicker, catalogue } from "./pickers";
-import { PRESETS, withPreset } from "./presets";
+import { PRESETS, SHAPES, withPreset } from "./presets";
 import { withClip } from "./sequence";
+import { Transcript, transcribedBy } from "./transcript";
 import { sampleUrl } from "./upload";
 
 export type Capabilities = Record<Family, { supported: string[] }> &
@@ -70,6 +73,21 @@ export function showTransitions({ editing, capabilities, setDialog }: Tools, cli
   });
 }
 
+/** Opens the editor of a text, or of what captions say. */
+export function editWords({ editing, setDialog }: Tools, composition: Composition, path: string): void {
+  const elements = elementsOf(composition);
+  const element = elements.get(path);
+  const clip = transcribedBy(composition, element);
+  function apply(command: Command): void {
+    setDialog();
+    editing.run(command);
+  }
+  if (typeof element?.text === "string") editing.setTyping(path);
+  else if (clip?.speech) editing.select([...elements].find(([, one]) => one === clip)?.[0] ?? path);
+  else if (element && clip && !isExpression(composition, clip.source_url))
+    setDialog(<Transcript clip={clip} captions={element} onApply={apply} onClose={() => setDialog()} />);
+}
+
 export function Toolbar({ onFiles, ...tools }: Tools & { onFiles: (files: File[]) => void }): JSX.Element {
   const { editing, capabilities, setDialog } = tools;
   const fileInput = useRef<HTMLInputElement>(null);
@@ -88,6 +106,12 @@ export function Toolbar({ onFiles, ...tools }: Tools & { onFiles: (files: File[]
       setDialog(<Picker title="Voices" choices={choices} onPick={pick} onClose={close} />);
       return { text, selected };
     });
+  }
+  function showShapes(): void {
+    const choices = SHAPES.map(labelOf).map((name) => ({ name, title: name }));
+    const pick = (name: string): void =>
+      SHAPES.filter((shape) => shape.name === name).forEach((shape) => apply(add(shape)));
+    setDialog(<Picker title="Shape" choices={choices} onPick={pick} onClose={close} />);
   }
   function showEffects(): void {
     const choices = catalogue("effects", capabilities.effects.supported);
@@ -134,7 +158,8 @@ export function Toolbar({ onFiles, ...tools }: Tools & { onFiles: (files: File[]
       <IconButton icon="effect" label="Effect" caption="Effect" onClick={showEffects} />
       <IconButton icon="transition" label="Transition" caption="Transition" onClick={() => showTransitions(tools)} />
       <hr />
-      {(["shape", "image", "box", "scene"] as const).map(preset)}
+      <IconButton icon="shape" label="Add shape" caption="Shape" onClick={showShapes} />
+      {(["image", "box", "scene"] as const).map(preset)}
     </div>
   );
 }

@@ -1,11 +1,11 @@
 /** Edits a text where it is in the preview. A text that is only a variable changes that variable's value. */
 import type { EditorView } from "@codemirror/view";
 import type { JSX } from "preact";
-import { useLayoutEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { FrameLayout } from "../shared/api";
 import { percent } from "../shared/format";
 import { type Values, type Variable, asText, compositionOf, elementsOf } from "./composition";
 import { set } from "./edits";
-import type { Placement } from "./placement";
 
 export interface TextVariables {
   /** Those that the form can change. */
@@ -16,19 +16,17 @@ export interface TextVariables {
 
 interface TextEditorProps {
   view: EditorView;
-  placement: Placement;
+  path: string;
+  /** Absent until the text has been drawn. */
+  layout?: FrameLayout;
   variables: TextVariables;
   onEnd: () => void;
 }
 
-export function TextEditor({
-  view,
-  placement: { box, outline, layout },
-  variables,
-  onEnd,
-}: TextEditorProps): JSX.Element {
+export function TextEditor({ view, path, layout, variables, onEnd }: TextEditorProps): JSX.Element {
   const input = useRef<HTMLTextAreaElement>(null);
-  const written = elementsOf(compositionOf(view.state.sliceDoc())).get(box.path)?.text;
+  const current = (): unknown => elementsOf(compositionOf(view.state.sliceDoc())).get(path)?.text;
+  const [written] = useState(current);
   const name = /^\{\{\s*(\w+)\s*\}\}$/.exec(asText(written))?.[1] ?? "";
   const variable = variables.declared[name];
   const isVariable = variable?.type === "text";
@@ -39,9 +37,9 @@ export function TextEditor({
   }, []);
   function finish({ currentTarget: { value } }: JSX.TargetedEvent<HTMLTextAreaElement>): void {
     onEnd();
-    if (value === original || typeof written !== "string") return;
+    if (value === original || current() !== written) return;
     if (isVariable) variables.onEnter(name, value || null);
-    else set(view, box.path, { text: value });
+    else set(view, path, { text: value });
   }
   function onKeyDown(event: JSX.TargetedKeyboardEvent<HTMLTextAreaElement>): void {
     if (event.isComposing || event.shiftKey || !["Enter", "Escape"].includes(event.key)) return;
@@ -49,7 +47,9 @@ export function TextEditor({
     if (event.key === "Escape") event.currentTarget.value = original;
     event.currentTarget.blur();
   }
-  const top = percent(Math.max(0.1, Math.min(0.9, outline.centre[1] / layout.height)));
+  const [, upper, , , , lower] = layout?.boxes.find((box) => box.path === path)?.corners ?? [];
+  const middle = layout && lower ? ((upper ?? 0) + lower) / 2 / layout.height : 0.5;
+  const top = percent(Math.max(0.1, Math.min(0.9, middle)));
   return (
     <div class="typing">
       <textarea

@@ -84,7 +84,9 @@ test("clips touch after a split, a trim, a move and a change of speed, and a gap
   await expectClips(page).toBe("blue 0-1, red 1.5-3");
   await expect(page.getByText("Removed a transition")).toBeVisible();
   await button(page, "Close gap").click();
-  await button(page, "Duplicate").click();
+  await expectClips(page).toBe("blue 0-1, red 1-2.5");
+  await page.keyboard.press("Control+c");
+  await page.keyboard.press("Control+v");
   await expectClips(page).toBe("blue 0-1, red 1-2.5, red 2.5-4");
   await button(page, "Overlay").click();
   await expectClips(page).toBe("blue 0-1, red 1-2.5, red 1-2.5");
@@ -113,4 +115,54 @@ test("a double click edits a variable's value, and handles lie outside a small t
     );
   });
   expect(covering).toEqual(["polygon", "polygon"]);
+});
+
+test("titles stay with their footage, and a split clip's captions are styled and corrected as one", async ({
+  page,
+  browserCopy,
+}) => {
+  await page.route("**/v1/tasks/**", (route) => route.fulfill({ json: { status: "completed", text: "Hello Anna." } }));
+  // In place of a model, the preview shows a text where the captions will be.
+  await page.route("**/v1/preview", (route) =>
+    route.continue({
+      postData: route
+        .request()
+        .postData()
+        .replace(/"transcript_source":("[\w-]+").*?"color"}/g, '"text":"Hi","duration":{"of":$1}'),
+    }),
+  );
+  await page.goto("/play");
+  await replace(page, { ...CANVAS, elements: title({ time: 1.5, duration: 0.5, y: "10%", font_size: 4 }).elements });
+  await page.locator("[type=file]").setInputFiles(browserCopy(clip("red")));
+  await expectClips(page).toBe("red 0-2");
+  await button(page, "Add captions").click();
+  await seek(page, 1);
+  await bar(page, "red").click();
+  await button(page, "Split").click();
+  await expectClips(page).toBe("red 0-1, red 1-2");
+  await dragSeconds(page, bar(page, "red").first().locator(".end"), -0.5);
+  await expectDraft(page).toHaveProperty("elements.0.time", 1);
+  await bar(page, "Captions").last().click();
+  await page.getByLabel("Font size", { exact: true }).fill("9");
+  await page.locator("svg[data-current=true] polygon[data-selected=true]").dblclick();
+  await expect(page.getByLabel("Transcript", { exact: true })).toHaveValue("Hello Anna.");
+  await page.getByLabel("Transcript", { exact: true }).fill("Hello Ana.");
+  await button(page, "Apply").click();
+  const captions = { font_size: 9, script: "Hello Ana." };
+  await expectDraft(page).toMatchObject({ elements: [{ font_size: 4 }, {}, {}, captions, captions] });
+});
+
+test.describe(() => {
+  test.use({ hasTouch: true, viewport: { width: 390, height: 800 } });
+  test("a finger drags a text", async ({ page, context }) => {
+    await page.goto(`/play#${encodeURIComponent(JSON.stringify(title({ font_size: 40 })))}`);
+    await expect(bar(page, "Title")).toBeVisible();
+    const { x, y } = await page.locator("polygon").boundingBox();
+    const session = await context.newCDPSession(page);
+    const touch = (type, ...touchPoints) => session.send("Input.dispatchTouchEvent", { type, touchPoints });
+    for (const step of [0, 1, 2, 3])
+      await touch(step ? "touchMove" : "touchStart", { x: x + 20, y: y + 20 + 15 * step });
+    await touch("touchEnd");
+    await expectDraft(page).toHaveProperty("elements.0.y", expect.stringMatching(/^7\d/));
+  });
 });

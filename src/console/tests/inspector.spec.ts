@@ -9,6 +9,7 @@ import {
   expectDraft,
   expectDraftText,
   replace,
+  settled,
   showTab,
   test,
   title,
@@ -159,8 +160,11 @@ test("elements are added, duplicated, reordered and deleted by mouse and keyboar
   await expectDraftText(page).toBe(original);
 
   await replace(page, { width: 320, height: 180 });
-  for (const type of ["shape", "scene", "scene", "box", "text", "image"])
+  await choose(page, "Add shape", "Arrow");
+  for (const type of ["scene", "scene", "box", "text", "image"]) {
+    await settled(page);
     await button(page, `Add ${type}`).press("Enter");
+  }
   // The playhead has moved to the second scene.
   await expect(box(page, "elements[2].elements[0].elements[2]")).toHaveAttribute("data-selected", "true");
   await expect(field(page, "Source")).toHaveText("photo-1.jpg");

@@ -56,7 +56,13 @@ function actionsOf(page, random, browserCopy) {
   const actions = {
     clip: () => addFile(FILES.slice(0, 4)),
     file: () => addFile(FILES),
-    add: () => press(`Add ${pick(["text", "shape", "image", "box", "scene"])}`),
+    add: () => press(`Add ${pick(["image", "box", "scene"])}`),
+    shape: () => fromCatalogue("Add shape"),
+    async text() {
+      await press("Add text");
+      await page.getByLabel("Edit text").fill(pick(['Say "hi"', "Grüße\\", "Two\nlines"]));
+      await page.keyboard.press("Enter");
+    },
     captions: () => press("Add captions"),
     duplicate: () => press("Duplicate"),
     delete: () => press("Delete"),

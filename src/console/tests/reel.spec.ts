@@ -71,7 +71,9 @@ for (const width of [1440, 390]) {
 
     await seek(page, 0);
     await button("Add text").click();
-    await dragSeconds(page, bar("Your text").locator(".end"), 0.97);
+    await expect(page.getByLabel("Edit text")).toBeFocused();
+    await page.keyboard.type("Hills\n");
+    await dragSeconds(page, bar("Hills").locator(".end"), 0.97);
     const title = page.locator("svg[data-current=true] polygon[data-selected=true]");
     await title.dblclick();
     await page.keyboard.insertText("A weekend in the hills, with a title that needs two lines");
