@@ -89,6 +89,11 @@ export function parentOf(path: string): string {
   return path.slice(0, Math.max(0, path.lastIndexOf(".")));
 }
 
+/** The paths of the boxes and scenes around an element, the outermost first. */
+export function scenesAbove(path: string): string[] {
+  return [...path.matchAll(/\./g)].map(({ index }) => path.slice(0, index));
+}
+
 export function childPath(parent: string, index: number): string {
   return `${parent && `${parent}.`}elements[${index}]`;
 }

@@ -13,10 +13,6 @@ export interface Bar {
   footage?: Element;
 }
 
-export function scenesAbove(path: string): string[] {
-  return [...path.matchAll(/\./g)].map(({ index }) => path.slice(0, index));
-}
-
 /** The elements that have a span, in the layout's order. */
 function enabledOf(container?: Composition | Element): Element[] {
   return (container?.elements ?? [])

@@ -4,7 +4,7 @@ import { withCaptionsCopied } from "./captions";
 import { chainOf, chainedAfter, clipsOf, fillsCanvas, isSingle, rechained, timeAfter, unchained } from "./clips";
 import { type Context, layoutOf, rippled, rounded, spanOf, withRoom, withoutBrokenTransitions } from "./commands";
 import { type Element, childPath, childrenOf, elementsOf, indexOf, inline } from "./composition";
-import { isContainer, parentOf, parse, steps } from "./composition";
+import { isContainer, parentOf, parse, scenesAbove, steps } from "./composition";
 import type { Edit } from "./edits";
 import { withFields, without } from "./json";
 import { topLevel } from "./presets";
@@ -82,8 +82,7 @@ export function move(text: string, path: string, index: number): Edit {
   return { ...edit, text: rechained(edit.text, chain, inListOrder(chain)) };
 }
 
-/** What follows a deleted clip of a chain moves up. */
-export async function remove({ text: original, selected, inspect }: Context): Promise<Edit> {
+async function withoutElement({ text: original, selected, inspect }: Context): Promise<Edit> {
   const layout = chainOf(parse(original), selected).length > 1 ? (await inspect(original)).layout : undefined;
   const span = spanOf(layout, selected);
   const text = unchained(layout && span ? rippled(original, layout, span, span.start - span.end) : original, selected);
@@ -93,6 +92,20 @@ export async function remove({ text: original, selected, inspect }: Context): Pr
     // Times that refer to it need the layout.
     return removed(text, selected, (await inspect(original)).layout);
   }
+}
+
+/** What follows a deleted clip of a chain moves up. A scene that took its length from it keeps that, or goes if it is empty. */
+export async function remove(context: Context): Promise<Edit> {
+  const edit = await withoutElement(context);
+  const elements = elementsOf(parse(edit.text));
+  const scene = scenesAbove(context.selected).findLast((path) => elements.get(path)?.type === "scene");
+  if (!scene || elements.get(scene)?.duration) return edit;
+  if (!elements.get(scene)?.elements?.length) return remove({ ...context, selected: scene });
+  if ((await context.inspect(edit.text)).layout) return edit;
+  const span = spanOf((await context.inspect(context.text)).layout, scene);
+  return span
+    ? { ...edit, text: withFields(edit.text, steps(scene), { duration: rounded(span.end - span.start) }) }
+    : edit;
 }
 
 /** Makes the selected clip a picture in picture over its neighbour. */

@@ -32,20 +32,20 @@ test("an added clip is selected and shows, whatever the composition has", async 
   const design = { type: "box", width: "100%", height: "100%", background_color: "blue" };
   const scenes = { type: "scene", repeat: { over: "[1, 2, 3]", as: "n" }, duration: 1, background_color: "blue" };
   await page.goto("/play");
-  for (const [fields, expected] of [
+  for (const [fields, expected, restored] of [
     [{}, "red 0-2"],
-    [{ duration: 5, elements: [design] }, "red 5-7"],
+    [{ duration: 5, elements: [design] }, "red 5-7", 5],
     [{ variables: {}, duration: 3, elements: [scenes] }, "red 3-5"],
-    [{ variables: {}, duration: "{{ 2 + 2 }}", elements: [design] }, "red 4-6"],
+    [{ variables: {}, duration: "{{ 2 + 2 }}", elements: [design] }, "red 4-6", "{{ 2 + 2 }}"],
   ]) {
     await replace(page, { ...CANVAS, ...fields });
     await page.locator("[type=file]").setInputFiles(red);
     await expectClips(page).toBe(expected);
     await corner(page).toBe("1001");
     await expect(page.locator(".bar[data-type=video]")).toHaveAttribute("data-selected", "true");
+    await button(page, "Delete").click();
+    await expectDraft(page).toEqual({ ...CANVAS, elements: [], ...fields, duration: restored });
   }
-  await button(page, "Delete").click();
-  await expectDraft(page).toHaveProperty("duration", "{{ 2 + 2 }}");
 });
 
 test("clips touch after a split, a trim, a move and a change of speed, and a gap closes", async ({
