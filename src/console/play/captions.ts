@@ -9,8 +9,11 @@ import { withFields } from "./json";
 import { topLevel } from "./presets";
 import { captionsOf, idsOf } from "./references";
 
+/** Above a picture-in-picture that is added later. */
+const CAPTIONS_LEVEL = 5;
 /** Like the default style of a transcript. */
 const FILE_STYLE = {
+  z_index: CAPTIONS_LEVEL,
   y: "82%",
   width: "80%",
   font_size: "6vmin",
@@ -36,6 +39,7 @@ function withCaptions({ text, selected }: Context, clips: [string, Element][], f
     edit = withOnTop(text, parentOf(path), {
       type: "text",
       ...fields(id),
+      z_index: CAPTIONS_LEVEL,
       time: { with: id },
       if: clip.if,
       unless: clip.unless,

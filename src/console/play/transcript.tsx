@@ -1,6 +1,6 @@
 /** Corrects the words of captions from speech, by making the edited transcript their `script`. */
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { type Render, isActive, request } from "../shared/api";
 import { Alert, Dialog } from "../shared/components";
 import { useAction } from "../shared/hooks";
@@ -32,7 +32,7 @@ interface TranscriptProps {
 export function Transcript({ clip, captions, onApply, onClose }: TranscriptProps): JSX.Element {
   const [script, setScript] = useState(asText(captions.script));
   const action = useAction();
-  useEffect(() => action.run(async () => script || setScript(await transcriptOf(clip, captions))), []);
+  useLayoutEffect(() => action.run(async () => script || setScript(await transcriptOf(clip, captions))), []);
   const correct: Command = ({ text, selected }) => {
     const composition = parse(text);
     const parts = [...elementsOf(composition)].filter(

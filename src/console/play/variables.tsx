@@ -7,7 +7,7 @@ import { MediaInput } from "./media";
 import { TableImport } from "./table";
 
 /** A text with a longer example or default gets a row of its own. */
-const LONG_TEXT = 40;
+const LONG_TEXT = 12;
 /** An imported list may have thousands of items. */
 const ITEMS_PER_PAGE = 50;
 
