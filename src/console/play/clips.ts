@@ -2,18 +2,23 @@
  * Clips are the footage and scenes that fill the canvas. In a chain, each starts `after` the previous one, so that they
  * touch whatever changes their lengths.
  */
-import { type Composition, type Element, asText, childrenOf, elementsOf, isObject } from "./composition";
+import { type Composition, type Element, asText, childrenOf, containerAt, elementsOf, isObject } from "./composition";
 import { parentOf, parse, steps, unusedName } from "./composition";
 import { withFields, withValue } from "./json";
-import { quantity } from "./lengths";
+import { toPixels } from "./lengths";
 import { idsOf, transitionsOf } from "./references";
 
 export const FOOTAGE = ["video", "image", "media"];
 
-export function fillsCanvas({ type, width, height }: Element): boolean {
-  const isFull = (side: unknown): boolean => quantity(side)?.unit === "%" && Number(quantity(side)?.amount) >= 100;
-  const fallback = [...FOOTAGE, "scene", "shape"].includes(type) ? "100%" : "auto";
-  return isFull(width ?? fallback) && isFull(height ?? fallback);
+export function fillsCanvas(composition: Composition, element: Element): boolean {
+  const canvas = {
+    width: Number(composition.width ?? 1280) || 1920,
+    height: Number(composition.height ?? 720) || 1920,
+  };
+  const fallback = [...FOOTAGE, "scene", "shape"].includes(element.type) ? "100%" : "auto";
+  const isFull = (side: "width" | "height"): boolean =>
+    Math.round(toPixels(element[side] ?? fallback, canvas[side], canvas) ?? 0) >= canvas[side];
+  return isFull("width") && isFull("height");
 }
 
 /** Whether a template always yields exactly one of it, so that others can refer to it. */
@@ -28,12 +33,12 @@ export function isNarration(element: Element): boolean {
 }
 
 export function clipsOf(composition: Composition, parent: string): Map<string, Element> {
-  if (elementsOf(composition).get(parent)?.type === "box") return new Map();
+  if (containerAt(composition, parent)?.type === "box") return new Map();
   const children = [...childrenOf(composition, parent)];
   const masks = children.flatMap(([, { mask }]) => mask ?? []);
   function isClip(element: Element): boolean {
     if (element.visible === false || element.duration === "end" || masks.includes(asText(element.id))) return false;
-    return [...FOOTAGE, "scene"].includes(element.type) && fillsCanvas(element) && !isNarration(element);
+    return [...FOOTAGE, "scene"].includes(element.type) && fillsCanvas(composition, element) && !isNarration(element);
   }
   return new Map(children.filter(([, element]) => isClip(element)));
 }
@@ -77,12 +82,21 @@ function durationUntil(time: unknown): unknown {
 
 /** Makes the chain `before` into `after`. It keeps its start, its transitions, and a `duration` that ends with it. */
 export function rechained(original: string, before: string[], after: string[]): string {
-  let text = [...before, ...after].reduce((text, path) => named(text, path).text, original);
+  const [head = ""] = before;
+  const siblings = childrenOf(parse(original), parentOf(head));
+  const scenes = [...siblings]
+    .filter(([, { type, visible }]) => type === "scene" && visible !== false)
+    .map(([path]) => path);
+  // A scene without a time starts after the previous one.
+  const leader = scenes.slice(0, Math.max(0, scenes.indexOf(head))).findLast((path) => !before.includes(path));
+  const follows = after.length && after[0] !== head && isSingle(siblings.get(leader ?? "")) ? leader : undefined;
+  let text = [...before, ...after, ...(follows ? [follows] : [])]
+    .filter((path) => !siblings.get(path)?.id)
+    .reduce((text, path) => named(text, path).text, original);
   const composition = parse(text);
   const elements = elementsOf(composition);
   const idOf = (path = ""): string | undefined => elements.get(path)?.id ?? undefined;
-  const [head = ""] = before;
-  const start = elements.get(head)?.time ?? 0;
+  const start = elements.get(head)?.time ?? (follows ? { after: idOf(follows) } : 0);
   for (const [index, path] of after.entries()) {
     const previous = after[index - 1];
     if (before.includes(path) && before[before.indexOf(path) - 1] === previous) continue;

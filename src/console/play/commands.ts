@@ -1,7 +1,7 @@
 /** What a command of the editor gets, and the repairs that several of them share. */
 import type { ElementSpan, FrameLayout, Problem } from "../shared/api";
-import { chainOf, isSingle, named } from "./clips";
-import { childrenOf, elementsOf, parentOf, parse, steps } from "./composition";
+import { chainOf, clipsOf, isSingle, named } from "./clips";
+import { elementsOf, parentOf, parse, steps } from "./composition";
 import type { Edit } from "./edits";
 import { nodeAt, withValue, without } from "./json";
 
@@ -40,11 +40,11 @@ export function rounded(seconds: number): number {
   return Number(seconds.toFixed(3));
 }
 
-/** Moves the siblings of a clip that have a fixed time after its end, so that titles stay with their footage. */
+/** Moves the clips that have a fixed time after the end of `clip`, as those of its chain move by themselves. */
 export function rippled(original: string, layout: FrameLayout, clip: ElementSpan, by: number): string {
   const origin = spanOf(layout, parentOf(clip.path), clip.start)?.start ?? 0;
   let text = original;
-  for (const [path, { time }] of childrenOf(parse(original), parentOf(clip.path))) {
+  for (const [path, { time }] of clipsOf(parse(original), parentOf(clip.path))) {
     if (path !== clip.path && typeof time === "number" && origin + time > clip.end - 0.5 / layout.frame_rate)
       text = withValue(text, [...steps(path), "time"], Math.max(0, rounded(time + by)));
   }
@@ -69,6 +69,8 @@ export async function withRoom({ inspect }: Context, edit: Edit): Promise<Edit> 
   if (!layout || end < layout.duration + 1 / layout.frame_rate) return edit;
   const { text, id } = named(edit.text, last);
   const duration = isSingle(elementsOf(composition).get(last)) ? { until: id } : rounded(end);
+  if (typeof duration === "number" && typeof composition.duration === "string")
+    return { ...edit, note: "The template's duration cuts it off. Change that in the canvas's properties." };
   return { ...edit, text: withValue(text, ["duration"], duration), note: `The video now lasts ${end.toFixed(1)} s.` };
 }
 

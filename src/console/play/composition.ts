@@ -80,8 +80,18 @@ export function elementsOf(container: Composition | Element | undefined, prefix 
   );
 }
 
+/** The composition itself for "". Unlike `elementsOf`, this does not visit every element. */
+export function containerAt(composition: Composition, path: string): Composition | undefined {
+  const indices = steps(path).filter((step) => typeof step === "number");
+  return indices.reduce<Composition | undefined>((container, index) => container?.elements?.[index], composition);
+}
+
 export function childrenOf(composition: Composition, parent: string): Map<string, Element> {
-  return new Map([...elementsOf(composition)].filter(([path]) => parentOf(path) === parent));
+  const elements = containerAt(composition, parent)?.elements;
+  const children = Array.isArray(elements)
+    ? elements.map((one, index) => [childPath(parent, index), one] as const)
+    : [];
+  return new Map(children.filter(([, element]) => isObject(element)));
 }
 
 /** The path of an element's box or scene, or "" for the composition. */
@@ -116,6 +126,12 @@ export function steps(path: string): JSONPath {
 
 export function pathOf(location: JSONPath): string {
   return location.map((step) => `[${JSON.stringify(step)}]`).join("");
+}
+
+/** Equal for compositions, or lists of elements, with the same structure, times and transitions. */
+export function timingOf(value: Composition | Element[]): string {
+  const fields = "elements transitions type id from_id to_id time duration after with offset in_point out_point speed";
+  return JSON.stringify(value, fields.split(" "));
 }
 
 /** JSON on one line, with spaces. */

@@ -2,9 +2,10 @@
 import type { EditorView } from "@codemirror/view";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type ApiError, asApiError } from "../shared/api";
-import { type Command, type Context, spanOf } from "./commands";
-import { type Values, elementsOf, parse } from "./composition";
+import { type Command, type Context, type Inspection, spanOf } from "./commands";
+import { type Values, elementsOf, parse, timingOf } from "./composition";
 import { commit, elementAt, select } from "./edits";
+import { withOverlaysKept } from "./overlays";
 import { type Preview, inspect } from "./preview";
 
 export interface Editing {
@@ -55,14 +56,20 @@ export function useEditing(view: EditorView, state: State, onSeek: (time: number
   function contextOf(text: string): Context {
     const { preview, values, time } = latest.current;
     const selected = elementAt(text, view.state.selection.main.from);
-    return { text, selected, time, inspect: (text) => inspect(text, values, preview.frame) };
+    const inspections = new Map<string, Promise<Inspection>>();
+    function inspectOnce(text: string): Promise<Inspection> {
+      const inspection = inspections.get(text) ?? inspect(text, values, preview.frame);
+      inspections.set(text, inspection);
+      return inspection;
+    }
+    return { text, selected, time, inspect: inspectOnce };
   }
   async function execute(command: Command): Promise<string | undefined> {
     const before = view.state.sliceDoc();
     const context = contextOf(before);
-    const edit = await command(context);
+    const edit = await withOverlaysKept(context, await command(context));
     // The user has typed meanwhile.
-    if (view.state.sliceDoc() !== before) return execute(command);
+    if (view.state.sliceDoc() !== before) return execute(onlyFor(before, command, context.selected));
     const { selected } = contextOf(before);
     commit(view, edit.selected === context.selected ? { ...edit, selected } : edit);
     setOutcome(edit);
@@ -95,17 +102,15 @@ export function useEditing(view: EditorView, state: State, onSeek: (time: number
   };
 }
 
-/** The elements' places and times, and the transitions between them. */
-function timingOf(text: string): string {
-  const fields = "elements transitions type id from_id to_id time duration after with offset in_point out_point speed";
-  return JSON.stringify(parse(text), fields.split(" "));
+function expectSameTiming(before: string, after: string): void {
+  if (timingOf(parse(before)) !== timingOf(parse(after)))
+    throw new Error("The composition has changed meanwhile. Please repeat that edit.");
 }
 
-/** For a command that was worked out from the layout of `text`, whose paths and times another edit may have changed. */
-export function onlyFor(text: string, command: Command): Command {
+/** For a command that depends on the paths and times of `text`, which an earlier one in the queue may change. */
+export function onlyFor(text: string, command: Command, selected?: string): Command {
   return (context) => {
-    if (timingOf(context.text) !== timingOf(text))
-      throw new Error("The composition has changed meanwhile. Please repeat that edit.");
-    return command(context);
+    expectSameTiming(text, context.text);
+    return command({ ...context, selected: selected ?? context.selected });
   };
 }

@@ -2,13 +2,14 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { type Element, childPath, indexOf, parentOf } from "./composition";
-import type { Editing } from "./editing";
+import { type Editing, onlyFor } from "./editing";
 import { IconButton } from "./icons";
 import { Outline } from "./outline";
 import { duplicate, move, remove } from "./sequence";
 
 interface InspectorProps {
   editing: Editing;
+  text: string;
   elements: Map<string, Element>;
   selected: string;
 }
@@ -20,9 +21,10 @@ export function isShortcut(event: KeyboardEvent): boolean {
   return target === document.body || target.closest(".stage, .timeline, .elements, .toolbar") !== null;
 }
 
-export function Inspector({ editing, elements, selected }: InspectorProps): JSX.Element {
+export function Inspector({ editing, text, elements, selected }: InspectorProps): JSX.Element {
   const isSelected = elements.has(selected);
-  const reorder = (path: string, index: number): void => editing.run(({ text }) => move(text, path, index));
+  const reorder = (path: string, index: number): void =>
+    editing.run(onlyFor(text, (context) => move(context.text, path, index)));
   const canStep = (by: number): boolean => elements.has(childPath(parentOf(selected), indexOf(selected) + by));
   const step = (by: number): void => void (canStep(by) && reorder(selected, indexOf(selected) + by));
   /** The copied element as JSON, as its path may change. */
@@ -31,7 +33,7 @@ export function Inspector({ editing, elements, selected }: InspectorProps): JSX.
     const [selected] = [...elements].find(([, element]) => JSON.stringify(element) === copied.current) ?? [];
     editing.show((context) => {
       if (!selected) throw new Error("The copied element has changed or is gone. Copy it again.");
-      return duplicate({ ...context, selected });
+      return onlyFor(text, duplicate, selected)(context);
     });
   }
   useLayoutEffect(() => {
@@ -42,7 +44,7 @@ export function Inspector({ editing, elements, selected }: InspectorProps): JSX.
       if (chord === "v" && copied.current) paste();
       if (!isSelected) return;
       if (chord === "c") copied.current = JSON.stringify(elements.get(selected));
-      if (key === "Delete" || key === "Backspace") editing.run(remove);
+      if (key === "Delete" || key === "Backspace") editing.run(onlyFor(text, remove, selected));
       else if (chord === "d") editing.show(duplicate);
       else if (key === "ArrowUp" && altKey) step(-1);
       else if (key === "ArrowDown" && altKey) step(1);
@@ -71,7 +73,7 @@ export function Inspector({ editing, elements, selected }: InspectorProps): JSX.
           label="Delete"
           shortcut="Del"
           isDisabled={!isSelected}
-          onClick={() => editing.run(remove)}
+          onClick={() => editing.run(onlyFor(text, remove, selected))}
         />
       </div>
       <IconButton

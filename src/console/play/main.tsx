@@ -13,7 +13,7 @@ import { type Values, asCurl, compositionOf, elementsOf, typeFirst, withValues }
 import { asCsv, withoutColumns } from "./csv";
 import { useEditing } from "./editing";
 import { Editor, createEditor } from "./editor";
-import { elementAt, read, replaceAll } from "./edits";
+import { commit, elementAt, read, replaceAll } from "./edits";
 import example from "./example.json";
 import { withFile } from "./files";
 import { Form } from "./form";
@@ -31,6 +31,7 @@ import type { Proof } from "./ranking";
 import { Recent } from "./recent";
 import { Result } from "./result";
 import { type BatchInput, type Rows, isCsv, withMedia } from "./rows";
+import { withEntered } from "./saving";
 import { type Capabilities, Toolbar, editWords, showTransitions } from "./toolbar";
 import { sampleFile, upload } from "./upload";
 import { rowValues, sharedValues, valuesOf, without } from "./values";
@@ -74,8 +75,8 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
   const [sample, setSample] = useSessionState<{ rows?: string; variables?: string }>("sample", {});
   const [showsJson, setShowsJson] = useState(localStorage.getItem("json") !== "hidden");
   const [chosenTab, setTab] = useState<Tab>("Timeline");
-  /** The text that was last opened or saved. */
-  const stored = useRef(STARTER);
+  /** The text that was last opened or saved, and the length of the undo history when it was opened. */
+  const stored = useRef({ text: STARTER, depth: 0 });
   const action = useAction();
   const examples = useExamples();
   const composition = useMemo(() => compositionOf(text), [text]);
@@ -112,16 +113,18 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
     action.run(() => work().finally(() => setUploading(undefined)));
   }
   function open(text: string): void {
+    // Undo then restores the form's values too.
+    commit(view, { text: withEntered(view.state.sliceDoc(), entered).text, selected: "" });
     replaceAll(view, text);
     setEntered({});
     setBatch(undefined);
     setProject(undefined);
     setTab("Variables");
-    stored.current = text;
+    stored.current = { text, depth: undoDepth(view.state) };
   }
   function onStored(project: Opened): void {
     setProject(project);
-    stored.current = view.state.sliceDoc();
+    stored.current.text = view.state.sliceDoc();
   }
   function toggleJson(): void {
     localStorage.setItem("json", showsJson ? "hidden" : "shown");
@@ -199,14 +202,17 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
     return () => removeEventListener("keydown", onKeyDown, true);
   });
   useLayoutEffect(() => {
-    if (undoDepth(view.state) < (project?.depth ?? 0)) setProject(undefined);
+    // Earlier steps belong to another composition.
+    if (undoDepth(view.state) >= stored.current.depth) return;
+    stored.current.depth = undoDepth(view.state);
+    setProject(undefined);
   }, [text]);
   useEffect(() => {
     const confirmLoss = (event: Event): void =>
-      void (view.state.sliceDoc() === stored.current || event.preventDefault());
+      void (withEntered(view.state.sliceDoc(), entered).text === stored.current.text || event.preventDefault());
     addEventListener("beforeunload", confirmLoss);
     return () => removeEventListener("beforeunload", confirmLoss);
-  }, []);
+  }, [entered]);
   // The console's "Open in playground".
   useEffect(() => {
     const linked = location.hash.slice(1);
@@ -311,7 +317,7 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
       <main data-shown={tab} data-json={showsJson} aria-busy={action.isBusy || editing.isBusy}>
         <Toolbar {...tools} onFiles={addFiles} />
         <div class="side left">
-          <Inspector {...{ editing, elements, selected }} />
+          <Inspector {...{ editing, text, elements, selected }} />
           {values && (
             <div class="form" data-tab="Variables">
               <h2 class="row heading">Variables</h2>

@@ -1,5 +1,4 @@
 /** Saves and opens projects. */
-import { undoDepth } from "@codemirror/commands";
 import type { EditorView } from "@codemirror/view";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -12,8 +11,7 @@ import { commit, elementAt } from "./edits";
 import { type Change, checkChanges, withEntered } from "./saving";
 import { NamedValue } from "./value";
 
-/** `depth` is the length of the undo history when it was opened. Earlier steps belong to another composition. */
-export type Opened = Pick<Project, "id" | "name" | "version"> & { depth?: number };
+export type Opened = Pick<Project, "id" | "name" | "version">;
 
 interface ProjectsProps {
   view: EditorView;
@@ -55,7 +53,7 @@ export function Projects({ view, project, entered, onLoad, onOpen, onClose }: Pr
   async function open(id: string): Promise<void> {
     const opened = await request<Project>("GET", `v1/projects/${id}?view=full`);
     onLoad(JSON.stringify(opened.render_request, null, 2));
-    onOpen({ ...opened, depth: undoDepth(view.state) });
+    onOpen(opened);
   }
   const saveButton = project && (
     <button class="primary" disabled={action.isBusy} onClick={() => action.run(() => update(project))}>

@@ -5,6 +5,7 @@ import {
   type Values,
   asText,
   childrenOf,
+  containerAt,
   elementsOf,
   isObject,
   parentOf,
@@ -110,7 +111,7 @@ export function captionsOf(composition: Composition, path: string): string[] {
 
 /** The transitions between the children of `parent`. */
 export function transitionsOf(composition: Composition, parent: string): { location: JSONPath; transition: Values }[] {
-  const { transitions } = elementsOf(composition).get(parent) ?? composition;
+  const { transitions } = containerAt(composition, parent) ?? {};
   return (Array.isArray(transitions) ? transitions : []).map((transition, index) => ({
     location: [...steps(parent), "transitions", index],
     transition: isObject(transition) ? transition : {},

@@ -11,6 +11,7 @@ import type { Gap } from "./cuts";
 import type { Edit } from "./edits";
 import { withFields, withValue, without } from "./json";
 import { wordsOf } from "./labels";
+import { withInnerTimesShifted } from "./overlays";
 import { referencesOf } from "./references";
 import { captionStyleOf } from "./twins";
 
@@ -50,7 +51,9 @@ export function canDrag(element: Element, grip: Grip): boolean {
   // A scene without a time follows the previous one.
   const canMove = isShiftable(element.time) && (element.type !== "scene" || (element.time ?? null) !== null);
   const canResize = element.duration === "end" || isShiftable(element.duration);
-  if (grip === "start") return canMove && canResize && (!playsSource(element) || isLinear(element));
+  // These would restart later instead of losing their beginning.
+  const restarts = element.type === "media" || (element.captions_url && !element.follow);
+  if (grip === "start") return canMove && canResize && !restarts && (!playsSource(element) || isLinear(element));
   return grip === "body" ? canMove : canResize;
 }
 
@@ -98,6 +101,7 @@ export async function retimed(context: Context, span: ElementSpan, grip: Grip, t
     ...(grip === "end" && endTrimmed(element, span, time)),
   };
   const edit: Edit = { text: withFields(context.text, steps(path), fields), selected: path };
+  if (grip === "body") edit.text = withInnerTimesShifted(edit.text, path, element, by);
   let growth = grip === "end" ? time - span.end : -by;
   if (grip === "end" && growth > 0 && playsSource(element) && !element.hold && isLinear(element)) {
     const whole = withFields(context.text, steps(path), { duration: undefined, out_point: undefined });
@@ -147,8 +151,12 @@ export async function split(context: Context, roles: MotionRoles): Promise<Edit>
   if (!span || !element) throw new Error("Move the playhead into the element that you want to split.");
   const first = span.path;
   const { text: original, id } = named(context.text, first);
-  const isMask = [...elements.values()].some(({ mask }) => mask === id);
-  const obstacle = isMask ? "it is a mask" : obstacleToSplit(element, elements.get(parentOf(first)));
+  const isNeededWhole = referencesOf(composition).some(
+    ({ field, value }) => value === id && ["mask", "of", "audio_source"].includes(String(field.at(-1))),
+  );
+  const obstacle = isNeededWhole
+    ? "a mask, a waveform or a duration needs all of it"
+    : obstacleToSplit(element, elements.get(parentOf(first)));
   if (obstacle) throw new Error(`Cannot split “${labelOf(element)}”: ${obstacle}.`);
 
   const { text: copied, selected: second } = duplicated(original, first);

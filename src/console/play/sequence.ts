@@ -26,7 +26,9 @@ async function withFirstClip(context: Context, clip: Element): Promise<Edit> {
   const siblings = [...childrenOf(composition, "").values()];
   const path = childPath("", siblings.length);
   const wouldHide = (one: Element): boolean =>
-    clip.type === "scene" ? one.type !== "audio" : fillsCanvas(one) && (one.type !== "scene" || !!one.background_color);
+    clip.type === "scene"
+      ? one.type !== "audio"
+      : fillsCanvas(composition, one) && (one.type !== "scene" || !!one.background_color);
   if (!siblings.some(wouldHide)) return inserted(context.text, path, inline(clip));
   const time = timeAfter(composition.duration) ?? rounded((await layoutOf(context)).duration);
   return withRoom(context, inserted(context.text, path, inline({ ...clip, time, z_index: topLevel(siblings) + 1 })));
@@ -58,6 +60,7 @@ export async function withClip(context: Context, element: Element): Promise<Edit
   }
   const edit = insert({ ...element, time: rounded(previous.end) });
   if (isSingle(clips.get(previous.path))) edit.text = chainedAfter(edit.text, path, previous.path);
+  else edit.note = "It starts at a fixed time, although the clip before it depends on the template's values.";
   return withRoom(context, edit);
 }
 
@@ -80,6 +83,13 @@ export function move(text: string, path: string, index: number): Edit {
   if (before.length < 2 || before.join() !== inListOrder(before).join()) return edit;
   const chain = chainOf(parse(edit.text), edit.selected);
   return { ...edit, text: rechained(edit.text, chain, inListOrder(chain)) };
+}
+
+/** Makes a clip play in the place of another of its chain. */
+export function displace(original: string, path: string, other: string): Edit {
+  const before = chainOf(parse(original), path);
+  const after = before.filter((one) => one !== path).toSpliced(before.indexOf(other), 0, path);
+  return reordered(rechained(original, before, after), path, indexOf(other));
 }
 
 async function withoutElement({ text: original, selected, inspect }: Context): Promise<Edit> {

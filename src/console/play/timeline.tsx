@@ -7,7 +7,7 @@ import { Ruler } from "../shared/components";
 import { percent } from "../shared/format";
 import type { MotionRoles } from "./catalogue";
 import { chainOf } from "./clips";
-import { type Composition, asText, indexOf, isContainer, labelOf, scenesAbove } from "./composition";
+import { type Composition, asText, isContainer, labelOf, scenesAbove } from "./composition";
 import { type Cut, cutsOf, gapsOf } from "./cuts";
 import { drag } from "./drag";
 import { type Editing, onlyFor } from "./editing";
@@ -18,7 +18,7 @@ import { wordsOf } from "./labels";
 import { type Bar, type Landing, landingOf, lanesOf } from "./lanes";
 import { Thumb } from "./media";
 import { type Grip, canDrag, retimed, split, withoutGap } from "./retime";
-import { move, overlay, remove } from "./sequence";
+import { displace, overlay, remove } from "./sequence";
 import "./timeline.css";
 
 /** In CSS pixels. */
@@ -119,7 +119,7 @@ export function Timeline(props: TimelineProps): JSX.Element {
       const { start, end, displaced } = landing;
       setDragged({ ...landing, bar, isDone });
       if (!isDone || !right || Math.abs(start - span.start) + Math.abs(end - span.end) < 0.001) return;
-      if (displaced) editing.run(onlyFor(text, ({ text }) => move(text, span.path, indexOf(displaced))));
+      if (displaced) editing.run(onlyFor(text, ({ text }) => displace(text, span.path, displaced)));
       else editing.run(onlyFor(text, (context) => retimed(context, span, grip, grip === "end" ? end : start)));
     });
   }
@@ -203,7 +203,12 @@ export function Timeline(props: TimelineProps): JSX.Element {
           isDisabled={!isChained}
           onClick={() => editing.show(overlay)}
         />
-        <IconButton icon="bin" label="Delete selection" isDisabled={!selected} onClick={() => editing.run(remove)} />
+        <IconButton
+          icon="bin"
+          label="Delete selection"
+          isDisabled={!selected}
+          onClick={() => editing.run(onlyFor(view.state.sliceDoc(), remove, selected))}
+        />
         <IconButton icon="minus" label="Zoom out" isDisabled={zoom === 1} onClick={() => zoomBy(0.5)} />
         <IconButton icon="plus" label="Zoom in" isDisabled={zoom === MAX_ZOOM} onClick={() => zoomBy(2)} />
       </div>

@@ -35,6 +35,7 @@ test("an added clip is selected and shows, whatever the composition has", async 
   for (const [fields, expected, restored] of [
     [{}, "red 0-2"],
     [{ duration: 5, elements: [design] }, "red 5-7", 5],
+    [{ duration: 1, elements: [{ ...design, width: 64, height: "100vh" }] }, "red 1-3", 1],
     [{ variables: {}, duration: 3, elements: [scenes] }, "red 3-5"],
     [{ variables: {}, duration: "{{ 2 + 2 }}", elements: [design] }, "red 4-6", "{{ 2 + 2 }}"],
   ]) {
@@ -150,6 +151,10 @@ test("titles stay with their footage, and a split clip's captions are styled and
   await button(page, "Apply").click();
   const captions = { font_size: 9, script: "Hello Ana." };
   await expectDraft(page).toMatchObject({ elements: [{ font_size: 4 }, {}, {}, captions, captions] });
+  await dragSeconds(page, bar(page, "red").last(), -0.4);
+  await expectDraft(page).toHaveProperty("elements.0.time", 0.5);
+  await button(page, "Delete").click();
+  await expect(page.getByLabel("Timeline")).toContainText("/ 0.50 s");
 });
 
 test.describe(() => {

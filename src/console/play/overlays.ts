@@ -1,0 +1,88 @@
+/** Keeps titles, shapes and audio with the footage that they were placed on, whichever command moves the clips. */
+import type { FrameLayout } from "../shared/api";
+import { itemsOf } from "./catalogue";
+import { clipsOf } from "./clips";
+import { type Context, rounded } from "./commands";
+import { type Element, childrenOf, compositionOf, parentOf, steps, timingOf } from "./composition";
+import type { Edit } from "./edits";
+import { nodeAt, withValue } from "./json";
+
+/** Lists whose times are those of the output, unless the element's `time` is relative or it is in a scene. */
+const OUTPUT_TIMED = [["motion"], ["trim_keyframes"], ["words"], ["word_animation", "words"]];
+/** An overlay whose footage is gone still shows for this long. */
+const MIN_SECONDS = 1;
+
+interface Shot {
+  clip: Element;
+  path: string;
+  start: number;
+  end: number;
+}
+
+/** Shifts the times of an element's motions and words, where they do not count from its start. */
+export function withInnerTimesShifted(original: string, path: string, element: Element, by: number): string {
+  if (parentOf(path) || typeof (element.time ?? 0) !== "number") return original;
+  let text = original;
+  for (const list of OUTPUT_TIMED.filter((list) => !(element.follow && list.includes("words")))) {
+    const items = itemsOf(list.reduce((value: unknown, name) => itemsOf([value])[0]?.[name], element));
+    for (const location of items.flatMap((_, index) =>
+      ["time", "start", "end"].map((name) => [...steps(path), ...list, index, name]),
+    )) {
+      const seconds: unknown = nodeAt(text, location)?.value;
+      if (typeof seconds === "number") text = withValue(text, location, Math.max(0, rounded(seconds + by)));
+    }
+  }
+  return text;
+}
+
+function shotsOf(clips: Map<string, Element>, layout?: FrameLayout): Shot[] {
+  const shots = (layout?.elements ?? []).flatMap((span) => {
+    const clip = clips.get(span.path);
+    return clip ? [{ ...span, clip }] : [];
+  });
+  return shots.sort((one, other) => one.start - other.start);
+}
+
+/** The time at which the frame that was at `time` now plays. */
+function followed(time: number, before: Shot[], after: Shot[]): number {
+  const was = before.findLast(({ start }) => rounded(start) <= time);
+  // The times of repeated clips differ between rows.
+  if (!was || was.clip.repeat) return time;
+  const now = after.find(({ clip, path }) => (was.clip.id ? clip.id === was.clip.id : path === was.path));
+  if (!now) return was.start + Math.max(0, time - was.end);
+  const trimmed = (Number(now.clip.in_point ?? 0) - Number(was.clip.in_point ?? 0)) / Number(now.clip.speed ?? 1) || 0;
+  return now.start + Math.max(0, time - was.start - trimmed);
+}
+
+export async function withOverlaysKept({ text: original, inspect }: Context, edit: Edit): Promise<Edit> {
+  const composition = compositionOf(edit.text) ?? {};
+  const previous = clipsOf(compositionOf(original) ?? {}, "");
+  const clips = clipsOf(composition, "");
+  const overlays = [...childrenOf(composition, "")].filter(
+    ([path, { time }]) => !clips.has(path) && typeof time === "number",
+  );
+  if (!overlays.length || timingOf([...previous.values()]) === timingOf([...clips.values()])) return edit;
+  const before = shotsOf(previous, (await inspect(original)).layout);
+  const after = shotsOf(clips, (await inspect(edit.text)).layout);
+  if (!before.length || !after.length) return edit;
+  const previousEnd = rounded(Math.max(...before.map(({ end }) => end)));
+  const end = Math.max(...after.map(({ end }) => end));
+
+  let { text } = edit;
+  for (const [path, element] of overlays) {
+    const start = Number(element.time);
+    const length = Number(element.duration) || 0;
+    // An opening title stays at the start, and an end card after the last clip.
+    let time = start && followed(start, before, after);
+    if (start >= previousEnd) time = start + end - previousEnd;
+    else if (time >= end) time = Math.max(0, end - (length || MIN_SECONDS));
+    if (rounded(time - start)) {
+      text = withValue(text, [...steps(path), "time"], rounded(time));
+      text = withInnerTimesShifted(text, path, element, time - start);
+    }
+    // It would outlast the footage, and play on black.
+    if (rounded(start + length) <= previousEnd && rounded(time + length - end) > 0)
+      text = withValue(text, [...steps(path), "duration"], rounded(end - time));
+  }
+  return { ...edit, text };
+}
