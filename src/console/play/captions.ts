@@ -1,9 +1,9 @@
-/** Commands that add captions and voices. */
+/** Commands that add captions, waveforms and voices. */
 import { inserted } from "./arrange";
-import { isNarration, named } from "./clips";
+import { isNarration, isSingle, named } from "./clips";
 import { type Context, withRoom } from "./commands";
 import { type Composition, type Element, type Values, asText, childPath, childrenOf } from "./composition";
-import { elementsOf, inline, isObject, parentOf, parse, steps, unusedName } from "./composition";
+import { elementsOf, inline, isObject, parentOf, parse, steps, unusedName, variableIn } from "./composition";
 import type { Edit } from "./edits";
 import { withFields } from "./json";
 import { topLevel } from "./presets";
@@ -65,9 +65,22 @@ export function transcribe(context: Context): Edit {
     audible.filter(([, { type, loop }]) => type === "audio" && !loop),
   ].find((clips) => clips.length > 0);
   if (!candidates) throw new Error("Add a clip with speech first. For existing captions, add an SRT or WebVTT file.");
-  const clips = candidates.filter(([path]) => !captionsOf(composition, path).length);
+  const elements = [...elementsOf(composition)];
+  const captioned = elements.flatMap(([, one]) => (one.type === "text" && (one.transcript_source ?? one.follow)) || []);
+  const clips = candidates.filter(([, { id }]) => !captioned.includes(asText(id)));
   if (!clips.length)
     throw new Error("That clip already has captions. Double-click them in the preview to correct them.");
+  // A template's place for an optional caption file gets the transcript while it has no file.
+  const [path, slot] = elements.find(([, one]) => one.if && one.if === variableIn(one.captions_url)) ?? [];
+  if (path && slot && clips[0] && isSingle(clips[0][1]) && !parentOf(clips[0][0])) {
+    const { text, id } = named(context.text, clips[0][0]);
+    const fields = { id: undefined, if: undefined, unless: slot.if, captions_url: undefined, follow: undefined };
+    return inserted(
+      text,
+      path,
+      inline({ ...slot, ...fields, transcript_source: id, stroke_width: slot.stroke_width ?? 0 }),
+    );
+  }
   const style = { max_words: 4, text_wrap: "balance", text_color: "#ffffff", word_animation: { style: "color" } };
   return withCaptions(context, clips, (id) => ({ name: "Captions", transcript_source: id, ...style }));
 }
@@ -83,6 +96,16 @@ export function withCaptionFile(context: Context, name: string, captions_url: st
   if (!namesakes.length && !isOneSource)
     return withOnTop(context.text, "", { type: "text", ...fields, duration: "end" });
   return withCaptions(context, namesakes.length ? namesakes : videos, (follow) => ({ ...fields, follow }));
+}
+
+/** Draws the selected audio, or else the first. */
+export function withWaveform({ text: original, selected }: Context): Edit {
+  const audible = audibleOf(parse(original)).filter(([, clip]) => isSingle(clip) && !clip.muted);
+  const [path] =
+    audible.find(([path]) => path === selected) ?? audible.find(([, { type }]) => type === "audio") ?? audible[0] ?? [];
+  if (!path) throw new Error("A waveform needs audio. Add a file or a voice first.");
+  const { text, id } = named(original, path);
+  return withOnTop(text, parentOf(path), { type: "waveform", name: "Waveform", audio_source: id, duration: "end" });
 }
 
 /** Gives the copy of a clip the captions of its original. */

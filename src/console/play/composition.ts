@@ -144,6 +144,11 @@ export function asText(value: unknown): string {
   return typeof value === "string" || typeof value === "number" || typeof value === "boolean" ? String(value) : "";
 }
 
+/** The name in a value that is only a placeholder, such as `{{ photo }}`, or "". */
+export function variableIn(value: unknown): string {
+  return /^\{\{\s*([\p{L}\p{N}_]+)\s*\}\}$/u.exec(asText(value))?.[1] ?? "";
+}
+
 /** A reviver for stored compositions, whose keys are sorted. */
 export function typeFirst(_: string, value: unknown): unknown {
   if (!value || typeof value !== "object" || Array.isArray(value)) return value;

@@ -34,7 +34,7 @@ import { type BatchInput, type Rows, isCsv, withMedia } from "./rows";
 import { withEntered } from "./saving";
 import { type Capabilities, Toolbar, editWords, showTransitions } from "./toolbar";
 import { sampleFile, upload } from "./upload";
-import { rowValues, sharedValues, valuesOf, without } from "./values";
+import { rowValues, sharedValues, valuesOf, without, withoutStaleCaptions } from "./values";
 import { withFontOptions } from "./variables";
 import "./style.css";
 import "./inspector.css";
@@ -65,7 +65,7 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
     }),
   );
   const [time, setTime] = useState(1.5);
-  const [entered, setEntered] = useSessionState<Values>("entered", {});
+  const [typed, setEntered] = useSessionState<Values>("entered", {});
   /** The dropped CSV file, and the row of it that the preview shows. */
   const [batch, setBatch] = useState<{ input: BatchInput; row?: Proof }>();
   const [project, setProject] = useState<Opened>();
@@ -82,6 +82,7 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
   const composition = useMemo(() => compositionOf(text), [text]);
   const elements = useMemo(() => elementsOf(composition), [composition]);
   const template = composition?.variables ? composition : undefined;
+  const entered = useMemo(() => withoutStaleCaptions(template, typed), [template, typed]);
   const row = batch?.row;
   const values = useMemo(
     () => template && (row ? rowValues(template, entered, row.values) : valuesOf(template, entered)),
@@ -192,7 +193,7 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
         target.closest(".cm-editor, dialog, textarea, input:not([type=range])") &&
         !target.closest(".property .control");
       if (!event.ctrlKey && !event.metaKey) return;
-      if (event.key === "Enter") submit();
+      if (event.key === "Enter" && !target.closest(".typing")) submit();
       else if (event.key.toLowerCase() === "z" && !isTyping) (event.shiftKey ? redo : undo)(view);
       else if (event.key === "y" && !isTyping) redo(view);
       else return;
@@ -252,7 +253,7 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
   const variables = {
     declared: without(template?.variables ?? {}, Object.keys(row?.values ?? {})),
     values,
-    onEnter: (name: string, value: unknown) => setEntered({ ...entered, [name]: value }),
+    onEnter: (name: string, value: unknown) => setEntered({ ...typed, [name]: value }),
   };
   return (
     <div

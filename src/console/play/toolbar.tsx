@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
 import { request } from "../shared/api";
 import { inserted } from "./arrange";
-import { transcribe, withVoice } from "./captions";
+import { transcribe, withVoice, withWaveform } from "./captions";
 import { type MotionRoles, targetOf, withEffect, withMotion } from "./catalogue";
 import { FOOTAGE } from "./clips";
 import { type Command, layoutOf } from "./commands";
@@ -108,9 +108,11 @@ export function Toolbar({ onFiles, ...tools }: Tools & { onFiles: (files: File[]
     });
   }
   function showShapes(): void {
-    const choices = SHAPES.map(labelOf).map((name) => ({ name, title: name }));
-    const pick = (name: string): void =>
-      SHAPES.filter((shape) => shape.name === name).forEach((shape) => apply(add(shape)));
+    const choices = [...SHAPES.map(labelOf), "Waveform"].map((name) => ({ name, title: name }));
+    function pick(name: string): void {
+      const shape = SHAPES.find((shape) => shape.name === name);
+      apply(shape ? add(shape) : withWaveform);
+    }
     setDialog(<Picker title="Shape" choices={choices} onPick={pick} onClose={close} />);
   }
   function showEffects(): void {

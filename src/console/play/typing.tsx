@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { FrameLayout } from "../shared/api";
 import { percent } from "../shared/format";
-import { type Values, type Variable, asText, compositionOf, elementsOf } from "./composition";
+import { type Values, type Variable, asText, compositionOf, elementsOf, variableIn } from "./composition";
 import { set } from "./edits";
 
 export interface TextVariables {
@@ -27,7 +27,7 @@ export function TextEditor({ view, path, layout, variables, onEnd }: TextEditorP
   const input = useRef<HTMLTextAreaElement>(null);
   const current = (): unknown => elementsOf(compositionOf(view.state.sliceDoc())).get(path)?.text;
   const [written] = useState(current);
-  const name = /^\{\{\s*(\w+)\s*\}\}$/.exec(asText(written))?.[1] ?? "";
+  const name = variableIn(written);
   const variable = variables.declared[name];
   const isVariable = variable?.type === "text";
   const original = asText(isVariable ? (variables.values?.[name] ?? variable.default) : written);
@@ -42,10 +42,8 @@ export function TextEditor({ view, path, layout, variables, onEnd }: TextEditorP
     else set(view, path, { text: value });
   }
   function onKeyDown(event: JSX.TargetedKeyboardEvent<HTMLTextAreaElement>): void {
-    if (event.isComposing || event.shiftKey || !["Enter", "Escape"].includes(event.key)) return;
-    event.preventDefault();
-    if (event.key === "Escape") event.currentTarget.value = original;
-    event.currentTarget.blur();
+    const isDone = event.key === "Escape" || (event.key === "Enter" && (event.ctrlKey || event.metaKey));
+    if (isDone && !event.isComposing) event.currentTarget.blur();
   }
   const [, upper, , , , lower] = layout?.boxes.find((box) => box.path === path)?.corners ?? [];
   const middle = layout && lower ? ((upper ?? 0) + lower) / 2 / layout.height : 0.5;

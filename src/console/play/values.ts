@@ -1,5 +1,15 @@
 /** Which values apply to the preview, to a batch and to one of its rows. */
-import type { Composition, Values, Variable } from "./composition";
+import { type Composition, type Values, type Variable, elementsOf, variableIn } from "./composition";
+
+/** The example's captions say what the example's audio says, so other audio empties them. */
+export function withoutStaleCaptions(template: Composition | undefined, entered: Values): Values {
+  const elements = [...elementsOf(template).values()];
+  const speaks = elements.filter(({ type, loop, muted }) => ["video", "audio"].includes(type) && !loop && !muted);
+  if (!speaks.some(({ source_url }) => entered[variableIn(source_url)])) return entered;
+  const captions = elements.map(({ captions_url }) => variableIn(captions_url));
+  const optional = captions.filter((name) => template?.variables?.[name]?.default === null);
+  return { ...Object.fromEntries(optional.map((name) => [name, null])), ...entered };
+}
 
 /** For each variable, what was entered, the composition's own value, or the example. */
 export function valuesOf({ variables, values }: Composition, entered: Values): Values {

@@ -72,12 +72,13 @@ for (const width of [1440, 390]) {
     await seek(page, 0);
     await button("Add text").click();
     await expect(page.getByLabel("Edit text")).toBeFocused();
-    await page.keyboard.type("Hills\n");
+    await page.keyboard.type("Hills");
+    await page.keyboard.press("Escape");
     await dragSeconds(page, bar("Hills").locator(".end"), 0.97);
     const title = page.locator("svg[data-current=true] polygon[data-selected=true]");
     await title.dblclick();
     await page.keyboard.insertText("A weekend in the hills, with a title that needs two lines");
-    await page.keyboard.press("Enter");
+    await page.keyboard.press("Escape");
     await dragBy(page, title, 150, -70);
     await choose(page, "Motion", "Smooth pop");
     await button("Motion").click();
