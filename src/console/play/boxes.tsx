@@ -8,13 +8,14 @@ import { useMemo, useRef, useState } from "preact/hooks";
 import type { FrameLayout } from "../shared/api";
 import { percent } from "../shared/format";
 import { reordered } from "./arrange";
-import { type Composition, labelOf } from "./composition";
+import { type Composition, asText, labelOf } from "./composition";
 import { drag } from "./drag";
 import { commit, select, set } from "./edits";
 import { type Draggable, draggablesOf, reorder } from "./flow";
 import { type Vector, cornersOf, pointAt } from "./geometry";
-import { type Handle, type Outcome, type Snapping, handlesOf, move, resize } from "./gestures";
+import { type Handle, type Outcome, type Snapping, handlesOf, isPannable, move, pan, resize } from "./gestures";
 import { type Placement, placementsOf } from "./placement";
+import { sourceOf } from "./sources";
 
 /** In CSS pixels. */
 const SNAP_DISTANCE = 6;
@@ -48,6 +49,11 @@ export function Boxes({ view, composition, layout, selected, isCurrent, onEdit }
     const { doc } = view.state;
     const { path } = placement.box;
     const others = placements.filter(({ box }) => !`${box.path}.`.startsWith(`${path}.`)).map(({ outline }) => outline);
+    let ratio = 0;
+    if (isPannable(placement))
+      void sourceOf(asText(placement.element.source_url)).then(
+        ({ probe }) => (ratio = Number(probe?.width) / Number(probe?.height)),
+      );
     drag(down, (x, y, isDone, { altKey, type }) => {
       // A shortcut during the drag may have given the path to another element.
       if (type === "pointercancel" || view.state.doc !== doc) return setDragged(undefined);
@@ -56,6 +62,7 @@ export function Boxes({ view, composition, layout, selected, isCurrent, onEdit }
       let outcome: Outcome;
       if (handle) outcome = resize(placement, handle, pointer, snapping);
       else if (siblings) outcome = reorder(placement, siblings, start, pointer);
+      else if (ratio && !altKey) outcome = pan(placement, pointer, ratio);
       else outcome = move(placement, pointer, snapping);
       setDragged({ ...outcome, placement, isDone });
       if (isDone && Object.keys(outcome.fields).length) set(view, path, outcome.fields);

@@ -75,7 +75,7 @@ export function useEditing(view: EditorView, state: State, onSeek: (time: number
     setOutcome(edit);
     if (edit.typing) setTyping(edit.typing);
     if (edit.time === undefined) return edit.selected;
-    onSeek(edit.time);
+    if (latest.current.time === context.time) onSeek(edit.time);
     return undefined;
   }
   function enqueue(command: Command): Promise<string | undefined> {

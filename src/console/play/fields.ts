@@ -4,7 +4,7 @@ import { type Composition, type Element, type Values, asText, elementsOf, isObje
 
 /** These come first, and show even if they are not set. `TYPE.FIELD` applies to one element type. */
 const COMMON = `text source_url speech text.font_family text.font_size text.font_weight text.text_color text_align
-  shape fill color fit flex_direction gap justify_content align_items padding box.background_color
+  shape fill color fit video.zoom image.zoom flex_direction gap justify_content align_items padding box.background_color
   scene.background_color audio.volume video.volume video.speed video.muted audio.loop audio.fade_in_duration
   audio.fade_out_duration motion effects x y width height time duration video.in_point video.out_point opacity
   z_rotation border_radius visible`.split(/\s+/);

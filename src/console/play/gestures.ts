@@ -1,5 +1,6 @@
 /** What moving and resizing write, and where they snap. Distances are in canvas pixels. */
-import type { Values } from "./composition";
+import { FOOTAGE } from "./clips";
+import { type Values, isObject } from "./composition";
 import { isDraggable } from "./edits";
 import type { Axis, Quad, Vector } from "./geometry";
 import { AXES, add, dot, fromBasis, linesOf, perAxis, pointAt, scaled, toBasis } from "./geometry";
@@ -106,6 +107,42 @@ export function move(placement: Placement, pointer: Vector, snapping: Snapping):
   };
 }
 
+/** Whether footage covers the canvas, so that moving it would uncover the background. */
+export function isPannable({ box, element }: Placement): boolean {
+  const fit = element.fit ?? (element.type === "image" ? "contain" : "cover");
+  const isPlaced = [...POSITION, ...SIZE, "scale", "keyframes"].some((field) => element[field] !== undefined);
+  return (
+    FOOTAGE.includes(element.type) && fit === "cover" && !isPlaced && !box.in_flow && typeof element.focus !== "string"
+  );
+}
+
+/** Slides footage within its box. `ratio` is that of the source. The outline is the whole source. */
+export function pan({ element, quad, size }: Placement, pointer: Vector, ratio: number): Outcome {
+  const height = (Math.max(size[1], size[0] / ratio) * (quantity(element.zoom)?.amount ?? 100)) / 100;
+  const whole: Vector = [height * ratio, height];
+  const focus = perAxis((axis) => {
+    const margin = size[axis] / whole[axis] / 2;
+    const within = (fraction: number): number => Math.max(margin, Math.min(1 - margin, fraction));
+    const previous = isObject(element.focus) && element.focus[POSITION[axis]];
+    const direction = element[axis ? "flip_vertical" : "flip_horizontal"] ? -1 : 1;
+    return Number(
+      within(within(typeof previous === "number" ? previous : 0.5) - (direction * pointer[axis]) / whole[axis]).toFixed(
+        3,
+      ),
+    );
+  });
+  const { sides } = scaled(
+    quad,
+    perAxis((axis) => whole[axis] / size[axis]),
+    [0.5, 0.5],
+  );
+  const centre = add(
+    quad.centre,
+    perAxis((axis) => (0.5 - focus[axis]) * whole[axis]),
+  );
+  return { quad: { centre, sides }, guides: [], fields: { focus: { x: focus[0], y: focus[1] } } };
+}
+
 /** The handles whose fields are plain values. */
 export function handlesOf({ box, element, quad, outline, stated, anchor, isFree }: Placement): Handle[] {
   const isText = element.type === "text";
@@ -133,7 +170,9 @@ function sizeFields({ box, element, layout, stated, size }: Placement, axes: Axi
     // In a box, percentages refer to the space inside the padding, which the layout does not report.
     const percent = box.in_flow && element.type !== "text" && quantity(stated[axis])?.amount;
     const container = percent ? (100 * size[axis]) / percent : (box.container[axis] ?? 0);
-    fields[SIZE[axis]] = inUnitOf(stated[axis], size[axis] * factor, container, layout);
+    // A percentage follows a change of the canvas's size.
+    const previous = stated[axis] === "auto" && !box.in_flow ? "0%" : stated[axis];
+    fields[SIZE[axis]] = inUnitOf(previous, size[axis] * factor, container, layout);
   }
   return fields;
 }

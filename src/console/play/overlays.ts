@@ -48,7 +48,15 @@ function followed(time: number, before: Shot[], after: Shot[]): number {
   const was = before.findLast(({ start }) => rounded(start) <= time);
   // The times of repeated clips differ between rows.
   if (!was || was.clip.repeat) return time;
-  const now = after.find(({ clip, path }) => (was.clip.id ? clip.id === was.clip.id : path === was.path));
+  const sourceTime = Number(was.clip.in_point ?? 0) + (time - was.start) * Number(was.clip.speed ?? 1);
+  const isSplitOff = ({ clip }: Shot): boolean =>
+    clip.source_url === was.clip.source_url &&
+    Number(clip.in_point) > Number(was.clip.in_point ?? 0) &&
+    Number(clip.in_point) <= sourceTime &&
+    before.every((shot) => shot.clip.in_point !== clip.in_point);
+  const now =
+    after.find(isSplitOff) ??
+    after.find(({ clip, path }) => (was.clip.id ? clip.id === was.clip.id : path === was.path));
   if (!now) return was.start + Math.max(0, time - was.end);
   const trimmed = (Number(now.clip.in_point ?? 0) - Number(was.clip.in_point ?? 0)) / Number(now.clip.speed ?? 1) || 0;
   return now.start + Math.max(0, time - was.start - trimmed);

@@ -54,7 +54,7 @@ function textStyle(composition: Composition, path: string, siblings: Element[]):
   return parentOf(path) && inheritedValue(composition, path, "text_color") ? {} : LABEL;
 }
 
-function levelOf({ type, z_index }: Element): number {
+export function levelOf({ type, z_index }: Element): number {
   return Number(z_index ?? ["text", "box"].includes(type)) || 0;
 }
 

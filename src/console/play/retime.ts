@@ -1,12 +1,12 @@
-/** Commands of the timeline: move, trim, split and close a gap. */
+/** Commands of the timeline: move, trim, split, freeze and close a gap. */
 import type { ElementSpan } from "../shared/api";
-import { duplicated } from "./arrange";
+import { duplicated, inserted } from "./arrange";
 import { withCaptionsCopied } from "./captions";
 import { type MotionRoles, type Role, itemsOf, roleOf } from "./catalogue";
-import { chainOf, clipsOf, isSingle, named } from "./clips";
-import { type Context, layoutOf, rippled, rounded, spanOf, withoutBrokenTransitions } from "./commands";
+import { chainOf, chainedAfter, clipsOf, isSingle, named } from "./clips";
+import { type Context, layoutOf, rippled, rounded, spanOf, withRoom, withoutBrokenTransitions } from "./commands";
 import { type Composition, type Element, type Values, elementsOf, isContainer } from "./composition";
-import { isObject, labelOf, parentOf, parse, steps } from "./composition";
+import { childPath, indexOf, inline, isObject, labelOf, parentOf, parse, steps } from "./composition";
 import type { Gap } from "./cuts";
 import type { Edit } from "./edits";
 import { withFields, withValue, without } from "./json";
@@ -22,6 +22,10 @@ const NONLINEAR = ["keep", "remove", "remove_silence", "follow"];
 /** These run from the element's start, and would restart in its second part. */
 const UNSPLITTABLE = `keyframes loop hold captions_url transcript_source word_animation counter marquee trim_keyframes
   mask`.split(/\s+/);
+
+/** A freeze frame has the other fields of its video. */
+const PLAYBACK = "id in_point out_point speed motion duck fade_out_duration".split(" ");
+const FREEZE_SECONDS = 2;
 
 /** Whether seconds can be added to a value: it is absent, a number or relative, but no expression. */
 function isShiftable(value: unknown): boolean {
@@ -176,4 +180,18 @@ export async function split(context: Context, roles: MotionRoles): Promise<Edit>
   const entrance = { fade_in_duration: undefined, animation_preset: undefined };
   edit(second, { time: { after: id }, ...startTrimmed(element, time - span.start), ...entrance }, "entrance");
   return withoutBrokenTransitions(context, { text: withCaptionsCopied(text, first, second), selected: second });
+}
+
+/** Pauses the video at the playhead: it plays, holds that frame, and resumes. */
+export async function freeze(context: Context, roles: MotionRoles): Promise<Edit> {
+  const { text, selected } = await split({ ...context, selected: "" }, roles);
+  const rest = elementsOf(parse(text)).get(selected);
+  if (rest?.type !== "video") throw new Error("Move the playhead into the video that you want to freeze.");
+  const look = Object.fromEntries(Object.entries(rest).filter(([name]) => !PLAYBACK.includes(name)));
+  const still = { ...look, name: "Freeze frame", freeze_at: rest.freeze_at ?? rest.in_point, duration: FREEZE_SECONDS };
+  const first = childPath(parentOf(selected), indexOf(selected) - 1);
+  return withRoom(context, {
+    text: chainedAfter(inserted(text, selected, inline(still)).text, selected, first),
+    selected,
+  });
 }

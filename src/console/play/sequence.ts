@@ -3,11 +3,21 @@ import { duplicated, inserted, reordered } from "./arrange";
 import { withCaptionsCopied } from "./captions";
 import { chainOf, chainedAfter, clipsOf, fillsCanvas, isSingle, rechained, timeAfter, unchained } from "./clips";
 import { type Context, layoutOf, rippled, rounded, spanOf, withRoom, withoutBrokenTransitions } from "./commands";
-import { type Element, childPath, childrenOf, elementsOf, indexOf, inline } from "./composition";
-import { isContainer, parentOf, parse, scenesAbove, steps } from "./composition";
-import type { Edit } from "./edits";
+import {
+  type Composition,
+  type Element,
+  type Values,
+  childPath,
+  childrenOf,
+  elementsOf,
+  indexOf,
+  inline,
+} from "./composition";
+import { containerAt, isContainer, parentOf, parse, scenesAbove, steps } from "./composition";
+import { type Edit, isDraggable } from "./edits";
 import { withFields, without } from "./json";
-import { topLevel } from "./presets";
+import { quantity } from "./lengths";
+import { levelOf, topLevel } from "./presets";
 import { transitionsOf } from "./references";
 import { removed } from "./removal";
 
@@ -64,12 +74,22 @@ export async function withClip(context: Context, element: Element): Promise<Edit
   return withRoom(context, edit);
 }
 
+/** A copy is listed after its original, which would hide it. */
+function raised(composition: Composition, path: string): Values {
+  const element = elementsOf(composition).get(path);
+  if (!element || element.type === "audio" || containerAt(composition, parentOf(path))?.type === "box") return {};
+  const y = quantity(element.y ?? "50%");
+  const moves =
+    y?.unit === "%" && isDraggable(element, "y") && element.type !== "scene" && !fillsCanvas(composition, element);
+  return { z_index: levelOf(element) + 1, ...(moves && { y: `${rounded(y.amount + (y.amount > 50 ? -5 : 5))}%` }) };
+}
+
 /** The copy of a clip plays after it. */
 export async function duplicate(context: Context): Promise<Edit> {
   const { text, selected } = context;
   const clip = clipsOf(parse(text), parentOf(selected)).get(selected);
   const edit = duplicated(text, selected);
-  if (!clip) return edit;
+  if (!clip) return { ...edit, text: withFields(edit.text, steps(edit.selected), raised(parse(text), selected)) };
   if (isSingle(clip) && !isSequenced(text, selected))
     edit.text = withCaptionsCopied(chainedAfter(edit.text, edit.selected, selected), selected, edit.selected);
   return withRoom(context, await withoutBrokenTransitions(context, edit));

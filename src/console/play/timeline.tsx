@@ -17,7 +17,7 @@ import { isShortcut } from "./inspector";
 import { wordsOf } from "./labels";
 import { type Bar, type Landing, landingOf, lanesOf } from "./lanes";
 import { Thumb } from "./media";
-import { type Grip, canDrag, retimed, split, withoutGap } from "./retime";
+import { type Grip, canDrag, freeze, retimed, split, withoutGap } from "./retime";
 import { displace, overlay, remove } from "./sequence";
 import "./timeline.css";
 
@@ -196,6 +196,12 @@ export function Timeline(props: TimelineProps): JSX.Element {
           {Math.min(time, duration).toFixed(2)} / {duration.toFixed(2)} s
         </code>
         <IconButton icon="split" label="Split" caption="Split" shortcut="S" onClick={splitHere} />
+        <IconButton
+          icon="pause"
+          label="Freeze"
+          caption="Freeze"
+          onClick={() => editing.run((context) => freeze({ ...context, time }, roles))}
+        />
         <IconButton
           icon="overlay"
           label="Overlay"

@@ -1,7 +1,19 @@
 /** Clips are visible when they are added, and touch whatever is done to them. */
 import { execSync } from "node:child_process";
 import { expect } from "@playwright/test";
-import { choose, corner, draft, dragSeconds, expectDraft, replace, seek, settled, test, title } from "./fixtures";
+import {
+  choose,
+  corner,
+  draft,
+  dragBy,
+  dragSeconds,
+  expectDraft,
+  replace,
+  seek,
+  settled,
+  test,
+  title,
+} from "./fixtures";
 
 const CANVAS = { width: 64, height: 36, frame_rate: 10 };
 const button = (page, name) => page.getByRole("button", { name, exact: true });
@@ -104,9 +116,9 @@ test("a double click edits a variable's value, and handles lie outside a small t
   const text = page.locator("svg[data-current=true] polygon");
   await text.dblclick();
   await expect(page.getByLabel("Edit text")).toHaveValue("Bo");
-  await page.keyboard.type("Al s");
-  await page.keyboard.press("Enter");
-  await expect(page.getByLabel("Name", { exact: true })).toHaveValue("Al s");
+  await page.keyboard.type("Al\ns");
+  await page.keyboard.press("Escape");
+  await expect(page.getByLabel("Name", { exact: true })).toHaveValue("Al\ns");
   expect(await draft(page)).toEqual(template);
   await expect(page.locator("[data-handle=se]")).toBeVisible();
   const covering = await text.evaluate((polygon) => {
@@ -151,10 +163,42 @@ test("titles stay with their footage, and a split clip's captions are styled and
   await button(page, "Apply").click();
   const captions = { font_size: 9, script: "Hello Ana." };
   await expectDraft(page).toMatchObject({ elements: [{ font_size: 4 }, {}, {}, captions, captions] });
+  await button(page, "Undo").click();
   await dragSeconds(page, bar(page, "red").last(), -0.4);
   await expectDraft(page).toHaveProperty("elements.0.time", 0.5);
   await button(page, "Delete").click();
   await expect(page.getByLabel("Timeline")).toContainText("/ 0.50 s");
+});
+
+test("footage is reframed by a drag, and frozen at the playhead", async ({ page, browserCopy }) => {
+  await page.goto("/play");
+  await replace(page, { ...CANVAS, width: 32 });
+  await page.locator("[type=file]").setInputFiles(browserCopy(clip("red")));
+  await expect(page.locator(".bar img")).toBeVisible();
+  await dragBy(page, page.locator("svg[data-current=true] polygon"), 400);
+  await expectDraft(page).toHaveProperty("elements.0.focus", { x: 0.25, y: 0.5 });
+  await seek(page, 0.5);
+  await button(page, "Freeze").click();
+  await expectDraft(page).toMatchObject({
+    elements: [{ out_point: 0.5 }, { freeze_at: 0.5, focus: { x: 0.25 } }, { in_point: 0.5 }],
+  });
+  await expect(page.getByLabel("Timeline")).toContainText("/ 4.00 s");
+  await expect(page.getByRole("log")).toHaveText("No problems.");
+});
+
+test("own audio drops the audiogram's sample captions, and a transcript takes their place", async ({
+  page,
+  browserCopy,
+}) => {
+  await page.goto("/play");
+  await choose(page, "Examples", "Audiogram");
+  const [chooser] = await Promise.all([page.waitForEvent("filechooser"), button(page, "Upload Audio").click()]);
+  await chooser.setFiles(browserCopy("../../docs/examples/media/voice-over.mp3"));
+  await expect(page.getByLabel("Entered values")).toContainText("Captions");
+  await button(page, "Add captions").click();
+  await expect(page.getByLabel("Unless", { exact: true })).toHaveValue("captions");
+  await expect(button(page, "Generate captions")).toBeEnabled();
+  await expect(page.getByRole("log").getByRole("button")).toHaveCount(1);
 });
 
 test.describe(() => {

@@ -61,7 +61,7 @@ function actionsOf(page, random, browserCopy) {
     async text() {
       await press("Add text");
       await page.getByLabel("Edit text").fill(pick(['Say "hi"', "Grüße\\", "Two\nlines"]));
-      await page.keyboard.press("Enter");
+      await page.keyboard.press("Escape");
     },
     captions: () => press("Add captions"),
     duplicate: () => press("Duplicate"),
@@ -78,7 +78,7 @@ function actionsOf(page, random, browserCopy) {
     move: () => drag(pick(["polygon[data-draggable=true]", "[data-handle]"]), offset(60), offset(60)),
     async split() {
       await seek(page, random() * Number(await page.getByRole("slider").getAttribute("max")));
-      await press("Split");
+      await press(pick(["Split", "Split", "Freeze"]));
     },
     async property() {
       const inputs = await page
