@@ -35,7 +35,9 @@ export function TextEditor({ view, path, layout, variables, onEnd }: TextEditorP
     input.current?.focus();
     input.current?.select();
   }, []);
-  function finish({ currentTarget: { value } }: JSX.TargetedEvent<HTMLTextAreaElement>): void {
+  function finish({ currentTarget }: JSX.TargetedEvent<HTMLTextAreaElement>): void {
+    // An Enter that was meant to finish would leave an empty line.
+    const value = currentTarget.value.replace(/\n+$/, "");
     onEnd();
     if (value === original || current() !== written) return;
     if (isVariable) variables.onEnter(name, value || null);

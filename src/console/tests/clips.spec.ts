@@ -116,7 +116,7 @@ test("a double click edits a variable's value, and handles lie outside a small t
   const text = page.locator("svg[data-current=true] polygon");
   await text.dblclick();
   await expect(page.getByLabel("Edit text")).toHaveValue("Bo");
-  await page.keyboard.type("Al\ns");
+  await page.keyboard.type("Al\ns\n");
   await page.keyboard.press("Escape");
   await expect(page.getByLabel("Name", { exact: true })).toHaveValue("Al\ns");
   expect(await draft(page)).toEqual(template);
