@@ -50,7 +50,8 @@ function withCaptions({ text, selected }: Context, clips: [string, Element][], f
 
 function audibleOf(composition: Composition): [string, Element][] {
   return [...elementsOf(composition)].filter(
-    ([, { type, repeat, visible }]) => ["video", "audio"].includes(type) && !repeat && visible !== false,
+    ([, { type, repeat, visible, freeze_at = null }]) =>
+      ["video", "audio"].includes(type) && !repeat && visible !== false && freeze_at === null,
   );
 }
 

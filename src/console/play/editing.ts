@@ -5,7 +5,7 @@ import { type ApiError, asApiError } from "../shared/api";
 import { type Command, type Context, type Inspection, spanOf } from "./commands";
 import { type Values, elementsOf, parse, timingOf } from "./composition";
 import { commit, elementAt, select } from "./edits";
-import { withOverlaysKept } from "./overlays";
+import { repaired } from "./overlays";
 import { type Preview, inspect } from "./preview";
 
 export interface Editing {
@@ -67,7 +67,7 @@ export function useEditing(view: EditorView, state: State, onSeek: (time: number
   async function execute(command: Command): Promise<string | undefined> {
     const before = view.state.sliceDoc();
     const context = contextOf(before);
-    const edit = await withOverlaysKept(context, await command(context));
+    const edit = await repaired(context, await command(context));
     // The user has typed meanwhile.
     if (view.state.sliceDoc() !== before) return execute(onlyFor(before, command, context.selected));
     const { selected } = contextOf(before);

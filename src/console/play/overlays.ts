@@ -2,7 +2,7 @@
 import type { FrameLayout } from "../shared/api";
 import { itemsOf } from "./catalogue";
 import { clipsOf } from "./clips";
-import { type Context, rounded } from "./commands";
+import { type Context, rounded, withoutBrokenTransitions } from "./commands";
 import { type Element, childrenOf, compositionOf, parentOf, steps, timingOf } from "./composition";
 import type { Edit } from "./edits";
 import { nodeAt, withValue } from "./json";
@@ -62,14 +62,25 @@ function followed(time: number, before: Shot[], after: Shot[]): number {
   return now.start + Math.max(0, time - was.start - trimmed);
 }
 
-export async function withOverlaysKept({ text: original, inspect }: Context, edit: Edit): Promise<Edit> {
+/** The step after every command: if it has moved clips, their overlays follow, and transitions across a new gap go. */
+export async function repaired(context: Context, edit: Edit): Promise<Edit> {
+  const [before, after] = [context, edit].map(({ text }) =>
+    timingOf([...clipsOf(compositionOf(text) ?? {}, "").values()]),
+  );
+  if (before === after) return edit;
+  // The overlays need the layout of a valid composition, and may have transitions of their own.
+  const valid = await withoutBrokenTransitions(context, edit);
+  return withoutBrokenTransitions(context, await withOverlaysKept(context, valid));
+}
+
+async function withOverlaysKept({ text: original, inspect }: Context, edit: Edit): Promise<Edit> {
   const composition = compositionOf(edit.text) ?? {};
   const previous = clipsOf(compositionOf(original) ?? {}, "");
   const clips = clipsOf(composition, "");
   const overlays = [...childrenOf(composition, "")].filter(
     ([path, { time }]) => !clips.has(path) && typeof time === "number",
   );
-  if (!overlays.length || timingOf([...previous.values()]) === timingOf([...clips.values()])) return edit;
+  if (!overlays.length) return edit;
   const before = shotsOf(previous, (await inspect(original)).layout);
   const after = shotsOf(clips, (await inspect(edit.text)).layout);
   if (!before.length || !after.length) return edit;
