@@ -6,6 +6,7 @@ import { type Context, rounded, withoutBrokenTransitions } from "./commands";
 import { type Element, childrenOf, compositionOf, parentOf, steps, timingOf } from "./composition";
 import type { Edit } from "./edits";
 import { nodeAt, withValue } from "./json";
+import { referencesOf } from "./references";
 
 /** Lists whose times are those of the output, unless the element's `time` is relative or it is in a scene. */
 const OUTPUT_TIMED = [["motion"], ["trim_keyframes"], ["words"], ["word_animation", "words"]];
@@ -77,8 +78,10 @@ async function withOverlaysKept({ text: original, inspect }: Context, edit: Edit
   const composition = compositionOf(edit.text) ?? {};
   const previous = clipsOf(compositionOf(original) ?? {}, "");
   const clips = clipsOf(composition, "");
+  // Moving what a clip is timed by would move that clip again.
+  const anchors = referencesOf(composition).flatMap(({ owner, value }) => (clips.has(owner) ? [value] : []));
   const overlays = [...childrenOf(composition, "")].filter(
-    ([path, { time }]) => !clips.has(path) && typeof time === "number",
+    ([path, { id, time }]) => !clips.has(path) && !anchors.includes(id ?? "") && typeof time === "number",
   );
   if (!overlays.length) return edit;
   const before = shotsOf(previous, (await inspect(original)).layout);
