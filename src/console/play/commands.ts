@@ -6,7 +6,7 @@ import type { Edit } from "./edits";
 import { nodeAt, withValue, without } from "./json";
 
 export interface Inspection {
-  /** Absent if the composition is invalid. */
+  /** Absent if the composition is invalid, or the request has failed. */
   layout?: FrameLayout;
   problems: Problem[];
 }
@@ -24,8 +24,8 @@ export interface Context {
 export type Command = (context: Context) => Edit | Promise<Edit>;
 
 export async function layoutOf({ text, inspect }: Context): Promise<FrameLayout> {
-  const { layout } = await inspect(text);
-  if (!layout) throw new Error("Fix the composition's errors first.");
+  const { layout, problems } = await inspect(text);
+  if (!layout) throw new Error(`This edit needs a preview, which has failed: ${problems[0]?.message}`);
   return layout;
 }
 

@@ -58,7 +58,9 @@ export function useEditing(view: EditorView, state: State, onSeek: (time: number
     const selected = elementAt(text, view.state.selection.main.from);
     const inspections = new Map<string, Promise<Inspection>>();
     function inspectOnce(text: string): Promise<Inspection> {
-      const inspection = inspections.get(text) ?? inspect(text, values, preview.frame);
+      const inspection =
+        inspections.get(text) ??
+        inspect(text, values, preview.frame).catch((error: unknown) => ({ problems: [asApiError(error)] }));
       inspections.set(text, inspection);
       return inspection;
     }

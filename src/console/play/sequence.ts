@@ -49,6 +49,11 @@ export async function withClip(context: Context, element: Element): Promise<Edit
   const { text, selected } = context;
   const composition = parse(text);
   const clips = clipsOf(composition, "");
+  const count = childrenOf(composition, "").size;
+  if (count && !(await context.inspect(text)).layout) {
+    const note = "It was added without a start time, because the preview has failed.";
+    return { ...inserted(text, childPath("", count), inline(element)), note };
+  }
   const spans = clips.size ? (await layoutOf(context)).elements.filter(({ path }) => clips.has(path)) : [];
   const isScene = element.type === "scene";
   const chosen = spans.findLast(({ path }) => isScene && path === selected.split(".")[0]);

@@ -215,3 +215,16 @@ test.describe(() => {
     await expectDraft(page).toHaveProperty("elements.0.y", expect.stringMatching(/^7\d/));
   });
 });
+
+test.describe(() => {
+  test.use({ provoked: /status of 503/ });
+  test("clips and texts are added while previews fail", async ({ page, browserCopy }) => {
+    await page.route("**/v1/preview", (route) => route.fulfill({ status: 503 }));
+    await page.goto("/play");
+    await replace(page, CANVAS);
+    await page.locator("[type=file]").setInputFiles(["red", "blue"].map(clip).map(browserCopy));
+    await expect(page.getByText("added without a start time")).toBeVisible();
+    await button(page, "Add text").click();
+    await expectDraft(page).toMatchObject({ elements: [{ type: "text" }, { name: "red.mp4" }, { name: "blue.mp4" }] });
+  });
+});
