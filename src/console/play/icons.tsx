@@ -22,6 +22,7 @@ const ICONS = {
   layers: "M8 2l6 3.5L8 9 2 5.5zM2 10l6 3.5L14 10",
   table: "M2 3h12v10H2zM2 6.5h12M6.5 3v10",
   file: "M8 10V2.5M5 5.5l3-3 3 3M2.5 10v3.5h11V10",
+  page: "M3.5 2H9l3.5 3.5V14h-9zM9 2v3.5h3.5",
   text: "M3 5V3h10v2M8 3v10M6 13h4",
   shape: "M6.5 6.5H14V14H6.5zM4.5 9.7a4 4 0 115.2-5.2",
   image: "M2 3h12v10H2zM2 11l4-4 6 6M11 6h.1",

@@ -3,17 +3,12 @@ import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Alert } from "../shared/components";
 import { useAction } from "../shared/hooks";
+import { Icon, type IconName } from "./icons";
 import "./media.css";
 import { type Kind, type Source, guessSource, sourceOf, thumbnailOf } from "./sources";
 import { upload } from "./upload";
 
-const ICONS: Record<Kind, string> = {
-  video: "M2 3h12v10H2zM6.5 6v4L10 8z",
-  image: "M2 3h12v10H2zM2 11l4-4 6 6M11 6h.1",
-  audio: "M2 7v2M5 4v8M8 2v12M11 5v6M14 7v2",
-  font: "M3.5 13L8 3l4.5 10M5 10h6",
-  file: "M3.5 2H9l3.5 3.5V14h-9zM9 2v3.5h3.5",
-};
+const ICONS: Record<Kind, IconName> = { video: "video", image: "image", audio: "audio", font: "text", file: "page" };
 
 /** Opens the browser's file picker. */
 export function browse(options: { multiple?: boolean }, onPick: (files: [File, ...File[]]) => void): void {
@@ -49,9 +44,7 @@ export function Thumb({ url, at = 0 }: { url: string; at?: number }): JSX.Elemen
       {drawn?.url === url && drawn.image ? (
         <img src={drawn.image} alt="" draggable={false} />
       ) : (
-        <svg viewBox="0 0 16 16" aria-hidden="true">
-          <path d={ICONS[kind]} />
-        </svg>
+        <Icon name={ICONS[kind]} />
       )}
     </span>
   );
@@ -113,13 +106,7 @@ export function MediaInput({ id, label, value, placeholder = "", onInput, onUplo
         disabled={action.isBusy}
         onClick={() => browse({}, ([file]) => action.run(() => send(file)))}
       >
-        {action.isBusy ? (
-          `${Math.floor(fraction * 100)}%`
-        ) : (
-          <svg viewBox="0 0 16 16" aria-hidden="true">
-            <path d="M8 10V2.5M5 5.5l3-3 3 3M2.5 10v3.5h11V10" />
-          </svg>
-        )}
+        {action.isBusy ? `${Math.floor(fraction * 100)}%` : <Icon name="file" />}
       </button>
       <Alert error={action.error} />
     </div>
