@@ -69,7 +69,7 @@ export function Boxes({ view, composition, layout, selected, isCurrent, onEdit }
       if (isDone && outcome.index !== undefined) commit(view, reordered(doc.toString(), path, outcome.index));
     });
   }
-  /** A handle lies outside its element, which it would otherwise cover, but stays within reach at the canvas's edge. */
+  /** Handles are offset outwards, so that they do not cover the element, and are clamped to the canvas. */
   function handleStyle({ quad, at }: Handle): JSX.CSSProperties {
     const [x, y] = pointAt(quad, at);
     const within = (fraction: number): string => percent(Math.max(0, Math.min(1, fraction)));

@@ -82,7 +82,7 @@ export function landingOf(composition: Composition, layout: FrameLayout, pull: P
     return { start: span.start + pull.by, end: span.end + pull.by, guide, displaced: passed.path };
   }
 
-  // A bar is cut off at the end of the output, and its grip is there.
+  // The bar and its trim handle are clamped to the output's duration.
   const end = Math.min(span.end, Math.max(layout.duration, span.start));
   const edges = { body: [span.start, span.end], start: [span.start], end: [end] }[grip];
   const [edge = 0] = edges;
