@@ -5,6 +5,7 @@ mod access;
 mod admin;
 mod batch_archives;
 mod batches;
+mod clocks;
 mod connections;
 mod contract;
 mod deleting;

@@ -54,6 +54,10 @@ pub trait Clock: Send + Sync + 'static {
     fn log_time(&self) -> LogTime;
     /// Running time: for deadlines, retries and leases.
     fn ran(&self) -> RanTime;
+    /// This machine's wall clock, which may step: for times that others compare with theirs. The default is log time.
+    fn wall(&self) -> LogTime {
+        self.log_time()
+    }
     /// Both clocks of the cluster.
     fn times(&self) -> Times {
         Times {

@@ -235,7 +235,10 @@ impl Shared {
         } else {
             KeyForm::Decoded
         };
-        self.sender.send(message, form, self.now()).await
+        let wall = self.parts.clock.wall();
+        self.sender
+            .send_signed_at(message, form, self.now(), wall)
+            .await
     }
 
     /// The configuration.

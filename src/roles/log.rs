@@ -4,7 +4,9 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use actors::ports::{Clock, Coordinator as CoordinatorPort};
-use cluster::coordinator::{ChangeError, ClockNote, Coordinator, RaftStatus};
+use cluster::coordinator::{
+    ChangeError, ClockNote, Coordinator, MachineClock as _, RaftStatus, SystemClock,
+};
 use cluster::model::{LogTime, NodeId, RanTime};
 use cluster::{ReadReplica, State};
 
@@ -97,8 +99,7 @@ impl ClusterLog {
     }
 }
 
-/// No wall clock is read beside the cluster's, so that what is compared with stamps of the log is of
-/// the same clock.
+/// Log time and running time are the cluster's, so that they can be compared with the stamps of the log.
 impl Clock for ClusterLog {
     fn now(&self) -> Instant {
         Instant::now()
@@ -110,5 +111,9 @@ impl Clock for ClusterLog {
 
     fn ran(&self) -> RanTime {
         self.times().1
+    }
+
+    fn wall(&self) -> LogTime {
+        SystemClock.wall()
     }
 }

@@ -66,11 +66,24 @@ impl Sender {
         form: KeyForm,
         now: LogTime,
     ) -> Result<u16, String> {
+        self.send_signed_at(message, form, now, now).await
+    }
+
+    /// Like [`Self::send`]. The signatures state `wall`, which the receiver compares with its own clock. The log time `now`
+    /// only ends the overlap of a rotated secret.
+    #[doc(hidden)]
+    pub async fn send_signed_at(
+        &self,
+        message: &Message<'_>,
+        form: KeyForm,
+        now: LogTime,
+        wall: LogTime,
+    ) -> Result<u16, String> {
         let keys = Keys::open(message.secret, &self.sealer, now).map_err(|error| {
             tracing::error!(%error, "failed to sign a webhook");
             error.to_string()
         })?;
-        let headers = keys.headers(form, &message.id, now.0 / 1000, &message.body);
+        let headers = keys.headers(form, &message.id, wall.0 / 1000, &message.body);
         match tokio::time::timeout(LIMIT, self.post(message, &headers)).await {
             Ok(outcome) => outcome,
             Err(_) => Err(format!("timed out after {} s", LIMIT.as_secs())),

@@ -148,7 +148,7 @@ impl World {
             destinations: BTreeMap::new(),
         };
         adjust(&mut config);
-        let clock = Arc::new(StillClock(AtomicU64::new(START)));
+        let clock = Arc::new(StillClock(AtomicU64::new(START), Mutex::default()));
         let coordinator = peer.map_or_else(
             || Arc::new(Log::new(Arc::clone(&clock))),
             |peer| Arc::clone(&peer.coordinator),
@@ -411,8 +411,14 @@ pub(crate) fn id_of(render: &Value) -> JobId {
     id.parse().expect("a render id")
 }
 
-/// A clock that tests move.
-pub(crate) struct StillClock(pub(crate) AtomicU64);
+/// A clock that tests move: log time, and the wall clock if that differs.
+pub(crate) struct StillClock(pub(crate) AtomicU64, Mutex<Option<u64>>);
+
+impl StillClock {
+    pub(crate) fn set_wall(&self, millis: u64) {
+        *self.1.lock().expect("no test panics in here") = Some(millis);
+    }
+}
 
 impl Clock for StillClock {
     fn now(&self) -> Instant {
@@ -425,6 +431,11 @@ impl Clock for StillClock {
 
     fn ran(&self) -> RanTime {
         RanTime(self.log_time().0)
+    }
+
+    fn wall(&self) -> LogTime {
+        let wall = *self.1.lock().expect("no test panics in here");
+        wall.map_or_else(|| self.log_time(), LogTime)
     }
 }
 

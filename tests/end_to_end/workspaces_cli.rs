@@ -6,6 +6,7 @@ use std::time::{Duration, SystemTime};
 use anyhow::{Context as _, Result, ensure};
 use axum::routing::{delete, post};
 use axum::{Json, Router};
+use chaos::fake_clock::FakeClock;
 use humantime_serde::re::humantime::parse_rfc3339;
 use serde_json::{Value, json};
 use tokio::process::Command;
@@ -181,4 +182,23 @@ async fn a_key_whose_restrictions_were_ignored_is_revoked_and_not_printed() -> R
         revocations.try_recv()?;
     }
     cli.prints("keys create --scope full", "fl_secret").await
+}
+
+#[tokio::test]
+async fn a_key_stays_expired_after_31_idle_days() -> Result<()> {
+    let turn = shared_turn().await?;
+    let Ok(clock) = FakeClock::new(turn.bench.file("wall-clock")) else {
+        crate::support::skip::report("libfaketime is not installed");
+        return Ok(());
+    };
+    let mut node = clock.on(node()).start().await?;
+    let cli = Cli::new(format!("--server={}", node.api()?.edge()))?;
+    let key = cli.text("keys create --admin --expires-in 1day").await?;
+    let list = format!("keys list --admin-key {key}");
+    cli.text(&list).await?;
+    node.kill().await?;
+    clock.set("+31d")?;
+    node.start_again().await?;
+    let cli = Cli::new(format!("--server={}", node.api()?.edge()))?;
+    cli.fails(&list, "The API key expired").await
 }

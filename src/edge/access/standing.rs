@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use cluster::State;
-use cluster::model::{KeyId, WorkspaceStatus};
+use cluster::model::{KeyId, LogTime, WorkspaceStatus};
 
 use super::caller::{OPEN_WORKSPACE, is_open};
 use crate::context::Edge;
@@ -34,7 +34,7 @@ impl Standing {
             Self::OpenOperator => return Ok(()),
         };
         if let Some(expiry) = state.key_restrictions(key.id).expires_at
-            && expiry <= edge.now()
+            && expiry <= edge.key_time()
         {
             let message = format!("The API key expired at {}.", rfc3339(expiry));
             return Err(ApiError::new(Code::Unauthorized, message));
@@ -62,6 +62,13 @@ impl Standing {
                 () = tokio::time::sleep(RECHECK) => {}
             }
         }
+    }
+}
+
+impl Edge {
+    /// The time by which API keys expire: the later clock, so that neither one revives a key when it is behind.
+    pub(crate) fn key_time(&self) -> LogTime {
+        self.now().max(self.parts.clock.wall())
     }
 }
 

@@ -152,7 +152,7 @@ pub(crate) async fn create_key(
     body: JsonBody,
 ) -> Result<(StatusCode, JsonResponse<KeyBody>), ApiError> {
     params.only(&[])?;
-    let now = edge.now();
+    let now = edge.key_time();
     let judged = body.judge(&edge, OPERATORS, move |json| {
         wanted(&json, now).map_err(ApiError::validation)
     });
