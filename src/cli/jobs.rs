@@ -34,9 +34,9 @@ enum What {
         #[command(flatten)]
         choice: AdminCall,
     },
-    /// Cancel a job.
+    /// Cancel a job, or the unfinished rows of a batch.
     Cancel {
-        /// Job ID.
+        /// Job ID, or a batch's ID such as `batch_…`.
         id: String,
         #[command(flatten)]
         choice: AdminCall,
@@ -77,6 +77,15 @@ pub(super) fn run(call: &JobsCall) -> anyhow::Result<ExitCode> {
             (Method::GET, query.finish(), choice)
         }
         What::Show { id, choice } => (Method::GET, format!("/{id}"), choice),
+        What::Cancel { id, choice } if id.starts_with("batch_") => {
+            choice.ask(
+                Method::POST,
+                &format!("/batches/{id}/cancel"),
+                None,
+                print_batch,
+            )?;
+            return Ok(ExitCode::SUCCESS);
+        }
         What::Cancel { id, choice } => (Method::POST, format!("/{id}/cancel"), choice),
         What::Retry { id, choice } => (Method::POST, format!("/{id}/retry"), choice),
         What::Priority {
@@ -118,6 +127,17 @@ fn print(job: &Value) {
         job["priority"],
         text("created_at"),
         text("workspace"),
+    );
+}
+
+fn print_batch(batch: &Value) {
+    outln!(
+        "{}  {}  {}  {} of {} rows completed",
+        printable(&batch["id"]),
+        printable(&batch["status"]),
+        printable(&batch["workspace_id"]),
+        batch["rows"]["completed"],
+        batch["rows"]["total"],
     );
 }
 

@@ -155,6 +155,7 @@ fn guarded_admin_routes(edge: &Edge) -> OpenApiRouter<Edge> {
         .routes(routes!(admin::composition))
         .routes(routes!(admin::overview))
         .routes(routes!(batches::read::list_all))
+        .routes(routes!(batches::stop::cancel_any))
         .routes(routes!(webhooks::admin_deliveries))
         .routes(routes!(admin::cancel_job))
         .routes(routes!(admin::retry_job))

@@ -9,7 +9,52 @@ use cluster::command::Command;
 use cluster::model::{Admission, Digest, JobId, ObjectKey, ObjectRef, Submission};
 use serde_json::{Value, json};
 
+use super::batches::{feed, path_of, request, unfinished};
+use super::projects::assert_has;
 use super::world::{World, post};
+
+#[tokio::test]
+async fn an_operator_cancels_the_batch_of_a_suspended_workspace() {
+    let world = World::new();
+    feed(&world);
+    let admin = world.key(None);
+    let tenant = world.key(Some("films"));
+    let create = async |rows| {
+        let body = request(rows);
+        let created = world
+            .ask_with("POST", "/v1/batches", Some(&tenant), &body)
+            .await;
+        format!("/admin{}/cancel", path_of(&created))
+    };
+    let finished = create(1).await;
+    world
+        .complete(unfinished(&world, 1).await[0], b"video")
+        .await;
+    let running = create(3).await;
+    let row = unfinished(&world, 1).await[0];
+    assert_eq!(world.ask("POST", &running, Some(&tenant)).await.status, 403);
+    let suspend = json!({"status": "suspended"});
+    world
+        .ask_with(
+            "PATCH",
+            "/admin/v1/workspaces/films",
+            Some(&admin),
+            &suspend,
+        )
+        .await;
+    for (path, status, text) in [
+        (running.as_str(), 200, r#""cancelled":3"#),
+        (running.as_str(), 200, r#""status":"cancelled""#),
+        (finished.as_str(), 409, "it has finished"),
+        ("/admin/v1/batches/batch_1/cancel", 404, "not_found"),
+    ] {
+        assert_has(&world.ask("POST", path, Some(&admin)).await, status, text);
+    }
+    let job = world
+        .ask("GET", &format!("/admin/v1/jobs/{row}"), Some(&admin))
+        .await;
+    assert_eq!(job.json()["status"], "cancelled");
+}
 
 #[tokio::test]
 async fn open_admin_is_for_direct_peers_on_loopback_only() {

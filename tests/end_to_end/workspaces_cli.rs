@@ -65,6 +65,28 @@ impl Cli {
 }
 
 #[tokio::test]
+async fn jobs_cancel_takes_a_batch() -> Result<()> {
+    let _turn = shared_turn().await?;
+    let node = node().start().await?;
+    let api = node.api()?;
+    let cli = Cli::new(format!("--server={}", api.edge()))?;
+    let template = json!({"duration": 3600, "variables": {"name": {"type": "text"}},
+        "elements": [{"type": "text", "text": "{{name}}", "duration": 3600}]});
+    let rows = vec![json!({"name": "Ana"}); 100];
+    let body = json!({"render_request": template, "rows": rows});
+    let request = reqwest::Client::new()
+        .post(format!("{}/v1/batches", api.edge()))
+        .header("content-type", "application/json")
+        .body(body.to_string());
+    let batch: Value = serde_json::from_slice(&request.send().await?.bytes().await?)?;
+    let id = batch["id"]
+        .as_str()
+        .with_context(|| format!("no batch: {batch}"))?;
+    let expected = format!("{id} cancelled default 0 of 100 rows completed");
+    cli.prints(&format!("jobs cancel {id}"), &expected).await
+}
+
+#[tokio::test]
 async fn a_workspace_is_limited_suspended_erased_and_billed() -> Result<()> {
     let _turn = shared_turn().await?;
     let node = node().start().await?;

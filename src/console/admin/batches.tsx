@@ -1,7 +1,9 @@
 import type { JSX } from "preact";
-import { type Batch, isActive } from "../shared/api";
-import { Badge, Progress, RowCounts } from "../shared/components";
+import { type Batch, isActive, request } from "../shared/api";
+import { Alert, Badge, Progress, RowCounts } from "../shared/components";
 import { dateTime } from "../shared/format";
+import { useAction } from "../shared/hooks";
+import { Controls } from "./access";
 import { List, Metadata, STATUSES } from "./layout";
 
 const WAITING: Record<string, string> = {
@@ -16,6 +18,22 @@ const WAITING: Record<string, string> = {
   storage_full: "The storage is full",
   suspended: "The workspace is suspended",
 };
+
+function CancelButton({ id }: { id: string }): JSX.Element {
+  const action = useAction();
+  function cancel(): void {
+    if (confirm(`Cancel the unfinished rows of ${id}?`))
+      action.run(() => request("POST", `admin/v1/batches/${id}/cancel`));
+  }
+  return (
+    <Controls>
+      <button class="danger" disabled={action.isBusy} onClick={cancel}>
+        Cancel
+      </button>
+      <Alert error={action.error} />
+    </Controls>
+  );
+}
 
 export function Batches({ query }: { query: URLSearchParams }): JSX.Element {
   return (
@@ -44,6 +62,7 @@ export function Batches({ query }: { query: URLSearchParams }): JSX.Element {
         "Cache hits": (batch) => `${batch.segments_from_cache} of ${batch.segments}`,
         Workspace: (batch) => batch.workspace_id,
         Created: (batch) => dateTime(batch.created_at),
+        Actions: (batch) => isActive(batch.status) && <CancelButton id={batch.id} />,
       }}
     />
   );

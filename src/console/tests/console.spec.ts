@@ -97,6 +97,17 @@ test("batches lead to their rows, and webhook deliveries are listed", async ({ p
   await audit(page);
 });
 
+test("an operator cancels a batch", async ({ page, request, server }) => {
+  await post(request, `${server.admin}/admin/v1/nodes/${server.node}/drain`);
+  const template = { ...title(), variables: { name: { type: "text" } } };
+  const { id } = await post(request, "/v1/batches", { render_request: template, rows: [{ name: "Ana" }] });
+  await page.goto(`${server.console}#/batches`);
+  const row = page.getByRole("row", { name: id });
+  await row.getByRole("button", { name: "Cancel" }).click();
+  await expect(row).toContainText("cancelled");
+  await expect(row.getByRole("button")).toHaveCount(0);
+});
+
 test("the list loads one page, and its filters are deep links", async ({ page, request, server }) => {
   await post(request, `${server.admin}/admin/v1/nodes/${server.node}/drain`);
   const oldest = await post(request, "/v1/renders", title());

@@ -65,12 +65,18 @@ impl Details {
 impl Edge {
     /// The workspace's batch, or a 404.
     fn batch(&self, workspace: &str, id: &str) -> Result<Arc<RenderBatch>, ApiError> {
-        let batch = id
-            .parse::<BatchId>()
+        let batch = self.any_batch(id)?;
+        if batch.new.workspace != workspace {
+            return Err(ApiError::not_found("batch"));
+        }
+        Ok(batch)
+    }
+
+    /// The batch of any workspace, or a 404.
+    fn any_batch(&self, id: &str) -> Result<Arc<RenderBatch>, ApiError> {
+        id.parse::<BatchId>()
             .ok()
-            .and_then(|id| self.state().library.batches.get(&id).cloned());
-        batch
-            .filter(|batch| batch.new.workspace == workspace)
+            .and_then(|id| self.state().library.batches.get(&id).cloned())
             .ok_or_else(|| ApiError::not_found("batch"))
     }
 

@@ -3,6 +3,7 @@
 use axum::Json;
 use axum::extract::{Path, State};
 use cluster::command::{Command, Outcome, Rejection};
+use cluster::model::NewBatch;
 
 use super::delete_erased;
 use super::read::BatchBody;
@@ -48,19 +49,41 @@ pub(crate) async fn cancel(
     params: Params,
 ) -> Result<Json<BatchBody>, ApiError> {
     params.only(&[])?;
-    let batch = edge.batch(&workspace, &id)?.new.id;
-    commit(
-        &edge,
-        "cancel",
-        Command::StopBatch {
-            batch,
-            workspace,
-            error: None,
-        },
-    )
-    .await?;
+    let batch = edge.batch(&workspace, &id)?;
+    cancel_batch(&edge, &batch.new).await
+}
+
+/// Cancel a batch of any workspace.
+///
+/// Finished outputs remain. The workspace may be suspended.
+#[utoipa::path(post, path = "/admin/v1/batches/{id}/cancel", tag = "admin", operation_id = "cancel_any_batch",
+    params(("id" = String, Path, description = "Batch ID")),
+    responses(
+        (status = 200, body = BatchBody, description = "The batch, now (or already) cancelled"),
+        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        (status = 404, body = ErrorBody, description = "`not_found`"),
+        (status = 409, body = ErrorBody, description = "`invalid_state`: completed or failed"),
+        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `not_ready`"),
+    ))]
+pub(crate) async fn cancel_any(
+    State(edge): State<Edge>,
+    Path(id): Path<String>,
+    params: Params,
+) -> Result<Json<BatchBody>, ApiError> {
+    params.only(&[])?;
+    let batch = edge.any_batch(&id)?;
+    cancel_batch(&edge, &batch.new).await
+}
+
+async fn cancel_batch(edge: &Edge, batch: &NewBatch) -> Result<Json<BatchBody>, ApiError> {
+    let command = Command::StopBatch {
+        batch: batch.id,
+        workspace: batch.workspace.clone(),
+        error: None,
+    };
+    commit(edge, "cancel", command).await?;
     let batch = edge
-        .batch_caught_up(batch, |batch| batch.status.is_terminal())
+        .batch_caught_up(batch.id, |batch| batch.status.is_terminal())
         .await?;
     Ok(Json(edge.describe_batch(&batch).await?))
 }
