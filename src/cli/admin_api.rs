@@ -55,14 +55,24 @@ impl AdminCall {
         body: Option<Value>,
         print: impl FnOnce(&Value),
     ) -> anyhow::Result<Value> {
-        let path = format!("/admin/v1{path}");
-        let answer = runtime()?.block_on(self.server.api()?.ask(method, &path, body))?;
+        let answer = self.fetch(method, path, body)?;
         if self.json {
             outln!("{answer}");
         } else {
             print(&answer);
         }
         Ok(answer)
+    }
+
+    /// The response to a request below `/admin/v1`, which is not printed.
+    pub(super) fn fetch(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<Value>,
+    ) -> anyhow::Result<Value> {
+        let path = format!("/admin/v1{path}");
+        runtime()?.block_on(self.server.api()?.ask(method, &path, body))
     }
 
     /// The CSV file at a path below `/admin/v1`.

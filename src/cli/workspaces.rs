@@ -1,5 +1,7 @@
 //! `framelane workspaces`: tenants, with their quotas, status and usage.
 
+mod typos;
+
 use std::io::{self, Write as _};
 use std::process::ExitCode;
 
@@ -124,6 +126,9 @@ const QUOTAS: [Quota; 3] = [
 ];
 
 pub(super) fn run(call: &WorkspacesCall) -> anyhow::Result<ExitCode> {
+    if let Some((name, choice)) = call.what.workspace() {
+        typos::warn_if_empty(name, choice);
+    }
     match &call.what {
         What::List(choice) => {
             choice.ask(Method::GET, "/workspaces", None, print_list)?;
@@ -150,6 +155,21 @@ pub(super) fn run(call: &WorkspacesCall) -> anyhow::Result<ExitCode> {
         What::Usage(call) => usage(call)?,
     }
     Ok(ExitCode::SUCCESS)
+}
+
+impl What {
+    /// The workspace that the command names, and its server.
+    fn workspace(&self) -> Option<(&str, &AdminCall)> {
+        match self {
+            Self::List(_) => None,
+            Self::Usage(call) => Some((call.workspace.as_deref()?, &call.choice)),
+            Self::Show(target)
+            | Self::Suspend(target)
+            | Self::Resume(target)
+            | Self::Quota { target, .. }
+            | Self::Erase { target, .. } => Some((&target.name, &target.choice)),
+        }
+    }
 }
 
 impl Target {

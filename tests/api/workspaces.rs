@@ -36,7 +36,7 @@ async fn workspaces_are_listed_by_name_with_their_usage() {
     let own = world.get("/v1/workspace/usage").await.json();
     patch(&world, &json!({"overrides": {"render_minutes": 50}})).await;
     let expected = json!({
-        "name": "default", "status": "active", "keys": 0,
+        "name": "default", "status": "active", "keys": 0, "has_data": true,
         "usage": {"renders": 1, "render_minutes": 0.167, "provider_characters": 40, "bytes_stored": own["bytes_stored"]},
         "quota": {"render_minutes": 50, "bytes": null, "provider_characters": 900},
         "overrides": {"render_minutes": 50},
@@ -61,6 +61,7 @@ async fn a_workspace_with_only_a_configured_quota_is_listed() {
     });
     let list = world.get("/admin/v1/workspaces").await.json();
     assert_eq!(list["data"][0]["quota"]["render_minutes"], 5);
+    assert_eq!(list["data"][0]["has_data"], false);
     assert_eq!(world.get(DEFAULT).await.json(), list["data"][0]);
 }
 

@@ -65,6 +65,42 @@ impl Cli {
 }
 
 #[tokio::test]
+async fn every_command_warns_of_a_mistyped_workspace() -> Result<()> {
+    const WARNING: &str =
+        "nothing was stored under the workspace name `flims`; did you mean `films`?";
+    let _turn = shared_turn().await?;
+    let node = node().start().await?;
+    let cli = Cli::new(format!("--server={}", node.api()?.edge()))?;
+    let admin = cli.text("keys create --admin").await?;
+    cli.text(&format!(
+        "keys create --workspace films --admin-key {admin}"
+    ))
+    .await?;
+    for (arguments, succeeds, warns) in [
+        ("show flims", false, true),
+        ("usage --workspace flims", true, true),
+        ("quota flims --render-minutes 5", true, true),
+        ("resume flims", true, true),
+        ("erase flims --yes", false, true),
+        ("suspend flims", true, true),
+        ("erase flims --yes", true, true),
+        ("suspend films", true, false),
+        ("erase films --yes", true, false),
+    ] {
+        let output = cli
+            .run(&format!("workspaces {arguments} --admin-key {admin}"))
+            .await?;
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        let expected = if warns { WARNING } else { "nothing was stored" };
+        ensure!(
+            output.status.success() == succeeds && stderr.contains(expected) == warns,
+            "{arguments}: {output:?}"
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn jobs_cancel_takes_a_batch() -> Result<()> {
     let _turn = shared_turn().await?;
     let node = node().start().await?;

@@ -48,13 +48,24 @@ impl State {
 
     /// The workspaces that have a key, a record, usage, a status or an override.
     pub fn workspace_names(&self) -> BTreeSet<&str> {
+        let mut names = self.workspaces_with_data();
+        let configured = self
+            .tenants
+            .statuses
+            .keys()
+            .chain(self.tenants.overrides.keys());
+        names.extend(configured.map(String::as_str));
+        names
+    }
+
+    /// The workspaces that have a key, a webhook endpoint or secret, a record or usage.
+    #[doc(hidden)]
+    pub fn workspaces_with_data(&self) -> BTreeSet<&str> {
         let keys = self.keys.values().filter(|key| !key.is_admin);
         let mut names: BTreeSet<&str> = keys
             .map(|key| &key.workspace)
             .chain(self.endpoints.values().map(|endpoint| &endpoint.workspace))
             .chain(self.secrets.keys())
-            .chain(self.tenants.statuses.keys())
-            .chain(self.tenants.overrides.keys())
             .map(String::as_str)
             .collect();
         names.extend(self.workspaces_with_records());

@@ -18,6 +18,7 @@ export type AdminUsageDay = {
   workspace: string;
 };
 export type AdminWorkspace = {
+  has_data: boolean;
   keys: number;
   name: string;
   overrides: QuotaOverrides;

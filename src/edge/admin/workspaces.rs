@@ -33,6 +33,8 @@ pub(crate) struct WorkspaceBody {
     status: &'static str,
     /// Number of API keys, including expired ones.
     keys: u64,
+    /// Whether it has a key, a webhook endpoint or secret, a record or usage. A mistyped name has none.
+    has_data: bool,
     /// Usage of the last 30 days.
     usage: UsageBody,
     /// The quotas that apply.
@@ -228,6 +230,7 @@ async fn respond(edge: &Edge, name: String) -> Result<Json<WorkspaceBody>, ApiEr
 struct Totals<'a> {
     keys: BTreeMap<&'a str, u64>,
     bytes: BTreeMap<&'a str, u64>,
+    with_data: BTreeSet<&'a str>,
 }
 
 impl<'a> Totals<'a> {
@@ -237,7 +240,11 @@ impl<'a> Totals<'a> {
             *keys.entry(&key.workspace).or_default() += 1;
         }
         let bytes = state.stored_by_workspace(artifacts_before(edge));
-        Self { keys, bytes }
+        Self {
+            keys,
+            bytes,
+            with_data: state.workspaces_with_data(),
+        }
     }
 }
 
@@ -255,6 +262,7 @@ fn describe(edge: &Edge, state: &cluster::State, totals: &Totals<'_>, name: &str
             WorkspaceStatus::Erased => "erased",
         },
         keys: totals.keys.get(name).copied().unwrap_or(0),
+        has_data: totals.with_data.contains(name),
         usage: UsageBody {
             renders: used.renders,
             render_minutes: minutes(used.output_millis),
