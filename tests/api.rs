@@ -10,6 +10,7 @@ mod connections;
 mod contract;
 mod deleting;
 mod destinations;
+mod downloads;
 mod erasure;
 mod errors;
 mod events;

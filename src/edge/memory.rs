@@ -35,6 +35,8 @@ pub(super) struct Memory {
     pub(super) stored_rows: Shares,
     /// Those that the feed reads, which no request can take.
     pub(super) feed: Shares,
+    /// Subtitle files and transcripts that are converted and sent.
+    pub(super) downloads: Shares,
     /// Inputs that are being rewritten, by number: the erasures of one workspace would only make each other start again.
     pub(super) erasures: Shares,
 }
@@ -48,6 +50,7 @@ impl Memory {
             projects: kind(),
             stored_rows: kind(),
             feed: kind(),
+            downloads: kind(),
             erasures: Shares::new(1, ERASURES),
         }
     }

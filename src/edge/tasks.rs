@@ -1,6 +1,7 @@
 //! `/v1/tasks`: transcription and synthesis. They are jobs like renders, and share their routes' logic.
 
 use axum::Json;
+use axum::body::Bytes;
 use axum::extract::{FromRequestParts, Path, Request, State};
 use axum::http::header;
 use axum::http::request::Parts;
@@ -19,7 +20,6 @@ use crate::error::{ApiError, ErrorBody};
 use crate::extract::{Accepts, Caller, Workspace};
 use crate::pages::Listing;
 use crate::params::Params;
-use crate::store::StoreError;
 use crate::template::Template;
 use crate::{renders, status};
 
@@ -354,28 +354,21 @@ pub(crate) async fn download(
     };
     // Beside audio, the words are the artifact's second file.
     let words = artifact.thumbnail.as_ref().unwrap_or(&artifact.object);
-    let bytes = edge
-        .parts
-        .store
-        .get(&words.key)
-        .await
-        .map_err(|error| match error {
-            StoreError::NotFound(_) => renders::output_expired(&job),
-            error => error.into(),
-        })?;
-    let convert = move || {
+    let convert = move |bytes: Bytes| {
         let transcript = serde_json::from_slice::<Transcript>(&bytes)
             .map_err(|error| ApiError::unexpected("read a transcript", error))?;
-        Ok::<_, ApiError>(match extension {
-            "json" => (
-                "application/vnd.framelane.transcript+json",
-                String::from_utf8_lossy(&bytes).into_owned(),
-            ),
-            "srt" => ("application/x-subrip; charset=utf-8", transcript.to_srt()),
-            _ => ("text/vtt; charset=utf-8", transcript.to_vtt()),
+        Ok(match extension {
+            "json" => bytes,
+            "srt" => transcript.to_srt().into(),
+            _ => transcript.to_vtt().into(),
         })
     };
-    let (content_type, text) = edge.reads.run(&job.workspace, convert).await??;
+    let text = renders::converted(&edge, &job, words, convert).await?;
+    let content_type = match extension {
+        "json" => "application/vnd.framelane.transcript+json",
+        "srt" => "application/x-subrip; charset=utf-8",
+        _ => "text/vtt; charset=utf-8",
+    };
     let disposition = format!("attachment; filename=\"{}.{extension}\"", TaskId(job.id.0));
     let headers = [
         (header::CONTENT_TYPE, content_type),

@@ -111,9 +111,15 @@ impl World {
 
     /// The same with a file name.
     pub(crate) async fn join_as(&self, job: JobId, filename: &str, bytes: &'static [u8]) {
-        let epoch = self.grant(job, TaskKind::Join);
+        self.grant(job, TaskKind::Join);
+        let object = self.stored(job, "film.mp4", bytes).await;
+        self.publish(job, TaskKind::Join, filename, object);
+    }
+
+    /// Has the running task `kind` complete the job with `object`.
+    pub(crate) fn publish(&self, job: JobId, kind: TaskKind, filename: &str, object: ObjectRef) {
         let artifact = Artifact {
-            object: self.stored(job, "film.mp4", bytes).await,
+            object,
             filename: filename.to_owned(),
             content_type: "video/mp4".to_owned(),
             width: 1280,
@@ -123,8 +129,18 @@ impl World {
             thumbnail: None,
             join_millis: 12,
         };
-        let output = TaskOutput::Artifact(artifact);
-        self.commit(vec![report(job, TaskKind::Join, epoch, 1, output)]);
+        let output = TaskOutput::Published {
+            artifact,
+            findings: None,
+        };
+        let generation = u32::from(kind == TaskKind::Join);
+        self.commit(vec![report(
+            job,
+            kind,
+            self.live(job, kind),
+            generation,
+            output,
+        )]);
     }
 
     /// Makes an upload or import ready, with four bytes.
@@ -149,6 +165,19 @@ impl World {
         });
         let epoch = self.grant(job, TaskKind::Ingest);
         self.commit(vec![report(job, TaskKind::Ingest, epoch, 0, output)]);
+    }
+
+    /// Registers the node, and has it fetch the job's remote sources.
+    pub(crate) fn fetch(&self, job: JobId) {
+        self.coordinator.apply(Command::RegisterNode(node()));
+        let epoch = self.grant(job, TaskKind::Fetch);
+        self.commit(vec![report(
+            job,
+            TaskKind::Fetch,
+            epoch,
+            0,
+            TaskOutput::Fetched,
+        )]);
     }
 
     /// Registers the node and grants it the job's prepare.

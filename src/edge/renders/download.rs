@@ -1,22 +1,27 @@
 //! `GET /v1/renders/{id}/download`: a fresh link to the finished file.
 
 use axum::Json;
+use axum::body::Bytes;
 use axum::extract::State;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use cluster::model::{Artifact, Digest, JobStatus};
+use cluster::model::{Artifact, JobStatus, ObjectRef};
 use cluster::state::Job;
-use sha2::{Digest as _, Sha256};
 
 use crate::body::DownloadBody;
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{RenderId, Workspace};
+use crate::memory::until_sent;
 use crate::params::Params;
+use crate::projects::size_of_object;
 use crate::signing::{FilePart, SignedLink};
-use crate::store::{StoreError, disposition, keys};
+use crate::store::{StoreError, digest, disposition, keys};
 use crate::timeline::subtitle_file;
 use crate::timestamp::rfc3339;
+
+/// Bytes of memory for each byte of a file that is converted: the file, its parsed form and the result.
+const CONVERSION_FACTOR: usize = 4;
 
 /// Download a render's output.
 ///
@@ -69,21 +74,21 @@ async fn download_captions(
                        with a cue in the output.";
         return Err(ApiError::new(Code::NotFound, message));
     };
-    let bytes = match edge.parts.store.get(&captions.key).await {
-        Err(StoreError::NotFound(_)) => return Err(expired()),
-        read => read?,
-    };
-    let convert = move || {
-        if Digest(Sha256::digest(&bytes).into()) != captions.sha256 {
-            return Err(StoreError::Damaged(captions.key));
+    let expected = captions.clone();
+    let convert = move |srt: Bytes| {
+        if digest(&srt) != expected.sha256 {
+            return Err(StoreError::Damaged(expected.key).into());
         }
-        let srt = String::from_utf8_lossy(&bytes);
         Ok(match format {
-            "vtt" => (subtitle_file::VTT_TYPE, subtitle_file::to_vtt(&srt)),
-            _ => (subtitle_file::SRT_TYPE, srt.into_owned()),
+            "vtt" => subtitle_file::to_vtt(&String::from_utf8_lossy(&srt)).into(),
+            _ => srt,
         })
     };
-    let (content_type, text) = edge.reads.run(&job.workspace, convert).await??;
+    let text = converted(edge, job, &captions, convert).await?;
+    let content_type = match format {
+        "vtt" => subtitle_file::VTT_TYPE,
+        _ => subtitle_file::SRT_TYPE,
+    };
     let filename = subtitle_file::name_beside(&artifact.filename, format);
     let attachment = disposition("attachment", &filename);
     let headers = [
@@ -93,6 +98,26 @@ async fn download_captions(
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     ];
     Ok((headers, text).into_response())
+}
+
+/// A response with a file of `job`, which is read whole and converted. Its memory is reserved until the client has it.
+pub(crate) async fn converted(
+    edge: &Edge,
+    job: &Job,
+    file: &ObjectRef,
+    convert: impl FnOnce(Bytes) -> Result<Bytes, ApiError> + Send + 'static,
+) -> Result<Response, ApiError> {
+    let needed = size_of_object(file).saturating_mul(CONVERSION_FACTOR);
+    let memory = edge.memory.downloads.take(&job.workspace, needed).await;
+    let stored = match edge.parts.store.get(&file.key).await {
+        Err(StoreError::NotFound(_)) => return Err(output_expired(job)),
+        read => read?,
+    };
+    // The conversion outlives a client that disconnects, so it holds the reservation.
+    let work = move || convert(stored).map(|text| (text, memory));
+    let (text, memory) = edge.reads.run(&job.workspace, work).await??;
+    let length = [(header::CONTENT_LENGTH, HeaderValue::from(text.len()))];
+    Ok((length, until_sent(memory, text.len(), text.into())).into_response())
 }
 
 /// The link to the output of a render or a task.

@@ -15,7 +15,7 @@ pub(super) use admit::{Checked, admit};
 pub(super) use as_of::as_of;
 pub(super) use cancel::{__path_cancel, cancel, end};
 pub(super) use download::{
-    __path_download, LinkForm, download, download_job, expired, output_expired,
+    __path_download, LinkForm, converted, download, download_job, expired, output_expired,
 };
 pub(super) use events::{__path_events, events};
 pub(super) use list::{__path_list, list};
