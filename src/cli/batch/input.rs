@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use anyhow::{Context as _, ensure};
 use framelane_model::capability::SpeechUse;
@@ -25,7 +26,7 @@ const MAX_NAME_BYTES: usize = 255;
 pub(super) struct Input {
     request: Value,
     template: Template,
-    values: Values,
+    values: Arc<Values>,
     numbers_duplicates: bool,
     pub(super) table: Table,
     /// One for each row.
@@ -78,7 +79,7 @@ impl Input {
         let template = Template::new(request.clone(), Dialect::Native).map_err(invalid)?;
         let bytes = std::fs::read(&call.rows)
             .with_context(|| format!("failed to read `{}`", call.rows.display()))?;
-        let values = call.values.read(&template)?;
+        let values = Arc::new(call.values.read(&template)?);
         let group_by = call.group_by.as_deref();
         let parsed: Result<ParsedRows<Vec<Row>>, _> = if call
             .rows
@@ -103,8 +104,10 @@ impl Input {
         let directory = std::path::absolute(&call.rows)?
             .with_file_name("")
             .canonicalize()?;
-        let paths = ComputedPaths::extract(&mut request, &call.template).map_err(invalid)?;
+        let paths =
+            ComputedPaths::extract(&mut request, &call.template, &values).map_err(invalid)?;
         let template = Template::new(request.clone(), Dialect::Native).map_err(invalid)?;
+        let template = template.with_shared(Arc::clone(&values));
         let (mut outputs, mut violations) = (Vec::new(), Vec::new());
         for index in 0..table.rows.len() {
             let label = table.label(index);
@@ -118,7 +121,7 @@ impl Input {
                 &mut warnings,
             )
             .and_then(|()| paths.complete(&row.values, &values))
-            .and_then(|own| output(&template, own, &values, label))
+            .and_then(|own| output(&template, own, label))
             {
                 Ok(output) => outputs.push(output),
                 Err(found) => violations.extend(found.into_iter().map(|violation| {
@@ -311,13 +314,8 @@ fn each_default_url(
     }
 }
 
-fn output(
-    template: &Template,
-    values: Values,
-    shared: &Values,
-    label: String,
-) -> Result<Output, Vec<Violation>> {
-    let expanded = expand(template, &[&values, shared], Missing::Reject)?;
+fn output(template: &Template, values: Values, label: String) -> Result<Output, Vec<Violation>> {
+    let expanded = expand(template, &[&values], Missing::Reject)?;
     let unreadable = check(Path::new(""), &expanded.json)
         .map(|(_, unreadable)| unreadable)
         .unwrap_or_default();

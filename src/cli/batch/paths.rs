@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use framelane_model::template::{Missing, Template, Values};
 use serde_json::{Value, json};
@@ -41,8 +42,12 @@ enum Storage {
 }
 
 impl ComputedPaths {
-    /// Replaces the fields in `request`, a valid template.
-    pub(super) fn extract(request: &mut Value, file: &Path) -> Result<Self, Vec<Violation>> {
+    /// Replaces the fields in `request`, a valid template. `shared` are the values for all rows.
+    pub(super) fn extract(
+        request: &mut Value,
+        file: &Path,
+        shared: &Arc<Values>,
+    ) -> Result<Self, Vec<Violation>> {
         let original = request.clone();
         let variables = &original["variables"];
         let mut fields = Vec::new();
@@ -85,7 +90,7 @@ impl ComputedPaths {
             fields.push(Field {
                 variable,
                 path: local.name.clone(),
-                formula: Template::new(formula, Dialect::Native)?,
+                formula: Template::new(formula, Dialect::Native)?.with_shared(Arc::clone(shared)),
                 storage,
             });
         }
@@ -126,7 +131,7 @@ impl ComputedPaths {
     pub(super) fn complete(&self, row: &Values, shared: &Values) -> Result<Values, Vec<Violation>> {
         let mut completed = row.clone();
         for field in &self.fields {
-            let expanded = expand(&field.formula, &[row, shared], Missing::Reject)
+            let expanded = expand(&field.formula, &[row], Missing::Reject)
                 .map_err(|found| field.locate(found))?;
             let mut paths = BTreeMap::new();
             collect_paths(expanded.json.value(), &mut paths);

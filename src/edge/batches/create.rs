@@ -1,6 +1,7 @@
 //! Creates a batch from JSON or CSV.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use axum::body::Bytes;
 use axum::extract::{Request, State};
@@ -283,8 +284,8 @@ pub(crate) async fn create(
         .or_else(|| serde_json::from_value(document.render_request["priority"].clone()).ok())
         .unwrap_or(-1);
     let load = move || -> Result<_, Vec<Violation>> {
-        let template = document.template()?;
-        let values = request.values.unwrap_or_default();
+        let values = Arc::new(request.values.unwrap_or_default());
+        let template = document.template()?.with_shared(Arc::clone(&values));
         let group_by = request.group_by.as_deref();
         let parsed: ParsedRows<BoundedRows> = match request.rows {
             Rows::Json(rows) => ParsedRows::of_grouped_json(&rows, &template, &values, group_by)?,

@@ -1,6 +1,7 @@
 //! A batch that is parsed, but not yet stored.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use serde::Serialize;
@@ -19,7 +20,7 @@ pub(super) const MAX_BYTES: usize = 256 << 20;
 pub(super) struct Input {
     pub(super) document: Document,
     /// Values for all rows.
-    pub(super) values: Values,
+    pub(super) values: Arc<Values>,
     pub(super) priority: i8,
     /// The base of its renders' links.
     pub(super) base: String,
@@ -47,6 +48,7 @@ impl Extend<Row> for BoundedRows {
 #[derive(Debug)]
 pub(super) struct Draft {
     pub(super) input: Input,
+    /// With the values for all rows.
     pub(super) template: Template,
     pub(super) rows: Packed<Row>,
 }

@@ -17,13 +17,17 @@ use super::stored::{BLOCK_BYTES, Index, Part, subject};
 use super::{OVERHEAD_BYTES, object};
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
+use crate::memory::parsed_size;
 use crate::pool::Pool;
 use crate::projects::{read_error, size_of_object};
 use crate::shares::{Share, Shares};
 use crate::store::StoreError;
+use crate::template::{Document, Template};
 
-/// Bytes in each of the two caches.
+/// Bytes of indexes, and of blocks.
 const CACHE_BYTES: usize = 32 << 20;
+/// Bytes of parsed templates, as [`parsed_size`] estimates them. The largest request of the default limit fits.
+const TEMPLATE_BYTES: usize = 96 << 20;
 /// The least that an entry counts for, which bounds their number.
 const MIN_ENTRY_BYTES: usize = 64 << 10;
 
@@ -79,15 +83,15 @@ struct Entry<T> {
 
 /// An LRU cache, oldest first. Concurrent readers of an entry wait for the one that fills it.
 #[derive(Debug)]
-struct Recent<T>(Mutex<VecDeque<Entry<T>>>);
+struct Recent<T, const BYTES: usize>(Mutex<VecDeque<Entry<T>>>);
 
-impl<T> Default for Recent<T> {
+impl<T, const BYTES: usize> Default for Recent<T, BYTES> {
     fn default() -> Self {
         Self(Mutex::default())
     }
 }
 
-impl<T> Recent<T> {
+impl<T, const BYTES: usize> Recent<T, BYTES> {
     fn lock(&self) -> MutexGuard<'_, VecDeque<Entry<T>>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -106,34 +110,66 @@ impl<T> Recent<T> {
         });
         let value = Arc::clone(&entry.value);
         entries.push_back(entry);
-        while entries.iter().map(|entry| entry.size).sum::<usize>() > CACHE_BYTES {
+        while entries.iter().map(|entry| entry.size).sum::<usize>() > BYTES {
             entries.pop_front();
         }
         value
     }
 
-    fn evict_stale(&self, state: &State) {
+    /// Keeps the entries whose batch still has that input, and `needs` them.
+    fn retain(&self, state: &State, needs: impl Fn(&RenderBatch) -> bool) {
         self.lock().retain(|entry| {
             let batch = state.library.batches.get(&entry.batch.id);
-            batch.is_some_and(|batch| !batch.is_purged && batch.new.input == entry.batch.input)
+            batch.is_some_and(|batch| needs(batch) && batch.new.input == entry.batch.input)
         });
     }
 }
 
-/// Recently used indexes, blocks and rows.
+/// Recently used indexes, blocks, templates and rows.
 #[derive(Debug, Default)]
 pub(crate) struct Inputs {
-    indexes: Recent<Arc<Index>>,
-    blocks: Recent<Bytes>,
+    indexes: Recent<Arc<Index>, CACHE_BYTES>,
+    blocks: Recent<Bytes, CACHE_BYTES>,
+    templates: Recent<Arc<Template>, TEMPLATE_BYTES>,
     pub(super) next_rows: NextRows,
 }
 
 impl Inputs {
     /// Evicts the inputs that `state` no longer refers to.
     pub(super) fn evict_stale(&self, state: &State) {
-        self.indexes.evict_stale(state);
-        self.blocks.evict_stale(state);
+        self.indexes.retain(state, |batch| !batch.is_purged);
+        self.blocks.retain(state, |batch| !batch.is_purged);
+        self.templates.retain(state, RenderBatch::has_waiting_rows);
         self.next_rows.evict_finished(state);
+    }
+
+    /// The batch's template with its values for all rows, if it is cached. This never waits for another reader.
+    pub(super) fn template(&self, batch: &NewBatch) -> Option<Arc<Template>> {
+        let entries = self.templates.lock();
+        let entry = entries
+            .iter()
+            .find(|entry| entry.batch.input == batch.input)?;
+        entry.value.get().cloned()
+    }
+
+    /// Parses and caches that template. `input` has its document and values.
+    pub(super) fn parse_template(
+        &self,
+        batch: &Arc<NewBatch>,
+        input: &Excerpt,
+    ) -> Result<Arc<Template>, ApiError> {
+        let template = input.parse::<Document>(Part::Document)?.template();
+        let template = template.map_err(ApiError::validation)?;
+        let template = Arc::new(template.with_shared(input.parse(Part::Values)?));
+        let text_bytes =
+            input.index.range(Part::Document).len() + input.index.range(Part::Values).len();
+        let size = parsed_size(text_bytes).min(TEMPLATE_BYTES);
+        // A concurrent reader may have cached an equal one.
+        let _ = self
+            .templates
+            .entry(batch, 0, size)
+            .set(Arc::clone(&template));
+        Ok(template)
     }
 }
 

@@ -13,7 +13,7 @@ use crate::access::{Cost, would_admit};
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
 use crate::renders::Checked;
-use crate::template::{Document, Missing, Row, Values};
+use crate::template::{Missing, Row};
 
 /// What this server knows of a batch's next row.
 #[derive(Debug, Clone, Copy)]
@@ -57,21 +57,21 @@ impl Edge {
     ) -> Result<Checked, ApiError> {
         let new = Arc::clone(&batch.new);
         let index = batch.next_row;
-        let parts = vec![
-            Part::Document,
-            Part::Values,
-            Part::Row(index),
-            Part::FileName(index),
-        ];
+        let cached = self.inputs.template(&new);
+        let mut parts = vec![Part::Row(index), Part::FileName(index)];
+        if cached.is_none() {
+            parts.extend([Part::Document, Part::Values]);
+        }
         let input = self.excerpt(new.id, reader, parts).await?;
         let shared = self.clone();
         let check = move || {
-            let template = input.parse::<Document>(Part::Document)?.template();
-            let template = template.map_err(ApiError::validation)?;
-            let values: Values = input.parse(Part::Values)?;
+            let template = match cached {
+                Some(template) => template,
+                None => shared.inputs.parse_template(&new, &input)?,
+            };
             let row: Row = input.parse(Part::Row(index))?;
             let mut expanded = shared
-                .expand(&template, &[&row.values, &values], Missing::Reject)
+                .expand(&template, &[&row.values], Missing::Reject)
                 .map_err(ApiError::validation)?;
             if let Some(stem) = input.parse::<Option<String>>(Part::FileName(index))? {
                 expanded = expanded.with_file_name(&stem);

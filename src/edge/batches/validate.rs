@@ -121,11 +121,7 @@ impl Totals {
         row: &Row,
     ) -> Result<(), Vec<Violation>> {
         let index = self.rows;
-        let expanded = edge.expand(
-            &draft.template,
-            &[&row.values, &draft.input.values],
-            Missing::Reject,
-        )?;
+        let expanded = edge.expand(&draft.template, &[&row.values], Missing::Reject)?;
         self.fuel += expanded.fuel();
         if self.fuel > MAX_FUEL {
             let message = format!(

@@ -39,6 +39,7 @@ mod row_tests;
 mod scope;
 #[cfg(test)]
 mod scope_tests;
+mod shared_values;
 mod slips;
 mod table;
 #[cfg(test)]
@@ -78,6 +79,7 @@ use self::links::Notes;
 use self::number_uses::NumberUses;
 use self::numbers::NumberReader;
 use self::origins::{Origin, Origins};
+use self::shared_values::SharedValues;
 use self::variables::{Kind, Variables};
 use crate::composition::{
     Dialect, Json, Limits, Named, SCHEMA_FIELD, Violation, ViolationCode, Warning, member, validate,
@@ -106,6 +108,8 @@ pub struct Template {
     variables: Option<Variables>,
     /// The request's own `values`.
     values: Values,
+    /// A batch's values for all rows.
+    shared: Option<SharedValues>,
     /// The paths of the values that are drawn as text, without list indices.
     drawn: BTreeSet<String>,
     /// Built for the first number that has a unit.
@@ -199,6 +203,7 @@ impl Template {
                 body: Json::new(body),
                 variables,
                 values,
+                shared: None,
                 drawn,
                 number_uses: OnceLock::new(),
                 expressions: AssertUnwindSafe(expressions),
@@ -225,27 +230,25 @@ impl Template {
         max_elements: usize,
         max_bytes: usize,
     ) -> Result<Expanded, Vec<Violation>> {
-        let (given, mut errors) = ([values, &[&self.values]].concat(), Vec::new());
+        let shared = self.shared.as_ref().map(SharedValues::values);
+        let given = [values, shared.as_slice(), &[&self.values]].concat();
         let none = Variables::default();
         let declared = self.variables.as_ref().unwrap_or(&none);
-        let reader = NumberReader {
-            template: self,
-            given: &given,
-        };
-        let mut value_warnings = Vec::new();
-        let mut lists = self.read_tables(&given, &mut value_warnings)?;
-        self.check_values(declared, &[&lists], "values", &mut value_warnings);
-        lists.extend(self.without_unrelated_keys(&given, &mut value_warnings));
-        let with_lists = [&[&lists], &given[..]].concat();
-        let localized = reader.localized(declared, &with_lists, "values", &mut value_warnings);
-        let values = declared.complete(
-            &[&[&localized], &with_lists[..]].concat(),
-            missing,
-            "values",
-            &mut errors,
-        );
-        drop(localized);
-        drop(lists);
+        let shared_lists = self.shared_lists(values, &given, missing);
+        let stand_ins = shared_lists.stand_ins(declared);
+        let unread = [&[&stand_ins], &given[..]].concat();
+        let mut value_warnings = shared_lists.warnings;
+        let replacements = self.normalised(declared, &unread, &mut value_warnings)?;
+        let mut errors = Vec::new();
+        let values = declared
+            .complete(
+                &[&[&replacements], &unread[..]].concat(),
+                missing,
+                "values",
+                &mut errors,
+            )
+            .with(shared_lists.entries.into_iter());
+        drop(replacements);
         if !errors.is_empty() {
             return Err(errors);
         }
@@ -278,7 +281,11 @@ impl Template {
             .map_err(|error| vec![error])?;
         notes.warnings.extend_from_slice(&self.warnings);
         notes.warnings.append(&mut value_warnings);
-        self.check_values(variables, &given, "values", &mut notes.warnings);
+        for variable in variables.0.iter() {
+            if !stand_ins.contains_key(&variable.name) {
+                self.check_value(variable, &given, "values", &mut notes.warnings);
+            }
+        }
         Ok(Expanded {
             json: Json::new(composition),
             origins,
@@ -286,6 +293,26 @@ impl Template {
             fuel: expansion.fuel,
             notes,
         })
+    }
+
+    /// Replacements for values in `given`: the items of tables, items without unrelated keys, and localised numbers.
+    fn normalised(
+        &self,
+        declared: &Variables,
+        given: &[&Values],
+        warnings: &mut Vec<Warning>,
+    ) -> Result<Values, Vec<Violation>> {
+        let mut replacements = self.read_tables(given, warnings)?;
+        self.check_values(declared, &[&replacements], "values", warnings);
+        replacements.extend(self.without_unrelated_keys(given, warnings));
+        let reader = NumberReader {
+            template: self,
+            given,
+        };
+        let with_lists = [&[&replacements], given].concat();
+        let localized = reader.localized(declared, &with_lists, "values", warnings);
+        replacements.extend(localized);
+        Ok(replacements)
     }
 
     /// `values` without those that stand for no value, such as null. The others override a batch's `values`.

@@ -1,6 +1,6 @@
 //! Numbers in text whose meaning depends on the template: on its locale, or on the unit that it shows.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
@@ -88,6 +88,26 @@ impl NumberReader<'_> {
         })
     }
 
+    fn uses(&self) -> &NumberUses {
+        let template = self.template;
+        template
+            .number_uses
+            .get_or_init(|| NumberUses::of(template.body.value()))
+    }
+
+    /// The values of the variables that name a currency. Warnings about units depend on them.
+    pub(super) fn currencies(&self) -> Vec<Option<String>> {
+        let units = self.uses().0.values().flatten();
+        let names: BTreeSet<&String> = units
+            .filter_map(|unit| match unit {
+                Unit::CurrencyVariable(name) => Some(name),
+                _ => None,
+            })
+            .collect();
+        let currency = |name: &String| self.text(name).map(str::to_owned);
+        names.into_iter().map(currency).collect()
+    }
+
     /// Compares a `written` unit with those of the value at `path`. `field` looks up a field of its list item.
     fn unit_lint<'f>(
         &self,
@@ -95,11 +115,7 @@ impl NumberReader<'_> {
         path: &str,
         field: impl Fn(&str) -> Option<&'f str>,
     ) -> Option<Lint> {
-        let template = self.template;
-        let uses = template
-            .number_uses
-            .get_or_init(|| NumberUses::of(template.body.value()));
-        let shown = uses.0.get(&unindexed(path))?;
+        let shown = self.uses().0.get(&unindexed(path))?;
         if written == "%" && shown.contains(&Unit::Percent) {
             return Some(Lint::PercentTwice);
         }

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use serde_json::Value;
 
 use super::notation::{self, Mark};
-use super::variables::{Kind, Variables, is_name};
+use super::variables::{Kind, Variable, Variables, is_name};
 use super::{MAX_VIOLATIONS, Template, Values, expression};
 use crate::composition::{Warning, WarningCode, item, member};
 
@@ -143,38 +143,47 @@ impl Template {
         warnings: &mut Vec<Warning>,
     ) {
         for variable in variables.0.iter() {
-            let path = || member(path, &variable.name);
-            let value = given
-                .iter()
-                .find_map(|values| values.get(&variable.name).filter(|value| !value.is_null()));
-            let message = match (&variable.kind, value) {
-                (Kind::Text { .. }, Some(Value::String(text)))
-                    if variable.default.is_none() && text.trim().is_empty() =>
-                {
-                    "the required text is empty; if that is intended, give the variable a default"
-                }
-                (Kind::Number { .. }, Some(Value::String(text)))
-                    if notation::has_padding(text, Mark::Point)
-                        && self.drawn.contains(&unindexed(&path())) =>
-                {
-                    PADDED
-                }
-                (Kind::List(_), Some(list))
-                    if variable.default.is_none() && is_empty_list(list) =>
-                {
-                    "the required list is empty; if that is intended, give the variable the default []"
-                }
-                (Kind::List(fields), Some(Value::Array(items))) => {
-                    for (index, given) in items.iter().filter_map(Value::as_object).enumerate() {
-                        self.check_values(fields, &[given], &item(&path(), index), warnings);
-                    }
-                    continue;
-                }
-                _ => continue,
-            };
-            if warnings.len() < MAX_VIOLATIONS {
-                warnings.push(Warning::of(path(), WarningCode::SuspiciousValue, message));
+            self.check_value(variable, given, path, warnings);
+        }
+    }
+
+    /// The same for one variable.
+    pub(super) fn check_value(
+        &self,
+        variable: &Variable,
+        given: &[&Values],
+        path: &str,
+        warnings: &mut Vec<Warning>,
+    ) {
+        let path = || member(path, &variable.name);
+        let value = given
+            .iter()
+            .find_map(|values| values.get(&variable.name).filter(|value| !value.is_null()));
+        let message = match (&variable.kind, value) {
+            (Kind::Text { .. }, Some(Value::String(text)))
+                if variable.default.is_none() && text.trim().is_empty() =>
+            {
+                "the required text is empty; if that is intended, give the variable a default"
             }
+            (Kind::Number { .. }, Some(Value::String(text)))
+                if notation::has_padding(text, Mark::Point)
+                    && self.drawn.contains(&unindexed(&path())) =>
+            {
+                PADDED
+            }
+            (Kind::List(_), Some(list)) if variable.default.is_none() && is_empty_list(list) => {
+                "the required list is empty; if that is intended, give the variable the default []"
+            }
+            (Kind::List(fields), Some(Value::Array(items))) => {
+                for (index, given) in items.iter().filter_map(Value::as_object).enumerate() {
+                    self.check_values(fields, &[given], &item(&path(), index), warnings);
+                }
+                return;
+            }
+            _ => return,
+        };
+        if warnings.len() < MAX_VIOLATIONS {
+            warnings.push(Warning::of(path(), WarningCode::SuspiciousValue, message));
         }
     }
 }

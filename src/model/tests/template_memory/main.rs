@@ -74,6 +74,40 @@ fn fields_beyond_the_listed_violations_are_not_checked() {
     assert!(many < few * 10, "{many} allocations instead of {few}");
 }
 
+/// Reading an item allocates, so allocations count the work.
+#[test]
+fn the_rows_of_a_batch_do_not_read_a_shared_list_again() {
+    const ITEMS: usize = 2000;
+    let table = json!({"csv": format!("price\n{}", "\"1,299\"\n".repeat(ITEMS))});
+    let array = json!(vec![json!({"price": "1,299", "volume": 7}); ITEMS]);
+    for (list, is_own) in [(&table, false), (&table, true), (&array, false)] {
+        let days =
+            json!({"type": "list", "max_items": ITEMS, "fields": {"price": {"type": "number"}}});
+        let mut body = json!({
+            "variables": {"language": {"type": "text"}, "days": days},
+            "locale": "{{language}}",
+            "elements": [{"type": "text", "text": "{{days|length}}", "duration": 1}],
+        });
+        let mut shared = Values::from_iter([("days".to_owned(), list.clone())]);
+        if is_own {
+            body["values"] = std::mem::take(&mut shared).into();
+        }
+        let template = Template::new(body, Dialect::Native)
+            .unwrap()
+            .with_shared(shared.into());
+        let allocations = ["en", "de", "ja", "fr"].map(|language| {
+            let row = Values::from_iter([("language".to_owned(), json!(language))]);
+            let expand = || {
+                let expanded = template.expand(&[&row], Missing::Reject, 10, MAX_BYTES);
+                assert!(expanded.is_ok(), "{expanded:?}");
+            };
+            allocation_counter::measure(expand).count_total
+        });
+        let has_read = allocations.map(|count| count > ITEMS as u64);
+        assert_eq!(has_read, [true, true, false, false], "{allocations:?}");
+    }
+}
+
 #[test]
 fn every_stressor_is_bounded_and_valid_ones_are_accepted() {
     for Stressor {
