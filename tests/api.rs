@@ -36,6 +36,7 @@ mod reservations;
 mod retention;
 mod shared_rate;
 mod slips;
+mod source_lengths;
 mod speech_admission;
 mod uploads;
 mod webhooks;

@@ -16,20 +16,19 @@ pub(super) struct AcceptedRequest {
 }
 
 impl AcceptedRequest {
-    /// `request` in short; `None` if it is not one that any build accepts.
-    pub(super) fn of(request: RequestObject) -> Option<Self> {
-        let mut composition = Outline::of(&request.composition)?;
+    /// `request` in short, with the outline of its composition.
+    pub(super) fn new(request: RequestObject, mut composition: Outline) -> Self {
         if let Some((_, key)) = &mut composition.destination {
             key.insert_str(0, &request.destination_prefix);
         }
-        Some(Self {
+        Self {
             composition,
             warnings: request.warnings,
             public_url: request.public_url,
-        })
+        }
     }
 
-    /// Milliseconds of output as far as the request alone determines them; 0 where its sources decide.
+    /// Milliseconds of output as far as they were known when it was accepted; 0 where other sources decide.
     #[expect(
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,
@@ -68,6 +67,7 @@ mod tests {
     use super::*;
 
     fn accepted(composition: Value) -> AcceptedRequest {
+        let outline = Outline::of(&composition).expect("a composition");
         let request = RequestObject {
             version: RequestObject::VERSION,
             composition,
@@ -76,7 +76,7 @@ mod tests {
             destination_prefix: String::new(),
             is_transcription: false,
         };
-        AcceptedRequest::of(request).expect("a composition")
+        AcceptedRequest::new(request, outline)
     }
 
     #[test]

@@ -215,7 +215,14 @@ impl Shared {
         let Some(bytes) = present(self.parts.store.get(&job.request.key).await, job.id)? else {
             return Ok(None);
         };
-        let read = move || RequestObject::from_bytes_or_purged(&bytes).map(AcceptedRequest::of);
+        // Every server then gets the planned duration with which the job was admitted.
+        let assets = self.ready_assets(&job.workspace).ready_by(job.submitted_at);
+        let read = move || {
+            RequestObject::from_bytes_or_purged(&bytes).map(|request| {
+                let outline = assets.outline(&request.composition)?;
+                Some(AcceptedRequest::new(request, outline))
+            })
+        };
         // An error here is a panic, which the log has.
         let Ok(read) = self.reads.run(&job.workspace, read).await else {
             return Ok(None);
@@ -318,7 +325,7 @@ mod tests {
 
     /// A request with a warning of so many bytes.
     fn request(bytes: usize) -> Arc<AcceptedRequest> {
-        let request = AcceptedRequest::of(RequestObject {
+        let request = RequestObject {
             version: RequestObject::VERSION,
             composition: serde_json::json!({}),
             warnings: vec![crate::composition::Warning::new(
@@ -329,8 +336,9 @@ mod tests {
             public_url: String::new(),
             destination_prefix: String::new(),
             is_transcription: false,
-        });
-        Arc::new(request.expect("a composition"))
+        };
+        let outline = crate::composition::Outline::of(&request.composition).expect("a composition");
+        Arc::new(AcceptedRequest::new(request, outline))
     }
 
     #[test]

@@ -47,6 +47,7 @@ mod preview;
 mod probes;
 mod projects;
 mod range;
+mod ready_assets;
 mod renders;
 mod request_log;
 mod router;

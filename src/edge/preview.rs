@@ -28,11 +28,9 @@ use super::openapi::FileBytes;
 use super::params::Params;
 use super::renders::{self, Checked};
 use crate::composition::time::MediaTime;
-use crate::composition::{
-    Composition, Json, Outline, Violation, ViolationCode, Warning, WarningCode,
-};
+use crate::composition::{Composition, Json, Violation, ViolationCode, Warning, WarningCode};
 use crate::output::{Container, Holds};
-use crate::plan::{Probe, asset_of, assets_used, placeholders};
+use crate::plan::{assets_used, placeholders};
 use crate::template::{Expanded, Missing, Template, Values};
 use crate::timeline::FrameLayout;
 use framelane_model::preview::{PreviewError, PreviewRequest};
@@ -230,12 +228,8 @@ pub(super) async fn respond(
     let as_jpeg = composition.output_format == Container::Jpg
         || accepted().any(|accept| accept.contains("image/jpeg") && !accept.contains("image/png"));
     let assets = assets(edge, &workspace, &composition)?;
-    let length = |url: &str| {
-        let asset = edge.asset(&workspace, asset_of(url)?).ok()?;
-        serde_json::from_str::<Probe>(&asset.ingested.as_ref()?.probe)
-            .ok()?
-            .duration
-    };
+    let ready = edge.ready_assets(&workspace);
+    let length = |url: &str| ready.probe(url)?.duration;
     let (placeholders, at, is_spread) = match at {
         // Every element's time depends on its source, and a window moves the frame.
         Frames::At(at) if with_layout || composition.window.is_some() => (Vec::new(), at, false),
@@ -436,7 +430,8 @@ pub(super) fn judge(
     if is_dry {
         let cost = match &judged {
             Ok((_, _, expanded)) if edge.quota_of(workspace).strict => {
-                Outline::of(expanded.json.value()).as_ref().map(Cost::of)
+                let outline = edge.ready_assets(workspace).outline(expanded.json.value());
+                outline.as_ref().map(Cost::of)
             }
             _ => None,
         };

@@ -9,7 +9,7 @@ use framelane_model::capability::Capability;
 use super::cost::BatchCost;
 use super::draft::{Draft, MAX_BYTES};
 use crate::admin::violation;
-use crate::composition::{Outline, Violation, ViolationCode, Warning, WarningCode, validate};
+use crate::composition::{Violation, ViolationCode, Warning, WarningCode, validate};
 use crate::context::Edge;
 use crate::error::ApiError;
 use crate::plan::assets_used;
@@ -30,7 +30,7 @@ pub(super) struct Totals {
     /// The index of that row for each `unused_data` warning, by its path.
     pub(super) unused_data_rows: BTreeMap<String, usize>,
     pub(super) assets: BTreeSet<AssetId>,
-    /// Seconds of output, as far as the requests determine them.
+    /// Seconds of output, as far as the requests, uploads and imports determine them.
     pub(super) seconds: f64,
     /// Counted only under a strict quota.
     pub(super) cost: BatchCost,
@@ -160,7 +160,7 @@ impl Totals {
         );
         let quota = edge.quota_of(workspace);
         if (quota.strict || quota.render_minutes.is_some())
-            && let Some(outline) = Outline::of(expanded.json.value())
+            && let Some(outline) = edge.ready_assets(workspace).outline(expanded.json.value())
         {
             self.seconds += outline.planned_seconds;
             if quota.strict {

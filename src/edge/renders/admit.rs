@@ -125,6 +125,7 @@ impl Edge {
             is_transcription: task_type.is_some(),
             destination_prefix: prefix.map_err(|violation| invalid(vec![violation]))?,
         };
+        let outline = self.ready_assets(workspace).outline(&request.composition);
         Ok(Checked {
             priority: composition.priority,
             webhook_url: composition.webhook_url.clone(),
@@ -137,7 +138,7 @@ impl Edge {
             assets: assets_used(&composition),
             task_type,
             bytes: request.to_bytes(),
-            accepted: AcceptedRequest::of(request).ok_or_else(ApiError::internal)?,
+            accepted: AcceptedRequest::new(request, outline.ok_or_else(ApiError::internal)?),
         })
     }
 

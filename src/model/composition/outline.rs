@@ -41,7 +41,7 @@ impl Outline {
     /// [`Self::of`], for which the timeline derives the duration of a composition that states none.
     pub(crate) fn read(
         request: &Value,
-        derive_duration: fn(Composition) -> Option<MediaTime>,
+        derive_duration: impl FnOnce(Composition) -> Option<MediaTime>,
     ) -> Option<Self> {
         let limits = Limits::none();
         let mut given = read_composition(request, &mut Report::new(&limits))?;

@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::composition::{Outline, SourceKind};
 use crate::timeline::MediaInfo;
 
 /// Longest name that a file can put into its probe, in bytes.
@@ -57,7 +58,27 @@ pub struct ProbeAudio {
     pub duration: f64,
 }
 
+impl Outline {
+    /// Like [`Self::of`], but `planned_seconds` includes the lengths of the sources that `probe_of` knows by their URL.
+    #[doc(hidden)]
+    pub fn with_probes(
+        request: &serde_json::Value,
+        probe_of: &dyn Fn(&str) -> Option<Probe>,
+    ) -> Option<Self> {
+        Self::with_lengths(request, &|url, kind| probe_of(url)?.seconds_of(kind))
+    }
+}
+
 impl Probe {
+    /// The length of a clip of `kind` that plays the whole file. Of a video, only the longer track's is known.
+    fn seconds_of(&self, kind: SourceKind) -> Option<f64> {
+        match kind {
+            SourceKind::Audio => Some(self.audio.as_ref()?.duration),
+            // An animated image has a duration too, but no `color`, and its element does not end with it.
+            _ => self.duration.filter(|_| self.color.is_some()),
+        }
+    }
+
     /// A file of which only its kind is known, from its name or first bytes.
     pub fn bare(container: &str) -> Self {
         Self {
@@ -197,5 +218,25 @@ mod tests {
         probe.container = "é".repeat(1000);
         probe.codecs = vec!["x".repeat(1000); 1000];
         assert!(probe.bounded().to_json().len() < 600);
+    }
+
+    #[test]
+    fn a_clip_is_as_long_as_its_kind_of_track() {
+        use serde_json::json;
+
+        let color = json!({"matrix": "bt709", "range": "full"});
+        let audio = json!({"codec": "aac", "sample_rate": 48_000, "channels": 2, "duration": 7});
+        for (kind, color, seconds) in [
+            ("video", &color, 20.0),
+            ("audio", &color, 7.0),
+            ("video", &json!(null), 0.0),
+        ] {
+            let probe = json!({"container": "", "codecs": [], "duration": 20, "color": color, "audio": audio});
+            let probe_of = |_: &str| serde_json::from_value(probe.clone()).ok();
+            let request =
+                json!({"elements": [{"type": kind, "source_url": "https://a.example/a"}]});
+            let outline = Outline::with_probes(&request, &probe_of).unwrap();
+            assert_eq!(outline.planned_seconds, seconds, "{kind} of {probe}");
+        }
     }
 }

@@ -103,6 +103,18 @@ impl Cuts {
     }
 }
 
+/// The source time that `keep` or `remove` cut out.
+fn listed_holes(clip: &Clip) -> Vec<Span> {
+    let ranges = clip.keep.as_ref().unwrap_or(&clip.remove).iter();
+    let listed = ranges
+        .map(|&SourceRange { start, end }| (start, end))
+        .collect();
+    if clip.keep.is_some() {
+        return without(&[all_time()], listed);
+    }
+    listed
+}
+
 /// The pieces that play `kept`, each a multiple of `step` long, and their end in cut time.
 fn whole_frames(kept: &[Span], step: Ratio<i128>) -> (Vec<Span>, MediaTime) {
     let mut pieces: Vec<Span> = Vec::new();
@@ -215,6 +227,15 @@ impl Timeline {
         Some((clip.in_point, clip.out_point.unwrap_or(end).min(end)))
     }
 
+    /// The cut time that `keep` or `remove` leave of `trim`.
+    pub(super) fn listed_length(&self, clip: &Clip, trim: Span) -> MediaTime {
+        let kept = without(&[trim], listed_holes(clip));
+        let (pieces, end) = whole_frames(&kept, self.step(clip));
+        pieces
+            .first()
+            .map_or(MediaTime::ZERO, |(start, _)| end - *start)
+    }
+
     /// The source time of one output frame.
     fn step(&self, clip: &Clip) -> Ratio<i128> {
         MediaTime::of_frame(FrameIndex(1), self.composition.frame_rate).ratio() * span::speed(clip)
@@ -253,13 +274,7 @@ impl Timeline {
                 ),
             );
         }
-        let mut listed: Vec<Span> = ranges
-            .iter()
-            .map(|&SourceRange { start, end }| (start, end))
-            .collect();
-        if clip.keep.is_some() {
-            listed = without(&[all_time()], listed);
-        }
+        let listed = listed_holes(clip);
         let mut all = listed.clone();
         if let Some(options) = &clip.remove_silence {
             let regions = info

@@ -1,30 +1,45 @@
-//! The duration of a request whose sources are not probed, which quotas count. It comes from the passes that time the
-//! render, with an assumed end for each source.
+//! The duration of a request before it is planned, which quotas count. It comes from the passes that time the render,
+//! with the probed end of each upload and import, and an assumed end for other sources.
 
 use serde_json::Value;
 
 use super::Timeline;
 use super::cuts::Cuts;
 use crate::composition::time::{FrameIndex, MediaTime};
-use crate::composition::{Clip, Composition, Element, Outline};
+use crate::composition::{Clip, Composition, Element, Outline, SourceKind};
 
 /// Seconds of source time that the longest `duration` plays at the highest speed.
 const AMPLE_SECONDS: i128 = 16_000_000;
+
+/// The seconds of video or audio at a URL.
+type LengthOf<'a> = &'a dyn Fn(&str, SourceKind) -> Option<f64>;
 
 impl Outline {
     /// The outline of a request that was accepted, maybe by another build: what this one does not
     /// understand of it is left out. `None` if it is no composition at all.
     pub fn of(request: &Value) -> Option<Self> {
-        Self::read(request, planned_duration)
+        Self::with_lengths(request, &|_, _| None)
+    }
+
+    /// Like [`Self::of`], but `planned_seconds` includes the lengths that `length_of` knows.
+    pub(crate) fn with_lengths(request: &Value, length_of: LengthOf<'_>) -> Option<Self> {
+        Self::read(request, |composition| {
+            planned_duration(composition, length_of)
+        })
     }
 }
 
 /// `None`: the sources alone decide it, or the times cannot be resolved.
-fn planned_duration(composition: Composition) -> Option<MediaTime> {
+fn planned_duration(composition: Composition, length_of: LengthOf<'_>) -> Option<MediaTime> {
     let mut timeline = Timeline::new(composition, Vec::new());
     for element in &timeline.composition.elements {
         if let Some(clip) = element.clip() {
-            let trim = (clip.in_point, assumed_out_point(element, clip));
+            let source = element.kind.source();
+            let out_point = match source.and_then(|(url, kind)| length_of(url, kind)) {
+                Some(seconds) => probed_out_point(&timeline, clip, MediaTime::from_f64(seconds)),
+                None => assumed_out_point(element, clip),
+            };
+            let trim = (clip.in_point, out_point);
             timeline.cuts.insert(element.index, Cuts::whole(trim));
         }
     }
@@ -43,6 +58,18 @@ fn planned_duration(composition: Composition) -> Option<MediaTime> {
     let frame = MediaTime::of_frame(FrameIndex(1), timeline.composition.frame_rate);
     let duration = timeline.derived_duration();
     (duration > frame).then_some(duration)
+}
+
+/// The out point in cut time of a clip whose source ends at `end`. A clip whose cuts depend on speech or on another clip is empty.
+fn probed_out_point(timeline: &Timeline, clip: &Clip, end: MediaTime) -> MediaTime {
+    if clip.remove_silence.is_some() || clip.follow.is_some() {
+        return clip.in_point;
+    }
+    let out_point = clip.out_point.unwrap_or(end);
+    if clip.cut_field().is_none() {
+        return out_point.max(clip.in_point);
+    }
+    clip.in_point + timeline.listed_length(clip, (clip.in_point, out_point.min(end)))
 }
 
 /// A file is assumed to suffice for its clip's `duration`. A clip whose length only its source can tell is empty.
@@ -124,6 +151,41 @@ mod tests {
         for request in elements.iter().flat_map(arrangements) {
             assert_eq!(planned(&request), resolved(&request), "{request}");
         }
+    }
+
+    /// With the length of that source known.
+    fn probed(request: &Value) -> f64 {
+        let outline = Outline::with_lengths(request, &|_, _| Some(20.0));
+        outline.unwrap().planned_seconds
+    }
+
+    #[test]
+    fn a_probed_source_gives_the_resolved_duration() {
+        let ranges = json!([{"start": 1, "end": 3}, {"start": 15, "end": 900}]);
+        let elements = [
+            media("video", json!({})),
+            media("video", json!({"in_point": 5, "speed": 0.5})),
+            media("video", json!({"out_point": 4})),
+            media("video", json!({"duration": 50})),
+            media("video", json!({"duration": 50, "loop": true})),
+            media("video", json!({"hold": true})),
+            media("video", json!({"keep": ranges})),
+            media(
+                "video",
+                json!({"remove": ranges, "in_point": 2, "out_point": 50}),
+            ),
+            media("audio", json!({})),
+            media("audio", json!({"keep": ranges})),
+        ];
+        for request in elements.iter().flat_map(arrangements) {
+            assert_eq!(probed(&request), resolved(&request), "{request}");
+        }
+    }
+
+    #[test]
+    fn a_probed_source_without_its_pauses_counts_as_empty() {
+        let request = json!({"elements": [media("video", json!({"remove_silence": {}}))]});
+        assert_eq!(probed(&request), 0.0);
     }
 
     #[test]
