@@ -1,10 +1,15 @@
 //! The quota of minutes, for renders whose sources determine their duration.
 #![expect(clippy::unwrap_used, reason = "a test may panic")]
 
+use std::sync::atomic::Ordering;
+
+use actors::ports::Coordinator as _;
+use cluster::model::{JobId, JobStatus};
 use serde_json::{Value, json};
 
+use super::batches::{feed, path_of};
 use super::projects::{assert_has, project};
-use super::world::World;
+use super::world::{World, id_of};
 
 /// A server with a quota of one minute.
 fn limited(is_strict: bool) -> World {
@@ -97,4 +102,129 @@ async fn the_length_of_another_workspaces_upload_is_not_disclosed() {
         .ask_with("POST", "/v1/renders", Some(&ours), &playing(&asset))
         .await;
     assert_has(&response, 202, "render_");
+}
+
+async fn submit(world: &World, request: &Value) -> JobId {
+    id_of(&world.post("/v1/renders", request).await.json())
+}
+
+/// A composition of `seconds`.
+fn lasting(seconds: u64) -> Value {
+    json!({"duration": seconds, "elements": []})
+}
+
+/// A composition as long as its speech.
+fn spoken() -> Value {
+    json!({"elements": [{"type": "audio", "speech": {"text": "Hello"}}]})
+}
+
+/// Plans `job` with 10 s.
+async fn plan(world: &World, job: JobId) {
+    world.begin(job).await;
+    world.plan(job, 2).await;
+}
+
+/// The render or batch at `path`, once it has finished.
+async fn finished(world: &World, path: &str) -> Value {
+    world.get(&format!("{path}?wait=30")).await.json()
+}
+
+async fn assert_over_quota(world: &World, job: JobId, amounts: &str) {
+    let render = finished(world, &format!("/v1/renders/{job}")).await;
+    assert_eq!(render["error"]["code"], "quota_exceeded", "{render}");
+    let message = render["error"]["message"].as_str().unwrap();
+    assert!(message.contains(amounts), "{message}");
+}
+
+fn status(world: &World, job: JobId) -> JobStatus {
+    world.coordinator.state().jobs[&job].status
+}
+
+#[tokio::test]
+async fn a_strict_quota_fails_only_the_plans_that_do_not_fit() {
+    let world = limited(true);
+    submit(&world, &lasting(35)).await;
+    let mut jobs = Vec::new();
+    for _ in 0..4 {
+        jobs.push(submit(&world, &spoken()).await);
+    }
+    for job in &jobs {
+        plan(&world, *job).await;
+    }
+    feed(&world);
+    for job in &jobs[2..] {
+        assert_over_quota(&world, *job, "needs 10 seconds of video, and 5 seconds").await;
+    }
+    for job in &jobs[..2] {
+        assert_eq!(status(&world, *job), JobStatus::Processing);
+    }
+}
+
+#[tokio::test]
+async fn an_upload_that_arrives_after_admission_is_checked_by_any_leader() {
+    let world = limited(true);
+    submit(&world, &lasting(55)).await;
+    let asset = upload(&world, None).await;
+    let job = submit(&world, &playing(&asset)).await;
+    world.clock.0.fetch_add(1000, Ordering::SeqCst);
+    ingest(&world, &asset, 10).await;
+    let leader = world.beside(|config| {
+        config.quota.render_minutes = 1;
+        config.quota.strict = true;
+    });
+    leader.clock.0.fetch_add(1000, Ordering::SeqCst);
+    feed(&leader);
+    plan(&leader, job).await;
+    assert_over_quota(&leader, job, "needs 10 seconds").await;
+}
+
+#[tokio::test]
+async fn a_lower_quota_fails_no_render_of_known_length_and_none_in_progress() {
+    let world = World::with(|config| config.quota.strict = true);
+    submit(&world, &lasting(600)).await;
+    let known = submit(&world, &lasting(10)).await;
+    let rendering = submit(&world, &spoken()).await;
+    let unknown = submit(&world, &spoken()).await;
+    plan(&world, rendering).await;
+    world.render(rendering, &[0]).await;
+    let lower = json!({"overrides": {"render_minutes": 1}});
+    world
+        .ask_with("PATCH", "/admin/v1/workspaces/default", None, &lower)
+        .await;
+    feed(&world);
+    plan(&world, known).await;
+    plan(&world, unknown).await;
+    assert_over_quota(&world, unknown, "and 0 seconds").await;
+    for job in [known, rendering] {
+        assert_eq!(status(&world, job), JobStatus::Processing);
+    }
+}
+
+#[tokio::test]
+async fn a_batch_submits_no_row_after_one_whose_plan_exceeds_the_quota() {
+    let world = limited(true);
+    let other = submit(&world, &lasting(55)).await;
+    feed(&world);
+    let mut template = spoken();
+    template["variables"] = json!({});
+    let batch = json!({"render_request": template, "rows": [{}, {}, {}]});
+    let path = path_of(&world.post("/v1/batches", &batch).await);
+    let mut applied = world.coordinator.applied();
+    let row = loop {
+        if let Some(row) = world
+            .coordinator
+            .state()
+            .active
+            .keys()
+            .find(|job| **job != other)
+        {
+            break *row;
+        }
+        applied.changed().await.unwrap();
+    };
+    plan(&world, row).await;
+    let batch = finished(&world, &path).await;
+    assert_eq!(batch["error"]["code"], "quota_exceeded", "{batch}");
+    assert_eq!(batch["rows"]["failed"], 1);
+    assert_eq!(batch["rows"]["cancelled"], 2);
 }

@@ -15,6 +15,7 @@ mod keys;
 mod limiter;
 mod meter;
 mod open;
+mod plan_check;
 mod quota;
 mod reservations;
 mod reserve;
@@ -35,6 +36,7 @@ pub use key_use::record_key_use;
 pub(super) use keys::Creator;
 pub(super) use limiter::Limiter;
 pub(super) use meter::{charge, meter};
+pub(super) use plan_check::check_plans;
 pub(super) use quota::{
     DAYS as QUOTA_DAYS, artifacts_before, first_day, spoken_characters, within_minutes,
 };

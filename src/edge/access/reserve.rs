@@ -92,7 +92,7 @@ async fn if_admitted<T: Send + 'static>(
 ) -> Result<T, ApiError> {
     let workspace = wanted.workspace.clone();
     let known = match edge.quota_of(&workspace).render_minutes {
-        Some(_) => planned_millis(edge, &workspace).await?,
+        Some(_) => admitted_millis(edge, &workspace, |job| job.plan.is_none()).await?,
         None => BTreeMap::new(),
     };
     if character_limit(edge, &wanted).is_some() {
@@ -108,9 +108,7 @@ async fn if_admitted<T: Send + 'static>(
     let check = move |edge: &Edge| {
         within_bytes(edge, &wanted.workspace)?;
         within_share(edge, &wanted.workspace)?;
-        let own = |other: &ComingRender| other.workspace == wanted.workspace;
-        let reserved = edge.coming_renders.select(own).into_iter();
-        let reserved = reserved.map(|other| (other.job, other)).collect();
+        let reserved = reserved_by(edge, &wanted.workspace);
         // Read after the reservations: what is no longer reserved by then is in it.
         let state = edge.state();
         let is_made = wanted.key.as_ref().is_some_and(|key| {
@@ -133,33 +131,19 @@ fn admits(
     wanted: &ComingRender,
     known: &BTreeMap<JobId, u64>,
 ) -> Result<(), ApiError> {
-    let mut keys: BTreeSet<_> = wanted
-        .key
-        .iter()
-        .map(|row| (&row.scope, &row.key))
-        .collect();
-    let coming: Vec<&ComingRender> = reserved
-        .values()
-        .filter(|other| !state.jobs.contains_key(&other.job))
-        .filter(|other| {
-            other
-                .key
-                .as_ref()
-                .is_none_or(|row| keys.insert((&row.scope, &row.key)))
-        })
-        .collect();
+    let coming = coming(state, reserved, wanted.key.as_ref());
     let quota = edge.quota_of(&wanted.workspace);
     if let Some(minutes) = quota.render_minutes {
-        let millis_of = |job: &Job| {
-            let remembered = || edge.details.planned_millis(job.id);
-            let reserved = reserved.get(&job.id).map(|other| other.cost.millis);
-            known.get(&job.id).copied().or(reserved).or_else(remembered)
-        };
-        let under_way = active(state, &wanted.workspace).filter_map(|job| millis_of(job));
-        let admitted = under_way.chain(coming.iter().map(|other| other.cost.millis));
-        let finished = finished_millis(state, edge.now(), &wanted.workspace);
-        let counted = admitted.fold(finished, u64::saturating_add);
-        quota.admit_minutes(minutes, counted, wanted.cost)?;
+        let millis_of = |job: &Job| plan_millis(job).or_else(|| known.get(&job.id).copied());
+        let used = used_millis(
+            edge,
+            state,
+            &wanted.workspace,
+            reserved,
+            wanted.key.as_ref(),
+            millis_of,
+        );
+        quota.admit_minutes(minutes, used, wanted.cost)?;
     }
     if let Some(limit) = character_limit(edge, wanted) {
         let admitted = unplanned(state, &wanted.workspace).filter_map(|job| {
@@ -183,6 +167,60 @@ fn admits(
     Ok(())
 }
 
+/// The workspace's reservations. Read them before applied state.
+pub(super) fn reserved_by(edge: &Edge, workspace: &str) -> BTreeMap<JobId, ComingRender> {
+    let reserved = edge
+        .coming_renders
+        .select(|other| other.workspace == workspace);
+    reserved
+        .into_iter()
+        .map(|other| (other.job, other))
+        .collect()
+}
+
+/// The reservations that will become further renders: one for each idempotency key other than `own_key`.
+fn coming<'a>(
+    state: &State,
+    reserved: &'a BTreeMap<JobId, ComingRender>,
+    own_key: Option<&IdempotencyRow>,
+) -> Vec<&'a ComingRender> {
+    let mut keys = BTreeSet::from_iter(own_key.map(|row| (&row.scope, &row.key)));
+    reserved
+        .values()
+        .filter(|other| !state.jobs.contains_key(&other.job))
+        .filter(|other| {
+            other
+                .key
+                .as_ref()
+                .is_none_or(|row| keys.insert((&row.scope, &row.key)))
+        })
+        .collect()
+}
+
+/// The milliseconds of output that are finished, in progress or reserved. A render that `millis_of` does not know counts as it
+/// was admitted.
+pub(super) fn used_millis(
+    edge: &Edge,
+    state: &State,
+    workspace: &str,
+    reserved: &BTreeMap<JobId, ComingRender>,
+    own_key: Option<&IdempotencyRow>,
+    millis_of: impl Fn(&Job) -> Option<u64>,
+) -> u64 {
+    let in_progress = active(state, workspace).filter_map(|job| {
+        millis_of(job)
+            .or_else(|| Some(reserved.get(&job.id)?.cost.millis))
+            .or_else(|| edge.details.planned_millis(job.id))
+    });
+    let coming = coming(state, reserved, own_key);
+    in_progress
+        .chain(coming.iter().map(|other| other.cost.millis))
+        .fold(
+            finished_millis(state, edge.now(), workspace),
+            u64::saturating_add,
+        )
+}
+
 /// The quota of provider characters, if `wanted` needs any.
 fn character_limit(edge: &Edge, wanted: &ComingRender) -> Option<u64> {
     let limit = edge.quota_of(&wanted.workspace).provider_characters;
@@ -204,39 +242,39 @@ fn active<'a>(state: &'a State, workspace: &'a str) -> impl Iterator<Item = &'a 
         .filter(move |job| job.is_render() && job.workspace == workspace)
 }
 
-/// How long the workspace's renders that have not ended will be: as their sources had it where
-/// that is known, else as their requests say.
+/// The duration of a planned render's output.
+pub(super) fn plan_millis(job: &Job) -> Option<u64> {
+    let rate = job.plan.as_ref()?.facts.rate;
+    let seconds = u128::from(job.frames?) * u128::from(rate.denominator());
+    let millis = seconds * 1000 / u128::from(rate.numerator()).max(1);
+    Some(u64::try_from(millis).unwrap_or(u64::MAX))
+}
+
+/// The durations with which the workspace's unfinished renders were admitted, for those that `is_wanted` selects.
 ///
 /// # Errors
 /// 503 if a request cannot be read now: without it too little would count.
-async fn planned_millis(edge: &Edge, workspace: &str) -> Result<BTreeMap<JobId, u64>, ApiError> {
+pub(super) async fn admitted_millis(
+    edge: &Edge,
+    workspace: &str,
+    is_wanted: impl Fn(&Job) -> bool,
+) -> Result<BTreeMap<JobId, u64>, ApiError> {
     let owner = workspace.to_owned();
     let look = move |edge: &Edge| -> Vec<_> {
         let state = edge.state();
         active(&state, &owner).map(Arc::clone).collect()
     };
-    let jobs = edge.in_turn(workspace, look).await?;
-    let planned: Vec<Option<(JobId, u64)>> = futures::stream::iter(jobs)
+    let mut jobs = edge.in_turn(workspace, look).await?;
+    jobs.retain(|job| is_wanted(job));
+    let admitted: Vec<Option<(JobId, u64)>> = futures::stream::iter(jobs)
         .map(|job| async move {
-            let probed = job.frames.zip(job.plan.as_ref());
-            let millis = match probed {
-                Some((frames, plan)) => {
-                    let rate = plan.facts.rate;
-                    let seconds = u128::from(frames) * u128::from(rate.denominator());
-                    let millis = seconds * 1000 / u128::from(rate.numerator()).max(1);
-                    Some(u64::try_from(millis).unwrap_or(u64::MAX))
-                }
-                None => {
-                    let request = edge.accepted_request(&job).await?;
-                    request.map(|request| request.planned_millis())
-                }
-            };
-            Ok::<_, ApiError>(millis.map(|millis| (job.id, millis)))
+            let request = edge.accepted_request(&job).await?;
+            Ok::<_, ApiError>(request.map(|request| (job.id, request.planned_millis())))
         })
         .buffer_unordered(READS)
         .try_collect()
         .await?;
-    Ok(planned.into_iter().flatten().collect())
+    Ok(admitted.into_iter().flatten().collect())
 }
 
 /// The refusal of a workspace that has `count` of `what` and may have `limit`.

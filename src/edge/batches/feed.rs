@@ -8,7 +8,7 @@ use std::time::Duration;
 use actors::ports::Leadership;
 use cluster::State;
 use cluster::command::Command;
-use cluster::model::{BatchId, JobError, Origin};
+use cluster::model::{BatchId, JobError, JobStatus, Origin};
 use cluster::state::RenderBatch;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
@@ -17,6 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::hold::{hold, waiting_rows};
 use super::inputs::Reader;
+use crate::access::check_plans;
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
 use crate::renders::admit;
@@ -25,8 +26,13 @@ use crate::telemetry::metrics;
 /// The pause after a row was not admitted, and the longest wait for a change.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// Feeds batches whenever this process leads, until `stop` is cancelled.
+/// The leader's part of admission, until `stop` is cancelled: feeds batches, and checks plans against a strict quota.
 pub async fn feed_batches(edge: Edge, stop: CancellationToken) {
+    let checks = stop.run_until_cancelled(check_plans(&edge));
+    futures::future::join(feed(&edge, &stop), checks).await;
+}
+
+async fn feed(edge: &Edge, stop: &CancellationToken) {
     let mut applied = edge.parts.coordinator.applied();
     let mut paused = BTreeMap::<BatchId, Instant>::new();
     let mut rounds = FuturesUnordered::new();
@@ -49,7 +55,7 @@ pub async fn feed_batches(edge: Edge, stop: CancellationToken) {
             Leadership::Leader { .. }
         );
         if leads {
-            for (workspace, batches) in next_rounds(&edge, &state, &paused, &busy) {
+            for (workspace, batches) in next_rounds(edge, &state, &paused, &busy) {
                 for batch in &batches {
                     paused.remove(&batch.new.id);
                 }
@@ -126,6 +132,13 @@ async fn feed_round(
 
 /// Submits the next row, unless it turns out to be held.
 async fn admit_row(edge: &Edge, batch: &RenderBatch) -> Result<(), ApiError> {
+    if let Some(row) = row_over_quota(edge, batch) {
+        let message = format!(
+            "row {} has exceeded the render quota; raise the quota, and retry the batch",
+            row + 1
+        );
+        return Err(ApiError::new(Code::QuotaExceeded, message));
+    }
     if edge.inputs.next_rows.get(batch).is_some() {
         edge.would_admit_next_row(batch, Reader::Feed).await?;
     }
@@ -144,7 +157,22 @@ async fn admit_row(edge: &Edge, batch: &RenderBatch) -> Result<(), ApiError> {
         .map(drop)
 }
 
-/// Fails a batch whose input is lost, or whose next row is invalid or exceeds a whole quota under changed settings.
+/// The index of a row whose plan has exceeded a strict quota. Later rows would pay for their speech only to fail too.
+fn row_over_quota(edge: &Edge, batch: &RenderBatch) -> Option<u32> {
+    if !edge.config().quota.strict {
+        return None;
+    }
+    let state = edge.state();
+    let rows = batch.rows.iter().rev();
+    rows.filter(|(_, (_, status))| *status == JobStatus::Failed)
+        .take(batch.failed as usize)
+        .find_map(|(index, (job, _))| {
+            let error = state.jobs.get(job)?.error.as_ref()?;
+            (error.code == Code::QuotaExceeded.as_str()).then_some(*index)
+        })
+}
+
+/// Fails a batch whose input is lost, that has a row over the quota, or whose next row is invalid or exceeds a whole quota.
 async fn fail_if_lasting(edge: &Edge, batch: &RenderBatch, error: &ApiError) {
     let (id, message) = (
         batch.new.id,
@@ -161,6 +189,7 @@ async fn fail_if_lasting(edge: &Edge, batch: &RenderBatch, error: &ApiError) {
             let quota = edge.quota_of(&batch.new.workspace);
             let row = edge.inputs.next_rows.get(batch);
             row.is_some_and(|row| quota.never_admits(row.cost))
+                || row_over_quota(edge, batch).is_some()
         }
         _ => false,
     };

@@ -28,7 +28,7 @@ const LOOP_FAILURES: &str = "framelane_loop_failures_total";
 const DELETION_OVERDUE: &str = "framelane_deletion_overdue_seconds";
 
 /// The background loops over stored items.
-const LOOPS: [&str; 12] = [
+const LOOPS: [&str; 13] = [
     "retention",
     "deletions",
     "erasure",
@@ -39,12 +39,13 @@ const LOOPS: [&str; 12] = [
     "event_bodies",
     "resealing",
     "batch_feed",
+    "plan_check",
     "deliveries",
     "node_cache",
 ];
 
 /// Failure codes come from workers, so any other is counted as `other`.
-const FAILURE_CODES: [&str; 12] = [
+const FAILURE_CODES: [&str; 13] = [
     "source_not_found",
     "source_forbidden",
     "source_unreachable",
@@ -54,6 +55,7 @@ const FAILURE_CODES: [&str; 12] = [
     "font_unavailable",
     "speech_provider_failed",
     "limit_exceeded",
+    "quota_exceeded",
     "storage_unavailable",
     "render_timeout",
     "engine_error",
