@@ -11,6 +11,7 @@ mod identity;
 mod leader_calls;
 mod link;
 mod lock;
+mod majority;
 mod older_copy;
 mod proposer;
 mod read_barrier;
@@ -348,7 +349,8 @@ impl Coordinator {
     /// Ends the membership of a coordinator. Its process ends once it notices.
     ///
     /// # Errors
-    /// [`ChangeError::Refused`] if there is no such member, or no other one.
+    /// [`ChangeError::Refused`] if there is no such member or no other one, or if the reachable voters would be no
+    /// majority.
     pub async fn remove_member(&self, id: NodeId) -> Result<(), ChangeError> {
         self.inner.group.change(Change::Remove(id)).await
     }

@@ -15,7 +15,7 @@ use super::leader_calls::{
 };
 use super::link::{LinkError, MemberCall, MemberLink, ask};
 use super::upkeep::Voter;
-use super::{ChangeError, ProposeError, Proposer, ReadBarrier, ReadError, full};
+use super::{ChangeError, ProposeError, Proposer, ReadBarrier, ReadError, full, majority};
 use crate::State;
 use crate::codec::{self, CodecError};
 use crate::command::{Command, Outcome};
@@ -191,14 +191,17 @@ impl Group {
         if !self.proposer.leads() {
             return Err(ChangeError::NoLeader);
         }
-        let address = match change {
-            Change::Remove(id) => return self.member.remove(id).await,
-            Change::Add(address) => address,
-        };
         let Some(link) = &self.link else {
             return Err(ChangeError::NoLeader);
         };
         let (status, level) = (self.member.status(), self.member.state().level);
+        let address = match change {
+            Change::Remove(id) => {
+                majority::check_removal(&**link, &status, id).await?;
+                return self.member.remove(id).await;
+            }
+            Change::Add(address) => address,
+        };
         let id = invite(&**link, &address, &status.cluster_id, level).await?;
         if let Some(former) = status.at(&address).filter(|member| member.id != id) {
             let former = former.id;
@@ -209,6 +212,7 @@ impl Group {
         let has_vote = status.voters.iter().any(|member| member.id == id);
         let mut members = status.voters.iter().chain(&status.learners);
         let has_moved = members.any(|member| member.id == id && member.address != address);
+        majority::check_addition(&**link, &status, id, &address).await?;
         if has_moved {
             self.member.move_member(id, &address).await?;
         }
