@@ -4,6 +4,7 @@
 //! a file. Everything in it is a persistent map, so that a clone (a snapshot, a reader's
 //! view) is cheap and never stops `apply`.
 
+mod acts;
 mod assets;
 mod batches;
 mod cancel;
@@ -56,6 +57,8 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use acts::Act;
 pub use batches::{MAX_OPEN_BATCHES, RenderBatch};
 pub use deletions::{Deletion, Deletions};
 pub use endpoints::MAX_ENDPOINTS;
@@ -74,6 +77,7 @@ pub use upgrade::{decode, encode};
 pub(crate) use upgrade::{decode_from, encode_into};
 pub use usage::UsageRow;
 
+use acts::Acts;
 use index::Index;
 use journal::Journal;
 pub use journal::{AttemptEnd, JobEvent};
@@ -163,6 +167,9 @@ pub struct State {
     /// Recent events, for observers.
     #[serde(skip)]
     pub(crate) journal: Journal,
+    /// The acts that this process has applied, for the object store.
+    #[serde(skip)]
+    pub(crate) acts: Acts,
     /// What the command being applied has set off; empty between commands.
     #[serde(skip)]
     pub(crate) side_effects: Vec<SideEffect>,
@@ -205,6 +212,7 @@ impl State {
         if self.adds_to_closed_workspace(&stamped.command) {
             return Outcome::Rejected(Rejection::WorkspaceErased);
         }
+        let act = acts::Kind::of(&stamped.command);
         let outcome = match stamped.command {
             Command::SubmitJob(submission) => {
                 let admission = Admission {
@@ -322,6 +330,9 @@ impl State {
                 erased,
             } => self.retry_batch(new, &source, &erased),
         };
+        if let (Some(act), Outcome::Accepted) = (act, &outcome) {
+            self.note_act(act);
+        }
         self.carry_out_side_effects();
         self.file_jobs();
         self.update_index();

@@ -132,6 +132,7 @@ impl From<Second> for State {
             counted: OrdMap::new(),
             erased: OrdMap::new(),
             journal: Journal::default(),
+            acts: crate::state::Acts::default(),
             tenants: Tenants::default(),
             side_effects: Vec::new(),
             queues: Queues::default(),
