@@ -110,6 +110,48 @@ pub fn cluster(id: &str) -> ObjectKey {
     ObjectKey(format!("{CLUSTERS}{id}"))
 }
 
+/// The prefix of [`heartbeat`] keys.
+#[doc(hidden)]
+pub const HEARTBEATS: &str = "markers/heartbeat-v1-";
+
+/// An object that a cluster's leader keeps rewriting with its applied log index.
+#[doc(hidden)]
+pub fn heartbeat(cluster: &str) -> ObjectKey {
+    ObjectKey(format!("{HEARTBEATS}{cluster}"))
+}
+
+/// The prefix of [`takeover`] keys.
+#[doc(hidden)]
+pub const TAKEOVERS: &str = "markers/takeover-v1-";
+
+/// An object with the ID of the restored cluster that took the store over from `cluster`. It is never deleted.
+#[doc(hidden)]
+pub fn takeover(cluster: &str) -> ObjectKey {
+    ObjectKey(format!("{TAKEOVERS}{cluster}"))
+}
+
+/// An object with the Unix time of the last backup, in milliseconds.
+#[doc(hidden)]
+pub fn last_backup() -> ObjectKey {
+    ObjectKey(format!("{MARKERS}backup-v1"))
+}
+
+/// The prefix of [`act`] keys. It is outside [`MARKERS`], which leaders list every minute.
+#[doc(hidden)]
+pub const ACTS: &str = "acts-v1/";
+
+/// An empty object that records an act of `cluster`, such as a revocation, for restores. It is never deleted.
+#[doc(hidden)]
+pub fn act(cluster: &str, act: &dyn std::fmt::Display) -> ObjectKey {
+    ObjectKey(format!("{ACTS}{cluster}/{act}"))
+}
+
+/// The cluster and the act in the key of an [`act`].
+#[doc(hidden)]
+pub fn act_of(key: &ObjectKey) -> Option<(&str, &str)> {
+    key.0.strip_prefix(ACTS)?.split_once('/')
+}
+
 /// An object that is put to see whether the store takes any. Each process has its own, because
 /// R2 allows one write a second to a key. A later start removes it.
 pub fn probe() -> ObjectKey {

@@ -54,7 +54,7 @@ impl Shared {
     /// Removes an empty directory that a crash or an older build left.
     pub(super) fn prune_if_abandoned(&self, directory: &Path, metadata: &Metadata) {
         let age = metadata.modified().ok().and_then(|at| at.elapsed().ok());
-        if age.is_some_and(|age| age > ABANDONED) {
+        if self.prunes && age.is_some_and(|age| age > ABANDONED) {
             self.prune(directory);
         }
     }

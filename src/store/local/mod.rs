@@ -62,6 +62,8 @@ struct Shared {
     incoming: PathBuf,
     verified: Verified,
     marks: Option<Arc<Marks>>,
+    /// Whether listings remove the abandoned directories that they pass.
+    prunes: bool,
 }
 
 impl LocalStore {
@@ -80,6 +82,25 @@ impl LocalStore {
                 incoming,
                 verified: Verified::default(),
                 marks: None,
+                prunes: true,
+            }),
+        })
+    }
+
+    /// Opens an existing directory for a caller that only reads. Nothing is created or cleaned up.
+    ///
+    /// # Errors
+    /// [`StoreError::Io`] when it does not exist.
+    #[doc(hidden)]
+    pub fn inspect(root: &Path) -> Result<Self, StoreError> {
+        let root = root.canonicalize().map_err(from_io)?;
+        Ok(Self {
+            shared: Arc::new(Shared {
+                incoming: root.join(write::INCOMING),
+                root,
+                verified: Verified::default(),
+                marks: None,
+                prunes: false,
             }),
         })
     }
@@ -94,6 +115,7 @@ impl LocalStore {
                 incoming: incoming.clone(),
                 verified: Verified::default(),
                 marks: Some(marks),
+                prunes: self.shared.prunes,
             }),
         }
     }

@@ -18,7 +18,7 @@ use crate::sha256::Sha256;
 use crate::{StoreError, from_io};
 
 /// Where files are written, below the root. No key begins with a dot.
-const INCOMING: &str = ".incoming";
+pub(super) const INCOMING: &str = ".incoming";
 
 impl LocalStore {
     pub(super) async fn receive(

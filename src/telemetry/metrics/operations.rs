@@ -26,9 +26,11 @@ const DISK_SIZE: &str = "framelane_disk_size_bytes";
 const CERTIFICATE_EXPIRY: &str = "framelane_certificate_expiry_timestamp_seconds";
 const LOOP_FAILURES: &str = "framelane_loop_failures_total";
 const DELETION_OVERDUE: &str = "framelane_deletion_overdue_seconds";
+const SETTING_DIFFERS: &str = "framelane_setting_differs";
+const LAST_BACKUP: &str = "framelane_last_backup_timestamp_seconds";
 
 /// The background loops over stored items.
-const LOOPS: [&str; 13] = [
+const LOOPS: [&str; 14] = [
     "retention",
     "deletions",
     "erasure",
@@ -42,6 +44,7 @@ const LOOPS: [&str; 13] = [
     "plan_check",
     "deliveries",
     "node_cache",
+    "acts",
 ];
 
 /// Failure codes come from workers, so any other is counted as `other`.
@@ -126,6 +129,14 @@ pub(super) fn register() {
         Unit::Seconds,
         "Unix time of the earliest expiry in a loaded certificate file"
     );
+    describe_gauge!(
+        SETTING_DIFFERS,
+        "Whether a setting differs between coordinators"
+    );
+    describe_gauge!(LAST_BACKUP, Unit::Seconds, "Unix time of the last backup");
+    last_backup(None);
+    // Other series appear when their setting first differs.
+    setting_differs("retention.artifacts", false);
     for kind in ["working_files", "outputs", "purges"] {
         deletion_overdue(kind, Duration::ZERO);
     }
@@ -205,6 +216,15 @@ pub fn certificate_expiry(file: &'static str, expiry: Option<SystemTime>) {
     let unix = expiry.and_then(|expiry| expiry.duration_since(SystemTime::UNIX_EPOCH).ok());
     gauge!(CERTIFICATE_EXPIRY, "file" => file)
         .set(unix.map_or(f64::NAN, |unix| unix.as_secs_f64()));
+}
+
+/// `None`, before the first backup and on a server that does not lead, becomes NaN.
+pub fn last_backup(since_epoch: Option<Duration>) {
+    gauge!(LAST_BACKUP).set(since_epoch.map_or(f64::NAN, |time| time.as_secs() as f64));
+}
+
+pub fn setting_differs(setting: &str, differs: bool) {
+    gauge!(SETTING_DIFFERS, "setting" => setting.to_owned()).set(f64::from(differs));
 }
 
 pub fn lease_expired() {
