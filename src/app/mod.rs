@@ -258,6 +258,8 @@ impl App {
             background.push(tokio::spawn(changes));
             let key_use = edge::record_key_use(edge.clone(), stopped.clone());
             background.push(tokio::spawn(key_use));
+            let acts = edge::record_acts(edge.clone(), stopped.clone());
+            background.push(tokio::spawn(acts));
             servers = listeners.serve(&settings, &edge, &stopped);
             if log.state().keys.is_empty() {
                 crate::roles::edge::warn_of_no_key(&settings, addresses);

@@ -9,8 +9,8 @@ use actors::ports::{Clock, Coordinator};
 use axum::http::{HeaderMap, Uri, header, uri};
 use cluster::State;
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::JobId;
-use cluster::state::Job;
+use cluster::model::{JobId, LogIndex};
+use cluster::state::{Act, Job};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use ulid::Ulid;
@@ -98,6 +98,8 @@ pub struct Shared {
     pub(super) key_changes: watch::Sender<u64>,
     /// The keys whose use has yet to be recorded.
     pub(super) used_keys: UsedKeys,
+    /// The log index up to which the store has the acts that this process applied.
+    pub(super) acts_stored: tokio::sync::Mutex<LogIndex>,
     /// Holds clients to a rate, where there is one.
     pub(super) limiter: Option<Limiter>,
     /// What the render nodes offered, and when.
@@ -172,6 +174,7 @@ impl Edge {
             watchers: Watchers::default(),
             key_changes: watch::channel(0).0,
             used_keys: UsedKeys::default(),
+            acts_stored: tokio::sync::Mutex::default(),
             offers: Default::default(),
             coming_renders: Reservations::new(),
             coming_assets: Reservations::new(),
@@ -268,8 +271,13 @@ impl Shared {
     /// 503 without an outcome, and 403 if the workspace's erasure started first.
     pub(super) async fn propose(&self, command: Command) -> Result<Outcome, ApiError> {
         let begun = Instant::now();
+        let is_act = Act::is(&command);
         let outcome = self.parts.coordinator.propose(command).await;
         metrics::commit(begun.elapsed(), outcome.is_ok());
+        if is_act && outcome == Ok(Outcome::Accepted) {
+            // Boxed, because every handler that proposes would hold this future.
+            Box::pin(self.try_to_store_acts()).await;
+        }
         match outcome? {
             Outcome::Rejected(Rejection::WorkspaceErased) => Err(ApiError::suspended()),
             outcome => Ok(outcome),

@@ -4,6 +4,7 @@
 
 mod accepted;
 mod access;
+mod acts;
 mod admin;
 mod api_keys;
 mod asset_pages;
@@ -74,6 +75,8 @@ use framelane_webhook as webhook;
 #[doc(hidden)]
 pub use access::record_key_use;
 pub use access::{DrawnKey, Quota, RedisAddress, RedisError, WorkspaceQuota, draw_key};
+#[doc(hidden)]
+pub use acts::{record_acts, store_act};
 #[doc(hidden)]
 pub use admin::restricted_key_description;
 pub use admin::{key_description, remember_jobs};

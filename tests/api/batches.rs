@@ -202,7 +202,7 @@ async fn a_retry_inherits_completed_rows_and_a_purge_deletes_the_input() {
             .store
             .keys()
             .iter()
-            .any(|key| key.contains(&retry["/v1/batches/".len()..]))
+            .any(|key| !key.starts_with("acts-v1/") && key.contains(&retry["/v1/batches/".len()..]))
     );
 }
 

@@ -258,7 +258,13 @@ async fn erasure_needs_a_suspension_and_rejects_requests_in_flight() {
     );
     sender.send(composition().to_string()).unwrap();
     assert_has(&in_flight.await, 403, "workspace_suspended");
-    assert!(world.store.keys().is_empty());
+    assert!(
+        world
+            .store
+            .keys()
+            .iter()
+            .all(|key| key.starts_with("acts-v1/"))
+    );
 }
 
 #[tokio::test]

@@ -113,7 +113,9 @@ fn ensure_only_of_ab(bench: &Bench, ids: &[&str]) -> Result<()> {
     let bucket = bench.file(BUCKET);
     for file in files(&bucket) {
         let key = file.strip_prefix(&bucket)?.display().to_string();
-        let mut allowed = ids.iter().chain(&["segments/ab/", "markers/", "probe/"]);
+        let mut allowed = ids
+            .iter()
+            .chain(&["segments/ab/", "markers/", "probe/", "acts-v1/"]);
         ensure!(
             allowed.any(|part| key.contains(*part)) && !is_marked(&file),
             "{key} is left"
