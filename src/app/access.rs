@@ -54,7 +54,7 @@ impl ClusterAccess {
         data_dir: &Path,
         addresses: Addresses,
     ) -> anyhow::Result<Self> {
-        let internal = InternalListener::start(&settings.cluster).await?;
+        let internal = InternalListener::start(settings).await?;
         let api = addresses.first();
         let coordinator = coordinator::open(settings, data_dir, internal.as_ref(), api).await?;
         coordinator::wait_for_cluster(&coordinator).await?;

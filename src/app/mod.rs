@@ -19,6 +19,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::edge::{self, Edge};
 use crate::roles::coordinator::{self, HttpWebhooks, InternalListener, LeaderSight, PreviewRelay};
+use crate::roles::drift::Drift;
 use crate::roles::edge::{Addresses, Listeners, ProcessObserver};
 use crate::roles::render::{self, Lifetime, Workers};
 use crate::roles::{
@@ -182,6 +183,8 @@ impl App {
         if let (Some(log), Some(listeners), Some(route)) = (&access.log, listeners, route) {
             let clock: Arc<dyn Clock> = Arc::new(log.clone());
             let seen = LeaderSight::default();
+            let drift = Drift::new(&settings, log.clone(), access.client.as_ref());
+            background.push(tokio::spawn(drift.clone().watch(stopped.clone())));
             let observer = ProcessObserver::new(
                 log.clone(),
                 actors.as_ref(),
@@ -190,7 +193,8 @@ impl App {
                 seen.clone(),
                 own,
                 route,
-            );
+            )
+            .with_drift(drift.clone());
             let probes = observer.health.clone().watch(
                 log.clone(),
                 access.probe_link(&settings),

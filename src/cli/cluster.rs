@@ -14,7 +14,7 @@ use tokio::runtime::Runtime;
 use url::form_urlencoded;
 
 use super::ServerFlags;
-use super::admin_api::AdminCall;
+use super::admin_api::{AdminCall, printable};
 use crate::app::backup;
 use crate::internal::{Peer, authority, node_name, role_called};
 use crate::settings::{Role, Settings};
@@ -60,7 +60,7 @@ enum What {
         #[command(flatten)]
         output: Output,
     },
-    /// Show the coordinators, the quorum and the previous secrets still accepted. Exits with 1 without a quorum.
+    /// Show the coordinators, the quorum, settings that differ and the previous secrets still accepted. Exits with 1 without a quorum.
     Status {
         #[command(flatten)]
         members: AdminCall,
@@ -237,6 +237,23 @@ fn print(group: &Value) {
         let tolerance = &group["failure_tolerance"];
         let plural = if tolerance == 1 { "" } else { "s" };
         outln!("quorum ok: tolerates {tolerance} more coordinator failure{plural}");
+    }
+    for setting in group["differing_settings"].as_array().into_iter().flatten() {
+        let values = setting["values"].as_array().into_iter().flatten();
+        let values: Vec<String> = values
+            .map(|one| {
+                format!(
+                    "{} on {}",
+                    printable(&one["value"]),
+                    printable(&one["address"])
+                )
+            })
+            .collect();
+        outln!(
+            "{} differs: {}",
+            printable(&setting["name"]),
+            values.join(", ")
+        );
     }
     for former in group["former_secrets"].as_array().into_iter().flatten() {
         let id = former["id"].as_str().unwrap_or_default();

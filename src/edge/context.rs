@@ -249,6 +249,12 @@ impl Shared {
         &self.parts.config
     }
 
+    /// How long outputs are retained.
+    pub(super) fn artifact_retention(&self) -> Duration {
+        let longest = self.parts.observer.artifact_retention();
+        longest.unwrap_or(self.config().artifacts)
+    }
+
     /// A fresh id, larger than every one this process made before.
     pub(super) fn fresh_job_id(&self) -> JobId {
         JobId::from_ulid(self.fresh_ulid())

@@ -222,7 +222,7 @@ impl Shared {
         let now = u128::from(self.now().0);
         !self.state().is_purged(job.id)
             && job.finished_at.is_none_or(|finished| {
-                u128::from(finished.0) + self.config().artifacts.as_millis() > now
+                u128::from(finished.0) + self.artifact_retention().as_millis() > now
             })
     }
 

@@ -2,6 +2,7 @@
 //! binary adapts the actors to this; tests fake it. Everything answers at once, from memory.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use cluster::coordinator::ChangeError;
 use cluster::model::{JobId, NodeId};
@@ -50,6 +51,16 @@ pub trait Observer: Send + Sync + 'static {
     /// What is wrong with the libraries that new workers would load, if they are not those that
     /// the render fingerprint was made with.
     fn libraries_note(&self) -> Option<String> {
+        None
+    }
+
+    /// For each setting that differs between coordinators, its value by their address.
+    fn differing_settings(&self) -> BTreeMap<String, BTreeMap<String, String>> {
+        BTreeMap::new()
+    }
+
+    /// The longest `retention.artifacts` of the coordinators, if it is known.
+    fn artifact_retention(&self) -> Option<Duration> {
         None
     }
 }

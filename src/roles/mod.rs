@@ -2,6 +2,7 @@
 
 pub mod coordinator;
 mod coordinator_list;
+pub(crate) mod drift;
 pub mod edge;
 pub mod fonts;
 mod health;

@@ -12,7 +12,7 @@ import { Deliveries } from "./deliveries";
 import { Keys } from "./keys";
 import { Nodes } from "./nodes";
 import { Overview } from "./overview";
-import { QuorumBanner, RaftGroup } from "./raft";
+import { QuorumBanner, RaftGroup, SettingsBanner } from "./raft";
 import { RenderDetail } from "./render";
 import { Renders } from "./renders";
 import { WorkspaceDetail, Workspaces } from "./workspaces";
@@ -74,6 +74,7 @@ function Console(): JSX.Element {
       </nav>
       <main class="stack">
         <QuorumBanner raft={raft} />
+        <SettingsBanner raft={raft} />
         {isReadOnly && <p class="notice muted">Your admin key is read-only, so changes are disabled.</p>}
         <ReadOnly.Provider value={isReadOnly}>
           {page?.Detail && id ? (

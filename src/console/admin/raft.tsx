@@ -23,6 +23,18 @@ export function QuorumBanner({ raft: { data, error } }: { raft: Resource<Raft> }
   );
 }
 
+/** Shown on every page while the coordinators' settings differ. */
+export function SettingsBanner({ raft: { data } }: { raft: Resource<Raft> }): JSX.Element | null {
+  const names = data?.differing_settings?.map((setting) => setting.name) ?? [];
+  if (names.length === 0) return null;
+  return (
+    <p class="notice warn" role="status">
+      Settings differ between coordinators: {names.join(", ")}. The longest retention applies. The Raft page has the
+      values.
+    </p>
+  );
+}
+
 export function QuorumStat({ raft }: { raft: Raft }): JSX.Element {
   const up = raft.voters.filter((voter) => voter.reachable).length;
   const [tone, text] = !raft.has_quorum
@@ -68,6 +80,16 @@ export function RaftGroup({ raft }: { raft: Resource<Raft> }): JSX.Element {
               "Lag (log entries)": (member) => member.lag ?? "unknown",
             }}
           />
+          {!!group.differing_settings?.length && (
+            <Table
+              rows={group.differing_settings.map((setting) => ({ id: setting.name, ...setting }))}
+              empty=""
+              columns={{
+                "Differing setting": (setting) => <code>{setting.name}</code>,
+                Values: (setting) => setting.values.map(({ address, value }) => `${value} on ${address}`).join(", "),
+              }}
+            />
+          )}
         </>
       )}
     </Loaded>

@@ -107,6 +107,7 @@ export type CompositionSummary = {
   width: number;
 };
 export type Cuts = { path: string; removed: RemovedRange[] };
+export type DifferingSetting = { name: string; values: { address: string; value: string }[] };
 export type Download = { expires_at: string; url: string };
 export type DryRun = { expanded?: { [key: string]: unknown } | null; valid: boolean; violations: Violation[] };
 export type EditDiff = { added_ids: string[]; removed_ids: string[]; transitions_changed: boolean };
@@ -259,6 +260,7 @@ export type QuotaOverrides = {
 export type Raft = {
   applied_index: number;
   cluster_id: string;
+  differing_settings?: DifferingSetting[];
   failure_tolerance: number;
   former_secrets: FormerSecret[];
   has_quorum: boolean;

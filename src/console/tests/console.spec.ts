@@ -126,6 +126,23 @@ test("the list loads one page, and its filters are deep links", async ({ page, r
   await expect(page.getByText("No render matches")).toBeVisible();
 });
 
+test("settings that differ between coordinators are named on every page", async ({ page, server }) => {
+  const values = [
+    { address: "a.example:7900", value: "30days" },
+    { address: "b.example:7900", value: "1day" },
+  ];
+  await page.route("**/admin/v1/raft", async (route) => {
+    const group = await (await route.fetch()).json();
+    await route.fulfill({ json: { ...group, differing_settings: [{ name: "retention.assets", values }] } });
+  });
+  await page.goto(`${server.console}/#/nodes`);
+  await expect(page.getByText("Settings differ between coordinators: retention.assets.")).toBeVisible();
+  await page.goto(`${server.console}/#/raft`);
+  await expect(page.getByRole("cell", { name: "30days on a.example:7900, 1day on b.example:7900" })).toBeVisible();
+  await audit(page);
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+});
+
 test("the render table fits a laptop and a phone", async ({ page, request, server }) => {
   const long = "long ".repeat(40).trim();
   await finished(request, { ...title({ font_family: "Absent" }), metadata: { note: long }, output_filename: long });

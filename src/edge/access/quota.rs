@@ -206,7 +206,7 @@ pub(super) fn stored(edge: &Shared, state: &State, workspace: &str) -> u64 {
 
 /// Files of renders that ended before this are gone.
 pub(crate) fn artifacts_before(edge: &Shared) -> LogTime {
-    let artifacts = edge.config().artifacts.as_millis();
+    let artifacts = edge.artifact_retention().as_millis();
     let artifacts = u64::try_from(artifacts).unwrap_or(u64::MAX);
     LogTime(edge.now().0.saturating_sub(artifacts))
 }

@@ -3,6 +3,7 @@
 
 mod actors;
 mod frames;
+mod group_body;
 mod guard;
 mod jobs;
 mod keys;

@@ -7,6 +7,7 @@ use axum::extract::{Path, State};
 use cluster::coordinator::ChangeError;
 use cluster::model::NodeId;
 
+use super::group_body::GroupBody;
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::params::Params;
@@ -19,13 +20,13 @@ use crate::webhook::{SEALING_KEY_FILE, stored_secrets};
 #[utoipa::path(get, path = "/admin/v1/raft", tag = "admin",
     operation_id = "get_raft",
     responses(
-        (status = 200, body = RaftBody, description = "The group as this node sees it"),
+        (status = 200, body = GroupBody, description = "The group as this node sees it"),
         (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
     ))]
 pub(crate) async fn raft(
     State(edge): State<Edge>,
     params: Params,
-) -> Result<Json<RaftBody>, ApiError> {
+) -> Result<Json<GroupBody>, ApiError> {
     params.only(&[])?;
     Ok(Json(group(&edge)))
 }
@@ -39,7 +40,7 @@ pub(crate) async fn raft(
     operation_id = "add_raft_member",
     params(("address" = String, Query, description = "The coordinator's `cluster.advertise`, as host:port")),
     responses(
-        (status = 200, body = RaftBody, description = "The updated Raft group"),
+        (status = 200, body = GroupBody, description = "The updated Raft group"),
         (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the membership change was rejected"),
         (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`"),
@@ -47,7 +48,7 @@ pub(crate) async fn raft(
 pub(crate) async fn add_member(
     State(edge): State<Edge>,
     params: Params,
-) -> Result<Json<RaftBody>, ApiError> {
+) -> Result<Json<GroupBody>, ApiError> {
     let params = params.only(&["address"])?;
     let address = params.text("address").filter(|address| is_address(address));
     let address = address.ok_or_else(|| {
@@ -57,18 +58,18 @@ pub(crate) async fn add_member(
     })?;
     edge.parts.observer.add_member(address.to_owned()).await?;
     tracing::info!(address, "a coordinator was added");
-    edge.catch_up().await?;
-    Ok(Json(group(&edge)))
+    Ok(changed_group(&edge).await)
 }
 
 /// Remove a coordinator from the Raft group.
 ///
-/// The coordinator exits when it detects its removal.
+/// The coordinator exits when it detects its removal. The request is rejected if the reachable voters would be no
+/// majority afterwards.
 #[utoipa::path(delete, path = "/admin/v1/raft/members/{id}", tag = "admin",
     operation_id = "remove_raft_member",
     params(("id" = u64, Path, description = "Node ID")),
     responses(
-        (status = 200, body = RaftBody, description = "The updated Raft group"),
+        (status = 200, body = GroupBody, description = "The updated Raft group"),
         (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
         (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the membership change was rejected"),
@@ -78,7 +79,7 @@ pub(crate) async fn remove_member(
     State(edge): State<Edge>,
     Path(id): Path<String>,
     params: Params,
-) -> Result<Json<RaftBody>, ApiError> {
+) -> Result<Json<GroupBody>, ApiError> {
     params.only(&[])?;
     edge.catch_up().await?;
     let id = id.parse().map(NodeId).ok().filter(|id| {
@@ -89,12 +90,17 @@ pub(crate) async fn remove_member(
     let id = id.ok_or_else(|| ApiError::not_found("coordinator"))?;
     edge.parts.observer.remove_member(id).await?;
     tracing::info!(%id, "a coordinator was removed");
-    edge.catch_up().await?;
-    Ok(Json(group(&edge)))
+    Ok(changed_group(&edge).await)
 }
 
-/// The group as this process sees it, with what is known of former secrets.
-fn group(edge: &Edge) -> RaftBody {
+/// The group after a committed change. That has succeeded even if it leaves no leader for a while, as a leader's removal does.
+async fn changed_group(edge: &Edge) -> Json<GroupBody> {
+    let _ = edge.catch_up().await;
+    Json(group(edge))
+}
+
+/// The group as this process sees it, with what is known of former secrets and of the settings.
+fn group(edge: &Edge) -> GroupBody {
     let state = edge.state();
     let sealer = &edge.parts.sealer;
     let mut sealed = BTreeMap::<&str, usize>::new();
@@ -119,10 +125,12 @@ fn group(edge: &Edge) -> RaftBody {
         // Links are signed with the cluster's secrets alone.
         links_until: links_until.clone().filter(|_| id != SEALING_KEY_FILE),
     });
-    RaftBody {
+    let observer = &edge.parts.observer;
+    let raft = RaftBody {
         former_secrets: former.collect(),
-        ..edge.parts.observer.raft()
-    }
+        ..observer.raft()
+    };
+    GroupBody::new(raft, observer.differing_settings())
 }
 
 fn is_address(text: &str) -> bool {

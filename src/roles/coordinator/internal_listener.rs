@@ -14,8 +14,9 @@ use super::members::{self, InternalLink};
 use super::node_routes::{self, Nodes};
 use super::preview_relay::{self, RelayPlace};
 use crate::internal::{Client, Credentials, Handshake, serve};
+use crate::roles::drift;
 use crate::roles::processes::{self, Reports};
-use crate::settings::Cluster;
+use crate::settings::{Cluster, Settings};
 
 /// A listener that is served. Other coordinators are answered from the beginning, because they may
 /// have to form a cluster with this one; render nodes once the process has started.
@@ -40,7 +41,9 @@ impl InternalListener {
     ///
     /// # Errors
     /// When these cannot be used, or the address cannot be had.
-    pub(crate) async fn start(settings: &Cluster) -> anyhow::Result<Option<Self>> {
+    pub(crate) async fn start(settings: &Settings) -> anyhow::Result<Option<Self>> {
+        let settings_route = drift::routes(settings);
+        let settings = &settings.cluster;
         let Some(credentials) = Credentials::load(settings).await? else {
             return Ok(None);
         };
@@ -53,6 +56,7 @@ impl InternalListener {
         let (nodes, known) = (Arc::default(), Arc::default());
         let (reports, previews) = (Arc::default(), Arc::default());
         let router = members::routes(service.clone())
+            .merge(settings_route)
             .merge(node_routes::routes(Arc::clone(&nodes)))
             .merge(leader_view::routes(Arc::clone(&known)))
             .merge(processes::routes(Arc::clone(&reports)))

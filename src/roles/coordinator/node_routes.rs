@@ -316,7 +316,13 @@ mod tests {
             listen: ([127, 0, 0, 1], 0).into(),
             ..Cluster::default()
         };
-        let start = async |settings: &Cluster| InternalListener::start(settings).await.unwrap();
+        let start = async |cluster: &Cluster| {
+            let settings = Settings {
+                cluster: cluster.clone(),
+                ..Default::default()
+            };
+            InternalListener::start(&settings).await.unwrap()
+        };
         assert!(start(&settings).await.is_none());
         settings.secret = "s".to_owned();
         let listener = start(&settings).await.unwrap();
@@ -332,8 +338,10 @@ mod tests {
         let leader = RemoteLeader::new(client, places);
         assert_eq!(leader.welcome().await.cluster, "a");
         let store = LocalStore::open(directory.path()).unwrap();
-        assert!(storage::is_of_cluster(&store, "a").await.unwrap());
-        assert!(!storage::is_of_cluster(&store, "b").await.unwrap());
+        for (cluster, is_marked) in [("a", true), ("b", false)] {
+            let marker = store.head(&crate::store::keys::cluster(cluster)).await;
+            assert_eq!(marker.unwrap().is_some(), is_marked);
+        }
 
         let poll = Poll {
             node: NODE,

@@ -16,6 +16,7 @@ use crate::edge::{
     ActorBody, NodeDetails, NodeHealth, NodeSight, ObservedProgress, Observer, RaftBody,
 };
 use crate::roles::coordinator::{LeaderSight, NODE_DETAILS};
+use crate::roles::drift::{Differences, Drift};
 use crate::roles::processes::ProcessReport;
 use crate::roles::{ClusterLog, GroupHealth, LeaderRoute, OwnProcess};
 use crate::settings::Role;
@@ -34,6 +35,7 @@ pub(crate) struct ProcessObserver {
     own: OwnProcess,
     route: LeaderRoute,
     pub(crate) health: GroupHealth,
+    drift: Option<Drift>,
 }
 
 impl ProcessObserver {
@@ -56,7 +58,14 @@ impl ProcessObserver {
             own,
             route,
             health: GroupHealth::default(),
+            drift: None,
         }
+    }
+
+    /// The same, which also reports the comparison of the coordinators' settings.
+    pub(crate) fn with_drift(mut self, drift: Drift) -> Self {
+        self.drift = Some(drift);
+        self
     }
 }
 
@@ -148,6 +157,14 @@ impl Observer for ProcessObserver {
 
     fn libraries_note(&self) -> Option<String> {
         self.libraries.replaced()
+    }
+
+    fn differing_settings(&self) -> Differences {
+        self.drift.iter().flat_map(Drift::differences).collect()
+    }
+
+    fn artifact_retention(&self) -> Option<Duration> {
+        self.drift.as_ref()?.artifact_retention()
     }
 
     fn raft(&self) -> RaftBody {
