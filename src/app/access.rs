@@ -17,10 +17,11 @@ use crate::roles::coordinator::{
     self, CoordinatorFacts, HttpWebhooks, InternalLink, InternalListener, PreviewRelay,
 };
 use crate::roles::edge::{Addresses, accept_each_other, secret_ids};
+use crate::roles::ownership::{Ownership, takeover};
 use crate::roles::render::{self, Places, RemoteLeader};
 use crate::roles::{
     ClusterLog, CoordinatorList, LeaderRoute, OwnPreviews, PreviewSource, Processes,
-    RelayedPreviews, storage,
+    RelayedPreviews,
 };
 use crate::settings::{Role, Settings};
 
@@ -57,7 +58,13 @@ impl ClusterAccess {
         let internal = InternalListener::start(settings).await?;
         let api = addresses.first();
         let coordinator = coordinator::open(settings, data_dir, internal.as_ref(), api).await?;
-        coordinator::wait_for_cluster(&coordinator).await?;
+        tokio::select! {
+            joined = coordinator::wait_for_cluster(&coordinator) => joined?,
+            reason = takeover::while_starting(settings, &coordinator.identity().cluster_id) => {
+                coordinator.shutdown().await;
+                anyhow::bail!(reason);
+            }
+        }
         let has_keys = !coordinator.state().keys.is_empty();
         if coordinator.is_alone() && !addresses.access(settings).may_start(has_keys) {
             coordinator.shutdown().await;
@@ -136,25 +143,11 @@ impl ClusterAccess {
         })
     }
 
-    /// Checks that the process has the same objects as the others of its cluster.
-    pub(super) async fn check_store(
-        &self,
-        store: &dyn crate::store::ObjectStore,
-        settings: &Settings,
-    ) -> anyhow::Result<()> {
+    /// Checks that the process has the same objects as the others of its cluster, and that the cluster owns them.
+    pub(super) async fn check_store(&self, ownership: &Ownership) -> anyhow::Result<()> {
         match &self.log {
-            Some(ClusterLog::Member(coordinator)) => {
-                storage::ensure_shared(store, coordinator, settings).await
-            }
-            _ => {
-                ensure!(
-                    storage::is_of_cluster(store, &self.cluster_id).await?,
-                    "the object store `{}` is not the coordinator's: storage.url must point to \
-                     the same store on both machines",
-                    storage::place(settings)
-                );
-                Ok(())
-            }
+            Some(ClusterLog::Member(coordinator)) => ownership.claim(coordinator).await,
+            _ => ownership.ensure_shared().await,
         }
     }
 

@@ -15,6 +15,7 @@ use cluster::{ReadReplica, State};
 use super::keys::KeyStore;
 use crate::internal::{Client, Credentials, Handshake};
 use crate::roles::coordinator::{InternalLink, advertised};
+use crate::roles::ownership::takeover;
 use crate::roles::storage;
 use crate::settings::Settings;
 
@@ -149,12 +150,15 @@ pub(crate) async fn restore_with_losses(
     let marks = storage::marks(settings, &settings.objects_dir());
     let store = storage::open(settings, &marks).await?;
     let former = backup.cluster_id.clone();
-    storage::ensure_no_other(&*store, &former, settings).await?;
+    ensure!(
+        !takeover::is_running(&*store).await?,
+        "a cluster is still running on the object store"
+    );
     let losses = objects::restore(&*store, carried, &mut backup.state).await;
     let losses = losses.context("failed to restore the stored objects")?;
     let address = advertised(&settings.cluster, settings.cluster.listen);
     let identity = backup.restore(&settings.data_dir, &address).await?;
     // The store becomes the new cluster's.
-    storage::unmark(&*store, &former).await?;
+    takeover::take_over(&*store, &former, &identity.cluster_id).await?;
     Ok((identity.cluster_id, losses))
 }

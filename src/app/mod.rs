@@ -11,7 +11,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use actors::ports::Clock;
 use actors::{ProgressBoard, RootHandle};
 use anyhow::{Context, ensure};
 use tokio::task::JoinHandle;
@@ -21,6 +20,7 @@ use crate::edge::{self, Edge};
 use crate::roles::coordinator::{self, HttpWebhooks, InternalListener, LeaderSight, PreviewRelay};
 use crate::roles::drift::Drift;
 use crate::roles::edge::{Addresses, Listeners, ProcessObserver};
+use crate::roles::ownership::Ownership;
 use crate::roles::render::{self, Lifetime, Workers};
 use crate::roles::{
     ClusterLog, OwnPreviews, OwnProcess, Processes, draw_for_others, report_to_leader, resources,
@@ -48,6 +48,7 @@ const MEASURING: Duration = Duration::from_secs(1);
 pub struct App {
     addresses: Addresses,
     access: ClusterAccess,
+    ownership: Ownership,
     actors: Option<RootHandle>,
     draining: CancellationToken,
     stopped: CancellationToken,
@@ -119,7 +120,9 @@ impl App {
         let objects = settings.objects_dir();
         let store_marks = storage::marks(&settings, &objects);
         let store = storage::open(&settings, &store_marks).await?;
-        access.check_store(&*store, &settings).await?;
+        let ownership = Ownership::new(store, &access.cluster_id, &settings);
+        access.check_store(&ownership).await?;
+        let store = ownership.fenced();
         let marks = storage::marks(&settings, &data_dir);
         let measured = [
             (store_marks, objects),
@@ -130,6 +133,9 @@ impl App {
         let _ = tokio::time::timeout(MEASURING, &mut measuring).await;
         let mut background = vec![measuring];
         background.push(tokio::spawn(exposition.clone().keep_up(stopped.clone())));
+        if let Some(log) = access.log.clone() {
+            background.push(tokio::spawn(ownership.clone().watch(log, stopped.clone())));
+        }
         background.extend(access.follow_coordinators().map(tokio::spawn));
         let fetcher = render::fetcher(&settings, &data_dir, &store, &marks)?;
         let libraries = workers.as_ref().map(Workers::libraries).unwrap_or_default();
@@ -181,7 +187,6 @@ impl App {
             background.push(tokio::spawn(reporting));
         }
         if let (Some(log), Some(listeners), Some(route)) = (&access.log, listeners, route) {
-            let clock: Arc<dyn Clock> = Arc::new(log.clone());
             let seen = LeaderSight::default();
             let drift = Drift::new(&settings, log.clone(), access.client.as_ref());
             background.push(tokio::spawn(drift.clone().watch(stopped.clone())));
@@ -208,7 +213,7 @@ impl App {
                 observer: Arc::new(observer),
                 previewer: access.previewer(previews, log, &relay),
                 store: Arc::new(PromptStore(Arc::clone(&store))),
-                clock: Arc::clone(&clock),
+                clock: Arc::new(log.clone()),
                 config: crate::roles::edge::config(&settings, &data_dir, keeps_data, addresses)?,
                 sealer: sealer.clone(),
                 guard: Guard::new(settings.media.allow_private_networks),
@@ -243,7 +248,7 @@ impl App {
                 background.extend(coordinator::start_duties(
                     &settings,
                     coordinator,
-                    &clock,
+                    drift,
                     &store,
                     fetcher,
                     sealer,
@@ -272,6 +277,7 @@ impl App {
         let mut app = Self {
             addresses,
             access,
+            ownership,
             actors,
             draining,
             stopped,
@@ -357,8 +363,8 @@ impl App {
         crate::roles::edge::url(self.addresses.first())
     }
 
-    /// Waits until a part has failed for good, or the cluster has dismissed this process, and returns
-    /// the reason. The process must then end.
+    /// Waits until a part has failed for good, or the cluster has dismissed this process or lost its store, and
+    /// returns the reason. The process must then end.
     pub async fn failed(&mut self) -> String {
         let log = async {
             match &self.access.log {
@@ -394,6 +400,7 @@ impl App {
             reason = log => reason,
             () = listeners => "a listener stopped unexpectedly".to_owned(),
             reason = self.access.other_secret() => reason,
+            reason = self.ownership.lost() => reason,
             () = actors => "an actor failed repeatedly".to_owned(),
             reason = dismissed => reason,
         }

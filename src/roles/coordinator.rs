@@ -11,6 +11,7 @@ mod members;
 mod node_routes;
 mod orphans;
 mod pending_uploads;
+mod policy;
 mod preview_relay;
 mod resealing;
 mod rounds;
@@ -27,6 +28,8 @@ use cluster::coordinator::{Coordinator, Options, Others, ReadError, SystemClock}
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
+use self::policy::{ClusterPolicy, Policy};
+use crate::roles::drift::Drift;
 use crate::roles::edge::secret_ids;
 use crate::roles::processes::Reports;
 use crate::roles::{ClusterLog, Processes};
@@ -49,7 +52,7 @@ pub(crate) use preview_relay::{
     LIMIT as PREVIEW_LIMIT, PreviewRelay, RelayPlace, Relayed, TAKE as PREVIEW_TAKE, Taken,
     takes_work,
 };
-pub(crate) use rounds::{Rounds, leads};
+pub(crate) use rounds::Rounds;
 
 /// Opens the member kept in `data_dir`, which others reach through `internal`. `api` is where this
 /// process serves its API.
@@ -188,7 +191,7 @@ pub(crate) fn serve_others(
 pub(crate) fn start_duties(
     settings: &Settings,
     coordinator: &Coordinator,
-    clock: &Arc<dyn Clock>,
+    drift: Drift,
     store: &Arc<dyn ObjectStore>,
     fetcher: Arc<Fetcher>,
     sealer: Sealer,
@@ -196,33 +199,41 @@ pub(crate) fn start_duties(
 ) -> Vec<JoinHandle<()>> {
     let port: Arc<dyn CoordinatorPort> = Arc::new(coordinator.clone());
     let barrier = Arc::new(coordinator.clone());
+    let clock: Arc<dyn Clock> = Arc::new(ClusterLog::Member(coordinator.clone()));
+    let policy: Arc<dyn Policy> = Arc::new(ClusterPolicy {
+        drift,
+        store: Arc::clone(store),
+        cluster: coordinator.identity().cluster_id.clone(),
+    });
     let assets = assets::AssetJanitor::new(
         Arc::clone(&port),
-        Arc::clone(clock),
+        Arc::clone(&clock),
         Arc::clone(store),
-        settings,
+        Arc::clone(&policy),
     );
     let eraser = janitor::Eraser::new(
         Arc::clone(&port),
         Arc::clone(store),
         Arc::clone(&fetcher),
         barrier.clone(),
+        Arc::clone(&policy),
         settings,
     );
     let relief = janitor::Relief::new(
         Arc::clone(&port),
-        Arc::clone(clock),
+        Arc::clone(&clock),
         Arc::clone(store),
         fetcher,
         barrier.clone(),
+        Arc::clone(&policy),
         settings,
     );
     let janitor = janitor::Janitor::new(
         Arc::clone(&port),
-        Arc::clone(clock),
+        Arc::clone(&clock),
         Arc::clone(store),
         barrier,
-        settings,
+        policy,
     );
     let resealing = resealing::run(Arc::clone(&port), sealer, stop.clone());
     let uploads = pending_uploads::run(port, Arc::clone(store), stop.clone());

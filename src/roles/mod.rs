@@ -7,6 +7,7 @@ pub mod edge;
 pub mod fonts;
 mod health;
 mod log;
+pub(crate) mod ownership;
 mod previews;
 mod processes;
 pub mod render;

@@ -7,12 +7,10 @@ use std::time::Duration;
 
 use anyhow::Context;
 use bytes::Bytes;
-use cluster::Coordinator;
 use cluster::model::ObjectRef;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 
-use crate::roles::coordinator::leads;
 use crate::settings::{DestinationSettings, Settings};
 use crate::store::s3::{Credentials, Destination, S3Limits, S3Options};
 use crate::store::{
@@ -22,11 +20,6 @@ use crate::worker::Bucket;
 
 /// How long a store may take to show that it works.
 const PROBE: Duration = Duration::from_secs(30);
-
-/// Looks for the leader's mark in the store, and the time between two: in all more than the leader may
-/// take to check its workers and its store.
-const MARK_LOOKS: u32 = 600;
-const MARK_PAUSE: Duration = Duration::from_millis(200);
 
 /// A description, for people, of where objects are stored.
 pub fn place(settings: &Settings) -> String {
@@ -106,7 +99,7 @@ fn accept_probe(settings: &Settings, result: Result<(), StoreError>) -> anyhow::
     Ok(())
 }
 
-/// Marks the store as that of the cluster with this id, for [`is_of_cluster`].
+/// Marks the store as that of the cluster with this id.
 ///
 /// # Errors
 /// Those of the store.
@@ -116,86 +109,6 @@ pub(crate) async fn mark(store: &dyn ObjectStore, cluster: &str) -> Result<(), S
         store.put(key, Bytes::from_static(b"marker")).await?;
     }
     Ok(())
-}
-
-/// Removes the mark of the cluster with this id, which is no more.
-///
-/// # Errors
-/// Those of the store.
-pub(crate) async fn unmark(store: &dyn ObjectStore, cluster: &str) -> Result<(), StoreError> {
-    store.delete(&keys::cluster(cluster)).await
-}
-
-/// Checks that no cluster but the one with this id has marked the store.
-///
-/// # Errors
-/// Those of the store; that another one has.
-pub(crate) async fn ensure_no_other(
-    store: &dyn ObjectStore,
-    cluster: &str,
-    settings: &Settings,
-) -> anyhow::Result<()> {
-    let own = keys::cluster(cluster);
-    let marks = store.list(keys::MARKERS).await?.into_iter();
-    let mut others = marks.map(|mark| mark.key);
-    let other = others.find(|key| key.0.starts_with(keys::CLUSTERS) && *key != own);
-    if let Some(other) = other {
-        anyhow::bail!(
-            "the object store `{}` contains the marker of another cluster, {other}. Clusters \
-             that share a store delete each other's files: set a separate storage.url. If the \
-             other cluster no longer exists, delete the marker",
-            place(settings)
-        );
-    }
-    Ok(())
-}
-
-/// Whether this is the store of the cluster with this id.
-///
-/// # Errors
-/// Those of the store.
-pub(crate) async fn is_of_cluster(
-    store: &dyn ObjectStore,
-    cluster: &str,
-) -> Result<bool, StoreError> {
-    Ok(store.head(&keys::cluster(cluster)).await?.is_some())
-}
-
-/// Waits until the leader has marked the store, or marks it as the leader.
-///
-/// # Errors
-/// Those of the store; that this one is not the leader's.
-pub(crate) async fn ensure_shared(
-    store: &dyn ObjectStore,
-    coordinator: &Coordinator,
-    settings: &Settings,
-) -> anyhow::Result<()> {
-    let cluster = &coordinator.identity().cluster_id;
-    for _ in 0..MARK_LOOKS {
-        if is_of_cluster(store, cluster).await? {
-            return Ok(());
-        }
-        if leads(coordinator) {
-            ensure_no_other(store, cluster, settings).await?;
-            return match mark(store, cluster).await {
-                // Other coordinators would wait for it.
-                Err(StoreError::Full) if coordinator.is_alone() => {
-                    tracing::error!(
-                        "failed to write the cluster marker: the object store is full; will \
-                         retry at the next start"
-                    );
-                    Ok(())
-                }
-                marked => Ok(marked?),
-            };
-        }
-        tokio::time::sleep(MARK_PAUSE).await;
-    }
-    anyhow::bail!(
-        "the object store `{}` differs from the other coordinators': storage.url must point to \
-         the same store on all of them",
-        place(settings)
-    )
 }
 
 /// The destination called `name`; `None` if the settings have none.
@@ -294,34 +207,4 @@ fn credentials(described: &DestinationSettings) -> anyhow::Result<Credentials> {
 
 fn unless_empty(text: &str) -> Option<String> {
     (!text.is_empty()).then(|| text.to_owned())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::roles::coordinator;
-
-    #[tokio::test]
-    async fn a_store_belongs_to_one_cluster() {
-        let place = tempfile::tempdir().unwrap();
-        let store = LocalStore::open(place.path().join("objects")).unwrap();
-        let settings = Settings::default();
-        let open = async |name: &str| {
-            let opened = coordinator::open_alone(&settings, &place.path().join(name)).await;
-            let opened = opened.unwrap();
-            coordinator::wait_for_cluster(&opened).await.unwrap();
-            opened
-        };
-        let (one, other) = (open("one").await, open("other").await);
-        for _ in 0..2 {
-            ensure_shared(&store, &one, &settings).await.unwrap();
-        }
-        let refused = ensure_shared(&store, &other, &settings).await.unwrap_err();
-        assert!(refused.to_string().contains("another cluster"), "{refused}");
-        let former = &one.identity().cluster_id;
-        unmark(&store, former).await.unwrap();
-        ensure_shared(&store, &other, &settings).await.unwrap();
-        one.shutdown().await;
-        other.shutdown().await;
-    }
 }

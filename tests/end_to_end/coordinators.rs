@@ -164,7 +164,7 @@ async fn three_servers_are_one_and_go_on_without_their_leader() -> Result<()> {
     let backup = turn.bench.file("backup").display().to_string();
     options[lost].call(&["cluster", "backup", &backup]).await?;
     edge.stop(TIMEOUT).await?;
-    for mut server in servers {
+    for server in &mut servers {
         server.stop(TIMEOUT).await?;
     }
     let home = tempfile::tempdir()?;
@@ -179,17 +179,11 @@ async fn three_servers_are_one_and_go_on_without_their_leader() -> Result<()> {
     api.completed(&api.submit(&short).await?, TIMEOUT).await?;
     alone.stop(TIMEOUT).await?;
 
-    // The store is that of the new cluster now.
-    let home = tempfile::tempdir()?;
-    let data_dir = home.path().join("data").display().to_string();
-    let restore = ["cluster", "restore", &backup, "--data-dir", &data_dir];
-    let Err(refused) = common.call(&restore).await else {
-        bail!("it is restored twice");
+    // The store is that of the new cluster now, and a lone server of the old one says so instead of waiting for a quorum.
+    let Err(refused) = servers[0].start_again().await else {
+        bail!("the old cluster starts again");
     };
     let refused = format!("{refused:#}");
-    ensure!(
-        refused.contains("the marker of another cluster"),
-        "{refused}"
-    );
+    ensure!(refused.contains("was taken over by cluster"), "{refused}");
     Ok(())
 }

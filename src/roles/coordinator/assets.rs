@@ -15,8 +15,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::event_bodies;
 use super::janitor::millis;
+use super::policy::Policy;
 use super::rounds::{Rounds, leads};
-use crate::settings::{Retention, Settings};
 use crate::store::sweep::Sweep;
 use crate::store::{ObjectStore, keys};
 
@@ -43,7 +43,7 @@ pub(super) struct AssetJanitor {
     coordinator: Arc<dyn Coordinator>,
     clock: Arc<dyn Clock>,
     store: Arc<dyn ObjectStore>,
-    retention: Retention,
+    policy: Arc<dyn Policy>,
     round: u64,
     /// Uploads were cleaned for each of their deadlines before this time.
     cleaned_before: LogTime,
@@ -60,13 +60,13 @@ impl AssetJanitor {
         coordinator: Arc<dyn Coordinator>,
         clock: Arc<dyn Clock>,
         store: Arc<dyn ObjectStore>,
-        settings: &Settings,
+        policy: Arc<dyn Policy>,
     ) -> Self {
         Self {
             coordinator,
             clock,
             store,
-            retention: settings.retention.clone(),
+            policy,
             round: 0,
             cleaned_before: LogTime(0),
             cleaned: BTreeSet::new(),
@@ -139,10 +139,13 @@ impl AssetJanitor {
     }
 
     async fn trim(&self, state: &State, now: LogTime) {
+        let Some(retention) = self.policy.retention().await else {
+            return;
+        };
         let ages = Ages {
-            deliveries: millis(self.retention.webhook_log),
-            assets: millis(self.retention.assets),
-            failed_assets: millis(self.retention.failed_assets),
+            deliveries: millis(retention.webhook_log),
+            assets: millis(retention.assets),
+            failed_assets: millis(retention.failed_assets),
             usage: millis(USAGE),
             ..Ages::NONE
         };
@@ -210,7 +213,7 @@ mod tests {
         RanTime, Sealed, Secret, Submission,
     };
 
-    use super::super::janitor::tests::{Log, NOW, Still, apply_at, new_asset, world};
+    use super::super::janitor::tests::{Log, NOW, Still, apply_at, new_asset, policy, world};
     use super::*;
     use crate::store::LocalStore;
 
@@ -308,12 +311,7 @@ mod tests {
             Command::AbandonAsset { asset, workspace },
         );
         let log = Arc::new(Log::new(state.clone()));
-        let mut janitor = AssetJanitor::new(
-            log,
-            Arc::new(Still(NOW)),
-            store.clone(),
-            &Settings::default(),
-        );
+        let mut janitor = AssetJanitor::new(log, Arc::new(Still(NOW)), store.clone(), policy(None));
         let key = ObjectKey(format!("{}content", keys::upload_prefix(asset)));
         let expiry = state.assets[&asset].expires_at;
         for (now, is_removed) in [
@@ -356,8 +354,7 @@ mod tests {
             log.leadership.send_replace(leadership);
             // Its own clock is far ahead of the log's.
             let clock = Arc::new(Still(NOW.plus_millis(400 * DAY)));
-            let settings = Settings::default();
-            let mut janitor = AssetJanitor::new(log.clone(), clock, store.clone(), &settings);
+            let mut janitor = AssetJanitor::new(log.clone(), clock, store.clone(), policy(None));
             janitor.round().await;
             let left: Vec<AssetId> = log.state().assets.keys().copied().collect();
             assert_eq!(left, kept, "{leadership:?}");

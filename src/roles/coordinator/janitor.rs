@@ -11,6 +11,8 @@ mod deletions;
 mod ended;
 mod erasure;
 #[cfg(test)]
+mod inherited;
+#[cfg(test)]
 mod late_purges;
 mod overuse;
 mod relief;
@@ -35,8 +37,8 @@ pub(super) use relief::{Relief, run as run_relief};
 use self::ended::{EndedRenders, Files};
 use self::speech_sweep::SpeechSweep;
 use super::orphans::{Barrier, Orphans};
+use super::policy::Policy;
 use super::rounds::{Rounds, leads};
-use crate::settings::Settings;
 use crate::store::sweep::Sweep;
 use crate::store::{ObjectStore, StoreError, keys};
 
@@ -64,7 +66,7 @@ pub(super) struct Janitor {
     finished_files: EndedRenders,
     speech: SpeechSweep,
     sweep: Sweep,
-    jobs: Duration,
+    policy: Arc<dyn Policy>,
 }
 
 impl Janitor {
@@ -73,13 +75,12 @@ impl Janitor {
         clock: Arc<dyn Clock>,
         store: Arc<dyn ObjectStore>,
         barrier: Arc<dyn Barrier>,
-        settings: &Settings,
+        policy: Arc<dyn Policy>,
     ) -> Self {
-        let retention = &settings.retention;
         let orphans = Orphans {
             store: Arc::clone(&store),
             barrier,
-            age: retention.orphans,
+            policy: Arc::clone(&policy),
             deletions: Sweep::new("orphans"),
         };
         Self {
@@ -88,11 +89,11 @@ impl Janitor {
             store,
             orphans,
             swept: None,
-            working_files: EndedRenders::new(Files::Working, retention.attempt_files),
-            finished_files: EndedRenders::new(Files::Finished, retention.artifacts),
+            working_files: EndedRenders::new(Files::Working),
+            finished_files: EndedRenders::new(Files::Finished),
             speech: SpeechSweep::new(),
             sweep: Sweep::new("retention"),
-            jobs: retention.jobs,
+            policy,
         }
     }
 
@@ -102,34 +103,47 @@ impl Janitor {
             self.finished_files.stand_by();
             return Ok(());
         }
+        let Some(retention) = self.policy.retention().await else {
+            return Ok(());
+        };
+        let hold = self.policy.hold().await;
         let now = self.clock.log_time();
         let state = self.coordinator.state();
         // Each goes on for itself: what is in the way of one must not keep the disk full.
-        let working = self.working_files.clean(&*self.store, &state, now).await;
-        let finished = self.finished_files.clean(&*self.store, &state, now).await;
+        let due = before(now, retention.attempt_files);
+        let working = self
+            .working_files
+            .clean(&*self.store, &state, due, hold)
+            .await;
+        let due = before(now, retention.artifacts);
+        let finished = self
+            .finished_files
+            .clean(&*self.store, &state, due, hold)
+            .await;
         // Before retention drops the records that show who has purged.
         self.speech.run(&*self.store, &*self.coordinator).await;
-        self.retain().await;
-        self.sweep_orphans().await;
+        self.retain(retention.jobs).await;
+        self.sweep_orphans(retention.orphans).await;
         working.and(finished)
     }
 
-    async fn sweep_orphans(&mut self) {
-        let every = self.orphans.age.min(ORPHANS_EVERY);
+    async fn sweep_orphans(&mut self, age: Duration) {
+        let every = age.min(ORPHANS_EVERY);
         if self.swept.is_some_and(|at| at.elapsed() < every) {
             return;
         }
         match self.orphans.sweep().await {
-            Ok(_) => self.swept = Some(Instant::now()),
+            Ok(Some(_)) => self.swept = Some(Instant::now()),
+            Ok(None) => {}
             Err(error) => self.orphans.deletions.report("list", &"the store", error),
         }
     }
 
     /// Drops old renders and idempotency rows.
-    async fn retain(&self) {
+    async fn retain(&self, jobs: Duration) {
         let now = self.clock.log_time();
         let state = self.coordinator.state();
-        let jobs_before = before(now, self.jobs);
+        let jobs_before = before(now, jobs);
         let (job_times, expired): (Vec<LogTime>, Vec<JobId>) = state
             .finished_within(LogTime(0)..jobs_before)
             .into_iter()
@@ -146,7 +160,7 @@ impl Janitor {
         }
         // The rows go first: a row without its files could be asked for, files without a
         // row are only removed twice.
-        if let Err(error) = self.expire(&job_times, &key_times).await {
+        if let Err(error) = self.expire(jobs, &job_times, &key_times).await {
             tracing::debug!(%error, "failed to commit the retention sweep");
             return;
         }
@@ -164,6 +178,7 @@ impl Janitor {
     /// carry ages, never below the retention, so this node's clock cannot expire anything early.
     async fn expire(
         &self,
+        jobs: Duration,
         job_times: &[LogTime],
         key_times: &[LogTime],
     ) -> Result<(), ProposeError> {
@@ -182,7 +197,7 @@ impl Janitor {
             };
             let retention = Retention {
                 idempotency: age(key_times, IDEMPOTENCY),
-                jobs: age(job_times, self.jobs),
+                jobs: age(job_times, jobs),
                 ..Retention::NONE
             };
             self.coordinator.propose(Command::Retain(retention)).await?;

@@ -8,7 +8,6 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
 use cluster::State;
 use cluster::coordinator::{Coordinator, ReadError};
@@ -17,6 +16,7 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use ulid::Ulid;
 
+use super::policy::Policy;
 use crate::store::sweep::Sweep;
 use crate::store::{ObjectStore, StoreError, keys};
 
@@ -35,17 +35,21 @@ impl Barrier for Coordinator {
 pub(super) struct Orphans {
     pub(super) store: Arc<dyn ObjectStore>,
     pub(super) barrier: Arc<dyn Barrier>,
-    /// How old an id must be.
-    pub(super) age: Duration,
+    pub(super) policy: Arc<dyn Policy>,
     pub(super) deletions: Sweep,
 }
 
 impl Orphans {
-    /// One sweep; gives how many directories and bodies it removed.
+    /// One sweep; gives how many directories and bodies it removed. `None`: it is postponed. During the hold on inherited
+    /// files nothing else is old enough.
     ///
     /// # Errors
     /// When a listing fails.
-    pub(super) async fn sweep(&self) -> Result<usize, StoreError> {
+    pub(super) async fn sweep(&self) -> Result<Option<usize>, StoreError> {
+        let (Some(retention), None) = (self.policy.retention().await, self.policy.hold().await)
+        else {
+            return Ok(None);
+        };
         let jobs = self.store.children(keys::JOBS).await?;
         let uploads = self.store.children(keys::UPLOADS).await?;
         let bodies = self.store.list(keys::EVENT_BODIES).await?;
@@ -55,10 +59,10 @@ impl Orphans {
             Ok(state) => state,
             Err(error) => {
                 tracing::debug!(%error, "orphan cleanup deferred to the next sweep");
-                return Ok(0);
+                return Ok(None);
             }
         };
-        let age = u64::try_from(self.age.as_millis()).unwrap_or(u64::MAX);
+        let age = u64::try_from(retention.orphans.as_millis()).unwrap_or(u64::MAX);
         let before = LogTime(state.now.0.saturating_sub(age));
         let jobs = jobs.iter().filter_map(|name| {
             let id: JobId = name.parse().ok()?;
@@ -97,7 +101,7 @@ impl Orphans {
             tracing::info!(prefix, "removed orphaned files");
         }
         let objects = self.deletions.delete(&*self.store, objects).await;
-        Ok(prefixes.len() + objects.len())
+        Ok(Some(prefixes.len() + objects.len()))
     }
 }
 
@@ -117,7 +121,9 @@ mod tests {
         Secret, Submission,
     };
 
+    use super::super::janitor::tests::policy;
     use super::*;
+    use crate::roles::ownership::Hold;
     use crate::store::LocalStore;
 
     const DAY: u64 = 86_400_000;
@@ -211,15 +217,17 @@ mod tests {
         for key in kept.iter().chain(&orphans) {
             store.put(key.clone(), Bytes::from("x")).await.unwrap();
         }
-        let sweep = |barrier: Arc<dyn Barrier>| Orphans {
+        let sweep = |barrier: Arc<dyn Barrier>, hold| Orphans {
             store: store.clone(),
             barrier,
-            age: Duration::from_millis(DAY),
+            policy: policy(hold),
             deletions: Sweep::new("orphans"),
         };
-        assert_eq!(sweep(Arc::new(NoLeader)).sweep().await.unwrap(), 0);
-        let barrier = Late(Mutex::new(state), Some(late));
-        assert_eq!(sweep(Arc::new(barrier)).sweep().await.unwrap(), 3);
+        assert_eq!(sweep(Arc::new(NoLeader), None).sweep().await.unwrap(), None);
+        let barrier = Arc::new(Late(Mutex::new(state), Some(late)));
+        let held = sweep(barrier.clone(), Some(Hold::ALL));
+        assert_eq!(held.sweep().await.unwrap(), None);
+        assert_eq!(sweep(barrier, None).sweep().await.unwrap(), Some(3));
         for key in &kept {
             assert!(store.head(key).await.unwrap().is_some(), "{key}");
         }

@@ -8,13 +8,14 @@ use std::time::Duration;
 
 use cluster::State;
 use cluster::command::Command;
-use cluster::model::{Arrival, AssetKind, JobId, Level, LogIndex, ObjectKey, ObjectRef};
+use cluster::model::{Arrival, AssetId, AssetKind, JobId, Level, LogIndex, ObjectKey, ObjectRef};
 use cluster::state::Deletion;
 use tokio::time::Instant;
 
 use super::sources::{Sources, needs};
 use crate::edge::purge_render;
 use crate::roles::coordinator::source_marks::Mark;
+use crate::roles::ownership::Hold;
 use crate::store::fetch::Undeleted;
 use crate::store::sweep::Sweep;
 use crate::store::{Listed, ObjectStore, StoreError, fail_fast, keys};
@@ -256,22 +257,28 @@ impl Sources {
     /// Deletes the files of uploads and imports that failed, expired or were purged, and those of superseded attempts.
     /// `stored` was listed before `state` was read, and a settled or deleted asset never changes again, so no such file
     /// can come back into use. Returns how many could not be deleted.
-    pub(super) async fn delete_unowned(&self, stored: &[Listed], state: &State) -> usize {
-        let is_unowned = |key: &&ObjectKey| {
-            keys::owner_of(key).is_some_and(|owner| {
+    pub(super) async fn delete_unowned(
+        &self,
+        stored: &[Listed],
+        state: &State,
+        hold: Option<Hold>,
+    ) -> usize {
+        let is_held = held_files(state, hold);
+        let is_unowned = |source: &&Listed| {
+            keys::owner_of(&source.key).is_some_and(|owner| {
                 let ingested = state
                     .assets
                     .get(&owner)
                     .and_then(|asset| asset.ingested.as_ref());
                 !state.open_assets.contains_key(&owner)
-                    && ingested.is_none_or(|ingested| ingested.object.key != **key)
+                    && ingested.is_none_or(|ingested| ingested.object.key != source.key)
+                    && !is_held(source, owner)
             })
         };
         let unowned: Vec<_> = stored
             .iter()
-            .map(|source| &source.key)
             .filter(is_unowned)
-            .cloned()
+            .map(|source| source.key.clone())
             .collect();
         let count = unowned.len();
         let deleted = self.deletions.sweep.delete(&*self.store, unowned).await;
@@ -280,10 +287,19 @@ impl Sources {
 
     /// Deletes the shared sources of assets that did not become ready, and the markers of all finished ingests. `markers` were
     /// listed before `state` was read, so an asset that it lacks has been deleted.
-    pub(super) async fn finish_ingests(&mut self, markers: &[Listed], state: &State, mark: Mark) {
+    pub(super) async fn finish_ingests(
+        &mut self,
+        markers: &[Listed],
+        state: &State,
+        mark: Mark,
+        hold: Option<Hold>,
+    ) {
+        let is_held = held_files(state, hold);
         let finished: Vec<_> = markers
             .iter()
-            .filter_map(|marker| keys::ingest_of(&marker.key))
+            .filter_map(|marker| {
+                keys::ingest_of(&marker.key).filter(|(asset, _)| !is_held(marker, *asset))
+            })
             .filter(|(asset, _)| !state.open_assets.contains_key(asset))
             .collect();
         if finished.is_empty() {
@@ -336,6 +352,19 @@ impl Sources {
                 failed: unwanted,
             }
         })
+    }
+}
+
+/// Whether a file of an asset is held. Those of a purged asset never are.
+fn held_files(state: &State, hold: Option<Hold>) -> impl Fn(&Listed, AssetId) -> bool + use<> {
+    let mut purged = BTreeSet::new();
+    for deletion in state.deletions.queued.values() {
+        if let Deletion::Asset { asset, .. } = deletion {
+            purged.insert(*asset);
+        }
+    }
+    move |file, owner| {
+        hold.is_some_and(|hold| hold.covers(file, owner.ulid)) && !purged.contains(&owner)
     }
 }
 

@@ -8,7 +8,7 @@ use cluster::State;
 use cluster::model::{JobId, LogTime, ObjectKey};
 use cluster::state::Job;
 
-use super::before;
+use crate::roles::ownership::Hold;
 use crate::store::job_objects::JobObject;
 use crate::store::sweep::Sweep;
 use crate::store::{ObjectStore, StoreError, fail_fast, keys};
@@ -30,26 +30,33 @@ pub(super) enum Files {
     Finished,
 }
 
+/// How far a render was cleaned.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Cleaned {
+    Wholly,
+    ExceptHeld,
+}
+
 /// Cleans ended renders of one kind of files.
 #[derive(Debug)]
 pub(super) struct EndedRenders {
     files: Files,
-    /// How long after its end a render keeps them.
-    age: Duration,
-    /// Renders that ended before this are clean or `pending`. `None`: not read from the store yet.
+    /// Renders that ended before this are clean, `pending` or `held`. `None`: not read from the store yet.
     selected_before: Option<LogTime>,
     /// The renders that are due and not clean yet, by their end.
     pending: BTreeSet<(LogTime, JobId)>,
+    /// Those that have inherited files left, until the hold ends.
+    held: BTreeSet<(LogTime, JobId)>,
     sweep: Sweep,
 }
 
 impl EndedRenders {
-    pub(super) fn new(files: Files, age: Duration) -> Self {
+    pub(super) fn new(files: Files) -> Self {
         Self {
             files,
-            age,
             selected_before: None,
             pending: BTreeSet::new(),
+            held: BTreeSet::new(),
             sweep: Sweep::new("retention"),
         }
     }
@@ -58,15 +65,17 @@ impl EndedRenders {
     pub(super) fn stand_by(&mut self) {
         self.selected_before = None;
         self.pending.clear();
+        self.held.clear();
         deletion_overdue(self.files.name(), Duration::ZERO);
     }
 
-    /// Cleans what is due and was not cleaned before.
+    /// Cleans the renders that ended before `due` and were not cleaned yet.
     pub(super) async fn clean(
         &mut self,
         store: &dyn ObjectStore,
         state: &State,
-        now: LogTime,
+        due: LogTime,
+        hold: Option<Hold>,
     ) -> Result<(), StoreError> {
         let from = match self.selected_before {
             Some(time) => time,
@@ -74,24 +83,37 @@ impl EndedRenders {
         };
         // Beside a store that is older than the log, the mark can be later than all that ended.
         let from = from.min(state.now);
-        let due = before(now, self.age);
-        self.pending.extend(state.finished_within(from..due));
+        self.pending
+            .extend(state.finished_within(from..due.max(from)));
+        if hold.is_none() {
+            self.pending.append(&mut self.held);
+        }
         // Renders that end from now on end at the log's time or later.
         let selected_before = due.min(state.now).max(from);
         self.selected_before = Some(selected_before);
-        let pending: Vec<_> = self.pending.iter().copied().collect();
+        // The retention may have grown since they were selected.
+        let pending: Vec<_> = self.pending.range(..(due, JobId(0))).copied().collect();
         for batch in pending.chunks(BATCH) {
             let jobs: Vec<JobId> = batch.iter().map(|(_, job)| *job).collect();
-            let cleaned = self.files.remove(&self.sweep, store, state, jobs).await;
+            let cleaned = self
+                .files
+                .remove(&self.sweep, store, state, jobs, hold)
+                .await;
             for entry @ (_, job) in batch {
                 if cleaned.contains_key(job) {
                     self.pending.remove(entry);
+                }
+                if cleaned.get(job) == Some(&Cleaned::ExceptHeld) {
+                    self.held.insert(*entry);
                 }
             }
             let oldest = self.pending.first().map(|(at, _)| *at);
             let overdue = oldest.map_or(0, |at| due.millis_since(at));
             deletion_overdue(self.files.name(), Duration::from_millis(overdue));
-            let clean_before = oldest.unwrap_or(selected_before).0.to_string();
+            let unclean = oldest
+                .into_iter()
+                .chain(self.held.first().map(|(at, _)| *at));
+            let clean_before = unclean.fold(selected_before, Ord::min).0.to_string();
             if !cleaned.is_empty()
                 && let Err(error) = fail_fast(store).put(self.key(), clean_before.into()).await
             {
@@ -126,25 +148,26 @@ impl Files {
         }
     }
 
-    /// Removes these files of `jobs`, and returns the jobs that are clean.
+    /// Removes these files of `jobs`, and returns the jobs for which that succeeded.
     pub(super) async fn remove(
         self,
         sweep: &Sweep,
         store: &dyn ObjectStore,
         state: &State,
         jobs: Vec<JobId>,
-    ) -> BTreeMap<JobId, ()> {
+        hold: Option<Hold>,
+    ) -> BTreeMap<JobId, Cleaned> {
         let store = fail_fast(store);
         let remove = |id: JobId| async move {
             // The files of an expired record are orphans.
             let Some(job) = state.jobs.get(&id) else {
-                return Ok(());
+                return Ok(Cleaned::Wholly);
             };
             match self {
-                Self::Working => remove_working_files(store, job).await,
+                Self::Working => remove_working_files(store, job, hold).await,
                 Self::Finished => {
                     let outputs: Vec<_> = artifact_keys(job).collect();
-                    store.delete_all(&outputs).await
+                    store.delete_all(&outputs).await.map(|()| Cleaned::Wholly)
                 }
             }
         };
@@ -153,19 +176,37 @@ impl Files {
 }
 
 /// Removes what the attempts of an ended render left, without the request, the markers and what its
-/// record names: files of joins whose report came too late go too.
-async fn remove_working_files(store: &dyn ObjectStore, job: &Job) -> Result<(), StoreError> {
+/// record names: files of joins whose report came too late go too, unless they are held. A render that was
+/// unfinished in a backup may have been completed after it.
+async fn remove_working_files(
+    store: &dyn ObjectStore,
+    job: &Job,
+    hold: Option<Hold>,
+) -> Result<Cleaned, StoreError> {
     let named: BTreeSet<ObjectKey> = artifact_keys(job)
         .chain(job.findings.iter().map(|object| object.key.clone()))
         .collect();
-    let objects = store.list(&keys::job_prefix(job.id)).await?;
-    let working: Vec<_> = objects
-        .into_iter()
-        .map(|object| object.key)
-        .filter(|key| JobObject::of(job.id, key) != JobObject::Marker)
-        .filter(|key| keys::directory_in_job(key).is_some() && !named.contains(key))
-        .collect();
-    store.delete_all(&working).await
+    let results = [keys::join_prefix(job.id), keys::findings_prefix(job.id)];
+    let mut cleaned = Cleaned::Wholly;
+    let mut working = Vec::new();
+    for object in store.list(&keys::job_prefix(job.id)).await? {
+        let key = &object.key;
+        if JobObject::of(job.id, key) == JobObject::Marker
+            || keys::directory_in_job(key).is_none()
+            || named.contains(key)
+        {
+            continue;
+        }
+        // A task's result is among the files of its attempts.
+        let may_be_result =
+            !job.is_render() || results.iter().any(|prefix| key.0.starts_with(prefix));
+        if may_be_result && hold.is_some_and(|hold| hold.covers(&object, job.id.0)) {
+            cleaned = Cleaned::ExceptHeld;
+        } else {
+            working.push(object.key);
+        }
+    }
+    store.delete_all(&working).await.map(|()| cleaned)
 }
 
 /// An ended render's artifact never changes.
@@ -226,7 +267,7 @@ mod tests {
             thumbnail: None,
             join_millis: 0,
         });
-        remove_working_files(&store, &job).await.unwrap();
+        remove_working_files(&store, &job, None).await.unwrap();
         assert_eq!(store.head(&transcript).await.unwrap(), Some(2));
         assert_eq!(store.head(&audio).await.unwrap(), None);
     }
@@ -256,7 +297,7 @@ mod tests {
         state.jobs.insert(id, job.into());
         let sweep = Sweep::new("retention");
         for (files, remaining) in [(Files::Working, 2), (Files::Finished, 0)] {
-            files.remove(&sweep, &store, &state, vec![id]).await;
+            files.remove(&sweep, &store, &state, vec![id], None).await;
             assert_eq!(store.list(keys::JOBS).await.unwrap().len(), remaining);
         }
     }
@@ -277,9 +318,9 @@ mod tests {
             // A file cannot be listed as a directory.
             let obstacle = ObjectKey(format!("jobs/{stuck}"));
             store.put(obstacle.clone(), "x".into()).await.unwrap();
-            let mut renders = EndedRenders::new(Files::Working, Duration::ZERO);
-            let now = LogTime(3 * DAY);
-            renders.clean(&store, &state, now).await.unwrap();
+            let mut renders = EndedRenders::new(Files::Working);
+            let due = LogTime(3 * DAY);
+            renders.clean(&store, &state, due, None).await.unwrap();
             assert_eq!(store.list(keys::JOBS).await.unwrap().len(), 1);
             assert_eq!(renders.pending, BTreeSet::from([(LogTime(DAY), stuck)]));
 
@@ -289,7 +330,7 @@ mod tests {
                 renders.stand_by();
             }
             tokio::time::advance(Duration::from_secs(60)).await;
-            renders.clean(&store, &state, now).await.unwrap();
+            renders.clean(&store, &state, due, None).await.unwrap();
             assert_eq!(store.list(keys::JOBS).await.unwrap(), []);
         }
     }
@@ -301,30 +342,30 @@ mod tests {
         let mut state = State::default();
         let (first, second) = (JobId(1), JobId(2));
         let segment = |job| keys::attempt(job, TaskKind::Segment(70), Epoch(1), "mp4");
-        let new = || EndedRenders::new(Files::Working, Duration::from_secs(3600));
+        let new = || EndedRenders::new(Files::Working);
 
         ended(&mut state, first, DAY);
         let left = segment(first);
         store.put(left.clone(), Bytes::from("x")).await.unwrap();
         let mut renders = new();
-        let now = LogTime(DAY + 3_600_000);
-        renders.clean(&store, &state, now).await.unwrap();
+        let due = LogTime(DAY);
+        renders.clean(&store, &state, due, None).await.unwrap();
         assert!(store.head(&left).await.unwrap().is_some(), "not due");
-        let now = LogTime(2 * DAY);
-        renders.clean(&store, &state, now).await.unwrap();
+        let due = LogTime(2 * DAY);
+        renders.clean(&store, &state, due, None).await.unwrap();
         assert_eq!(store.head(&left).await.unwrap(), None);
 
         ended(&mut state, second, 3 * DAY);
         let left = segment(second);
         store.put(left.clone(), Bytes::from("x")).await.unwrap();
-        let now = LogTime(4 * DAY);
-        renders.clean(&store, &state, now).await.unwrap();
+        let due = LogTime(4 * DAY);
+        renders.clean(&store, &state, due, None).await.unwrap();
         assert_eq!(store.head(&left).await.unwrap(), None);
 
         let late = segment(first);
         store.put(late.clone(), Bytes::from("x")).await.unwrap();
         for mut renders in [renders, new()] {
-            renders.clean(&store, &state, now).await.unwrap();
+            renders.clean(&store, &state, due, None).await.unwrap();
             let is_left = store.head(&late).await.unwrap().is_some();
             assert!(is_left, "the first render was cleaned again");
         }

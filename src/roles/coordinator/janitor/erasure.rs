@@ -8,13 +8,14 @@ use std::time::Duration;
 use actors::ports::Coordinator;
 use cluster::State;
 use cluster::command::{Command, ErasureStep, Outcome, RecordId};
-use cluster::model::{LogTime, ObjectKey, ObjectRef, WorkspaceStatus};
+use cluster::model::{AssetId, LogTime, ObjectKey, ObjectRef, WorkspaceStatus};
 use cluster::state::Deletion;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::sources::Sources;
 use crate::roles::coordinator::orphans::{Barrier, Orphans};
+use crate::roles::coordinator::policy::Policy;
 use crate::roles::coordinator::rounds::{Rounds, leads};
 use crate::settings::Settings;
 use crate::store::fetch::Fetcher;
@@ -45,21 +46,22 @@ struct Progress {
 }
 
 impl Eraser {
-    pub(in crate::roles) fn new(
+    pub(in crate::roles::coordinator) fn new(
         coordinator: Arc<dyn Coordinator>,
         store: Arc<dyn ObjectStore>,
         fetcher: Arc<Fetcher>,
         barrier: Arc<dyn Barrier>,
+        policy: Arc<dyn Policy>,
         settings: &Settings,
     ) -> Self {
         Self {
             orphans: Orphans {
                 store: Arc::clone(&store),
                 barrier: Arc::clone(&barrier),
-                age: settings.retention.orphans,
+                policy: Arc::clone(&policy),
                 deletions: Sweep::new("orphans"),
             },
-            sources: Sources::new(coordinator, store, fetcher, barrier, settings),
+            sources: Sources::new(coordinator, store, fetcher, barrier, policy, settings),
             sweep: Sweep::new("erasure"),
             progress: BTreeMap::new(),
         }
@@ -112,6 +114,7 @@ impl Eraser {
                 .delete_prefixes(&*self.sources.store, prefixes)
                 .await;
             records.retain(|record| deleted.contains_key(&prefix_of(*record)));
+            self.delete_asset_files(&mut records).await;
             if records.is_empty() {
                 // A file that cannot be deleted must not keep the cached segments and speech.
                 let cache = vec![keys::cache_prefix(workspace)];
@@ -130,6 +133,33 @@ impl Eraser {
         }
         progress.not_before = Instant::now() + RETRY;
         false
+    }
+
+    /// Deletes the ingested files of the assets among `records`, and removes those assets that still have one. Without
+    /// its record such a file could be held as an inherited one.
+    async fn delete_asset_files(&self, records: &mut Vec<RecordId>) {
+        let asset_of = |record: &RecordId| match record {
+            RecordId::Asset(id) => Some(*id),
+            _ => None,
+        };
+        let mut assets: BTreeSet<AssetId> = records.iter().filter_map(asset_of).collect();
+        if assets.is_empty() {
+            return;
+        }
+        let store = &*self.sources.store;
+        match store.list(keys::SOURCES).await {
+            Ok(stored) => {
+                let files = stored.into_iter().map(|source| source.key);
+                let files: Vec<ObjectKey> = files
+                    .filter(|key| keys::owner_of(key).is_some_and(|id| assets.contains(&id)))
+                    .collect();
+                let deleted = self.sweep.delete(store, files.clone()).await;
+                let left = files.iter().filter(|key| !deleted.contains_key(key));
+                assets = left.filter_map(keys::owner_of).collect();
+            }
+            Err(error) => self.sweep.report("list", &keys::SOURCES, error),
+        }
+        records.retain(|record| asset_of(record).is_none_or(|id| !assets.contains(&id)));
     }
 
     /// Deletes what is stored outside the records' prefixes, and returns whether all of it is gone.
@@ -151,7 +181,8 @@ impl Eraser {
         let downloads: Vec<&ObjectRef> = downloads.iter().collect();
         let kept = self.sources.delete_sources(&downloads, &state, mark).await;
         let mut remaining = kept.in_use.len() + kept.failed.len();
-        remaining += self.sources.delete_unowned(&stored, &state).await;
+        let hold = self.sources.policy.hold().await;
+        remaining += self.sources.delete_unowned(&stored, &state, hold).await;
 
         let mut objects = unreferenced_bodies(bodies, &state);
         objects.push(keys::speech_swept(workspace));
@@ -261,12 +292,15 @@ pub(super) async fn delete_late_entries(
 
 #[cfg(test)]
 mod tests {
-    use cluster::model::{Admission, JobId, NewRender, TaskKind, TaskOutput, WorkspaceChange};
+    use cluster::model::{
+        Admission, AssetKind, JobId, NewRender, TaskKind, TaskOutput, WorkspaceChange,
+    };
 
     use super::super::segments::Segments;
     use super::super::sources::tests::source;
-    use super::super::tests::{Counted, Log, apply, done, submission, world};
+    use super::super::tests::{Counted, Log, apply, done, new_asset, policy, submission, world};
     use super::*;
+    use crate::roles::ownership::Hold;
     use crate::store::LocalStore;
     use crate::store::fetch::{FetchLimits, Guard};
 
@@ -288,6 +322,13 @@ mod tests {
             }),
         );
         let fetch = done(&mut state, running, TaskKind::Fetch, TaskOutput::Fetched);
+        let [erased, inherited] = [1, 2].map(|ulid| AssetId {
+            kind: AssetKind::Upload,
+            ulid,
+        });
+        apply(&mut state, Command::CreateAsset(new_asset(erased, "a")));
+        let [erased, inherited] =
+            [erased, inherited].map(|id| keys::asset_source(id, source(3).sha256));
         let change = WorkspaceChange {
             suspended: Some(true),
             ..WorkspaceChange::default()
@@ -311,7 +352,13 @@ mod tests {
         let entry = |workspace| ObjectKey(keys::cache_prefix(workspace) + "entry.bin");
         let shared = source(1);
         let of_expired_job = source(2);
-        for key in [&shared.key, &of_expired_job.key, &entry("ab")] {
+        for key in [
+            &shared.key,
+            &of_expired_job.key,
+            &entry("ab"),
+            &erased,
+            &inherited,
+        ] {
             store.put(key.clone(), "x".into()).await.unwrap();
         }
         let validators = directory.path().join("sources.json");
@@ -329,6 +376,7 @@ mod tests {
             store.clone(),
             Arc::new(fetcher.unwrap()),
             barrier,
+            policy(Some(Hold::ALL)),
             &settings,
         );
         eraser
@@ -337,9 +385,13 @@ mod tests {
             .insert(running, (fetch, vec![shared.clone()]));
         // Longer than a tick of the file system's clock.
         tokio::time::sleep(Duration::from_millis(20)).await;
-        eraser.round().await;
-        eraser.progress.get_mut("a").unwrap().not_before = Instant::now();
-        eraser.round().await;
+        // The upload is cancelled, the grace starts, its record is removed, and the caches are cleared.
+        for _ in 0..4 {
+            if let Some(progress) = eraser.progress.get_mut("a") {
+                progress.not_before = Instant::now();
+            }
+            eraser.round().await;
+        }
         assert_eq!(log.state().workspace_status("a"), WorkspaceStatus::Erased);
 
         store.put(entry("a"), "x".into()).await.unwrap();
@@ -352,6 +404,8 @@ mod tests {
             (of_expired_job.key, false),
             (entry("ab"), true),
             (entry("a"), false),
+            (erased, false),
+            (inherited, true),
         ] {
             assert_eq!(store.head(&key).await.unwrap().is_some(), is_kept, "{key}");
         }

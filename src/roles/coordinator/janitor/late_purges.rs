@@ -33,7 +33,7 @@ impl Cluster {
             Arc::new(Still(NOW.plus_millis(2 * 3_600_000))),
             self.store.clone(),
             Arc::new(Counted::new(self.log.clone())),
-            &Settings::default(),
+            tests::policy(None),
         )
     }
 

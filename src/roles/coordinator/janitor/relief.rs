@@ -31,6 +31,7 @@ use super::segments::Segments;
 use super::sources::Sources;
 use crate::roles::coordinator::event_bodies;
 use crate::roles::coordinator::orphans::Barrier;
+use crate::roles::coordinator::policy::Policy;
 use crate::roles::coordinator::rounds::{Rounds, leads};
 use crate::settings::Settings;
 use crate::store::fetch::Fetcher;
@@ -69,12 +70,13 @@ pub(in crate::roles) struct Relief {
 }
 
 impl Relief {
-    pub(in crate::roles) fn new(
+    pub(in crate::roles::coordinator) fn new(
         coordinator: Arc<dyn Coordinator>,
         clock: Arc<dyn Clock>,
         store: Arc<dyn ObjectStore>,
         fetcher: Arc<Fetcher>,
         barrier: Arc<dyn Barrier>,
+        policy: Arc<dyn Policy>,
         settings: &Settings,
     ) -> Self {
         let sources = Sources::new(
@@ -82,6 +84,7 @@ impl Relief {
             Arc::clone(&store),
             fetcher,
             barrier,
+            policy,
             settings,
         );
         Self {
@@ -195,8 +198,12 @@ impl Relief {
             .map(|(_, job)| job)
             .filter(|job| !state.jobs[job].is_transfer() && !self.relieved.contains(job))
             .collect();
+        if ended.is_empty() {
+            return false;
+        }
+        let hold = self.sources.policy.hold().await;
         let cleaned = Files::Working
-            .remove(&self.sweep, &*self.store, state, ended)
+            .remove(&self.sweep, &*self.store, state, ended, hold)
             .await;
         self.relieved.extend(cleaned.keys());
         !cleaned.is_empty()
@@ -285,6 +292,7 @@ mod tests {
             store,
             Arc::new(fetcher),
             barrier.clone(),
+            super::super::tests::policy(None),
             &Settings::default(),
         );
         let has_ended = |job| log.state().jobs[&job].finished_at.is_some();

@@ -15,11 +15,13 @@ use cluster::state::Job;
 
 use super::deletions::Deletions;
 use crate::roles::coordinator::orphans::Barrier;
+use crate::roles::coordinator::policy::Policy;
 use crate::roles::coordinator::source_marks::{Mark, SourceMarks};
+use crate::roles::ownership::Hold;
 use crate::settings::Settings;
 use crate::store::fetch::{Fetcher, Needs};
 use crate::store::sweep::Sweep;
-use crate::store::{ObjectStore, StoreError, blocks, fail_fast, keys};
+use crate::store::{Listed, ObjectStore, Purpose, StoreError, blocks, fail_fast, keys};
 use crate::worker::host::fetched_sources;
 
 /// The fetched sources in the store.
@@ -28,6 +30,7 @@ pub(super) struct Sources {
     pub(super) store: Arc<dyn ObjectStore>,
     pub(super) fetcher: Arc<Fetcher>,
     pub(super) barrier: Arc<dyn Barrier>,
+    pub(super) policy: Arc<dyn Policy>,
     /// Bytes of sources that are kept though no render uses them.
     pub(super) most: u64,
     pub(super) marks: SourceMarks,
@@ -45,6 +48,7 @@ impl Sources {
         store: Arc<dyn ObjectStore>,
         fetcher: Arc<Fetcher>,
         barrier: Arc<dyn Barrier>,
+        policy: Arc<dyn Policy>,
         settings: &Settings,
     ) -> Self {
         Self {
@@ -52,6 +56,7 @@ impl Sources {
             store,
             fetcher,
             barrier,
+            policy,
             most: settings.cache.max_bytes.as_u64(),
             marks: SourceMarks::default(),
             lists: Lists::new(),
@@ -75,21 +80,38 @@ impl Sources {
             }
         };
         self.read_lists(&state).await;
+        let hold = self.policy.hold().await;
+        let inherited = self.inherited_downloads(stored.as_deref().unwrap_or_default(), hold);
         let (coordinator, marks, lists) = (&self.coordinator, &mut self.marks, &self.lists);
-        let needs = || needs(&coordinator.state(), lists, marks, mark);
+        let needs = || {
+            let mut needs = needs(&coordinator.state(), lists, marks, mark);
+            needs.named.extend(inherited);
+            needs
+        };
         let trimmed = self
             .fetcher
             .trim_with(&self.eviction, self.most, needs)
             .await;
         if let Ok(stored) = &stored {
-            self.delete_unowned(stored, &state).await;
+            self.delete_unowned(stored, &state, hold).await;
         }
         self.finish_deletions(&state, mark).await;
         if let Ok(markers) = &ingests {
-            self.finish_ingests(markers, &state, mark).await;
+            self.finish_ingests(markers, &state, mark, hold).await;
         }
         let indexes = blocks::delete_orphans(&self.eviction, &*self.store).await;
         stored.and(ingests).and(trimmed).and(indexes)
+    }
+
+    /// The shared sources that are held, because an older release's upload cannot be told from a download. On a disk
+    /// without room for sources none is, or the cluster could fetch nothing until the hold ends.
+    fn inherited_downloads(&self, stored: &[Listed], hold: Option<Hold>) -> Vec<ObjectKey> {
+        let hold = hold.filter(|_| self.store.admit(Purpose::Source, 0).is_ok());
+        stored
+            .iter()
+            .filter(|source| hold.is_some_and(|hold| hold.predates(source)))
+            .map(|source| source.key.clone())
+            .collect()
     }
 
     /// The fetched sources that a render under way uses, as far as they are known.
@@ -241,6 +263,7 @@ pub(super) mod tests {
             store: store.clone(),
             fetcher: Arc::new(fetcher),
             barrier: Arc::new(Counted::new(log)),
+            policy: super::super::tests::policy(None),
             most: 0,
             marks: SourceMarks::default(),
             lists: Lists::new(),

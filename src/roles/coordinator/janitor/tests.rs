@@ -18,6 +18,8 @@ use tokio::sync::watch;
 use ulid::Ulid;
 
 use super::*;
+use crate::roles::ownership::Hold;
+use crate::settings::Settings;
 use crate::store::LocalStore;
 
 const DAY: u64 = 86_400_000;
@@ -87,6 +89,23 @@ impl Barrier for Counted {
         *self.1.lock().unwrap() += 1;
         async { Ok(self.0.state()) }.boxed()
     }
+}
+
+/// The default retention, with this hold.
+pub(in crate::roles::coordinator) fn policy(hold: Option<Hold>) -> Arc<dyn Policy> {
+    struct Fixed(Option<Hold>);
+
+    impl Policy for Fixed {
+        fn retention(&self) -> BoxFuture<'_, Option<crate::settings::Retention>> {
+            async { Some(Settings::default().retention) }.boxed()
+        }
+
+        fn hold(&self) -> BoxFuture<'_, Option<Hold>> {
+            async { self.0 }.boxed()
+        }
+    }
+
+    Arc::new(Fixed(hold))
 }
 
 /// A clock that stands still.
@@ -252,7 +271,7 @@ async fn only_the_leader_removes_and_only_what_ended_or_is_unknown() {
         Arc::new(Still(NOW.plus_millis(2 * 3_600_000))),
         store.clone(),
         barrier.clone(),
-        &Settings::default(),
+        policy(None),
     );
     janitor.round().await.unwrap();
     assert_eq!(barrier.reads(), 0);
@@ -287,7 +306,7 @@ async fn renders_are_dropped_by_their_age_and_not_by_the_clock_of_who_cleans() {
         Arc::new(Still(NOW.plus_millis(400 * DAY))),
         store,
         Arc::new(Counted::new(log.clone())),
-        &Settings::default(),
+        policy(None),
     );
     janitor.round().await.unwrap();
     let jobs: Vec<JobId> = log.state().jobs.keys().copied().collect();
@@ -310,8 +329,8 @@ async fn a_backlog_expires_in_steps_within_one_round() {
         Arc::new(Still(NOW)),
         store,
         Arc::new(Counted::new(log.clone())),
-        &Settings::default(),
+        policy(None),
     );
-    janitor.retain().await;
+    janitor.retain(Settings::default().retention.jobs).await;
     assert_eq!(*log.job_counts.lock().unwrap(), [2_100, 1_100, 100, 0]);
 }

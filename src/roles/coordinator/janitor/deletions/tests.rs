@@ -38,6 +38,7 @@ pub(super) fn janitor_of(state: State, store: Arc<dyn ObjectStore>, dir: &Path) 
         store,
         fetcher: Arc::new(fetcher.unwrap()),
         barrier: Arc::new(Counted::new(log)),
+        policy: super::super::tests::policy(None),
         most: u64::MAX,
         marks: SourceMarks::default(),
         lists: Lists::new(),

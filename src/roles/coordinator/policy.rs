@@ -1,0 +1,44 @@
+//! What the leader may delete. Its own settings and state do not decide alone: either can be an operator's mistake.
+
+use std::sync::Arc;
+
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+
+use crate::roles::drift::Drift;
+use crate::roles::ownership::Hold;
+use crate::settings::Retention;
+use crate::store::{ObjectStore, fail_fast};
+
+/// The terms of one round of a loop that deletes.
+pub(super) trait Policy: Send + Sync {
+    /// How long files and records stay. `None` postpones all expiry.
+    fn retention(&self) -> BoxFuture<'_, Option<Retention>>;
+
+    /// The hold on inherited files, while it lasts.
+    fn hold(&self) -> BoxFuture<'_, Option<Hold>>;
+}
+
+/// The longest retention of the coordinators, and the hold of the store.
+pub(super) struct ClusterPolicy {
+    pub(super) drift: Drift,
+    pub(super) store: Arc<dyn ObjectStore>,
+    pub(super) cluster: String,
+}
+
+impl Policy for ClusterPolicy {
+    fn retention(&self) -> BoxFuture<'_, Option<Retention>> {
+        self.drift.compare().boxed()
+    }
+
+    fn hold(&self) -> BoxFuture<'_, Option<Hold>> {
+        async {
+            let Some(retention) = self.drift.compare().await else {
+                return Some(Hold::ALL);
+            };
+            let hold = Hold::read(fail_fast(&*self.store), &self.cluster, retention.orphans);
+            hold.await.unwrap_or(Some(Hold::ALL))
+        }
+        .boxed()
+    }
+}
