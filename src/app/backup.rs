@@ -1,6 +1,10 @@
 //! Backups of a cluster's state, and new clusters made from them.
 
+mod inventory;
 mod objects;
+mod replay;
+mod restore;
+mod series;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -8,16 +12,20 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail, ensure};
 use cluster::backup::{Backup, BackupWriter};
-use cluster::coordinator::{MemberLink as _, SystemClock};
+use cluster::coordinator::{MachineClock as _, MemberLink as _, SystemClock};
 use cluster::replica::{ReplicaOptions, has_quorum};
 use cluster::{ReadReplica, State};
 
 use super::keys::KeyStore;
 use crate::internal::{Client, Credentials, Handshake};
 use crate::roles::coordinator::{InternalLink, advertised};
-use crate::roles::ownership::takeover;
 use crate::roles::storage;
 use crate::settings::Settings;
+use crate::store::{fail_fast, keys};
+
+pub use restore::restore;
+pub(crate) use restore::{Report, Takeover, check, restore_with_report};
+pub(crate) use series::write_series;
 
 /// Longest wait for the state of a running cluster.
 const LIMIT: Duration = Duration::from_secs(600);
@@ -32,13 +40,25 @@ const QUORUM_TIMEOUT: Duration = Duration::from_secs(8);
 /// When no coordinator answers, or the file cannot be written. If only the object store fails, the file is still
 /// written, with the state.
 pub async fn write(settings: &Settings, file: &Path, from_disk: bool) -> anyhow::Result<()> {
-    let backup = if from_disk {
-        Backup::of_stopped(&settings.data_dir).await?
+    let backup = take(settings, from_disk).await?;
+    save(settings, &backup, file).await?;
+    if let Err(error) = note_time(settings, &backup.cluster_id).await {
+        tracing::warn!("failed to record the backup's time for monitoring: {error:#}");
+    }
+    Ok(())
+}
+
+async fn take(settings: &Settings, from_disk: bool) -> anyhow::Result<Backup> {
+    if from_disk {
+        Ok(Backup::of_stopped(&settings.data_dir).await?)
     } else {
-        committed(settings).await?
-    };
+        committed(settings).await
+    }
+}
+
+async fn save(settings: &Settings, backup: &Backup, file: &Path) -> anyhow::Result<()> {
     let failed = || format!("failed to write `{}`", file.display());
-    let mut writer = BackupWriter::create(&backup, file).with_context(failed)?;
+    let mut writer = BackupWriter::create(backup, file).with_context(failed)?;
     let copied = objects::copy(settings, &backup.state, &mut writer)
         .await
         .with_context(failed)?;
@@ -49,6 +69,16 @@ pub async fn write(settings: &Settings, file: &Path, from_disk: bool) -> anyhow:
             file.display()
         )
     })
+}
+
+/// Records in the store of `cluster` that a backup was just made.
+async fn note_time(settings: &Settings, cluster: &str) -> anyhow::Result<()> {
+    let store = storage::connect_to_cluster(settings, cluster).await?;
+    let now = SystemClock.wall().to_string();
+    fail_fast(&*store)
+        .put(keys::last_backup(), now.into())
+        .await?;
+    Ok(())
 }
 
 async fn committed(settings: &Settings) -> anyhow::Result<Backup> {
@@ -118,47 +148,4 @@ async fn quorum_lost(link: &InternalLink, peers: &[String]) {
         }
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
-}
-
-/// Makes the data directory of `settings` that of the first coordinator of a new cluster, which goes on
-/// from the state in `file`, with the same object store. Gives the new cluster's id.
-///
-/// # Errors
-/// When the directory has a log already, or the file is not a backup.
-pub async fn restore(settings: &Settings, file: &Path) -> anyhow::Result<String> {
-    let (cluster_id, losses) = restore_with_losses(settings, file).await?;
-    for loss in losses {
-        tracing::warn!("{loss}");
-    }
-    Ok(cluster_id)
-}
-
-/// The same, with a line for everything that is missing or differs from the time of the backup.
-pub(crate) async fn restore_with_losses(
-    settings: &Settings,
-    file: &Path,
-) -> anyhow::Result<(String, Vec<String>)> {
-    let backup = Backup::read_with_objects(file);
-    let (mut backup, carried) =
-        backup.with_context(|| format!("failed to restore `{}`", file.display()))?;
-    if KeyStore::exists(settings) {
-        bail!(
-            "`{}` already contains a Raft log: use an empty data directory",
-            settings.data_dir.display()
-        );
-    }
-    let marks = storage::marks(settings, &settings.objects_dir());
-    let store = storage::open(settings, &marks).await?;
-    let former = backup.cluster_id.clone();
-    ensure!(
-        !takeover::is_running(&*store).await?,
-        "a cluster is still running on the object store"
-    );
-    let losses = objects::restore(&*store, carried, &mut backup.state).await;
-    let losses = losses.context("failed to restore the stored objects")?;
-    let address = advertised(&settings.cluster, settings.cluster.listen);
-    let identity = backup.restore(&settings.data_dir, &address).await?;
-    // The store becomes the new cluster's.
-    takeover::take_over(&*store, &former, &identity.cluster_id).await?;
-    Ok((identity.cluster_id, losses))
 }

@@ -2,6 +2,7 @@
 //! So the first key can be there before anything listens.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use actors::ports::Coordinator as Port;
 use anyhow::{Context, bail};
@@ -9,12 +10,16 @@ use cluster::State;
 use cluster::backup::Backup;
 use cluster::command::{Command, Outcome, Rejection};
 use cluster::coordinator::{Coordinator, propose_through};
-use cluster::model::{ApiKey, KeyId, KeyRestrictions};
+use cluster::model::{ApiKey, KeyId, KeyRestrictions, LogIndex};
 
-use crate::edge::{DrawnKey, restricted_key_description};
+use crate::edge::{DrawnKey, restricted_key_description, store_act};
 use crate::internal::{Client, Credentials, Handshake};
 use crate::roles::coordinator::{InternalLink, advertised, open_alone, wait_for_cluster};
+use crate::roles::storage;
 use crate::settings::Settings;
+use crate::store::fail_fast;
+
+const STORE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A data directory held for its keys. Close it.
 #[derive(Debug)]
@@ -109,6 +114,20 @@ impl KeyStore {
             Outcome::Rejected(Rejection::UnknownKey) => Ok(false),
             other => bail!("failed to revoke the API key: {other:?}"),
         }
+    }
+
+    /// Writes the recent acts, such as a revocation, to the object store. A server that starts on the directory does too.
+    pub(crate) async fn store_acts(&self, settings: &Settings) -> anyhow::Result<()> {
+        let cluster = &self.coordinator.identity().cluster_id;
+        let write = async {
+            let store = storage::connect_to_cluster(settings, cluster).await?;
+            for act in self.coordinator.state().acts_after(LogIndex(0)) {
+                store_act(fail_fast(&*store), cluster, &act).await?;
+            }
+            Ok(())
+        };
+        let written = tokio::time::timeout(STORE_TIMEOUT, write).await;
+        written.context("the object store did not respond")?
     }
 
     /// All that is in it.

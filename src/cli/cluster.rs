@@ -1,6 +1,7 @@
 //! `framelane cluster`: makes the certificates of a cluster's nodes, changes who its coordinators are,
 //! and keeps its state in files.
 
+use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime};
@@ -15,7 +16,7 @@ use url::form_urlencoded;
 
 use super::ServerFlags;
 use super::admin_api::{AdminCall, printable};
-use crate::app::backup;
+use crate::app::backup::{self, Report, Takeover};
 use crate::internal::{Peer, authority, node_name, role_called};
 use crate::settings::{Role, Settings};
 
@@ -81,8 +82,11 @@ enum What {
     },
     /// Back up the cluster state (renders, projects, batches, API keys, webhooks) to a file. Media files are not included.
     Backup {
-        /// Output file. Must not exist.
+        /// Output file. Must not exist. With --keep, a directory.
         file: PathBuf,
+        /// Write a dated file into the directory, and then delete all but the newest N of this cluster.
+        #[arg(long, value_name = "N")]
+        keep: Option<NonZeroUsize>,
         /// Read the local data directory, for a cluster that has permanently lost quorum. The server must be
         /// stopped.
         #[arg(long)]
@@ -91,10 +95,17 @@ enum What {
         server: ServerFlags,
     },
     /// Restore a backup into an empty data directory, as the first server of a new cluster. Stop the old cluster
-    /// first: the new one uses the same object store.
+    /// first: the new one takes over its object store, and the old one cannot start again.
     Restore {
         /// File written by `backup`.
         file: PathBuf,
+        /// Only report what a restore would do. Writes nothing, and is safe beside a running cluster. Exits with 1
+        /// if there is a warning.
+        #[arg(long)]
+        check: bool,
+        /// Take over the object store even if a cluster is running on it, or if it is an unrelated cluster's.
+        #[arg(long, conflicts_with = "check")]
+        force: bool,
         #[command(flatten)]
         server: ServerFlags,
     },
@@ -173,25 +184,68 @@ pub(super) fn run(call: &ClusterCall) -> anyhow::Result<ExitCode> {
         }
         What::Backup {
             file,
+            keep,
             from_disk,
             server,
         } => {
             let settings = logged(server)?;
-            runtime()?.block_on(backup::write(&settings, file, *from_disk))?;
+            let runtime = runtime()?;
+            let file = match keep {
+                Some(keep) => {
+                    runtime.block_on(backup::write_series(&settings, file, *keep, *from_disk))?
+                }
+                None => {
+                    runtime.block_on(backup::write(&settings, file, *from_disk))?;
+                    file.clone()
+                }
+            };
             outln!("{}", file.display());
         }
-        What::Restore { file, server } => {
+        What::Restore {
+            file,
+            check: true,
+            server,
+            ..
+        } => {
             let settings = logged(server)?;
-            let (cluster, losses) =
-                runtime()?.block_on(backup::restore_with_losses(&settings, file))?;
-            for loss in losses {
-                errln!("warning: {loss}");
+            let report = runtime()?.block_on(backup::check(&settings, file))?;
+            for fact in &report.facts {
+                outln!("{fact}");
             }
+            warn(&report);
+            if !report.warnings.is_empty() {
+                return Ok(ExitCode::FAILURE);
+            }
+        }
+        What::Restore {
+            file,
+            force,
+            server,
+            ..
+        } => {
+            let settings = logged(server)?;
+            let takeover = if *force {
+                Takeover::Forced
+            } else {
+                Takeover::IfStopped
+            };
+            let restoring = backup::restore_with_report(&settings, file, takeover);
+            let (cluster, report) = runtime()?.block_on(restoring)?;
+            for fact in &report.facts {
+                errln!("{fact}");
+            }
+            warn(&report);
             outln!("{cluster}");
             errln!("Start the server now, then the others with empty data directories.");
         }
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn warn(report: &Report) {
+    for warning in &report.warnings {
+        errln!("warning: {warning}");
+    }
 }
 
 /// The server's settings; what it logs is logged from now on.

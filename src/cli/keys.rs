@@ -282,6 +282,13 @@ async fn revoke(id: KeyId, place: &Place) -> anyhow::Result<ExitCode> {
             ensure!(KeyStore::exists(&settings), "API key not found.");
             let store = KeyStore::open(&settings).await?;
             let revoked = store.revoke(id).await;
+            if matches!(revoked, Ok(true))
+                && let Err(error) = store.store_acts(&settings).await
+            {
+                errln!(
+                    "warning: until the server next starts, restoring an earlier backup would undo this revocation: {error:#}"
+                );
+            }
             let is_last = store.list().is_empty();
             store.close().await;
             ensure!(revoked?, "API key not found.");

@@ -22,7 +22,9 @@ use crate::telemetry::metrics::Exposition;
 
 pub(crate) use listener::raise_file_limit;
 pub(crate) use observer::{ProcessObserver, node_details, sights};
-pub(crate) use secrets::{accept_each_other, rotate_signing_key, sealer, secret_ids};
+pub(crate) use secrets::{
+    accept_each_other, existing_sealer, rotate_signing_key, sealer, secret_ids,
+};
 
 /// The sockets of a process's HTTP APIs.
 #[derive(Debug)]

@@ -11,6 +11,7 @@ use cluster::model::ObjectRef;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 
+use crate::roles::ownership::takeover::Clusters;
 use crate::settings::{DestinationSettings, Settings};
 use crate::store::s3::{Credentials, Destination, S3Limits, S3Options};
 use crate::store::{
@@ -89,6 +90,32 @@ pub(crate) fn connect(
         }
     };
     Ok(store)
+}
+
+/// Opens the store for a caller that only reads.
+pub(crate) fn inspect(settings: &Settings) -> anyhow::Result<Arc<dyn ObjectStore>> {
+    let directory = settings.objects_dir();
+    if settings.bucket().is_some() {
+        return connect(settings, &marks(settings, &directory));
+    }
+    let store = LocalStore::inspect(&directory).with_context(|| access_error(settings))?;
+    Ok(Arc::new(store))
+}
+
+/// Opens the store for a command, if `cluster` has used it. With other settings than the server's it may be any directory.
+pub(crate) async fn connect_to_cluster(
+    settings: &Settings,
+    cluster: &str,
+) -> anyhow::Result<Arc<dyn ObjectStore>> {
+    let clusters = Clusters::read(store::fail_fast(&*inspect(settings)?)).await;
+    anyhow::ensure!(
+        clusters
+            .with_context(|| access_error(settings))?
+            .knows(cluster),
+        "the object store `{}` is not that of cluster {cluster}",
+        place(settings)
+    );
+    connect(settings, &marks(settings, &settings.objects_dir()))
 }
 
 fn accept_probe(settings: &Settings, result: Result<(), StoreError>) -> anyhow::Result<()> {

@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::process::Command;
 
+use super::mistakes::age_markers;
 use super::observe::{until_finished, wait_until};
 use crate::support::server::{node, shared_turn};
 
@@ -56,6 +57,7 @@ async fn cluster(bench: &Bench, home: &std::path::Path, arguments: &str) -> Resu
 async fn restore(bench: &Bench, server: &mut Node) -> Result<String> {
     server.kill().await?;
     fs::remove_dir_all(server.data_dir().join("raft"))?;
+    age_markers(&server.data_dir().join("objects"))?;
     let messages = cluster(bench, &server.data_dir().join(".."), "restore backup").await?;
     server.start_again().await?;
     Ok(messages)

@@ -43,6 +43,7 @@ mod loops;
 mod masks;
 mod mcp_clients;
 mod minimal;
+mod mistakes;
 mod monitoring;
 mod mutants;
 mod new;

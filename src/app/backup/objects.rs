@@ -7,10 +7,10 @@ use std::sync::Arc;
 use bytes::Bytes;
 use cluster::State;
 use cluster::backup::{BackupObjects, BackupWriter};
-use cluster::command::{Command, InputReplacement, Outcome, Stamped};
-use cluster::model::{AssetKind, Level, LogIndex, ObjectKey, ObjectRef, Project};
+use cluster::command::{Command, InputReplacement, Outcome};
+use cluster::model::{Level, ObjectKey, ObjectRef, Project};
 use cluster::state::RenderBatch;
-use futures::{StreamExt as _, TryStreamExt as _, stream};
+use futures::{StreamExt as _, stream};
 
 use crate::edge::{assets_of_version, erased_rows};
 use crate::roles::storage;
@@ -20,12 +20,16 @@ use crate::store::{ObjectStore, StoreError, digest, keys};
 /// Concurrent requests to the store.
 const CONCURRENCY: usize = 8;
 
+/// Those of a workspace that is being erased are neither copied nor restored.
 fn carried_objects(state: &State) -> Vec<ObjectRef> {
+    let is_open = |workspace: &str| !state.workspace_status(workspace).is_closed();
     let mut objects = Vec::new();
-    for project in state.library.projects.values() {
+    let projects = state.library.projects.values();
+    for project in projects.filter(|project| is_open(&project.workspace)) {
         objects.extend(project.documents.values().cloned());
     }
-    for batch in state.library.unfinished() {
+    let batches = state.library.unfinished();
+    for batch in batches.filter(|batch| is_open(&batch.new.workspace)) {
         objects.push(batch.new.input.clone());
         objects.extend(batch.new.details.clone());
     }
@@ -81,23 +85,44 @@ pub(super) async fn copy(
     Ok(Ok(()))
 }
 
-/// Stores the backup's objects again, and removes from `state` the project versions that no longer exist. Returns a line
-/// for each loss.
+/// Whether a restore changes the store.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Mode {
+    Restore,
+    Check,
+}
+
+/// The result of [`restore`].
+#[derive(Debug)]
+pub(super) struct Restored {
+    /// The objects that the store lacked and the backup has.
+    pub(super) objects: Vec<ObjectKey>,
+    /// A line for each loss.
+    pub(super) losses: Vec<String>,
+}
+
+/// Stores the backup's objects again, and removes from `state` the project versions that no longer exist.
 pub(super) async fn restore(
     store: &dyn ObjectStore,
     mut carried: BackupObjects,
     state: &mut State,
-) -> anyhow::Result<Vec<String>> {
+    mode: Mode,
+) -> anyhow::Result<Restored> {
+    let mut objects = Vec::new();
     let mut lost = Vec::new();
     let mut checks = stream::iter(carried_objects(state))
         .map(|object| async move { (read_verified(store, &object).await, object.key) })
         .buffered(CONCURRENCY);
     while let Some((stored, key)) = checks.next().await {
         if stored?.is_none() {
-            match carried.get(&key)? {
-                Some(content) => drop(store.put(key, content.into()).await?),
-                None => lost.push(key),
+            let Some(content) = carried.get(&key)? else {
+                lost.push(key);
+                continue;
+            };
+            if mode == Mode::Restore {
+                store.put(key.clone(), content.into()).await?;
             }
+            objects.push(key);
         }
     }
     lost.sort_unstable();
@@ -119,8 +144,7 @@ pub(super) async fn restore(
             state.library.projects.insert(id, Arc::new(project));
         }
     }
-    losses.extend(missing_objects(store, state).await?);
-    Ok(losses)
+    Ok(Restored { objects, losses })
 }
 
 /// Gives each finished batch its newest stored input, because an erasure since the backup has deleted the one that `state`
@@ -142,10 +166,15 @@ async fn adopt_erasures(
         let Some((version, input, details)) = inputs.max() else {
             continue;
         };
-        if batch.status.is_terminal()
-            && Some(version) > keys::version_of(&batch.new.input.key)
-            && let Some(input) = reference(store, input).await?
-        {
+        if Some(version) <= keys::version_of(&batch.new.input.key) {
+            continue;
+        }
+        if !batch.status.is_terminal() {
+            losses.push(format!(
+                "{id} of workspace {}: rows were erased after the backup; erase them again once it has finished",
+                batch.new.workspace
+            ));
+        } else if let Some(input) = reference(store, input).await? {
             let content = store.get(&input.key).await?;
             match erased_rows(&content, &batch.new) {
                 Some(rows) => losses.extend(erase_renders(state, &batch, &rows)),
@@ -170,7 +199,7 @@ async fn adopt_erasures(
 /// Purges the batch's own renders of `rows` and erases their texts. Returns a line for each rejection.
 fn erase_renders(state: &mut State, batch: &RenderBatch, rows: &[u32]) -> Vec<String> {
     // The cluster that erased them had reached this level.
-    apply(state, Command::RaiseLevel(Level::ERASURE));
+    state.amend(Command::RaiseLevel(Level::ERASURE));
     let new = &batch.new;
     let mut losses = Vec::new();
     for &row in rows {
@@ -191,7 +220,7 @@ fn erase_renders(state: &mut State, batch: &RenderBatch, rows: &[u32]) -> Vec<St
             workspace: new.workspace.clone(),
             replacement: (!batch.is_purged).then_some(unchanged),
         };
-        if let Outcome::Rejected(reason) = apply(state, command) {
+        if let Outcome::Rejected(reason) = state.amend(command) {
             losses.push(format!(
                 "{job} of workspace {}: failed to erase its record ({reason}); erase its row again",
                 new.workspace
@@ -199,16 +228,6 @@ fn erase_renders(state: &mut State, batch: &RenderBatch, rows: &[u32]) -> Vec<St
         }
     }
     losses
-}
-
-/// Applies a command as the next log entry, at the time of the backup.
-fn apply(state: &mut State, command: Command) -> Outcome {
-    let stamped = Stamped {
-        at: state.now,
-        ran: None,
-        command,
-    };
-    state.apply(LogIndex(state.applied.0 + 1), stamped)
 }
 
 async fn reference(
@@ -279,71 +298,12 @@ async fn reconcile(
     ))
 }
 
-/// A line for each upload, import, batch and unfinished render whose input is not in the store.
-async fn missing_objects(
-    store: &dyn ObjectStore,
-    state: &State,
-) -> Result<Vec<String>, StoreError> {
-    let mut needed = Vec::new();
-    let mut need = |object: &ObjectRef, subject: String, workspace: &str, loss: &str| {
-        needed.push((
-            object.key.clone(),
-            format!("{subject} of workspace {workspace}: {loss}"),
-        ));
-    };
-    for asset in state
-        .assets
-        .values()
-        .filter(|asset| asset.id().kind != AssetKind::Probe)
-    {
-        if let Some(ingested) = &asset.ingested {
-            let subject = format!(
-                "{} ({:?})",
-                asset.id(),
-                asset.new.filename.as_deref().unwrap_or_default()
-            );
-            need(
-                &ingested.object,
-                subject,
-                &asset.new.workspace,
-                "its file is missing; upload or import it again",
-            );
-        }
-    }
-    for batch in state
-        .library
-        .batches
-        .values()
-        .filter(|batch| !batch.is_purged)
-    {
-        need(
-            &batch.new.input,
-            batch.new.id.to_string(),
-            &batch.new.workspace,
-            "its template and rows are missing",
-        );
-    }
-    let unfinished = state.active.keys().filter_map(|id| state.jobs.get(id));
-    for job in unfinished.filter(|job| !job.is_transfer()) {
-        need(
-            &job.request,
-            job.id.to_string(),
-            &job.workspace,
-            "its request is missing; it will fail",
-        );
-    }
-    stream::iter(needed)
-        .map(|(key, loss)| async move { Ok(store.head(&key).await?.is_none().then_some(loss)) })
-        .buffered(CONCURRENCY)
-        .try_filter_map(|loss| async move { Ok(loss) })
-        .try_collect()
-        .await
-}
-
 #[cfg(test)]
 mod tests {
+    use cluster::command::Stamped;
     use cluster::model::{
-        Admission, BatchId, JobError, JobId, LogTime, NewBatch, NewRender, Origin, Submission,
+        Admission, BatchId, JobError, JobId, LogIndex, LogTime, NewBatch, NewRender, Origin,
+        Submission,
     };
 
     use super::*;
@@ -385,7 +345,11 @@ mod tests {
             adopt_erasures(&store, &mut restored).await.unwrap();
             let batch = &restored.library.batches[&BATCH].new;
             assert_eq!((&batch.input, &batch.details), (&input, &Some(details)));
-            assert!(missing_objects(&store, &restored).await.unwrap().is_empty());
+            let files = super::super::inventory::Inventory::list(&store)
+                .await
+                .unwrap();
+            let retention = Settings::default().retention;
+            assert_eq!(files.missing(&restored, &retention, LogTime(1)), [""; 0]);
         }
     }
 
@@ -417,7 +381,7 @@ mod tests {
         };
         let mut state = State::default();
         state.level = Level::LATE_USAGE;
-        apply(&mut state, Command::CreateBatch(new));
+        state.amend(Command::CreateBatch(new));
         let jobs = [7, 8, 9].map(JobId);
         for (row, job) in (0..).zip(jobs) {
             let submission = Submission {
@@ -441,13 +405,13 @@ mod tests {
                 project: None,
                 batch: Some((BATCH, row)),
             };
-            apply(&mut state, Command::AdmitFrom(render, origin));
+            state.amend(Command::AdmitFrom(render, origin));
             let error = JobError {
                 code: format!("error_{row}"),
                 message: format!("person {row}"),
                 path: None,
             };
-            apply(&mut state, Command::FailJob { job, error });
+            state.amend(Command::FailJob { job, error });
         }
 
         assert!(adopt_erasures(&store, &mut state).await.unwrap().is_empty());

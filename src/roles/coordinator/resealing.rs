@@ -26,6 +26,16 @@ pub(crate) async fn run(
     sealer: Sealer,
     stop: CancellationToken,
 ) {
+    let unreadable = stored_secrets(&coordinator.state())
+        .filter(|secret| sealer.open(secret).is_err())
+        .count();
+    if unreadable > 0 {
+        tracing::error!(
+            unreadable,
+            "webhook secrets cannot be decrypted, so their webhooks cannot be signed: add the earlier cluster.secret \
+             to cluster.previous_secrets, or restore sealing.key"
+        );
+    }
     if sealer.former().next().is_none() {
         return;
     }

@@ -30,6 +30,20 @@ const KEY_BYTES: usize = 32;
 /// server without any have sealed, too; or where there is none, a key that is drawn at the first
 /// start.
 pub(crate) fn sealer(settings: &Cluster, data_dir: &Path) -> anyhow::Result<Sealer> {
+    if let Some(sealer) = existing_sealer(settings, data_dir)? {
+        return Ok(sealer);
+    }
+    let secret: [u8; KEY_BYTES] = rand::random();
+    write_secret(&data_dir.join(SEALING_KEY_FILE), &secret)
+        .context("failed to store the encryption key for webhook secrets")?;
+    Ok(Sealer::new(&secret))
+}
+
+/// The same without drawing a key.
+pub(crate) fn existing_sealer(
+    settings: &Cluster,
+    data_dir: &Path,
+) -> anyhow::Result<Option<Sealer>> {
     let path = data_dir.join(SEALING_KEY_FILE);
     let kept = present(fs::read(&path), &path)?;
     if let Some(kept) = &kept {
@@ -40,13 +54,7 @@ pub(crate) fn sealer(settings: &Cluster, data_dir: &Path) -> anyhow::Result<Seal
         );
     }
     if settings.secret.is_empty() {
-        let Some(kept) = kept else {
-            let secret: [u8; KEY_BYTES] = rand::random();
-            write_secret(&path, &secret)
-                .context("failed to store the encryption key for webhook secrets")?;
-            return Ok(Sealer::new(&secret));
-        };
-        return Ok(Sealer::new(&kept));
+        return Ok(kept.map(|kept| Sealer::new(&kept)));
     }
     let mut sealer = Sealer::new(settings.secret.as_bytes());
     for secret in &settings.previous_secrets {
@@ -55,7 +63,7 @@ pub(crate) fn sealer(settings: &Cluster, data_dir: &Path) -> anyhow::Result<Seal
     if let Some(kept) = kept {
         sealer = sealer.opening(SEALING_KEY_FILE.to_owned(), &kept);
     }
-    Ok(sealer)
+    Ok(Some(sealer))
 }
 
 /// The keys that sign links: derived from the cluster's secrets, so that every coordinator accepts

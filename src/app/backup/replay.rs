@@ -1,0 +1,244 @@
+//! Repeats on a backup what was taken away after it.
+
+use cluster::State;
+use cluster::backup::Backup;
+use cluster::command::{Command, Outcome};
+use cluster::model::JobId;
+use cluster::state::Act;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+
+use super::restore::Report;
+use crate::edge::draw_key;
+use crate::plan::RequestObject;
+use crate::roles::ownership::takeover::succession;
+use crate::store::{ObjectStore, StoreError, keys};
+
+/// Concurrent requests to the store.
+const CONCURRENCY: usize = 8;
+
+/// Repeats, in order, the acts of the backup's cluster after the backup, and all those of its successors.
+pub(super) async fn acts(
+    store: &dyn ObjectStore,
+    backup: &mut Backup,
+    report: &mut Report,
+) -> Result<(), StoreError> {
+    let clusters = succession(store, &backup.cluster_id).await?;
+    let state = &mut backup.state;
+    let mut due = Vec::new();
+    for object in store.list(keys::ACTS).await? {
+        let parsed = keys::act_of(&object.key);
+        let Some((cluster, Some(act))) = parsed.map(|(cluster, act)| (cluster, Act::parse(act)))
+        else {
+            let key = object.key;
+            report
+                .warnings
+                .push(format!("{key} is an act that this release cannot repeat"));
+            continue;
+        };
+        let generation = clusters.iter().position(|id| id == cluster);
+        // The time excludes the acts of a log that was abandoned for an older copy of the data directory.
+        let is_later = match generation {
+            Some(0) => act.index > state.applied && act.at >= state.now,
+            Some(_) => true,
+            None => false,
+        };
+        if is_later || act.is_final() {
+            due.push((generation, act));
+        }
+    }
+    due.sort_by_key(|(generation, act)| (*generation, act.index));
+    let had_keys = !state.keys.is_empty();
+    for (_, act) in due {
+        match state.repeat(&act) {
+            Ok(done) => report
+                .facts
+                .extend(done.map(|done| format!("repeated: {done}"))),
+            Err(warning) => report.warnings.push(warning),
+        }
+    }
+    if had_keys && state.keys.is_empty() {
+        // A server without any key accepts every request on loopback, also through a proxy.
+        let lock = draw_key(None, "placeholder of a restore".to_owned());
+        state.amend(Command::CreateKey(lock.kept));
+        report.warnings.push(
+            "every API key in the backup was revoked since. A placeholder keeps the API closed; create keys with \
+             `framelane keys create`"
+                .to_owned(),
+        );
+    }
+    Ok(())
+}
+
+/// Purges those of `jobs`, whose outputs are gone, that the store shows to have been purged: only the outline of their
+/// request is left.
+pub(super) async fn purges(
+    store: &dyn ObjectStore,
+    state: &mut State,
+    jobs: Vec<JobId>,
+    report: &mut Report,
+) -> Result<(), StoreError> {
+    let if_purged = |job: JobId| async move {
+        let request = match store.get(&keys::composition(job)).await {
+            Err(StoreError::NotFound(_) | StoreError::Damaged(_)) => return Ok(None),
+            request => RequestObject::from_bytes_or_purged(&request?),
+        };
+        let is_purged = request.is_ok_and(|request| request.version == RequestObject::PURGED);
+        Ok::<_, StoreError>(is_purged.then_some(job))
+    };
+    let reads = stream::iter(jobs).map(if_purged).buffered(CONCURRENCY);
+    let purged: Vec<Option<JobId>> = reads.try_collect().await?;
+    let mut count = 0_usize;
+    for job in purged.into_iter().flatten() {
+        let workspace = state.jobs[&job].workspace.clone();
+        count +=
+            usize::from(state.amend(Command::PurgeRender { job, workspace }) == Outcome::Accepted);
+    }
+    if count > 0 {
+        report
+            .facts
+            .push(format!("repeated: purge of {count} renders and tasks"));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use cluster::model::{
+        ApiKey, AssetId, AssetKind, KeyId, Level, LogIndex, NewAsset, WorkspaceChange,
+        WorkspaceStatus,
+    };
+
+    use super::*;
+    use crate::edge::store_act;
+    use crate::roles::ownership::takeover::take_over;
+    use crate::store::LocalStore;
+
+    fn key(id: u128, workspace: &str) -> Command {
+        let key = draw_key(Some(workspace.to_owned()), String::new()).kept;
+        Command::CreateKey(ApiKey {
+            id: KeyId(id),
+            ..key
+        })
+    }
+
+    fn upload(ulid: u128) -> Command {
+        Command::CreateAsset(NewAsset {
+            asset: AssetId {
+                kind: AssetKind::Upload,
+                ulid,
+            },
+            workspace: "a".to_owned(),
+            content_type: None,
+            filename: None,
+            size: None,
+            parts: None,
+            url: None,
+            base: String::new(),
+            valid_for_millis: 60_000,
+            idempotency: None,
+        })
+    }
+
+    fn suspend(workspace: &str) -> Command {
+        Command::UpdateWorkspace {
+            workspace: workspace.to_owned(),
+            change: WorkspaceChange {
+                suspended: Some(true),
+                ..WorkspaceChange::default()
+            },
+        }
+    }
+
+    async fn restored(store: &dyn ObjectStore, cluster: &str, state: &State) -> (State, Report) {
+        let mut backup = Backup {
+            cluster_id: cluster.to_owned(),
+            state: state.clone(),
+        };
+        let mut report = Report::default();
+        acts(store, &mut backup, &mut report).await.unwrap();
+        // As a new cluster loads it.
+        let snapshot = cluster::state::encode(&backup.state).unwrap();
+        (cluster::state::decode(&snapshot).unwrap(), report)
+    }
+
+    async fn record(store: &dyn ObjectStore, cluster: &str, state: &State) {
+        for act in state.acts_after(LogIndex(0)) {
+            store_act(store, cluster, &act).await.unwrap();
+        }
+    }
+
+    fn uploads(state: &State) -> Vec<u128> {
+        state.assets.keys().map(|id| id.ulid).collect()
+    }
+
+    #[tokio::test]
+    async fn acts_after_a_backup_are_repeated_in_order_across_restores() {
+        let directory = tempfile::tempdir().unwrap();
+        let store = LocalStore::open(directory.path()).unwrap();
+        let mut state = State::default();
+        for command in [
+            Command::RaiseLevel(Level::NEWEST),
+            key(1, "a"),
+            key(2, "b"),
+            key(3, "c"),
+            upload(1),
+        ] {
+            assert!(!matches!(state.amend(command), Outcome::Rejected(_)));
+        }
+        let monday = state.clone();
+        // `a` is erased and reopened, and gets a new key and upload.
+        for act in ["0.0.erase.a", "0.0.resume.a"] {
+            state.repeat(&Act::parse(act).unwrap()).unwrap();
+        }
+        for command in [key(4, "a"), upload(2), Command::RevokeKey { key: KeyId(2) }] {
+            assert!(!matches!(state.amend(command), Outcome::Rejected(_)));
+        }
+        let tuesday = state.clone();
+        record(&store, "A", &state).await;
+
+        let (mut state, report) = restored(&store, "A", &monday).await;
+        assert_eq!(report.warnings, [""; 0]);
+        assert_eq!(Vec::from_iter(state.keys.keys()), [&KeyId(3)]);
+        assert_eq!(state.workspace_status("a"), WorkspaceStatus::Active);
+        assert_eq!(uploads(&state), [0; 0]);
+
+        // The cluster that was restored from Monday's backup has lower log indexes than Tuesday's.
+        take_over(&store, "A", "B").await.unwrap();
+        state.applied = monday.applied;
+        state.amend(suspend("c"));
+        record(&store, "B", &state).await;
+        let (state, report) = restored(&store, "A", &tuesday).await;
+        assert_eq!(report.facts, ["repeated: suspend c"]);
+        assert_eq!(uploads(&state), [2]);
+        assert_eq!(Vec::from_iter(state.keys.keys()), [&KeyId(3), &KeyId(4)]);
+        assert_eq!(state.workspace_status("c"), WorkspaceStatus::Suspended);
+    }
+
+    /// The keys are literal, because they are stored formats.
+    #[tokio::test]
+    async fn the_api_stays_closed_when_every_key_was_revoked() {
+        let directory = tempfile::tempdir().unwrap();
+        let store = LocalStore::open(directory.path()).unwrap();
+        for key in [
+            "acts-v1/A/00000000000000000009.5.revoke.key_00000000000000000000000001",
+            "acts-v1/A/00000000000000000010.5.suspend.a",
+            "acts-v1/A/00000000000000000011.5.of-a-later-release.a",
+            "acts-v1/UNRELATED/00000000000000000012.5.erase.a",
+        ] {
+            let key = cluster::model::ObjectKey(key.to_owned());
+            store.put(key, "".into()).await.unwrap();
+        }
+        let mut state = State::default();
+        state.amend(Command::RaiseLevel(Level(11)));
+        state.amend(key(1, "a"));
+        let (state, report) = restored(&store, "A", &state).await;
+        assert_eq!(state.workspace_status("a"), WorkspaceStatus::Suspended);
+        assert_eq!(state.keys.len(), 1);
+        assert!(!state.keys.contains_key(&KeyId(1)));
+        let [unknown, closed] = &report.warnings[..] else {
+            panic!("{report:?}");
+        };
+        assert!(unknown.contains("of-a-later-release"), "{unknown}");
+        assert!(closed.contains("keys create"), "{closed}");
+    }
+}
