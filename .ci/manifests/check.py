@@ -69,17 +69,20 @@ def selects(selector, labels):
 
 
 class Workload:
-    """What a Deployment or StatefulSet makes pods of."""
+    """What a Deployment, StatefulSet or CronJob makes pods of."""
 
     def __init__(self, where, document):
         self.where, self.name = where, document["metadata"]["name"]
-        self.spec, self.pod = document["spec"], document["spec"]["template"]["spec"]
+        self.is_job = document["kind"] == "CronJob"
+        self.spec = document["spec"]["jobTemplate"]["spec"] if self.is_job else document["spec"]
+        self.pod = self.spec["template"]["spec"]
         self.labels = self.spec["template"]["metadata"]["labels"]
         named = [port for one in self.pod["containers"] for port in one.get("ports", [])]
         self.ports = {port["name"]: port["containerPort"] for port in named}
 
-    def check(self, config_maps, secrets, services):
-        expect(selects(self.spec["selector"], self.labels), self.where, "its selector misses its pods")
+    def check(self, config_maps, secrets, services, claims):
+        if not self.is_job:
+            expect(selects(self.spec["selector"], self.labels), self.where, "its selector misses its pods")
         service = self.spec.get("serviceName")
         expect(service is None or service in services, self.where, f"no Service {service}")
         volumes = {one["name"] for one in self.pod.get("volumes", [])}
@@ -90,6 +93,8 @@ class Workload:
                     if field in part:
                         name = part[field].get("name", part[field].get("secretName"))
                         expect(name in known, self.where, f"{field}: there is no {name}")
+            claim = part.get("claimName")
+            expect(claim is None or claim in claims, self.where, f"no PersistentVolumeClaim {claim}")
             for mount in part.get("volumeMounts", []):
                 expect(mount["name"] in volumes, self.where, f"no volume {mount['name']}")
             for probe in ("httpGet", "tcpSocket"):
@@ -122,10 +127,10 @@ def check_kubernetes():
         is_used = path.name in customization["resources"] or path.name in GUIDE.read_text()
         expect(is_used or path == where, path, "is neither a resource nor in docs/deploy.md")
 
-    workloads = [Workload(*one) for one in all_of("Deployment", "StatefulSet")]
+    workloads = [Workload(*one) for one in all_of("Deployment", "StatefulSet", "CronJob")]
     services = names("Service")
     for workload in workloads:
-        workload.check(config_maps, names("Secret"), services)
+        workload.check(config_maps, names("Secret"), services, names("PersistentVolumeClaim"))
 
     def selected(where, selector):
         found = [one for one in workloads if selects(selector, one.labels)]
@@ -146,6 +151,12 @@ def check_kubernetes():
                 expect(has_port, where, f"{policy['metadata']['name']}: no port {port['port']}")
             for peer in rule.get("from", []):
                 selected(where, peer.get("podSelector", {}))
+    # Every pod with a certificate connects to the coordinators.
+    [rule] = names("NetworkPolicy")["framelane-coordinator"]["spec"]["ingress"]
+    for workload in workloads:
+        if any(volume["name"] == "certificates" for volume in workload.pod.get("volumes", [])):
+            is_admitted = any(selects(peer["podSelector"], workload.labels) for peer in rule["from"])
+            expect(is_admitted, workload.where, "network.yaml blocks its connections to the coordinators")
     metrics = "".join(file.read_text() for file in (ROOT / "src/telemetry").rglob("*.rs"))
     for where, scaled in all_of("ScaledObject"):
         target = scaled["spec"]["scaleTargetRef"]["name"]

@@ -15,7 +15,9 @@ RELEASE = "v1.37.0-local-strict"
 KINDS = [
     "api.apps.v1.Deployment",
     "api.apps.v1.StatefulSet",
+    "api.batch.v1.CronJob",
     "api.core.v1.Namespace",
+    "api.core.v1.PersistentVolumeClaim",
     "api.core.v1.Secret",
     "api.core.v1.Service",
     "api.networking.v1.NetworkPolicy",

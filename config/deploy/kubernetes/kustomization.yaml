@@ -7,6 +7,7 @@ resources:
   - edge.yaml
   - render.yaml
   - redis.yaml
+  - backup.yaml
   - network.yaml
 # Changing settings.env triggers a rolling restart.
 configMapGenerator:

@@ -20,7 +20,7 @@ spec:
       from:
         - podSelector:
             matchExpressions:
-              - { key: role, operator: In, values: [coordinator, edge, render] }
+              - { key: role, operator: In, values: [coordinator, edge, render, backup] }
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -1,6 +1,6 @@
 # Templates of the required Secrets. docs/deploy.md has the commands that create them.
 # S3 credentials. If the pods have an IAM role, omit this Secret and remove it from
-# coordinator.yaml, edge.yaml and render.yaml.
+# coordinator.yaml, edge.yaml, render.yaml and backup.yaml.
 apiVersion: v1
 kind: Secret
 metadata:
