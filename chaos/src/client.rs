@@ -101,6 +101,14 @@ impl Client {
         }
     }
 
+    /// A client of the same server with another key.
+    pub(crate) fn with_key(&self, key: &str) -> Self {
+        Self {
+            api: self.api.clone(),
+            key: key.to_owned(),
+        }
+    }
+
     /// Where its server is.
     pub fn api(&self) -> &Api {
         &self.api

@@ -74,6 +74,11 @@ impl Cluster {
         Ok(node)
     }
 
+    /// The addresses of the coordinators' internal listeners.
+    pub(crate) fn addresses(&self) -> &[String] {
+        &self.addresses
+    }
+
     /// Options for each coordinator, with all roles.
     pub fn servers(&self) -> Vec<NodeOptions> {
         let own = |address| self.common.clone().with("CLUSTER__LISTEN", address);
@@ -156,7 +161,7 @@ pub async fn leader_address(admin: &Client) -> Result<String> {
     }
 }
 
-async fn add_member(admin: &Client, address: &str, limit: Duration) -> Result<()> {
+pub(crate) async fn add_member(admin: &Client, address: &str, limit: Duration) -> Result<()> {
     let path = format!("/admin/v1/raft/members?address={address}");
     let begun = Instant::now();
     loop {

@@ -1,4 +1,4 @@
-//! Four chaos experiments, once and under little load. `make chaos` runs them all at full size.
+//! Five chaos experiments, once and under little load. `make chaos` runs them all at full size.
 
 use std::path::Path;
 
@@ -39,4 +39,9 @@ async fn all_goes_on_after_a_power_cut() -> Result<()> {
 #[tokio::test]
 async fn a_narrated_batch_survives_its_provider() -> Result<()> {
     once(Experiment::ProviderFails).await
+}
+
+#[tokio::test]
+async fn a_wrong_restore_loses_no_file_and_revives_no_key() -> Result<()> {
+    once(Experiment::Operator).await
 }

@@ -70,6 +70,8 @@ pub enum Experiment {
     Autoscaling,
     /// The provider of a narrated batch limits concurrency, has an outage and lets a call hang; a node gets SIGTERM.
     ProviderFails,
+    /// An operator restores wrong backups, removes the wrong server, shortens the retention and sets a wrong clock.
+    Operator,
 }
 
 /// What a run measured, by what it is.
@@ -160,7 +162,11 @@ impl Experiment {
             | Self::Poison
             | Self::DiskFilled
             | Self::EdgeCutOff => 3,
-            Self::LeaderSuspended | Self::NodeKilled | Self::NodeSuspended | Self::OneKey => 20,
+            Self::LeaderSuspended
+            | Self::NodeKilled
+            | Self::NodeSuspended
+            | Self::OneKey
+            | Self::Operator => 20,
             Self::Autoscaling => autoscaling::DRAIN_TIMEOUTS.len(),
             Self::StoreFails => store::WAYS,
             Self::BadConnections => connections::WAYS,
@@ -259,7 +265,9 @@ impl Experiment {
             Self::RedisLost => store::redis_lost(busy).await,
             Self::MembersReplaced => members::replaced(busy).await,
             Self::BatchFailover => batches::failover(busy, random).await,
-            Self::Autoscaling | Self::ProviderFails => bail!("{self} needs an idle cluster"),
+            Self::Autoscaling | Self::ProviderFails | Self::Operator => {
+                bail!("{self} needs an idle cluster")
+            }
         }
     }
 }

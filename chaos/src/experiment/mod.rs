@@ -12,6 +12,7 @@ mod kind;
 mod load;
 mod members;
 mod narration;
+mod operator;
 mod partitions;
 mod processes;
 mod render_nodes;
@@ -75,6 +76,11 @@ pub async fn run(
             Box::pin(narration::run(bench, intensity, &mut results)).await?;
             continue;
         }
+        if experiment == Experiment::Operator {
+            let random = random_of_run(seed, results.count());
+            Box::pin(operator::run(bench, intensity, random, &mut results)).await?;
+            continue;
+        }
         let count = experiment.runs_per_cluster().min(runs - results.held());
         let surroundings = experiment.surroundings();
         let mut busy = BusyCluster::start(bench, intensity, surroundings, &launcher).await?;
@@ -107,6 +113,11 @@ pub async fn run(
     summary(&bounds, &results, runs)
 }
 
+/// A run is the same whether those before it were carried out by this process or not.
+fn random_of_run(seed: u64, number: usize) -> StdRng {
+    StdRng::seed_from_u64(seed.wrapping_mul(1 << 32) + number as u64)
+}
+
 /// Runs on one cluster.
 struct TriedRuns {
     /// The way and the effect of each run that came to its end.
@@ -125,8 +136,7 @@ async fn try_runs(
 ) -> TriedRuns {
     let (mut effects, mut ways) = (Vec::new(), Vec::new());
     for number in results.count()..results.count() + count {
-        // A run is the same whether those before it were carried out by this process or not.
-        let mut random = StdRng::seed_from_u64(seed.wrapping_mul(1 << 32) + number as u64);
+        let mut random = random_of_run(seed, number);
         let way = match experiment.ways() {
             Some(all) => results.next_way(all, &ways),
             None => number,
