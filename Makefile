@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: image-test speech deb clients docs pictures golden-diff help setup setup-test demo cluster quick test test-long long-tests test-time-bounds test-arm64 test-rust test-browser test-schema lint check fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
+.PHONY: image-test speech deb clients docs pictures golden-diff help setup setup-test demo cluster quick test test-long long-tests test-time-bounds test-arm64 test-rust test-browser test-schema lint check semver fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
 
 # Every release build selects the whole workspace, so that all resolve the same features and share their artifacts.
 # The build cache's clippy-driver is for test builds: it turns MIR optimisations off.
@@ -10,6 +10,8 @@ CARGO_RELEASE := RUSTC_WORKSPACE_WRAPPER= cargo
 RELEASE := $(CARGO_RELEASE) build --release --locked --workspace --bin framelane
 TARGET := $(or $(CARGO_TARGET_DIR),target)
 BIN := $(TARGET)/release
+# The release whose Rust API must keep compiling, and from which the nightly tests upgrade.
+LAST_RELEASE ?= 4f1be8af87be8a26a8658715b62dd345fb70197f
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):.*## (.*)/\1\t\2/' | expand -t 14
@@ -139,10 +141,15 @@ check: lint ## everything that can be checked without running the product
 	.ci/deploy
 	.ci/optional promtool promtool check rules config/monitoring/alerts.yaml
 	cargo clippy -p framelane --all-targets --no-default-features --locked -- -D warnings
-	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --document-private-items --locked
+	@# In the build cache, so that the next step reuses the checked dependencies.
+	.ci/cached env RUSTC_WORKSPACE_WRAPPER= RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --document-private-items --locked
+	.ci/optional cargo-semver-checks .ci/semver $(LAST_RELEASE)
 	.ci/optional cargo-deny cargo deny --all-features check
 	.ci/optional cargo-machete cargo machete
 	@echo "make check: ok"
+
+semver: ## compare the public Rust API with the last release's (LAST_RELEASE=commit)
+	.ci/semver $(LAST_RELEASE)
 
 fix: ## apply formatting and lint fixes
 	cargo fmt --all
@@ -150,8 +157,8 @@ fix: ## apply formatting and lint fixes
 	.ci/optional typos typos --write-changes
 	cargo clippy --workspace --all-targets --fix --allow-dirty --allow-staged
 
-former: ## build an earlier commit, to upgrade from (COMMIT=abc); prints the binary
-	@.ci/former $(COMMIT)
+former: ## build an earlier commit, to upgrade from (COMMIT=abc, by default the last release); prints the binary
+	@.ci/former $(or $(COMMIT),$(LAST_RELEASE))
 
 acceptance: setup-test ## check the acceptance claims at full size (CLAIMS="crash av-sync", FORMER=binary, FACES=directory)
 	$(RELEASE) --bin acceptance --bin history-generator

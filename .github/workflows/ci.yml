@@ -12,13 +12,16 @@ env:
 jobs:
   check:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
+        with:
+          # `make check` compares the Rust API with that of the last release.
+          fetch-depth: 0
       - run: rustup toolchain install 1.95 --profile minimal --component clippy,rustfmt && rustup default 1.95
       - run: .ci/setup
       - run: sudo apt-get install -y --no-install-recommends prometheus # for promtool
-      - run: cargo install --locked cargo-deny@0.22.3 cargo-machete@0.10.1 typos-cli@1.52.0 taplo-cli@0.10.0
+      - run: cargo install --locked cargo-deny@0.22.3 cargo-machete@0.10.1 cargo-semver-checks@0.51.0 typos-cli@1.52.0 taplo-cli@0.10.0
       - run: make check
         env:
           REQUIRE_TOOLS: "1"
@@ -100,8 +103,6 @@ jobs:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-24.04
     timeout-minutes: 180
-    env:
-      LAST_RELEASE: 6c4bc567951f40da6cf40ed31ced216cebf8d496
     steps:
       - uses: actions/checkout@v4
         with:
@@ -111,7 +112,7 @@ jobs:
       - run: .ci/setup test
       - id: former
         run: |
-          binary=$(.ci/former "$LAST_RELEASE")
+          binary=$(make former)
           echo "FORMER=$binary" >>"$GITHUB_ENV"
       - run: make acceptance CLAIMS=growth FORMER="$FORMER"
       - if: ${{ !cancelled() && steps.former.outcome == 'success' }}
