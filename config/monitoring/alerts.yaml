@@ -20,6 +20,25 @@ groups:
           summary: "Coordinator {{ $labels.member }} is unreachable"
           description: "Start it, or replace it with `framelane cluster add` and `remove`."
 
+      - alert: FramelaneSettingsDiffer
+        expr: max by (job, setting) (framelane_setting_differs) == 1
+        # Longer than a rolling restart.
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.setting }} differs between coordinators"
+          description: "`framelane cluster status` shows the values. The longest retention applies only while its coordinator is reachable."
+
+      - alert: FramelaneBackupOld
+        # Two days allow one daily backup to fail. The gauge is NaN until the first backup.
+        expr: time() - max by (job) (max_over_time(framelane_last_backup_timestamp_seconds[10m])) > 49 * 3600
+        labels:
+          severity: warning
+        annotations:
+          summary: "The last backup is {{ $value | humanizeDuration }} old"
+          description: "Run `framelane cluster backup`, and check its timer or CronJob."
+
       - alert: FramelaneLeaderFlapping
         expr: max by (job) (increase(framelane_raft_leader_changes_total[15m])) > 3
         labels:
