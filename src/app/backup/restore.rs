@@ -37,8 +37,8 @@ pub(crate) enum Takeover {
     Forced,
 }
 
-/// Makes the data directory of `settings` that of the first coordinator of a new cluster, which goes on
-/// from the state in `file`, and takes over the object store. Gives the new cluster's id.
+/// Restores the backup `file` into the data directory of `settings`, as the first coordinator of a new
+/// cluster, and takes over the object store. Returns the new cluster's id.
 ///
 /// # Errors
 /// When the directory has a log already, the file is not a backup, or a cluster is running on the store.
