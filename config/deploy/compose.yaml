@@ -76,10 +76,11 @@ services:
 
   render:
     <<: *node
-    deploy: { replicas: 2 }
-    # For NVIDIA GPUs, enable both lines: the runtime mounts the Vulkan ICD. See docs/operations/gpu.md.
+    # For NVIDIA GPUs, enable `runtime`, which mounts the Vulkan ICD, and `resources`. See docs/operations/gpu.md.
     # runtime: nvidia
-    # gpus: all
+    deploy:
+      replicas: 2
+      # resources: { reservations: { devices: [{ driver: nvidia, count: all, capabilities: [gpu] }] } }
     environment:
       <<: *settings
       FRAMELANE__ROLES: '["render"]'

@@ -4,6 +4,10 @@ kind: Deployment
 metadata:
   name: framelane-render
 spec:
+  # An old pod stops first. A surge pod would wait for a free GPU, which only that stop provides.
+  strategy:
+    type: RollingUpdate
+    rollingUpdate: { maxSurge: 0, maxUnavailable: 25% }
   selector:
     matchLabels: { app: framelane, role: render }
   template:
@@ -43,9 +47,10 @@ spec:
             httpGet: { path: /healthz, port: admin }
             timeoutSeconds: 5
           resources:
-            # One slot per CPU. Slots, two probe workers and the preview worker share 90 % of the memory limit.
+            # One slot per CPU of the limit. Slots, two probe workers and the preview worker share 90 % of the memory limit.
+            # The requests fit what the kubelet leaves of 4 CPUs and 15 GiB, the smallest L4 and T4 machines.
             # For a GPU, see docs/operations/gpu.md.
-            requests: { cpu: "4", memory: 14Gi, ephemeral-storage: 20Gi }
+            requests: { cpu: "3", memory: 11Gi, ephemeral-storage: 20Gi }
             limits: { cpu: "4", memory: 14Gi }
           securityContext:
             allowPrivilegeEscalation: false
