@@ -13,6 +13,8 @@ use landlock::{
     RulesetCreated, RulesetCreatedAttr, RulesetError, RulesetStatus, Scope, path_beneath_rules,
 };
 
+use rustix::fs::{Mode, OFlags};
+
 use super::Policy;
 
 /// The newest version whose rights are known here; an older kernel gives what it has.
@@ -60,12 +62,14 @@ const READABLE: [&str; 26] = [
 ];
 
 /// Devices to read and write; `nvidia*` are found by name.
-const DEVICES: [&str; 7] = [
+const DEVICES: [&str; 8] = [
     "/dev/null",
     "/dev/zero",
     "/dev/full",
     "/dev/urandom",
     "/dev/dri",
+    // The GPU of WSL 2.
+    "/dev/dxg",
     "/dev/kfd",
     "/dev/nvidia-caps",
 ];
@@ -128,7 +132,7 @@ fn ruleset(policy: &Policy) -> Result<RulesetCreated, RulesetError> {
         .add_rules(path_beneath_rules(&policy.fonts, AccessFs::ReadFile))?
         .add_rules(path_beneath_rules(devices(), device | AccessFs::ReadDir))?
         .add_rules(path_beneath_rules(
-            policy.cuda.then(own_threads),
+            policy.cuda.then(|| pinned("/proc/self/task")),
             AccessFs::WriteFile | AccessFs::Truncate,
         ))?
         .add_rules(path_beneath_rules(&policy.output, working()))
@@ -145,11 +149,15 @@ fn working() -> BitFlags<AccessFs> {
         | AccessFs::RemoveFile
 }
 
-fn own_threads() -> &'static str {
-    const PATH: &str = "/proc/self/task";
-    // A rule applies to an inode, and procfs replaces those that nothing keeps open.
-    std::mem::forget(std::fs::File::open(PATH));
-    PATH
+/// Keeps a kernel entry open for the life of the process. A rule applies to an inode, and under memory pressure procfs
+/// replaces those that nothing keeps open.
+fn pinned(path: &str) -> PathBuf {
+    std::mem::forget(rustix::fs::open(
+        path,
+        OFlags::PATH | OFlags::CLOEXEC,
+        Mode::empty(),
+    ));
+    path.into()
 }
 
 fn paths_in(variables: &[&str]) -> Vec<PathBuf> {
@@ -203,7 +211,7 @@ fn libraries() -> Vec<PathBuf> {
 }
 
 fn readable(policy: &Policy) -> Vec<PathBuf> {
-    let mut places: Vec<_> = READABLE.iter().map(PathBuf::from).collect();
+    let mut places = Vec::from(READABLE.map(pinned));
     places.extend(policy.input.clone());
     places.extend(policy.registry.clone());
     places.extend(policy.readable.clone());
@@ -219,8 +227,64 @@ fn devices() -> Vec<PathBuf> {
 }
 
 #[cfg(test)]
+#[path = "../../tests/support/skip.rs"]
+mod skip;
+
+#[cfg(test)]
 mod tests {
+    use std::process::Command;
+    use std::sync::Barrier;
+
     use super::*;
+
+    /// The test repeats itself with a private `/proc`, whose remount evicts its dentries as memory pressure does.
+    #[test]
+    fn rules_outlast_the_dentries_of_proc() {
+        const INSIDE: &str = "FRAMELANE_TEST_PRIVATE_PROC";
+        if env::var_os(INSIDE).is_none() {
+            let unshare = || {
+                let mut command = Command::new("unshare");
+                command.args(["--map-root-user", "--pid", "--fork", "--mount-proc"]);
+                command
+            };
+            if !unshare()
+                .arg("true")
+                .status()
+                .is_ok_and(|status| status.success())
+            {
+                return skip::report("cannot mount a private /proc");
+            }
+            let output = unshare()
+                .arg(env::current_exe().unwrap())
+                .arg("rules_outlast_the_dentries_of_proc")
+                .env(INSIDE, "1")
+                .output()
+                .unwrap();
+            let text = String::from_utf8_lossy(&output.stdout);
+            return assert!(text.contains("ok. 1 passed"), "{text}");
+        }
+        let step = Barrier::new(2);
+        std::thread::scope(|scope| {
+            scope.spawn(|| {
+                drop(restrict(&Policy::default()));
+                step.wait();
+                step.wait();
+                for path in [
+                    "/proc/devices",
+                    "/proc/self/maps",
+                    "/proc/sys/vm/mmap_min_addr",
+                ] {
+                    std::fs::File::open(path).expect(path);
+                }
+            });
+            step.wait();
+            let remount = Command::new("mount")
+                .args(["-o", "remount", "/proc"])
+                .status();
+            step.wait();
+            assert!(remount.unwrap().success());
+        });
+    }
 
     #[test]
     fn a_readable_file_is_read_only_and_does_not_open_its_directory() {

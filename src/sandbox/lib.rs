@@ -161,7 +161,10 @@ pub struct Confined {
 pub fn confine(policy: &Policy) -> Result<Confined, SandboxError> {
     let mut report = Report::default();
     if policy.mode != Mode::Off {
-        report.note(SandboxLayer::Namespace, privileges::leave_network());
+        report.note(
+            SandboxLayer::Namespace,
+            privileges::leave_network(policy.system_v_ipc),
+        );
         report.note(SandboxLayer::Privileges, privileges::drop_all());
         report.note(SandboxLayer::Files, files::restrict(policy));
         report.note(SandboxLayer::Limits, limits::set(policy));

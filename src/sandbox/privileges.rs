@@ -11,17 +11,33 @@ use rustix::thread::{capabilities, set_capabilities, set_no_new_privs};
 
 /// Leaves for a network namespace with nothing in it: with the right to, or by becoming root
 /// of a user namespace of one. A private IPC namespace hides other processes' System V objects.
-pub(super) fn leave_network() -> Result<String, String> {
-    // Best effort: some kernels are built without IPC namespaces.
-    let leave_ipc = || drop(unshare(UnshareFlags::NEWIPC));
+pub(super) fn leave_network(system_v_ipc: bool) -> Result<String, String> {
+    let network = private_network()?;
+    with_ipc(&network, unshare(UnshareFlags::NEWIPC), system_v_ipc)
+}
+
+/// The layer's outcome. Shared IPC is a gap only where the system calls layer allows System V IPC.
+fn with_ipc(network: &str, ipc: io::Result<()>, system_v_ipc: bool) -> Result<String, String> {
+    let Err(error) = ipc else {
+        return Ok(format!("{network}, private IPC"));
+    };
+    let detail = format!(
+        "{network}, but no private IPC: {error}; a systemd unit needs `ipc` in RestrictNamespaces"
+    );
+    if system_v_ipc {
+        Err(detail)
+    } else {
+        Ok(detail)
+    }
+}
+
+fn private_network() -> Result<String, String> {
     if unshare(UnshareFlags::NEWNET).is_ok() {
-        leave_ipc();
         return Ok("private network namespace".to_owned());
     }
     let (user, group) = (geteuid().as_raw(), getegid().as_raw());
     unshare(UnshareFlags::NEWUSER | UnshareFlags::NEWNET)
         .map_err(|error| format!("failed to create a namespace: {error}"))?;
-    leave_ipc();
     // Without them the process would have the user `nobody`; they change names, not access.
     let named = fs::write("/proc/self/setgroups", "deny")
         .and_then(|()| fs::write("/proc/self/uid_map", format!("{user} {user} 1")))
@@ -70,4 +86,34 @@ pub(super) fn drop_all() -> Result<String, String> {
     // Once more: the kernel forgets it when privileges change.
     set_parent_process_death_signal(Some(Signal::KILL)).map_err(failed("parent death signal"))?;
     Ok(detail)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refused_ipc_namespace_is_reported_and_is_a_gap_with_system_v_ipc() {
+        let refused = || Err(io::ErrorKind::PermissionDenied.into());
+        assert!(
+            with_ipc("", refused(), false)
+                .unwrap()
+                .contains("no private IPC")
+        );
+        assert!(
+            with_ipc("", refused(), true)
+                .unwrap_err()
+                .contains("RestrictNamespaces")
+        );
+        assert!(with_ipc("", Ok(()), true).is_ok());
+    }
+
+    #[test]
+    fn the_systemd_unit_allows_the_namespaces_of_workers() {
+        let unit = include_str!("../../config/deploy/systemd/framelane.service");
+        let allowed = unit
+            .lines()
+            .find_map(|line| line.strip_prefix("RestrictNamespaces="));
+        assert_eq!(allowed, Some("user net ipc"));
+    }
 }
