@@ -58,5 +58,7 @@ pub use handle::{Observer, Ports, RootHandle, StartError, start, start_node};
 pub use inventory::{FontReader, Inventories, Inventory, SPEECH_ADVICE, Service};
 pub use live::{Health, NodeView};
 pub use progress::{JobProgress, ProgressBoard};
+#[doc(hidden)]
+pub use slot::log::{forward as forward_worker_log, warning as worker_warning};
 pub use tree::ActorNode;
 pub use webhook_queue::{Schedule, Shares};

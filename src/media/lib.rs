@@ -9,6 +9,11 @@ pub mod bitstream;
     expect(dead_code, reason = "there is no encoder")
 )]
 pub mod chunks;
+#[cfg_attr(
+    not(feature = "gst"),
+    expect(dead_code, reason = "there are no codecs")
+)]
+mod codec_frames;
 pub mod container;
 pub mod cpu_time;
 #[cfg_attr(
@@ -47,6 +52,8 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use codec_frames::CodecFrames;
 pub use deep::luma_and_differences;
 pub use error::MediaError;
 pub use frame::{Frame, PixelFormat, Plane};

@@ -298,6 +298,9 @@ pub struct GpuTraffic {
     pub bytes_up: u64,
     /// Frames that were read back.
     pub bytes_down: u64,
+    /// The frames that its codecs, or the software ones in their place, have processed.
+    #[serde(default)]
+    pub codec_frames: framelane_media::CodecFrames,
 }
 
 /// Why nothing was drawn.

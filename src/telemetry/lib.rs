@@ -5,6 +5,8 @@ pub mod metrics;
 use std::io::IsTerminal as _;
 
 use tracing_subscriber::EnvFilter;
+use tracing_subscriber::filter::{LevelFilter, Targets};
+use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt;
 
 /// How log lines look.
@@ -73,6 +75,23 @@ pub fn start_logging(format: LogFormat, filter: &str) -> Result<(), TelemetryErr
         LogFormat::Json => lines.json().flatten_event(true).finish().try_init()?,
     }
     Ok(())
+}
+
+/// Sends a worker's own warnings to standard error as `WARN message`. Its node adds the time and the job.
+#[doc(hidden)]
+pub fn start_worker_logging() {
+    let lines = tracing_subscriber::fmt::layer()
+        .without_time()
+        .with_target(false)
+        .with_ansi(false)
+        .log_internal_errors(false)
+        .with_writer(std::io::stderr);
+    let own_warnings = Targets::new().with_target("framelane", LevelFilter::WARN);
+    // A program that embeds the worker keeps its own subscriber.
+    let _ = tracing_subscriber::registry()
+        .with(lines)
+        .with(own_warnings)
+        .try_init();
 }
 
 /// Maps the public paths of re-exported crates, such as `framelane::store`, to their log targets.

@@ -36,6 +36,7 @@ const FRAMES: &str = "framelane_frames_total";
 const STAGE_CPU: &str = "framelane_segment_cpu_seconds";
 const GPU_SUBMITS: &str = "framelane_gpu_submits_total";
 const GPU_TRANSFER_BYTES: &str = "framelane_gpu_transfer_bytes_total";
+const CODEC_FRAMES: &str = "framelane_codec_frames_total";
 const CACHE_HITS: &str = "framelane_cache_hits_total";
 const CACHE_MISSES: &str = "framelane_cache_misses_total";
 const CACHE_HIT_BYTES: &str = "framelane_cache_hit_bytes_total";
@@ -134,6 +135,10 @@ fn describe() {
     describe_counter!(
         GPU_TRANSFER_BYTES,
         "Bytes uploaded to and read back from the GPU, by direction"
+    );
+    describe_counter!(
+        CODEC_FRAMES,
+        "Frames of finished segments, by decoder and encoder"
     );
     describe_counter!(CACHE_HITS, "Cache hits, by cache");
     describe_counter!(CACHE_MISSES, "Cache misses, by cache");
@@ -340,6 +345,12 @@ pub fn gpu_traffic(submits: u64, bytes_up: u64, bytes_down: u64) {
     counter!(GPU_SUBMITS).increment(submits);
     counter!(GPU_TRANSFER_BYTES, "direction" => "up").increment(bytes_up);
     counter!(GPU_TRANSFER_BYTES, "direction" => "down").increment(bytes_down);
+}
+
+/// `role` is `decoder` or `encoder`.
+#[doc(hidden)]
+pub fn codec_frames(role: &'static str, implementation: &'static str, count: u64) {
+    counter!(CODEC_FRAMES, "role" => role, "implementation" => implementation).increment(count);
 }
 
 /// `cache` is `source`, `segment`, `audio`, `audio_mix`, `audio_encode`, `transcribe`, `speak` or `faces`.

@@ -69,6 +69,7 @@ impl NodeActorState {
                     let is_gated = self.book.caches_outputs && limits.len() > 1;
                     slot.execute(Execute {
                         run,
+                        job: self.book.job_of(run),
                         order,
                         limits,
                         is_gated,

@@ -12,6 +12,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, Builder};
 use std::time::{Duration, Instant};
 
+use cluster::model::JobId;
+use tokio::sync::watch;
+
 use super::backlog::{Backlog, Credit};
 use super::exhaustion::Exhaustion;
 use super::log;
@@ -102,6 +105,8 @@ impl KillSwitch {
 #[derive(Debug)]
 pub(super) struct Worker {
     pub(super) generation: u64,
+    /// The job that its log lines belong to.
+    pub(super) job: watch::Sender<Option<JobId>>,
     stdin: ChildStdin,
     /// What its stderr has reported. Closes with that pipe.
     exhaustion: Receiver<Exhaustion>,
@@ -155,12 +160,14 @@ impl Worker {
                 }
             }
         };
+        let (job, latest_job) = watch::channel(None);
         Builder::new()
             .name(format!("slot-{slot}-err"))
-            .spawn(move || log::forward(stderr, slot, pid, inspect))?;
+            .spawn(move || log::forward(stderr, slot, pid, || *latest_job.borrow(), inspect))?;
         tracing::debug!(slot, pid, "worker started");
         Ok(Self {
             generation,
+            job,
             stdin,
             exhaustion,
             kill: kill.clone(),

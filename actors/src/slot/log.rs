@@ -1,8 +1,11 @@
 //! A child's stderr into the log: lines of bounded length, a bounded number a second. The
 //! rest is counted and dropped, so that a child that prints without end costs nothing.
 
+use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, Read};
 use std::time::{Duration, Instant};
+
+use cluster::model::JobId;
 
 use crate::node::slots::SlotIndex;
 
@@ -11,11 +14,40 @@ const LINE: u64 = 2048;
 /// Lines a second.
 const LINES: u32 = 100;
 const WINDOW: Duration = Duration::from_secs(1);
+/// Distinct warnings that are remembered, so that each segment of a job does not repeat them.
+const RECENT_WARNINGS: usize = 32;
 
-/// Reads to the end. `inspect` also gets the lines that the log drops.
-pub(super) fn forward(stderr: impl Read, slot: SlotIndex, pid: u32, inspect: impl FnMut(&str)) {
+/// The message of a line that a worker's own logger wrote as a warning or an error.
+pub fn warning(line: &str) -> Option<&str> {
+    let line = line.trim_start();
+    line.strip_prefix("WARN ")
+        .or_else(|| line.strip_prefix("ERROR "))
+}
+
+/// Reads to the end. `job` returns the worker's latest job. `inspect` also gets the lines that the log drops.
+pub fn forward(
+    stderr: impl Read,
+    slot: SlotIndex,
+    pid: u32,
+    job: impl Fn() -> Option<JobId>,
+    inspect: impl FnMut(&str),
+) {
+    let mut recent: VecDeque<(JobId, String)> = VecDeque::new();
     let write = |line: &str| {
-        tracing::info!(target: "framelane::worker", slot, pid, line, "worker output");
+        let id = job();
+        let job = id.map(tracing::field::display);
+        let Some(line) = warning(line) else {
+            tracing::info!(target: "framelane::worker", job, slot, pid, line, "worker output");
+            return;
+        };
+        if let Some(entry) = id.map(|id| (id, line.to_owned())) {
+            if recent.contains(&entry) {
+                return;
+            }
+            recent.push_front(entry);
+            recent.truncate(RECENT_WARNINGS);
+        }
+        tracing::warn!(target: "framelane::worker", job, slot, pid, line, "worker warning");
     };
     let dropped = |count: u32| {
         tracing::warn!(target: "framelane::worker", slot, pid, count, "worker log lines dropped");

@@ -14,7 +14,7 @@
 mod backlog;
 mod child;
 mod exhaustion;
-mod log;
+pub(crate) mod log;
 mod run;
 mod system;
 mod watch;
@@ -27,7 +27,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use actix::prelude::{Actor, ActorContext as _, Addr, Handler, Message, SyncContext};
-use cluster::model::Failure;
+use cluster::model::{Failure, JobId};
 
 pub(crate) use self::system::SlotSystem;
 
@@ -74,6 +74,8 @@ pub(crate) type Events = Arc<dyn Fn(SlotIndex, SlotEvent) + Send + Sync>;
 #[rtype(result = "()")]
 pub(crate) struct Execute {
     pub(crate) run: RunId,
+    /// For the log.
+    pub(crate) job: Option<JobId>,
     pub(crate) order: Vec<u8>,
     /// The longest each output may take.
     pub(crate) limits: Vec<Duration>,

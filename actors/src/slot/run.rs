@@ -271,6 +271,9 @@ impl Slot {
         self.make_ready().map_err(|reason| failed(0, reason))?;
         // Ready again only once the child reports it.
         self.is_ready = false;
+        if let Some(worker) = &self.worker {
+            worker.job.send_replace(order.job);
+        }
         let bytes = order.order.clone();
         self.send(&if order.is_gated {
             ToWorker::RunGated { order: bytes }

@@ -399,7 +399,7 @@ impl Decoding {
                 Ok(false)
             }
             Err(MediaError::Invalid(reason)) if self.position.is_some() => {
-                tracing::warn!(
+                tracing::debug!(
                     reason,
                     "source damaged, remaining audio replaced with silence"
                 );

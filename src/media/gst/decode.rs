@@ -12,6 +12,7 @@ use super::develop::Development;
 use super::opened::{Opened, Pictured, entry};
 use super::packets::{Feeding, Part};
 use super::pictures::Decoded;
+use super::plugins::Plugin;
 use super::probe::development;
 use super::selected::SelectedDecoder;
 use super::stream::Stream;
@@ -91,6 +92,16 @@ impl VideoReader {
         // Only ranks reveal a frame that the selected decoder drops.
         let is_eligible =
             has_ranks && described.descriptions.len() == 1 && described.alpha.is_empty();
+        if !is_eligible
+            && selected.as_ref().is_some_and(|selected| {
+                described
+                    .descriptions
+                    .iter()
+                    .any(|description| selected.covers(&description.codec))
+            })
+        {
+            warn_unsupported("its track has alpha, several sample descriptions or no timestamps");
+        }
         let mut reader = Self {
             file: file.to_owned(),
             pictured,
@@ -280,10 +291,17 @@ impl VideoReader {
         else {
             return Ok(None);
         };
+        if !selected.covers(&description.codec) {
+            return Ok(None);
+        }
         let mut bytes = Vec::new();
         self.packets.read(track, packet, &mut bytes)?;
-        let Some(decoder) = selected.decoder(description, &bytes) else {
-            return Ok(None);
+        let decoder = match selected.decoder(description, &bytes) {
+            Ok(decoder) => decoder,
+            Err(reason) => {
+                warn_unsupported(&reason);
+                return Ok(None);
+            }
         };
         let started = Stream::with_decoder(
             &self.file,
@@ -312,9 +330,15 @@ impl VideoReader {
         is_unusable.then(|| format!("frame {mark} is missing or corrupt"))
     }
 
+    /// The plugin of the running decoder, unless that is the default one.
+    fn running_plugin(&self) -> Option<Plugin> {
+        let plugin = self.selected.as_ref()?.plugin;
+        self.stream.as_ref()?.is_selected.then_some(plugin)
+    }
+
     /// A busy GPU looks like a damaged source, so only libavcodec may declare damage.
     fn fall_back(&mut self, reason: String) {
-        tracing::warn!(%reason, "render.decoder failed, continuing with libavcodec");
+        tracing::warn!("render.decoder failed, continuing with libavcodec: {reason}");
         self.selected = None;
         self.fallback_reason = Some(reason);
     }
@@ -338,7 +362,7 @@ impl VideoReader {
             Ok(next) => next,
             // Damage ends the stream; what was decoded before it stays usable.
             Err(MediaError::Invalid(reason)) if self.latest.is_some() => {
-                tracing::warn!(reason, "source damaged, holding the last frame");
+                tracing::debug!(reason, "source damaged, holding the last frame");
                 None
             }
             Err(error) => return Err(error),
@@ -418,6 +442,7 @@ impl VideoReader {
             if let Some(picture) = self.picture(mark).cloned() {
                 // No substitute is needed, and a 4K HDR frame holds 24 MiB.
                 self.before.take_if(|before| before.rank < mark);
+                Plugin::implementation(self.running_plugin()).count_decoded();
                 self.is_damaged = picture.is_damaged;
                 self.given = Some((index, picture.clone()));
                 return Ok(picture);
@@ -451,7 +476,7 @@ impl VideoReader {
                     "failed to decode any frame up to frame {index}"
                 )));
             };
-            tracing::warn!(
+            tracing::debug!(
                 frame = index,
                 "failed to decode a frame, substituting another"
             );
@@ -460,6 +485,12 @@ impl VideoReader {
             return Ok(picture);
         }
     }
+}
+
+fn warn_unsupported(reason: &str) {
+    tracing::warn!(
+        "render.decoder does not support this source, decoding with libavcodec: {reason}"
+    );
 }
 
 impl FrameSource for VideoReader {

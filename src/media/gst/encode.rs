@@ -18,6 +18,7 @@ use super::feed::Feed;
 use super::init::element;
 use super::link::{add, link, location};
 use super::moov::{self, Intended, Priming};
+use super::plugins::Plugin;
 use super::property::set;
 use super::scratch::Scratch;
 use super::selected::SelectedEncoder;
@@ -135,7 +136,9 @@ impl SegmentWriter {
         let supported = selected.and_then(|selected| match selected.elements(settings) {
             Ok(coders) => Some((selected, coders)),
             Err(reason) => {
-                tracing::info!(%reason, "using the default encoder for this segment");
+                tracing::warn!(
+                    "render.encoder does not support this output, encoding in software: {reason}"
+                );
                 None
             }
         });
@@ -187,6 +190,8 @@ impl FrameSink for SegmentWriter {
         self.feed
             .push(buffer)
             .map_err(|error| pipeline_error(self.selected.as_ref(), error))?;
+        Plugin::implementation(self.selected.as_ref().map(|selected| selected.plugin))
+            .count_encoded();
         self.pushed += 1;
         Ok(())
     }

@@ -6,6 +6,7 @@ use std::path::Path;
 use gstreamer as gst;
 
 use crate::MediaError;
+use crate::codec_frames::Implementation;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Plugin {
@@ -20,6 +21,16 @@ impl Plugin {
             Self::Nvcodec => "nvcodec",
             Self::Va => "va",
             Self::Openh264 => "openh264",
+        }
+    }
+
+    /// The implementation of a codec from `plugin`, or of a default one.
+    pub(super) const fn implementation(plugin: Option<Self>) -> Implementation {
+        match plugin {
+            None => Implementation::Software,
+            Some(Self::Nvcodec) => Implementation::Nvidia,
+            Some(Self::Va) => Implementation::Va,
+            Some(Self::Openh264) => Implementation::Openh264,
         }
     }
 

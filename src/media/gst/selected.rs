@@ -16,7 +16,7 @@ use crate::{EncodeSettings, MediaError, VideoDecoder, VideoEncoder};
 #[derive(Debug, Clone)]
 pub(super) struct SelectedEncoder {
     pub(super) row: &'static Encoder,
-    plugin: Plugin,
+    pub(super) plugin: Plugin,
     factory: gst::ElementFactory,
     /// The input that the device accepts.
     input: gst::Caps,
@@ -132,7 +132,7 @@ impl SelectedEncoder {
 /// The decoder elements of this slot's device.
 #[derive(Debug, Clone)]
 pub(super) struct SelectedDecoder {
-    plugin: Plugin,
+    pub(super) plugin: Plugin,
     h264: gst::ElementFactory,
     h265: Option<gst::ElementFactory>,
 }
@@ -156,34 +156,56 @@ impl SelectedDecoder {
         }))
     }
 
-    /// A decoder for the stream that starts with `packet`, if its format is supported.
-    pub(super) fn decoder(&self, description: &Description, packet: &[u8]) -> Option<Decoder> {
+    /// Whether an operator expects it to decode `codec`.
+    pub(super) fn covers(&self, codec: &Codec) -> bool {
+        match codec {
+            Codec::H264 | Codec::H264ByteStream => true,
+            Codec::H265 | Codec::H265ByteStream => self.plugin != Plugin::Openh264,
+            _ => false,
+        }
+    }
+
+    /// A decoder for the stream that starts with `packet`, or why there is none. The codec is one that it covers.
+    pub(super) fn decoder(
+        &self,
+        description: &Description,
+        packet: &[u8],
+    ) -> Result<Decoder, String> {
         let (codec, config) = (&description.codec, description.config.as_slice());
-        let factory = match codec {
-            Codec::H264 | Codec::H264ByteStream if self.supports_h264(codec, config, packet) => {
-                &self.h264
-            }
-            Codec::H265 | Codec::H265ByteStream => self.h265.as_ref()?,
-            _ => return None,
-        };
-        let headers = bitstream::coded(codec, config, packet)?;
-        if headers.depth != 8
-            || headers.chroma != Chroma::Yuv420
+        let headers = bitstream::coded(codec, config, packet).ok_or("its SPS is unreadable")?;
+        if headers.chroma != Chroma::Yuv420
             || headers.is_interlaced
             || headers.has_alpha
             || description.encryption.is_some()
         {
-            return None;
+            return Err("it is not progressive, unencrypted 4:2:0 without alpha".to_owned());
         }
-        let element = create(factory).ok()?;
+        let is_h264 = matches!(codec, Codec::H264 | Codec::H264ByteStream);
+        let factory = match headers.depth {
+            8 if is_h264 => &self.h264,
+            8 => self.h265.as_ref().ok_or("the device lacks H.265")?,
+            depth => return Err(format!("it has {depth} bits per sample")),
+        };
+        if is_h264 && !self.supports_h264(codec, config, packet) {
+            return Err(
+                "its H.264 profile is unsupported, or the GOP starts without an IDR frame"
+                    .to_owned(),
+            );
+        }
+        let element = create(factory).map_err(|error| error.to_string())?;
         // Caps are accepted only with every field of the template. The decoders read the real profile from the SPS.
         let mut caps = with_size(coded::caps(description), headers.width, headers.height)
             .intersect(&sink_template(&element));
         if caps.is_empty() {
-            return None;
+            return Err(format!(
+                "`{}` cannot decode {}×{}",
+                factory.name(),
+                headers.width,
+                headers.height
+            ));
         }
         caps.fixate();
-        Some(Decoder { element, caps })
+        Ok(Decoder { element, caps })
     }
 
     fn supports_h264(&self, codec: &Codec, config: &[u8], packet: &[u8]) -> bool {

@@ -14,7 +14,7 @@ mod stacks;
 mod tests;
 
 use std::fs::File;
-use std::io::{self, Write};
+use std::io;
 use std::process::ExitCode;
 
 use framelane_sandbox::{close_inherited, ignore_requests_to_stop};
@@ -36,11 +36,12 @@ pub fn run() -> ExitCode {
 /// The same with something done before each order is carried out. For stand-ins of a decoder
 /// that was taken over, in tests: they are confined as the real one is.
 pub fn run_with(before: impl FnMut(&[u8])) -> ExitCode {
+    crate::telemetry::start_worker_logging();
     match try_run(before) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             // The parent logs it. Without a parent it is lost.
-            let _ = writeln!(io::stderr(), "worker exiting: {error:#}");
+            tracing::error!("worker exiting: {error:#}");
             // Not by returning: libraries' exit handlers must not hang a broken process.
             std::process::exit(1)
         }

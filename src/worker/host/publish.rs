@@ -90,6 +90,12 @@ pub(super) async fn publish(
         ) => {
             let object = output.store(&file).await?;
             metrics::gpu_traffic(gpu.submits, gpu.bytes_up, gpu.bytes_down);
+            for (decoder, frames) in gpu.codec_frames.decoders() {
+                metrics::codec_frames("decoder", decoder, frames);
+            }
+            for (encoder, frames) in gpu.codec_frames.encoders() {
+                metrics::codec_frames("encoder", encoder, frames);
+            }
             for (stage, time) in cpu.iter() {
                 metrics::stage_cpu(stage, time);
             }

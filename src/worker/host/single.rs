@@ -210,10 +210,18 @@ impl Thread {
             .envs(self.command.envs.iter().map(|(name, value)| (name, value)))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            .stderr(Stdio::null())
+            .stderr(Stdio::piped())
             .spawn()?;
         let pipes = child.stdin.take().zip(child.stdout.take());
+        let stderr = child.stderr.take();
+        let pid = child.id();
         *self.running.lock() = Some(child);
+        if let Some(stderr) = stderr {
+            let slot = self.slot;
+            thread::Builder::new()
+                .name("preview-err".to_owned())
+                .spawn(move || actors::forward_worker_log(stderr, slot, pid, || None, |_| {}))?;
+        }
         let (stdin, stdout) = pipes.ok_or_else(|| io::Error::other("the worker has no pipes"))?;
         Ok(Pipes {
             stdin,

@@ -23,7 +23,9 @@ use super::order::{Made, SegmentsOrder};
 use super::stages::StageTimes;
 use super::tools::{Font, Tools};
 use crate::composition::Named;
-use crate::media::{Conformance, EncodeSettings, Frame, FrameSink, MediaEngine, MediaError};
+use crate::media::{
+    CodecFrames, Conformance, EncodeSettings, Frame, FrameSink, MediaEngine, MediaError,
+};
 use crate::plan::{Plan, SegmentAnalysis};
 use crate::render::path::PathCounts;
 use crate::render::text::TextEngine;
@@ -47,6 +49,8 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
     let pixels = tools.settings().pixels;
     let decoders = Decoders::new(engine.clone(), order.sources.clone(), pixels);
     let mut painter = Painter::new(tools, stage, &plan.timeline, decoders);
+    // The frames of earlier tasks belong to no segment.
+    CodecFrames::take();
     let mut codec_data: Option<Vec<u8>> = None;
     for (output, &segment) in (0_u32..).zip(&order.segments) {
         if !run.begin(output) {
@@ -114,7 +118,8 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
         }
         let paths = painter.take_paths();
         let cpu = painter.stage_times().since(start);
-        let gpu = painter.take_traffic();
+        let mut gpu = painter.take_traffic();
+        gpu.codec_frames = CodecFrames::take();
         run.made(&Made::Segment {
             file,
             paths,

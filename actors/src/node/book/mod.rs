@@ -27,7 +27,7 @@ use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
 use cluster::command::Report;
-use cluster::model::{Epoch, Failure, FrameRange, TaskKind, TaskOutput, TaskRef};
+use cluster::model::{Epoch, Failure, FrameRange, JobId, TaskKind, TaskOutput, TaskRef};
 
 use ending::stop_before;
 
@@ -271,6 +271,10 @@ impl Book {
     /// The attempt at an output of a run.
     pub(crate) fn epoch_of(&self, id: RunId, output: u32) -> Option<Epoch> {
         Some(self.runs.get(&id)?.pieces.get(output as usize)?.lease().1)
+    }
+
+    pub(crate) fn job_of(&self, id: RunId) -> Option<JobId> {
+        Some(self.runs.get(&id)?.pieces.first()?.lease().0.job)
     }
 
     pub(crate) fn reports(&self) -> &[Report] {
