@@ -1,6 +1,7 @@
 //! A running pipeline: started, watched with a deadline, and always taken down. Turns the
 //! library's errors into [`MediaError`].
 
+use std::collections::BTreeMap;
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -14,11 +15,12 @@ use super::super::MediaError;
 /// How often a wait looks whether anything moved.
 const LOOK: gst::ClockTime = gst::ClockTime::from_mseconds(200);
 
-const CUDA_CONTEXT: &str = "gst.cuda.context";
+/// The context types of a CUDA context and a VA display.
+const DEVICE_CONTEXTS: [&str; 2] = ["gst.cuda.context", "gst.va.display.handle"];
 
-/// The CUDA context that this process's pipelines share. Otherwise each segment, clip and seek would create its own.
-fn cuda_context() -> MutexGuard<'static, Option<gst::Context>> {
-    static SHARED: Mutex<Option<gst::Context>> = Mutex::new(None);
+/// The device contexts that this process's pipelines share. Otherwise each segment, clip and seek would initialise the driver.
+fn device_contexts() -> MutexGuard<'static, BTreeMap<&'static str, gst::Context>> {
+    static SHARED: Mutex<BTreeMap<&str, gst::Context>> = Mutex::new(BTreeMap::new());
     SHARED.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -81,13 +83,15 @@ impl Running {
 
     /// Lets it run.
     pub(super) fn start(&self) -> Result<(), MediaError> {
-        if let Some(context) = &*cuda_context() {
+        for context in device_contexts().values() {
             self.pipeline.set_context(context);
         }
         self.set(gst::State::Playing)?;
         // An element that found none has created one while it opened, and the pipeline has kept it.
-        if let Some(context) = self.pipeline.context(CUDA_CONTEXT) {
-            cuda_context().get_or_insert(context);
+        for kind in DEVICE_CONTEXTS {
+            if let Some(context) = self.pipeline.context(kind) {
+                device_contexts().entry(kind).or_insert(context);
+            }
         }
         Ok(())
     }
@@ -208,14 +212,19 @@ mod tests {
     use crate::gst::init;
 
     #[test]
-    fn the_next_pipeline_gets_the_cuda_context_that_an_element_has_created() {
+    fn the_next_pipeline_gets_the_cuda_context_and_the_va_display() {
+        assert_is_shared("gst.cuda.context");
+        assert_is_shared("gst.va.display.handle");
+    }
+
+    fn assert_is_shared(kind: &str) {
         init::ready().unwrap();
         let [first, second] = [(); 2].map(|()| {
             let (pipeline, element) = (gst::Pipeline::new(), init::element("capsfilter").unwrap());
             pipeline.add(&element).unwrap();
             (Running::new(pipeline, Duration::ZERO).unwrap(), element)
         });
-        let context = gst::Context::new(CUDA_CONTEXT, true);
+        let context = gst::Context::new(kind, true);
         first
             .1
             .post_message(gst::message::HaveContext::new(context.clone()))
@@ -223,9 +232,6 @@ mod tests {
         first.0.start().unwrap();
         drop(first);
         second.0.start().unwrap();
-        assert_eq!(
-            second.1.context(CUDA_CONTEXT).unwrap().as_ptr(),
-            context.as_ptr()
-        );
+        assert_eq!(second.1.context(kind).unwrap().as_ptr(), context.as_ptr());
     }
 }

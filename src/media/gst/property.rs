@@ -1,4 +1,4 @@
-//! Setting element properties. Their names, types and ranges differ between GStreamer versions, and the setters of
+//! Element properties. Their names, types and ranges differ between GStreamer versions, and the setters of
 //! the bindings panic on any mismatch.
 
 use std::fmt::Display;
@@ -7,6 +7,15 @@ use gstreamer::prelude::*;
 use gstreamer::{self as gst, glib};
 
 use crate::MediaError;
+
+/// Reads a property; `None` if it is missing, unset or of another type.
+pub(super) fn get<T: for<'a> glib::value::FromValue<'a>>(
+    element: &gst::Element,
+    name: &str,
+) -> Option<T> {
+    element.find_property(name)?;
+    element.property_value(name).get().ok()
+}
 
 /// Sets a property, converting `value` to its type. Enum values are given by nickname.
 pub(super) fn set(

@@ -59,7 +59,10 @@ impl SelectedEncoder {
             let input = sink_template(&element).intersect(&raw);
             let selected = Self {
                 has_legacy_presets: super::property::set(&element, "preset", "p4").is_err(),
-                row,
+                row: match plugin {
+                    Plugin::Va => encoders::va::for_device(row, &element),
+                    Plugin::Nvcodec | Plugin::Openh264 => row,
+                },
                 plugin,
                 factory,
                 input,

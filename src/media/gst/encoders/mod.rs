@@ -6,7 +6,7 @@ mod h265;
 mod nvenc;
 mod openh264;
 mod prores;
-mod va;
+pub(super) mod va;
 mod vp9;
 
 use gstreamer as gst;
