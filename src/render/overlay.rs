@@ -1,6 +1,7 @@
 //! Overlays: a layer is converted once to the frames' format with alpha, then blended into each frame's planes.
 //! Samples under alpha 0 stay byte-identical.
 
+mod nv12;
 mod seams;
 
 use framelane_media::{Frame, PixelFormat, Plane, PlaneBuffer};
@@ -176,6 +177,10 @@ impl PreparedOverlay {
     }
 
     fn blend_into(&self, planes: &mut [PlaneBuffer], opacity: f32) {
+        if let [luma, chroma] = planes {
+            nv12::blend_chroma(self, chroma, opacity);
+            return self.blend_into(std::slice::from_mut(luma), opacity);
+        }
         for (n, (base, color)) in planes.iter_mut().zip(&self.color.planes).enumerate() {
             let rect = in_plane(self.at, self.color.format, n);
             let width = index(rect.width);
@@ -305,7 +310,8 @@ impl Canvas {
         }
     }
 
-    fn of(frame: Frame) -> Self {
+    /// A canvas that starts as `frame`. If that is NV12, it stays so, and takes I420 overlays.
+    pub(crate) fn of(frame: Frame) -> Self {
         Self {
             rect: PixelRect::sized(frame.width, frame.height),
             format: frame.format,
@@ -339,8 +345,9 @@ impl Canvas {
         } else {
             let mut planes = self.take_planes();
             overlay.blend_into(&mut planes, opacity);
-            if let [_, u, v] = &mut planes[..] {
-                self.seams.mend(overlay, opacity, self.rect, [u, v]);
+            if planes.len() > 1 {
+                self.seams
+                    .mend(overlay, opacity, self.rect, &mut planes[1..]);
             }
             self.content = Content::Owned(planes);
         }
@@ -394,6 +401,7 @@ impl Canvas {
                 }
                 planes
             }
+            Content::Shared(frame) if frame.is_nv12() => nv12::copy(frame),
             Content::Shared(frame) => {
                 let mut planes = allocate(frame.planes.len());
                 PreparedOverlay::opaque(frame.clone()).blend_into(&mut planes, 1.0);

@@ -29,6 +29,7 @@ mod remux;
 mod resample;
 mod scratch;
 mod selected;
+mod semi_planar;
 mod sound_writer;
 mod sounds;
 mod still;

@@ -14,12 +14,13 @@ use gstreamer_video as gst_video;
 
 use super::super::container::{Description, Detail};
 use super::super::pixels::{Layout, Native, NativePlane};
-use super::super::{Frame, MediaError, PixelFormat, Plane, PlaneBuffer, YuvColor};
+use super::super::{Frame, MediaError, PixelFormat, Plane, YuvColor};
 use super::bus::Running;
 use super::coded::{Decoder, decoder};
 use super::errors::DecodeErrors;
 use super::link::{add, link};
 use super::packets::{Fault, Feeding, rank_of, source};
+use super::semi_planar::SurfacePlane;
 
 /// Decoded pictures that may wait, so that decoding overlaps with what the caller does. Those that still wait at
 /// the end of a run were decoded in vain.
@@ -239,7 +240,12 @@ impl Decoded {
         let info = gst_video::VideoInfo::from_caps(caps)
             .map_err(|_| MediaError::Unsupported(format!("video caps {caps}")))?;
         let name = info.format().to_str();
+        let is_p010 = info.format() == gst_video::VideoFormat::P01010le;
+        let is_in_system_memory = buffer
+            .iter_memories()
+            .all(|memory| memory.is_type("SystemMemory"));
         let layout = Layout::from_name(name)
+            .or(is_p010.then_some(Layout::I420Deep(10)))
             .ok_or_else(|| MediaError::Unsupported(format!("pixel format {name}")))?;
         let rank = buffer.pts().map_or(0, rank_of);
         let is_damaged = buffer.flags().contains(gst::BufferFlags::CORRUPTED);
@@ -273,31 +279,39 @@ impl Decoded {
                 continue;
             }
             let stride = usize::try_from(stride).map_err(|_| broken("a negative stride"))?;
-            let (row, rows) = layout.plane_size(plane, width, height);
+            let (mut row, rows) = layout.plane_size(plane, width, height);
+            if is_p010 && plane == 1 {
+                row *= 2;
+            }
             // The last row may end with its pixels.
             let end = (start + stride * rows).min(mapped.size());
             if stride < row || start + stride * (rows.max(1) - 1) + row > end {
                 return Err(broken("too few bytes"));
             }
-            if layout == Layout::Nv12 {
-                // A copy, so that a hardware decoder gets its surface back.
-                let mut copy = PlaneBuffer::new(row, rows);
-                for y in 0..rows {
-                    copy.row(y)
-                        .copy_from_slice(&mapped[start + y * stride..][..row]);
-                }
-                planes.push(copy.freeze());
-                continue;
-            }
-            let owner = Mapped {
-                buffer: Arc::clone(&mapped),
-                start,
-                end,
-            };
-            planes.push(Plane {
-                data: Bytes::from_owner(owner),
+            let surface = SurfacePlane {
+                data: &mapped[start..end],
                 stride,
-            });
+                row_bytes: row,
+                rows,
+            };
+            if is_p010 && plane == 0 {
+                planes.push(surface.p010_luma());
+            } else if is_p010 {
+                planes.extend(surface.p010_chroma());
+            } else if layout == Layout::Nv12 && !is_in_system_memory {
+                // A copy, so that a hardware decoder gets its surface back.
+                planes.push(surface.copied());
+            } else {
+                let owner = Mapped {
+                    buffer: Arc::clone(&mapped),
+                    start,
+                    end,
+                };
+                planes.push(Plane {
+                    data: Bytes::from_owner(owner),
+                    stride,
+                });
+            }
         }
         Ok(Self {
             rank,

@@ -20,13 +20,13 @@ const MAX_AREA: usize = 3;
 pub(super) struct Seams(VecDeque<(PreparedOverlay, bool)>);
 
 impl Seams {
-    /// Corrects the `chroma` planes of a canvas into which `overlay` was just blended.
+    /// Corrects the `chroma` planes of an I420 or NV12 canvas into which `overlay` was just blended.
     pub(super) fn mend(
         &mut self,
         overlay: &PreparedOverlay,
         opacity: f32,
         canvas: PixelRect,
-        mut chroma: [&mut PlaneBuffer; 2],
+        chroma: &mut [PlaneBuffer],
     ) {
         let has_edges = opacity >= 1.0 && !overlay.alpha.is_empty();
         self.0.push_front((overlay.clone(), has_edges));
@@ -51,8 +51,14 @@ impl Seams {
         for strip in strips {
             for y in strip.y / 2..(strip.y + strip.height) / 2 {
                 for x in strip.x / 2..(strip.x + strip.width) / 2 {
-                    for (plane, code) in chroma.iter_mut().zip(self.sum(x, y).into_iter().flatten())
-                    {
+                    let Some(codes) = self.sum(x, y) else {
+                        continue;
+                    };
+                    if let [interleaved] = chroma {
+                        interleaved.row(index(y))[2 * index(x)..][..2].copy_from_slice(&codes);
+                        continue;
+                    }
+                    for (plane, code) in chroma.iter_mut().zip(codes) {
                         plane.row(index(y))[index(x)] = code;
                     }
                 }

@@ -7,6 +7,7 @@
 mod base;
 mod flatten;
 mod masked;
+mod nv12;
 mod photo;
 mod routing;
 #[cfg(test)]

@@ -227,6 +227,11 @@ impl<'a> Painter<'a> {
                 begun => return begun,
             }
         }
+        if self.prefers_nv12
+            && let Some((path, frame)) = self.planar.draw_over_nv12(graph, pictures)?
+        {
+            return Ok((path, Begun::Finished(frame)));
+        }
         if takes_planes
             && let Some((path, frame)) = self.planar.draw_nested(graph, pictures, None)?
         {
