@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use super::pool::{Image, Origin, Pool, Uniforms};
+use super::staging::Staging;
 use crate::{GpuTraffic, RenderError};
 
 /// A frame takes milliseconds, on a processor a second; a device silent for longer is gone.
@@ -21,6 +22,7 @@ pub(super) struct Gpu {
     max_side: u32,
     trouble: Arc<Mutex<Option<Trouble>>>,
     pool: RefCell<Pool>,
+    staging: RefCell<Staging>,
     pub(super) traffic: RefCell<GpuTraffic>,
     /// Bytes that textures may take before those that are not used go.
     pub(super) memory: u64,
@@ -88,6 +90,7 @@ impl Gpu {
             max_side,
             trouble,
             pool: RefCell::default(),
+            staging: RefCell::default(),
             traffic: RefCell::default(),
             memory: u64::MAX,
         })
@@ -127,16 +130,22 @@ impl Gpu {
     ) -> Result<Image, RenderError> {
         let usage = wgpu::TextureUsages::TEXTURE_BINDING | wgpu::TextureUsages::COPY_DST;
         let image = self.texture_of(Origin::Host, label, size, format, usage)?;
-        self.queue.write_texture(
-            image.texture().as_image_copy(),
-            bytes,
-            wgpu::TexelCopyBufferLayout {
-                offset: 0,
-                bytes_per_row: Some(stride),
-                rows_per_image: Some(size.1),
-            },
-            image.texture().size(),
-        );
+        let mut staging = self.staging.borrow_mut();
+        if staging
+            .write_texture(&self.device, image.texture(), bytes, stride)
+            .is_none()
+        {
+            self.queue.write_texture(
+                image.texture().as_image_copy(),
+                bytes,
+                wgpu::TexelCopyBufferLayout {
+                    offset: 0,
+                    bytes_per_row: Some(stride),
+                    rows_per_image: Some(size.1),
+                },
+                image.texture().size(),
+            );
+        }
         self.traffic.borrow_mut().bytes_up += image.bytes();
         self.hold(&image);
         Ok(image)
@@ -150,6 +159,7 @@ impl Gpu {
     /// Releases the pooled textures and buffers, with the pixels that are still in them.
     pub(super) fn clear_pool(&self) {
         self.pool.take();
+        self.staging.take();
     }
 
     fn texture_of(
@@ -247,9 +257,14 @@ impl Gpu {
     fn enqueue(&self, encoder: wgpu::CommandEncoder) -> wgpu::SubmissionIndex {
         let mut pool = self.pool.borrow_mut();
         let mut traffic = self.traffic.borrow_mut();
-        traffic.bytes_up += pool.write_uniforms(&self.queue);
+        let mut staging = self.staging.borrow_mut();
+        traffic.bytes_up += pool.write_uniforms(|buffer, bytes| {
+            if staging.write_buffer(&self.device, buffer, bytes).is_none() {
+                self.queue.write_buffer(buffer, 0, bytes);
+            }
+        });
         traffic.submits += 1;
-        let submission = self.queue.submit([encoder.finish()]);
+        let submission = staging.submit(&self.queue, encoder);
         pool.end_frame();
         submission
     }

@@ -15,6 +15,7 @@ mod pipelines;
 mod pool;
 mod readback;
 mod reduce;
+mod staging;
 mod textures;
 
 use std::sync::Arc;

@@ -184,14 +184,14 @@ impl Pool {
     }
 
     /// Writes the uniforms, just before the frame is submitted, and returns their size in bytes.
-    pub(super) fn write_uniforms(&mut self, queue: &wgpu::Queue) -> u64 {
+    pub(super) fn write_uniforms(&mut self, mut write: impl FnMut(&wgpu::Buffer, &[u8])) -> u64 {
         let mut bytes = 0;
         for (buffer, held) in self
             .uniforms
             .iter_mut()
             .filter(|(_, held)| !held.is_empty())
         {
-            queue.write_buffer(buffer, 0, held);
+            write(buffer, held);
             bytes += held.len() as u64;
             held.clear();
         }
