@@ -63,6 +63,8 @@ pub use report::{
 };
 pub use selection::{CodecSelection, VideoDecoder, VideoEncoder};
 #[doc(hidden)]
+pub use selection::{CodecUse, SelectedCodecs};
+#[doc(hidden)]
 pub use window::{Window, WindowAxis};
 
 use framelane_model::composition::time::FrameRate;
@@ -514,6 +516,12 @@ pub trait MediaEngine: Send + Sync {
 
     /// What of the engine can change pixels or bytes: versions, decoders, encoder settings.
     fn fingerprint(&self) -> String;
+
+    /// Its selected codecs, if it can have any.
+    #[doc(hidden)]
+    fn selected_codecs(&self) -> Option<&dyn SelectedCodecs> {
+        None
+    }
 
     /// The codecs of the selected `encoder` that the device lacks, which are encoded in software.
     #[doc(hidden)]

@@ -1,6 +1,11 @@
 //! The choice of H.264 and H.265 implementations.
 
+use std::path::Path;
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
+
+use crate::{MediaEngine, MediaError};
 
 /// The encoder and decoder of a node. What they do not support uses the default software codecs.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -87,4 +92,50 @@ impl VideoDecoder {
             Self::Openh264 => "openh264",
         }
     }
+}
+
+/// A use of the selected codecs that can fall back to software by itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum CodecUse {
+    /// H.264 output.
+    EncodeH264,
+    /// H.265 output.
+    EncodeH265,
+    /// H.264 sources.
+    DecodeH264,
+    /// 8-bit H.265 sources.
+    DecodeH265,
+    /// 10-bit H.265 sources.
+    DecodeMain10,
+}
+
+impl CodecUse {
+    /// The start of a sentence about it.
+    #[must_use]
+    pub const fn phrase(self) -> &'static str {
+        match self {
+            Self::EncodeH264 => "h264 is encoded",
+            Self::EncodeH265 => "h265 is encoded",
+            Self::DecodeH264 => "h264 is decoded",
+            Self::DecodeH265 => "h265 is decoded",
+            Self::DecodeMain10 => "h265 Main 10 is decoded",
+        }
+    }
+}
+
+/// The selected codecs of an engine, for a node's startup test.
+pub trait SelectedCodecs {
+    /// The same engine, with software for `uses`.
+    fn without(&self, uses: &[CodecUse]) -> Arc<dyn MediaEngine>;
+
+    /// Decodes `file` with the selected decoder and with libavcodec. Returns why they disagree, unless every sample is equal.
+    ///
+    /// # Errors
+    /// When libavcodec cannot decode it either.
+    fn decoder_mismatch(&self, file: &Path) -> Result<Option<String>, MediaError>;
+
+    /// The CUDA device of its codecs, if they use exactly one.
+    fn cuda_device(&self) -> Option<u32>;
 }

@@ -17,13 +17,15 @@ use cluster::model::{LogTime, NodeInfo, NodeState, Roles};
 
 use self::golden::GoldenWorker;
 use super::{composition_limits, storage};
+use crate::media::CodecSelection;
 use crate::plan::CutSettings;
 use crate::settings::{Role, Settings};
 use crate::store::fetch::{FetchLimits, Fetcher, Guard, YtDlp};
 use crate::store::source_cache::{Bounds, SourceCache};
 use crate::store::{Marks, ObjectStore};
 use crate::telemetry::metrics;
-use crate::worker::fingerprint::{InstalledLibraries, RenderFacts};
+use crate::worker::NodeCodecs;
+use crate::worker::fingerprint::{Examination, InstalledLibraries, RenderFacts};
 use crate::worker::host::{
     Host, HostSettings, LocalVoices, Previews, SOURCES_AT_ONCE, SegmentCache, SpeechEngine, Voices,
 };
@@ -31,7 +33,7 @@ use crate::worker::scratch::Scratch;
 use crate::worker::settings::WorkerSettings;
 
 pub use remote_leader::{Places, RemoteLeader};
-pub(crate) use workers::{seed_registry, settings as worker_settings};
+pub(crate) use workers::{adopt_facts, seed_registry, settings as worker_settings};
 
 /// How long a node and its data last.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -46,6 +48,7 @@ pub(crate) struct Workers {
     program: PathBuf,
     settings: WorkerSettings,
     facts: RenderFacts,
+    codecs: NodeCodecs,
     slots: u32,
     speech: Option<SpeechEngine>,
     voices: Voices,
@@ -89,17 +92,18 @@ impl Workers {
             ..workers::settings(settings, data_dir)
         };
         seed_registry(&worker);
-        let (mut facts, ()) = tokio::try_join!(
+        let (
+            Examination {
+                mut facts, codecs, ..
+            },
+            (),
+        ) = tokio::try_join!(
             ask_facts(&program, &worker),
             workers::check_sandbox(&program, &worker),
         )?;
         workers::save_registry(&worker);
+        adopt_facts(&mut worker, settings, &facts);
         let settings = settings.on_gpus(&facts.gpus);
-        // Workers must use the backend and cards of the fingerprint.
-        worker.backend = facts.backend;
-        worker.gpus.clone_from(&facts.gpus);
-        worker.gpu_memory = settings.worker_video_memory(&facts.gpus);
-        worker.memory = settings.worker_memory().unwrap_or_default();
         tracing::info!(
             backend = facts.backend.name(),
             device = facts.gpu,
@@ -134,6 +138,7 @@ impl Workers {
             speech,
             voices,
             facts,
+            codecs,
         })
     }
 
@@ -163,8 +168,6 @@ impl Workers {
             scratch: scratch.clone(),
         };
         self.settings.scratch = Some(scratch.root().to_owned());
-        // What a driver reserves at its start is no sign of anything.
-        self.settings.address_space = self.facts.reserved.saturating_add(self.settings.memory);
         let host = Host::new(
             store,
             fetcher,
@@ -194,20 +197,26 @@ impl Workers {
         .with_speech(self.speech)
         .with_voices(self.voices)
         .with_faces(self.settings.faces.as_ref());
+        // Previews and probes use no hardware codec, and must work while the card has no free session.
+        let previewer = WorkerSettings {
+            codecs: CodecSelection::default(),
+            ..self.settings.clone()
+        };
+        let first_probe = self.slots as usize;
+        let probes = first_probe..first_probe + settings.render.probe_slots as usize;
         let worker = WorkerCommand {
             program: self.program,
             args: vec!["worker".to_owned()],
-            envs: self.settings.preview_environment(),
+            envs: previewer.preview_environment(),
         };
         // Behind those of the node.
         let slot = slot_dirs(settings) - 1;
         let previews = host
             .previews(worker.clone(), slot)
             .context("failed to start the preview thread")?;
-        let worker = WorkerCommand {
-            envs: self.settings.segment_environment(),
-            ..worker
-        };
+        let mut envs = self.settings.segment_environment();
+        envs.push(self.codecs.with_software_slots(probes).variable());
+        let worker = WorkerCommand { envs, ..worker };
         let node = NodeConfig {
             info: NodeInfo {
                 id: identity.node_id,
@@ -341,10 +350,11 @@ pub(crate) fn timings(settings: &Settings) -> Timings {
     }
 }
 
-async fn ask_facts(program: &Path, settings: &WorkerSettings) -> anyhow::Result<RenderFacts> {
-    let facts = RenderFacts::ask(program, settings)
+async fn ask_facts(program: &Path, settings: &WorkerSettings) -> anyhow::Result<Examination> {
+    let examination = Examination::ask(program, settings)
         .await
         .context("the worker cannot render on this machine (see `framelane doctor`)")?;
+    let facts = &examination.facts;
     match &facts.golden_failure {
         Some(why) => tracing::warn!(
             why,
@@ -356,7 +366,7 @@ async fn ask_facts(program: &Path, settings: &WorkerSettings) -> anyhow::Result<
             "facts"
         ),
     }
-    Ok(facts)
+    Ok(examination)
 }
 
 #[cfg(test)]

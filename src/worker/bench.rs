@@ -10,7 +10,7 @@ use serde_json::json;
 use super::settings::WorkerSettings;
 use super::test_clip::{self, TestClip};
 use super::tools::Tools;
-use super::{golden, trial};
+use super::{NodeCodecs, golden, trial};
 use crate::media::cpu_time;
 use crate::output::VideoCodec;
 use crate::render::planar::PlanarCompositor;
@@ -37,10 +37,10 @@ pub fn run(settings: &WorkerSettings) -> anyhow::Result<[Stages; 2]> {
     trial::run(
         "--bench",
         &WorkerSettings {
-            memory: 0,
             pixels: WorkerSettings::default().pixels,
             ..settings.clone()
         },
+        NodeCodecs::default().variable(),
         TIMEOUT,
     )
 }

@@ -30,6 +30,7 @@ pub mod host;
 mod ingest;
 mod loudness;
 mod memory;
+mod node_codecs;
 pub mod order;
 mod peak_memory;
 mod prepare;
@@ -60,6 +61,8 @@ use framelane_telemetry as telemetry;
 #[doc(hidden)]
 pub use face_detector::FaceModel;
 pub use host::{Bucket, Host, HostSettings, Transfers};
+#[doc(hidden)]
+pub use node_codecs::NodeCodecs;
 pub use settings::WorkerSettings;
 pub use stages::StageTimes;
 

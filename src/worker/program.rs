@@ -7,7 +7,7 @@
 //! the same inode after a rename over the path and after an unlink, it cannot be written to while
 //! the program runs, and there is no moment between the server's start and its opening.
 
-use std::os::unix::process::CommandExt;
+use std::os::unix::process::{CommandExt, ExitStatusExt as _};
 use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
@@ -62,7 +62,15 @@ pub(super) async fn ask<T: DeserializeOwned>(
         .map_err(AskError::Start)?;
     if !answer.status.success() {
         let words = String::from_utf8_lossy(&answer.stderr).trim().to_owned();
-        return Err(AskError::Failed(format!("{}: {words}", answer.status)));
+        let hint = if answer.status.signal() == Some(libc::SIGSEGV) {
+            ", possibly in a driver that needs more than the sandbox's 2 MiB of stack per thread"
+        } else {
+            ""
+        };
+        return Err(AskError::Failed(format!(
+            "{}{hint}: {words}",
+            answer.status
+        )));
     }
     serde_json::from_slice(&answer.stdout).map_err(|error| AskError::Failed(error.to_string()))
 }

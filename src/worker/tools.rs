@@ -351,7 +351,11 @@ pub(super) fn media_engine(settings: &WorkerSettings) -> Result<Arc<dyn MediaEng
         let engine = crate::media::gst::GstEngine::new()?
             .with_codecs(settings.codecs, gpu)?
             .forget_other_elements()?;
-        Ok(Arc::new(engine.with_max_pixels(settings.pixels)))
+        let engine: Arc<dyn MediaEngine> = Arc::new(engine.with_max_pixels(settings.pixels));
+        if settings.codecs == CodecSelection::default() {
+            return Ok(engine);
+        }
+        crate::NodeCodecs::from_environment()?.apply(engine)
     }
     #[cfg(not(feature = "gst"))]
     {

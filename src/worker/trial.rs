@@ -1,4 +1,4 @@
-//! A one-off worker process for a self-test or benchmark. It has the environment and sandbox of a slot's worker, and a
+//! A one-off worker process for a self-test or benchmark. It has the environment, limits and sandbox of a slot's worker, and a
 //! temporary directory in place of the slot's.
 
 use std::path::{Path, PathBuf};
@@ -15,15 +15,17 @@ use super::tools::Tools;
 
 const DIRECTORY_VARIABLE: &str = "FRAMELANE_TRIAL_DIRECTORY";
 
-/// Runs `framelane worker FLAG` as a trial, and returns the value that it passes to [`respond`].
+/// Runs `framelane worker FLAG` as a trial with one more `variable`, and returns the value that it passes to [`respond`].
 pub(super) fn run<T: DeserializeOwned>(
     flag: &str,
     settings: &WorkerSettings,
+    variable: (String, String),
     timeout: Duration,
 ) -> anyhow::Result<T> {
     let directory =
         super::golden::directory(settings).map_err(|failure| anyhow::anyhow!(failure.message))?;
     let mut environment = settings.segment_environment();
+    environment.push(variable);
     environment.push((
         DIRECTORY_VARIABLE.to_owned(),
         directory.path().display().to_string(),
@@ -47,7 +49,7 @@ pub(super) fn respond<T: Serialize>(
 ) -> anyhow::Result<()> {
     let directory = directory().context("this command is internal; run `framelane doctor`")?;
     let output = super::child::take_stdout()?;
-    let settings = WorkerSettings::from_environment()?;
+    let settings = super::child::set_up()?;
     let confined = sandbox::confine(&Policy {
         // The fingerprint hashes a binary that has no build ID.
         input: Some(OWN.into()),

@@ -7,7 +7,7 @@ use tempfile::TempDir;
 
 use super::{Finding, found, missing, warning};
 use crate::media::CodecSelection;
-use crate::roles::render::{seed_registry, worker_settings};
+use crate::roles::render::{adopt_facts, seed_registry, worker_settings};
 use crate::settings::Settings;
 use crate::worker::WorkerSettings;
 use crate::worker::fingerprint::RenderFacts;
@@ -24,17 +24,16 @@ pub(super) struct Workers {
 }
 
 impl Workers {
-    pub(super) fn check(settings: &Settings) -> anyhow::Result<Self> {
+    pub(super) fn check(configured: &Settings) -> anyhow::Result<Self> {
         // A container's root file system may be read-only.
         let directory = tempfile::tempdir().or_else(|_| tempfile::tempdir_in("/dev/shm"))?;
-        let mut settings = worker_settings(settings, directory.path());
+        let mut settings = worker_settings(configured, directory.path());
         seed_registry(&settings);
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()?;
         let facts = runtime.block_on(RenderFacts::ask(Path::new(OWN), &settings))?;
-        settings.backend = facts.backend;
-        settings.gpus.clone_from(&facts.gpus);
+        adopt_facts(&mut settings, configured, &facts);
         Ok(Self {
             settings,
             facts,

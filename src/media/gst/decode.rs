@@ -331,7 +331,7 @@ impl VideoReader {
     }
 
     /// The plugin of the running decoder, unless that is the default one.
-    fn running_plugin(&self) -> Option<Plugin> {
+    pub(super) fn running_plugin(&self) -> Option<Plugin> {
         let plugin = self.selected.as_ref()?.plugin;
         self.stream.as_ref()?.is_selected.then_some(plugin)
     }
@@ -417,7 +417,7 @@ impl VideoReader {
     }
 
     /// Decodes up to frame `index`, and returns it or its substitute.
-    fn decode(&mut self, index: u64) -> Result<Decoded, MediaError> {
+    pub(super) fn decode(&mut self, index: u64) -> Result<Decoded, MediaError> {
         if let Some((given, picture)) = &self.given
             && *given == index
         {

@@ -29,6 +29,7 @@ mod remux;
 mod resample;
 mod scratch;
 mod selected;
+mod self_test;
 mod semi_planar;
 mod sound_writer;
 mod sounds;
@@ -402,6 +403,10 @@ impl MediaEngine for GstEngine {
             Some(index) => thumbnail::jpeg_at(ranges, index, decode).map(Some),
             None => thumbnail::jpeg(ranges, decode),
         }
+    }
+
+    fn selected_codecs(&self) -> Option<&dyn crate::SelectedCodecs> {
+        Some(self)
     }
 
     fn software_fallbacks(

@@ -44,7 +44,11 @@ impl Plugin {
     ) -> Result<gst::ElementFactory, MediaError> {
         // Loading registers the elements of the devices that this process can open. The registry cache may be stale.
         let is_installed = gst::Plugin::load_by_name(self.name()).is_ok();
-        let device = gpu.and_then(|address| self.device(Path::new("/"), address));
+        let has_one_device = self == Self::Nvcodec
+            && std::env::var("CUDA_VISIBLE_DEVICES").is_ok_and(|devices| !devices.contains(','));
+        let device = gpu
+            .filter(|_| !has_one_device)
+            .and_then(|address| self.device(Path::new("/"), address));
         let names: Vec<String> = device
             .as_deref()
             .into_iter()

@@ -2,6 +2,7 @@
 //!
 //! Their factories are held here, so they stay usable without being on the allowlist of every process.
 
+use framelane_model::output::VideoCodec;
 use gstreamer as gst;
 use gstreamer::prelude::*;
 
@@ -10,14 +11,14 @@ use super::encoders::{self, Encoder};
 use super::plugins::Plugin;
 use crate::bitstream::{self, Chroma, Entry};
 use crate::container::{Codec, Description};
-use crate::{EncodeSettings, MediaError, VideoDecoder, VideoEncoder};
+use crate::{CodecUse, EncodeSettings, MediaError, VideoDecoder, VideoEncoder};
 
 /// An encoder row and the element that implements it on this slot's device.
 #[derive(Debug, Clone)]
 pub(super) struct SelectedEncoder {
     pub(super) row: &'static Encoder,
     pub(super) plugin: Plugin,
-    factory: gst::ElementFactory,
+    pub(super) factory: gst::ElementFactory,
     /// The input that the device accepts.
     input: gst::Caps,
     /// It lacks the presets `p1` to `p7`.
@@ -68,8 +69,11 @@ impl SelectedEncoder {
                 input,
             };
             // Otherwise every render, and the self-test too, would use the default encoder.
-            selected.elements(&row.trial_settings()?)?;
-            loaded.push(selected);
+            match selected.elements(&row.trial_settings()?) {
+                Ok(_) => loaded.push(selected),
+                Err(error) if row.codec == VideoCodec::H264 => return Err(error),
+                Err(error) => missing = missing.or(Some(error)),
+            }
         }
         match missing {
             Some(error) if loaded.is_empty() => Err(error),
@@ -122,8 +126,10 @@ impl SelectedEncoder {
     /// Covers what the encoder accepts, but not the number of its device.
     pub(super) fn fingerprint(&self) -> String {
         let is_low_power = self.factory.name().ends_with("lpenc");
+        // Before GStreamer 1.26, the plain name belongs to another implementation.
+        let is_cuda = self.factory.name().starts_with("nvcuda");
         format!(
-            "{} {} {} low-power={is_low_power} {}",
+            "{} {} {} low-power={is_low_power} cuda={is_cuda} {}",
             self.row.element,
             version(self.plugin),
             self.row.revision,
@@ -136,8 +142,7 @@ impl SelectedEncoder {
 #[derive(Debug, Clone)]
 pub(super) struct SelectedDecoder {
     pub(super) plugin: Plugin,
-    h264: gst::ElementFactory,
-    h265: Option<gst::ElementFactory>,
+    pub(super) factories: Vec<(CodecUse, gst::ElementFactory)>,
 }
 
 impl SelectedDecoder {
@@ -152,11 +157,12 @@ impl SelectedDecoder {
             VideoDecoder::Va => Plugin::Va,
             VideoDecoder::Openh264 => Plugin::Openh264,
         };
-        Ok(Some(Self {
-            plugin,
-            h264: plugin.find("h264", "dec", gpu)?,
-            h265: plugin.find("h265", "dec", gpu).ok(),
-        }))
+        let mut factories = vec![(CodecUse::DecodeH264, plugin.find("h264", "dec", gpu)?)];
+        if let Ok(h265) = plugin.find("h265", "dec", gpu) {
+            factories.push((CodecUse::DecodeH265, h265.clone()));
+            factories.push((CodecUse::DecodeMain10, h265));
+        }
+        Ok(Some(Self { plugin, factories }))
     }
 
     /// Whether an operator expects it to decode `codec`.
@@ -184,10 +190,14 @@ impl SelectedDecoder {
             return Err("it is not progressive, unencrypted 4:2:0 without alpha".to_owned());
         }
         let is_h264 = matches!(codec, Codec::H264 | Codec::H264ByteStream);
-        let factory = match headers.depth {
-            8 if is_h264 => &self.h264,
-            8 => self.h265.as_ref().ok_or("the device lacks H.265")?,
+        let usage = match headers.depth {
+            8 if is_h264 => CodecUse::DecodeH264,
+            8 => CodecUse::DecodeH265,
+            10 if !is_h264 => CodecUse::DecodeMain10,
             depth => return Err(format!("it has {depth} bits per sample")),
+        };
+        let Some((_, factory)) = self.factories.iter().find(|(loaded, _)| *loaded == usage) else {
+            return Err(format!("{} in software on this node", usage.phrase()));
         };
         if is_h264 && !self.supports_h264(codec, config, packet) {
             return Err(
@@ -197,8 +207,11 @@ impl SelectedDecoder {
         }
         let element = create(factory).map_err(|error| error.to_string())?;
         // Caps are accepted only with every field of the template. The decoders read the real profile from the SPS.
-        let mut caps = with_size(coded::caps(description), headers.width, headers.height)
-            .intersect(&sink_template(&element));
+        let mut caps = with_size(coded::caps(description), headers.width, headers.height);
+        if usage == CodecUse::DecodeMain10 {
+            caps.make_mut().set("profile", "main-10");
+        }
+        let mut caps = caps.intersect(&sink_template(&element));
         if caps.is_empty() {
             return Err(format!(
                 "`{}` cannot decode {}×{}",
@@ -226,7 +239,12 @@ impl SelectedDecoder {
     }
 
     pub(super) fn fingerprint(&self) -> String {
-        format!("decoder {} {}", self.plugin.name(), version(self.plugin))
+        let uses: Vec<CodecUse> = self.factories.iter().map(|(usage, _)| *usage).collect();
+        format!(
+            "decoder {} {} {uses:?}",
+            self.plugin.name(),
+            version(self.plugin)
+        )
     }
 }
 
@@ -352,7 +370,6 @@ mod tests {
     #[test]
     fn a_codec_that_the_device_lacks_is_left_to_software() {
         use crate::MediaEngine as _;
-        use framelane_model::output::VideoCodec;
 
         let mut engine = crate::gst::GstEngine::new().unwrap();
         // This plugin stands in for a device without H.265.

@@ -62,7 +62,7 @@ impl Stream {
         })
     }
 
-    /// Starts a selected decoder on an 8-bit 4:2:0 track without alpha.
+    /// Starts a selected decoder on a 4:2:0 track without alpha.
     pub(super) fn with_decoder(
         file: &Path,
         feeding: Feeding,
@@ -72,7 +72,7 @@ impl Stream {
     ) -> Result<Self, MediaError> {
         // Without caps, a hardware decoder may leave its frames in video memory.
         let output = gst::Caps::builder("video/x-raw")
-            .field("format", gst::List::new(["NV12", "I420"]))
+            .field("format", gst::List::new(["NV12", "I420", "P010_10LE"]))
             .build();
         let frames = Pictures::start(file, feeding, description, decoder, Some(&output), stall)?;
         Ok(Self {

@@ -43,6 +43,8 @@ impl GoldenRender for GoldenWorker {
         let is_one_shot = self.settings.is_one_shot;
         let settings = WorkerSettings {
             is_one_shot: false,
+            // The trials derive it again.
+            address_space: 0,
             ..self.settings.clone()
         };
         let at_start = self.at_start.clone();

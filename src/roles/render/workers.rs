@@ -7,6 +7,7 @@ use anyhow::Context;
 
 use crate::media::{CodecSelection, VideoDecoder, VideoEncoder};
 use crate::settings::{Sandbox, Settings};
+use crate::worker::fingerprint::RenderFacts;
 use crate::worker::sandbox::{self, Mode};
 use crate::worker::settings::{WorkerSettings, usual_registry};
 
@@ -32,6 +33,17 @@ pub(crate) fn settings(settings: &Settings, data_dir: &Path) -> WorkerSettings {
         faces: settings.face_model().unwrap_or_default(),
         is_one_shot: false,
     }
+}
+
+/// Gives `worker` the backend and cards of the fingerprint, and its share of their memory and the host's.
+pub(crate) fn adopt_facts(worker: &mut WorkerSettings, settings: &Settings, facts: &RenderFacts) {
+    let settings = settings.on_gpus(&facts.gpus);
+    worker.backend = facts.backend;
+    worker.gpus.clone_from(&facts.gpus);
+    worker.gpu_memory = settings.worker_video_memory(&facts.gpus);
+    worker.memory = settings.worker_memory().unwrap_or_default();
+    // What a driver reserves at its start is no sign of anything.
+    worker.address_space = facts.reserved.saturating_add(worker.memory);
 }
 
 pub(crate) fn sandbox_mode(settings: &Settings) -> Mode {

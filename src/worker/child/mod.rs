@@ -24,6 +24,7 @@ pub use run::{Meter, Run};
 pub(crate) use serve::release_free_memory;
 pub use serve::{ServeError, serve};
 
+use crate::node_codecs::NodeCodecs;
 use crate::sandbox;
 use crate::settings::WorkerSettings;
 use crate::tools::Tools;
@@ -49,8 +50,6 @@ pub fn run_with(before: impl FnMut(&[u8])) -> ExitCode {
 }
 
 fn try_run(mut before: impl FnMut(&[u8])) -> anyhow::Result<()> {
-    #[cfg(target_env = "gnu")]
-    stacks::reduce_default();
     ignore_requests_to_stop();
     let parent = getppid();
     set_parent_process_death_signal(Some(Signal::KILL))?;
@@ -59,7 +58,7 @@ fn try_run(mut before: impl FnMut(&[u8])) -> anyhow::Result<()> {
         return Ok(());
     }
     close_inherited();
-    let settings = WorkerSettings::from_environment()?;
+    let settings = set_up()?;
     let confined = sandbox::confine(&settings.policy(slot()))?;
     // The kernel forgot whom to watch while privileges changed.
     if getppid() != parent {
@@ -86,6 +85,18 @@ fn try_run(mut before: impl FnMut(&[u8])) -> anyhow::Result<()> {
         end_at_once,
     )?;
     Ok(())
+}
+
+/// Reads the settings, and applies those that precede the sandbox. Trials do the same, so that they have a worker's limits.
+pub(super) fn set_up() -> anyhow::Result<WorkerSettings> {
+    let mut settings = WorkerSettings::from_environment()?;
+    NodeCodecs::from_environment()?.enter(slot().unwrap_or(0), &mut settings);
+    // Without the sandbox, stacks count against no memory limit.
+    #[cfg(target_env = "gnu")]
+    if settings.sandbox != sandbox::Mode::Off {
+        stacks::reduce_default();
+    }
+    Ok(settings)
 }
 
 /// The slot this worker belongs to.

@@ -26,7 +26,7 @@ use sha2::{Digest as _, Sha256};
 use super::program::{self, AskError};
 use super::settings::WorkerSettings;
 use super::tools::Tools;
-use super::{codec_check, golden, trial};
+use super::{NodeCodecs, codec_check, golden, trial};
 use crate::media::CodecSelection;
 use crate::render::text::{self, FontPlaces, fonts_digest};
 use crate::render::{Adapter, Backend};
@@ -78,9 +78,27 @@ pub struct RenderFacts {
     /// Those that workers use.
     #[serde(default)]
     pub gpus: Vec<Adapter>,
-    /// Cards that are present but not used, and why; codecs that the selected encoder lacks.
+    /// Cards that are present but not used, and why; codecs that fall back to software.
     #[serde(default)]
     pub warnings: Vec<String>,
+}
+
+/// All results of a node's startup test.
+#[doc(hidden)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Examination {
+    #[serde(flatten)]
+    pub facts: RenderFacts,
+    #[serde(default)]
+    pub codecs: NodeCodecs,
+}
+
+impl Examination {
+    /// As [`RenderFacts::ask`].
+    pub async fn ask(program: &Path, settings: &WorkerSettings) -> Result<Self, AskError> {
+        program::ask(program, "--fingerprint", settings.environment(), PATIENCE).await
+    }
 }
 
 impl RenderFacts {
@@ -89,7 +107,7 @@ impl RenderFacts {
     /// # Errors
     /// [`AskError`] when it does not answer.
     pub async fn ask(program: &Path, settings: &WorkerSettings) -> Result<Self, AskError> {
-        program::ask(program, "--fingerprint", settings.environment(), PATIENCE).await
+        Ok(Examination::ask(program, settings).await?.facts)
     }
 
     /// SHA-256 over the facts, each with its length before it.
@@ -115,14 +133,14 @@ impl RenderFacts {
 
 /// Opens the compositor, tests the selected codecs and makes the golden render, all inside the sandbox.
 /// A one-shot node on the CPU omits the golden render, the fonts and the libraries.
-fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Result<RenderFacts> {
-    let (backend, codecs) = (tools.backend(), tools.settings().codecs);
+fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Result<Examination> {
+    let (backend, selected) = (tools.backend(), tools.settings().codecs);
     let gpu = tools.compositor()?.fingerprint();
     let engine = tools.engine().map_err(|failure| failure.message);
-    let mut warnings = Vec::new();
-    if codecs != CodecSelection::default() {
+    let mut codecs = NodeCodecs::default();
+    if selected != CodecSelection::default() {
         let engine = engine.clone().map_err(anyhow::Error::msg)?;
-        warnings = codec_check::run(&*engine, codecs, &directory)?;
+        codecs = NodeCodecs::of(&engine, codec_check::run(&*engine, selected, &directory)?)?;
     }
     // The golden render also decides whether a GPU is usable, and explains a broken media engine.
     let skips_golden = tools.settings().is_one_shot
@@ -138,7 +156,7 @@ fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Resul
         fingerprint: Fingerprint(Digest([0; 32])),
         backend,
         gpu,
-        media,
+        media: codecs.fingerprint.clone().unwrap_or(media),
         fonts: String::new(),
         golden: None,
         golden_failure: None,
@@ -147,11 +165,11 @@ fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Resul
         reserved: reserved() + CODEC_LIBRARIES,
         adapters: Vec::new(),
         gpus: Vec::new(),
-        warnings,
+        warnings: codecs.warnings(),
     };
     if skips_golden {
         facts.fingerprint = facts.digest();
-        return Ok(facts);
+        return Ok(Examination { facts, codecs });
     }
     facts.fonts = fonts_digest(&tools.settings().library());
     let (sender, golden) = mpsc::channel();
@@ -174,7 +192,7 @@ fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Resul
     facts.libraries = libraries::of_this_process(memory).context(libraries::FAILURE)?;
     facts.paths = libraries::paths_of_this_process().context(libraries::FAILURE)?;
     facts.fingerprint = facts.digest();
-    Ok(facts)
+    Ok(Examination { facts, codecs })
 }
 
 /// The most address space this process has had, in bytes; 0 where nobody says.

@@ -94,8 +94,9 @@ impl Encoder {
                 codec: Some(self.codec),
                 alpha: false,
             },
-            width: 320,
-            height: 180,
+            // AMD's VCN 5 encodes H.265 from a width of 384.
+            width: 640,
+            height: 360,
             rate: FrameRate::new(30, 1)
                 .ok_or_else(|| MediaError::Engine("invalid frame rate".into()))?,
             crf: 20,
