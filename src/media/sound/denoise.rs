@@ -87,6 +87,20 @@ fn process(
     output.map(|sample| sample / scale)
 }
 
+/// The network's output for a fixed signal. Its FFT selects instructions by the CPU, which changes the rounding.
+pub fn reference_output() -> Vec<f32> {
+    const FRAMES: usize = 4;
+    let sawtooth = (-100_i8..=100)
+        .cycle()
+        .map(|step| [f32::from(step) / 200.0; 2]);
+    let signal: Vec<Stereo> = sawtooth.take(FRAMES * FRAME).collect();
+    let mut state = DenoiseState::new();
+    signal
+        .chunks(FRAME)
+        .flat_map(|frame| process(&mut state, frame, 0, FULL_SCALE))
+        .collect()
+}
+
 impl<S: SoundStream> SoundStream for Denoised<S> {
     fn read(&mut self, out: &mut [Stereo]) -> Result<(), MediaError> {
         let length = out.len();
@@ -101,5 +115,18 @@ impl<S: SoundStream> SoundStream for Denoised<S> {
 
     fn take_lost(&mut self) -> Vec<(u64, u64)> {
         self.source.take_lost()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Silence would be equal on every CPU.
+    #[test]
+    fn the_reference_output_is_audible_and_repeatable() {
+        let output = reference_output();
+        assert!(output.iter().any(|sample| sample.abs() > 0.001));
+        assert_eq!(output, reference_output());
     }
 }

@@ -171,6 +171,8 @@ fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Resul
         facts.fingerprint = facts.digest();
         return Ok(Examination { facts, codecs });
     }
+    #[cfg(feature = "gst")]
+    facts.media.push_str(&denoise_digest());
     facts.fonts = fonts_digest(&tools.settings().library());
     let (sender, golden) = mpsc::channel();
     // The thread is abandoned if it hangs.
@@ -193,6 +195,16 @@ fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Resul
     facts.paths = libraries::paths_of_this_process().context(libraries::FAILURE)?;
     facts.fingerprint = facts.digest();
     Ok(Examination { facts, codecs })
+}
+
+/// The samples are hashed directly, because AAC in the golden render could hide a difference in their last bits.
+#[cfg(feature = "gst")]
+fn denoise_digest() -> String {
+    let mut hasher = Sha256::new();
+    for sample in crate::media::sound::denoise_reference() {
+        hasher.update(sample.to_le_bytes());
+    }
+    format!("; denoise {}", hex::encode(&hasher.finalize()[..8]))
 }
 
 /// The most address space this process has had, in bytes; 0 where nobody says.
