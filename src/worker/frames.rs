@@ -9,6 +9,19 @@ use crate::media::{Frame, PixelFormat};
 
 const NAME: Name = *b"framelane frames";
 
+/// The rows of all planes of an I420 or RGBA frame, without padding.
+pub(super) fn rows(frame: &Frame) -> impl Iterator<Item = &[u8]> {
+    frame.planes.iter().enumerate().flat_map(|(n, plane)| {
+        let (width, height) = match frame.format {
+            PixelFormat::I420(_) if n > 0 => (frame.width.div_ceil(2), frame.height.div_ceil(2)),
+            PixelFormat::I420(_) => (frame.width, frame.height),
+            PixelFormat::Rgba => (frame.width * 4, frame.height),
+        };
+        let rows = plane.data.chunks(plane.stride.max(1)).take(height as usize);
+        rows.map(move |row| row.get(..width as usize).unwrap_or(row))
+    })
+}
+
 /// SHA-256 of each frame's planes, top to bottom without what pads their rows.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct FrameDigests(Vec<[u8; 32]>);
@@ -17,20 +30,7 @@ impl FrameDigests {
     /// Adds a frame.
     pub(super) fn add(&mut self, frame: &Frame) {
         let mut digest = Sha256::new();
-        for (n, plane) in frame.planes.iter().enumerate() {
-            let (width, height) = match frame.format {
-                PixelFormat::I420(_) if n > 0 => {
-                    (frame.width.div_ceil(2), frame.height.div_ceil(2))
-                }
-                PixelFormat::I420(_) => (frame.width, frame.height),
-                PixelFormat::Rgba => (frame.width * 4, frame.height),
-            };
-            let length = |side: u32| usize::try_from(side).unwrap_or(usize::MAX);
-            let rows = plane.data.chunks(plane.stride.max(1)).take(length(height));
-            for row in rows {
-                digest.update(row.get(..length(width)).unwrap_or(row));
-            }
-        }
+        rows(frame).for_each(|row| digest.update(row));
         self.0.push(digest.finalize().into());
     }
 

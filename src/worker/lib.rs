@@ -17,6 +17,7 @@ mod carried;
 pub mod child;
 mod codec_check;
 mod damage;
+mod difference;
 mod ducking;
 mod face_detector;
 mod faces;
@@ -26,6 +27,7 @@ pub mod fingerprint;
 mod finish;
 mod frames;
 mod golden;
+mod gpu_check;
 pub mod host;
 mod ingest;
 mod loudness;
@@ -58,6 +60,8 @@ use framelane_render as render;
 use framelane_store as store;
 use framelane_telemetry as telemetry;
 
+#[doc(hidden)]
+pub use difference::Difference;
 #[doc(hidden)]
 pub use face_detector::FaceModel;
 pub use host::{Bucket, Host, HostSettings, Transfers};

@@ -26,7 +26,7 @@ use sha2::{Digest as _, Sha256};
 use super::program::{self, AskError};
 use super::settings::WorkerSettings;
 use super::tools::Tools;
-use super::{NodeCodecs, codec_check, golden, trial};
+use super::{NodeCodecs, codec_check, golden, gpu_check, trial};
 use crate::media::CodecSelection;
 use crate::render::text::{self, FontPlaces, fonts_digest};
 use crate::render::{Adapter, Backend};
@@ -131,7 +131,7 @@ impl RenderFacts {
     }
 }
 
-/// Opens the compositor, tests the selected codecs and makes the golden render, all inside the sandbox.
+/// Tests the GPU and the selected codecs, and makes the golden render, all inside the sandbox.
 /// A one-shot node on the CPU omits the golden render, the fonts and the libraries.
 fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Result<Examination> {
     let (backend, selected) = (tools.backend(), tools.settings().codecs);
@@ -170,6 +170,10 @@ fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Resul
     if skips_golden {
         facts.fingerprint = facts.digest();
         return Ok(Examination { facts, codecs });
+    }
+    // The second trial of a card, which has this limit, need not compile the shaders again.
+    if backend == Backend::Gpu && tools.settings().address_space == 0 {
+        gpu_check::run(&mut tools, &directory)?;
     }
     #[cfg(feature = "gst")]
     facts.media.push_str(&denoise_digest());

@@ -11,7 +11,7 @@ use crate::media::{CodecUse, VideoDecoder, VideoEncoder};
 use crate::program::AskError;
 use crate::render::{Adapter, Backend};
 use crate::settings::WorkerSettings;
-use crate::{NodeCodecs, tools, trial};
+use crate::{NodeCodecs, gpu_check, tools, trial};
 
 const TRIAL_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -104,7 +104,7 @@ fn with_golden(found: Examination) -> anyhow::Result<Examination> {
 /// Why a card failed its trial, whose errors arrive as text.
 fn diagnosis(error: &anyhow::Error) -> String {
     let cause = error.root_cause().to_string();
-    if cause.starts_with(libraries::FAILURE) {
+    if cause.starts_with(libraries::FAILURE) || cause.starts_with(gpu_check::FAILURE) {
         format!("is unused: {cause}")
     } else {
         format!("is unusable inside the worker sandbox: {error:#}")

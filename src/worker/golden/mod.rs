@@ -190,7 +190,7 @@ impl Golden<'_> {
     }
 }
 
-fn composition(json: &str) -> Result<Composition, Failure> {
+pub(super) fn composition(json: &str) -> Result<Composition, Failure> {
     let json = Json::parse(json.as_bytes()).map_err(|error| {
         failure::engine(format!("failed to parse the golden composition: {error:?}"))
     })?;
