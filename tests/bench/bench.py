@@ -10,6 +10,7 @@ import everyday
 import fields
 import former
 import graphics
+import host
 import layout
 import peers
 import phones
@@ -71,6 +72,9 @@ def main() -> None:
     media = arguments.media.absolute()
     if only[:1] == ["phones"]:
         raise SystemExit(0 if phones.measure(binary, arguments.former, media, only[1:], arguments.pairs) else 1)
+    if only == ["host"]:
+        host.measure(binary, arguments.former, media, arguments.pairs)
+        return
     if arguments.former:
         raise SystemExit(0 if former.measure(binary, arguments.former.absolute(), media, only, arguments.pairs) else 1)
     if only[:1] == ["templates"]:
@@ -90,7 +94,7 @@ def main() -> None:
         raise SystemExit(0 if all(within_bounds) else 1)
     known = {row.name: row for row in ROWS + EXTRA_ROWS}
     if not arguments.fields and (unknown := set(only) - set(known)):
-        others = ", ".join(["cache", "everyday", "phones", "templates", *groups])
+        others = ", ".join(["cache", "everyday", "host", "phones", "templates", *groups])
         parser.error(f"unknown rows: {sorted(unknown)}; known: {', '.join(known)}; or: {others}")
     sources.derive(arguments.media)
     if arguments.fields:
