@@ -3,6 +3,7 @@
 mod bench;
 #[cfg(feature = "gst")]
 mod hardware;
+pub(super) mod qualify;
 mod workers;
 
 use std::path::Path;

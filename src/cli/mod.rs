@@ -188,6 +188,12 @@ enum Command {
         /// Also measure decoding, compositing and encoding at 1080p and 4K, and suggest a slot count.
         #[arg(long)]
         bench: bool,
+        /// Instead, test every GPU and hardware codec for some minutes, write a report to FILE, and print the settings to use.
+        #[arg(long, value_name = "FILE", conflicts_with = "bench")]
+        qualify: Option<PathBuf>,
+        /// Qualify with small frames and only the startup test's shaders.
+        #[arg(long, hide = true, requires = "qualify")]
+        brief: bool,
         #[command(flatten)]
         flags: ConfigFlags,
     },
@@ -215,17 +221,23 @@ enum Command {
     },
     /// The rendering child process; started by the server.
     #[command(hide = true)]
-    Worker {
-        /// Print this node's render fingerprint and exit.
-        #[arg(long)]
-        fingerprint: bool,
-        /// Enter the worker sandbox, print the active restrictions and exit.
-        #[arg(long, conflicts_with = "fingerprint")]
-        probe_sandbox: bool,
-        /// Run the benchmark of `doctor --bench` and exit.
-        #[arg(long)]
-        bench: bool,
-    },
+    Worker(WorkerCall),
+}
+
+#[derive(Debug, Clone, Copy, Args)]
+struct WorkerCall {
+    /// Print this node's render fingerprint and exit.
+    #[arg(long)]
+    fingerprint: bool,
+    /// Enter the worker sandbox, print the active restrictions and exit.
+    #[arg(long, conflicts_with = "fingerprint")]
+    probe_sandbox: bool,
+    /// Run the benchmark of `doctor --bench` and exit.
+    #[arg(long)]
+    bench: bool,
+    /// Run one test of `doctor --qualify` and exit.
+    #[arg(long)]
+    qualify: bool,
 }
 
 /// Where settings come from.
@@ -313,27 +325,34 @@ pub fn run_with_commit(commit: Option<&str>) -> ExitCode {
         Command::Models(command) => report(models::run(&command)),
         Command::Speak(call) => report(speak::run(&call)),
         Command::Transcribe(call) => report(transcribe::run(&call)),
-        Command::Doctor { json, bench, flags } => report(doctor::run(json, bench, &flags)),
+        Command::Doctor {
+            json,
+            qualify: Some(file),
+            brief,
+            flags,
+            ..
+        } => report(doctor::qualify::run(&file, json, brief, &flags)),
+        Command::Doctor {
+            json, bench, flags, ..
+        } => report(doctor::run(json, bench, &flags)),
         Command::RotateSigningKey {
             forget,
             json,
             flags,
         } => report(rotate_signing_key(&flags, forget, json)),
-        Command::Worker {
-            fingerprint,
-            probe_sandbox,
-            bench,
-        } => worker(fingerprint, probe_sandbox, bench),
+        Command::Worker(call) => worker(call),
     }
 }
 
-fn worker(fingerprint: bool, probe_sandbox: bool, bench: bool) -> ExitCode {
+fn worker(call: WorkerCall) -> ExitCode {
     crate::worker::program::set_process_name();
-    if fingerprint {
+    if call.fingerprint {
         report(crate::worker::fingerprint::print().map(|()| ExitCode::SUCCESS))
-    } else if bench {
+    } else if call.qualify {
+        report(crate::worker::qualify::print().map(|()| ExitCode::SUCCESS))
+    } else if call.bench {
         report(crate::worker::bench::print().map(|()| ExitCode::SUCCESS))
-    } else if probe_sandbox {
+    } else if call.probe_sandbox {
         report(crate::worker::probe_sandbox().map(|()| ExitCode::SUCCESS))
     } else {
         crate::worker::child::run()

@@ -39,6 +39,8 @@ mod prepare;
 mod preview;
 pub mod program;
 mod proof;
+#[doc(hidden)]
+pub mod qualify;
 pub mod sandbox;
 pub mod scratch;
 mod segment;

@@ -21,7 +21,7 @@ pub(super) struct TestClip {
     width: u32,
     height: u32,
     coding: Coding,
-    rate: FrameRate,
+    pub(super) rate: FrameRate,
     texture: Vec<u8>,
 }
 

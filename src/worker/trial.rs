@@ -24,11 +24,22 @@ pub(super) fn run<T: DeserializeOwned>(
 ) -> anyhow::Result<T> {
     let directory =
         super::golden::directory(settings).map_err(|failure| anyhow::anyhow!(failure.message))?;
+    run_in(directory.path(), flag, settings, variable, timeout)
+}
+
+/// [`run`], in the caller's `directory`.
+pub(super) fn run_in<T: DeserializeOwned>(
+    directory: &Path,
+    flag: &str,
+    settings: &WorkerSettings,
+    variable: (String, String),
+    timeout: Duration,
+) -> anyhow::Result<T> {
     let mut environment = settings.segment_environment();
     environment.push(variable);
     environment.push((
         DIRECTORY_VARIABLE.to_owned(),
-        directory.path().display().to_string(),
+        directory.display().to_string(),
     ));
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()

@@ -5,7 +5,7 @@ use crate::media::gst::GstEngine;
 use crate::media::{CodecSelection, VideoDecoder, VideoEncoder};
 
 const ADVICE: &str = "`auto` uses software codecs, because framelane is untested with hardware ones; \
-    to try one, select it and run `framelane doctor --bench`";
+    to test them, run `framelane doctor --qualify report.json`";
 
 pub(super) fn check(selected: CodecSelection) -> Option<Finding> {
     let engine = GstEngine::new().ok()?;

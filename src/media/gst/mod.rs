@@ -13,6 +13,7 @@ mod encoders;
 mod errors;
 mod excerpt;
 mod feed;
+mod hlg_clip;
 mod init;
 mod joins;
 mod link;

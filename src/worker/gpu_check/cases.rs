@@ -1,6 +1,10 @@
 //! The compositions that both backends draw. In each, the feature changes most of the frame.
 
 use serde_json::{Value, json};
+use shaders::catalogue::{Blend, Effect, MaskMode, TRANSITIONS};
+use shaders::programs::frame::MaskShape;
+
+use crate::composition::Named;
 
 pub(super) const WIDTH: u32 = 160;
 pub(super) const HEIGHT: u32 = 90;
@@ -16,7 +20,7 @@ pub(super) enum Format {
 }
 
 pub(crate) struct Case {
-    pub(super) name: String,
+    pub(crate) name: String,
     pub(super) format: Format,
     pub(super) composition: Value,
 }
@@ -96,4 +100,32 @@ pub(crate) fn pipelines() -> Vec<Case> {
         transition("cube"),
         mask_mode("luminance"),
     ]
+}
+
+/// [`pipelines`], and every effect, blend mode, transition and mask.
+pub(crate) fn all() -> Vec<Case> {
+    let mask_shape =
+        |name: &str| layered(&format!("mask_shape {name}"), json!({"mask_shape": name}));
+    let transitions = TRANSITIONS.iter().filter(|row| row.is_rendered());
+    let framed = json!({
+        "width": "70%", "height": "70%", "border_radius": 12, "border_width": 4, "border_color": "white",
+        "shadow_color": "black", "shadow_blur": 8,
+    });
+    let glass = json!({"type": "shape", "shape": "rectangle", "duration": 2, "fill": "#ffffff20", "backdrop_blur": 8});
+    let mut cases = pipelines();
+    cases.push(layered("border and shadow", framed));
+    cases.push(layered("sharpness", json!({"sharpness": 100})));
+    cases.push(Case::new("backdrop_blur", &[glass, video("a", json!({}))]));
+    cases.extend(names::<&Effect>().map(effect));
+    cases.extend(names::<&Blend>().map(blend_mode));
+    cases.extend(transitions.map(|row| transition(row.name)));
+    cases.extend(names::<MaskMode>().map(mask_mode));
+    cases.extend(names::<MaskShape>().map(mask_shape));
+    cases.sort_by(|a, b| a.name.cmp(&b.name));
+    cases.dedup_by(|a, b| a.name == b.name);
+    cases
+}
+
+fn names<T: Named>() -> impl Iterator<Item = &'static str> {
+    T::all().filter(|row| row.is_rendered()).map(T::name)
 }

@@ -113,3 +113,30 @@ fn draw(
     compositor.clear_caches();
     Ok(frame.deinterleaved()?)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::WorkerSettings;
+
+    #[test]
+    fn every_case_is_a_valid_composition_that_can_be_drawn() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut tools = Tools::new(&WorkerSettings {
+            backend: Backend::Cpu,
+            ..WorkerSettings::default()
+        });
+        // The GPU tests draw these, two of which have inputs that only a GPU reads.
+        let startup: Vec<_> = cases::pipelines()
+            .into_iter()
+            .map(|case| case.name)
+            .collect();
+        for case in cases::all()
+            .iter()
+            .filter(|case| !startup.contains(&case.name))
+        {
+            let result = compare(&mut tools, case, directory.path());
+            assert!(result.is_ok(), "{}: {result:?}", case.name);
+        }
+    }
+}
