@@ -15,7 +15,7 @@ use super::observe::{TIMEOUT, wait_until};
 use crate::support::server::{Turn, node, shared_turn, without_installed_fonts};
 
 /// A node with `N` cards, and the directory for each card's faults.
-fn with_cards<const N: usize>(turn: &Turn) -> Result<(NodeOptions, [PathBuf; N])> {
+pub(super) fn with_cards<const N: usize>(turn: &Turn) -> Result<(NodeOptions, [PathBuf; N])> {
     let cards: [_; N] = std::array::from_fn(|index| turn.bench.file(&format!("gpu{index}")));
     let mut manifests = Vec::new();
     for (bus, card) in (1..).zip(&cards) {
@@ -126,6 +126,30 @@ async fn a_card_that_fails_in_the_sandbox_is_reported_everywhere() -> Result<()>
             "{error}"
         );
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_card_that_draws_nothing_is_not_used() -> Result<()> {
+    const WARNING: &str = "0000:01:00.0 is unused: it renders incorrectly";
+    let turn = shared_turn().await?;
+    let (options, [card]) = with_cards(&turn)?;
+    fs::write(card.join("draws-nothing"), "")?;
+    let server = options.start().await?;
+    assert_eq!(listed(&server).await?["gpu"], "CPU");
+    ensure!(server.log().contains(WARNING), "{}", server.log());
+
+    fs::rename(card.join("draws-nothing"), card.join("computes-nothing"))?;
+    let error = options
+        .with("RENDER__BACKEND", &"gpu")
+        .start()
+        .await
+        .unwrap_err()
+        .to_string();
+    ensure!(
+        error.contains("requires a GPU") && error.contains(WARNING),
+        "{error}"
+    );
     Ok(())
 }
 
