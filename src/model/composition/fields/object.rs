@@ -1,10 +1,15 @@
 //! Objects of the contract. [`object!`] makes three things of one description: the struct that the
 //! rest of the program uses, the code that reads it from JSON, and its documentation.
 
+mod macros;
+
 use std::sync::OnceLock;
 
 use serde_json::{Map, Value, json};
 
+pub(crate) use self::macros::{
+    json_name, member_type, member_value, object, presence, support, tag,
+};
 use super::misfit::type_name;
 use super::references::Referent;
 use super::report::{Report, member};
@@ -425,173 +430,3 @@ pub(crate) fn example<T: Object>(fields: &Value) -> T {
     assert_eq!(report.violations, [], "{fields}");
     T::build(given).expect("every required field")
 }
-
-/// Describes objects of the contract.
-///
-/// ```text
-/// object! {
-///     /// What it is.
-///     Whole / Given = "name", tagged {
-///         /// A sentence for documents.
-///         field ["name in JSON, if it is another"]: Type, presence = kind, unsupported;
-///     } including {
-///         /// What a group of fields is about.
-///         group: Type [changes];
-///     }
-/// }
-/// ```
-///
-/// A `tagged` object is told from others by its name in the field `type`. `presence` is `required`, `optional` or `or "JSON"`, the value that absence means. With
-/// `unsupported`, values other than the default are refused.
-macro_rules! object {
-    ($(
-        $(#[doc = $about:literal])+
-        $whole:ident / $given:ident = $name:literal $(, $tagged:ident)? {
-            $(
-                $(#[doc = $doc:literal])+
-                $field:ident $([$json:literal])? : $type:ty, $presence:ident $($default:literal)?
-                    = $kind:expr $(, $support:ident)? ;
-            )*
-        } $(including {
-            $(
-                $(#[doc = $group_doc:literal])+
-                $group:ident : $part:ty $([$($change:expr),* $(,)?])? ;
-            )*
-        })?
-    )+) => { $(
-        $(#[doc = $about])+
-        #[derive(Debug, Clone, PartialEq, serde::Serialize, serde::Deserialize)]
-        pub struct $whole {
-            $( $(#[doc = $doc])+ pub $field: $crate::composition::fields::object::member_type!($presence $type), )*
-            $($( $(#[doc = $group_doc])+ pub $group: $part, )*)?
-        }
-
-        /// The same while it is checked: what is wrong or left out is missing.
-        #[derive(Debug, Clone, PartialEq)]
-        pub(crate) struct $given {
-            $( pub(crate) $field: Option<<$type as $crate::composition::fields::object::Part>::Given>, )*
-            $($( pub(crate) $group: <$part as $crate::composition::fields::object::Part>::Given, )*)?
-        }
-
-        impl $crate::composition::fields::object::Part for $whole {
-            type Given = $given;
-
-            fn build(given: $given) -> Option<Self> {
-                use $crate::composition::fields::object::Part;
-                Some(Self {
-                    $( $field: $crate::composition::fields::object::member_value!(
-                        $presence $type, given.$field
-                    ), )*
-                    $($( $group: <$part as Part>::build(given.$group)?, )*)?
-                })
-            }
-        }
-
-        impl $crate::composition::fields::object::Object for $whole {
-            const TABLE: &'static $crate::composition::fields::object::Table =
-                &$crate::composition::fields::object::Table {
-                    name: $name,
-                    tag: $crate::composition::fields::object::tag!($name $($tagged)?),
-                    fields: &[$( $crate::composition::fields::object::Field {
-                        name: $crate::composition::fields::object::json_name!($field $($json)?),
-                        doc: concat!($($doc),+),
-                        presence: $crate::composition::fields::object::presence!($presence $($default)?),
-                        is_rendered: $crate::composition::fields::object::support!($($support)?),
-                        kind: $crate::composition::fields::object::described::<$type, _>(&$kind),
-                    }, )*],
-                    groups: &[$($( $crate::composition::fields::object::Group {
-                        table: <$part as $crate::composition::fields::object::Object>::TABLE,
-                        changes: &[$($($change),*)?],
-                    }, )*)?],
-                };
-
-            fn read(
-                reader: &mut $crate::composition::fields::object::Reader<'_, '_, '_>,
-            ) -> $given {
-                let mut fields = Self::TABLE.fields.iter();
-                $given {
-                    $( $field: {
-                        type Given = <$type as $crate::composition::fields::object::Part>::Given;
-                        static USUAL: std::sync::OnceLock<Option<Given>> = std::sync::OnceLock::new();
-                        reader.next(&mut fields, &$kind, &USUAL)
-                    }, )*
-                    $($( $group: reader.group::<$part>(const { &[$($($change),*)?] }), )*)?
-                }
-            }
-        }
-    )+ };
-}
-pub(crate) use object;
-
-/// The type of a member, which is optional if absence has a meaning of its own.
-macro_rules! member_type {
-    (optional $type:ty) => { Option<$type> };
-    ($presence:ident $type:ty) => { $type };
-}
-pub(crate) use member_type;
-
-/// The value of a member of an object that is built.
-macro_rules! member_value {
-    (optional $type:ty, $given:expr) => {
-        match $given {
-            Some(given) => Some(<$type as Part>::build(given)?),
-            None => None,
-        }
-    };
-    ($presence:ident $type:ty, $given:expr) => {
-        <$type as Part>::build($given?)?
-    };
-}
-pub(crate) use member_value;
-
-macro_rules! json_name {
-    ($field:ident) => {
-        stringify!($field)
-    };
-    ($field:ident $json:literal) => {
-        $json
-    };
-}
-pub(crate) use json_name;
-
-macro_rules! presence {
-    (implied) => {
-        $crate::composition::fields::object::Presence::Optional
-    };
-    (required) => {
-        $crate::composition::fields::object::Presence::Required
-    };
-    (optional) => {
-        $crate::composition::fields::object::Presence::Optional
-    };
-    (or $default:literal) => {
-        $crate::composition::fields::object::Presence::Default($default)
-    };
-}
-pub(crate) use presence;
-
-macro_rules! tag {
-    ($name:literal) => {
-        None
-    };
-    ($name:literal tagged) => {
-        Some(&$crate::composition::fields::object::Field {
-            name: "type",
-            doc: concat!("Element type: always `", $name, "`."),
-            presence: $crate::composition::fields::object::Presence::Required,
-            is_rendered: true,
-            kind: &$crate::composition::fields::object::Tag($name),
-        })
-    };
-}
-pub(crate) use tag;
-
-macro_rules! support {
-    () => {
-        true
-    };
-    (unsupported) => {
-        false
-    };
-}
-pub(crate) use support;
