@@ -11,7 +11,6 @@ use super::api::ApiError;
 use super::values::ValueFlags;
 use crate::composition::{self, Violation, Warning};
 use crate::render::text::TextEngine;
-use crate::timeline::layout_warnings;
 
 fn findings(
     file: &Path,
@@ -39,11 +38,10 @@ fn findings(
     let (tree, unreadable) = super::local_files::check(file, &tree)?;
     let tree = tree.with_default_dialect(settings.api.dialect);
     let (mut violations, mut warnings) =
-        match composition::validate(&tree, &crate::app::composition_limits(&settings)) {
-            Ok((composition, mut warnings)) => {
+        match composition::validate_request(&tree, &crate::app::composition_limits(&settings)) {
+            Ok(validated) => {
                 let text = TextEngine::with(&crate::roles::fonts::library(&settings).into());
-                warnings.extend(layout_warnings(&composition, &text));
-                (Vec::new(), warnings)
+                (Vec::new(), validated.with_layout_warnings(&text).warnings)
             }
             Err(violations) => (violations, Vec::new()),
         };

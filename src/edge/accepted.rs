@@ -9,6 +9,8 @@ use crate::plan::RequestObject;
 pub(super) struct AcceptedRequest {
     /// The composition without its elements.
     pub(super) composition: Outline,
+    /// `format_source` supplies the size, so that of `composition` is only the default.
+    pub(super) has_late_size: bool,
     /// Warnings of validation.
     pub(super) warnings: Vec<Warning>,
     /// Base of the links in answers; empty: wherever the server that answers listens.
@@ -23,6 +25,8 @@ impl AcceptedRequest {
         }
         Self {
             composition,
+            has_late_size: !request.composition["format_source"].is_null()
+                && request.composition["width"].is_null(),
             warnings: request.warnings,
             public_url: request.public_url,
         }

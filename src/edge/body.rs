@@ -163,9 +163,9 @@ pub(crate) struct FramesBody {
 #[derive(Debug, Clone, PartialEq, Serialize, ToSchema)]
 #[schema(as = CompositionSummary)]
 pub(crate) struct CompositionBody {
-    /// Canvas width in pixels.
+    /// Canvas width in pixels. If `format_source` supplies it, the output's width, and 0 until the sources are probed.
     pub(crate) width: u64,
-    /// Canvas height in pixels.
+    /// Canvas height in pixels, likewise.
     pub(crate) height: u64,
     /// Duration in seconds. Unless set in the request, null until the sources are probed.
     pub(crate) duration: Option<f64>,

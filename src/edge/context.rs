@@ -30,12 +30,11 @@ use super::pool::Pool;
 use super::ports::{Observer, Previewer};
 use super::signing::Signer;
 use super::write_probe::WriteProbe;
-use crate::composition::{Composition, Json, Violation, Warning, validate};
+use crate::composition::{Json, Validated, Violation, validate_request};
 use crate::render::text::{FontFiles, TextEngine};
 use crate::store::ObjectStore;
 use crate::store::fetch::Guard;
 use crate::telemetry::metrics::{self, Exposition};
-use crate::timeline::layout_warnings;
 use crate::webhook::{KeyForm, Message, Sealer, Sender};
 
 /// How long applied state may lag behind a commit this process just made.
@@ -199,10 +198,8 @@ impl Edge {
         &self,
         workspace: &str,
         json: &Json,
-    ) -> Result<(Composition, Vec<Warning>), Vec<Violation>> {
-        let (composition, mut warnings) = validate(json, &self.limits_of(workspace))?;
-        warnings.extend(layout_warnings(&composition, &self.text));
-        Ok((composition, warnings))
+    ) -> Result<Validated, Vec<Violation>> {
+        Ok(validate_request(json, &self.limits_of(workspace))?.with_layout_warnings(&self.text))
     }
 
     /// Does `work` that may look at the rows of every workspace. It runs on a thread of its own,

@@ -27,6 +27,7 @@ use super::status;
 use super::timestamp::rfc3339;
 use crate::composition::time::MediaTime;
 use crate::composition::{Outline, Warning};
+use crate::output::Holds;
 use crate::store::{Presign, keys};
 use crate::timeline::subtitle_file;
 
@@ -96,7 +97,7 @@ impl Shared {
             progress: reached.fraction,
             eta_seconds: observed.and_then(|observed| observed.eta_seconds),
             frames: frames(job, reached.frames, request),
-            composition: request.map(|request| summary(&request.composition, job)),
+            composition: request.map(|request| summary(request, job, details)),
             output,
             error: job.error.as_ref().map(RenderErrorBody::from),
             metadata: request.map_or_else(BTreeMap::new, |request| {
@@ -329,7 +330,7 @@ fn committed_fraction(job: &Job) -> f64 {
 
 /// A render's progress in frames. The plan of audio-only output counts samples, which are converted.
 pub(super) fn frames(job: &Job, done: u64, request: Option<&AcceptedRequest>) -> FramesBody {
-    let rates = planned_rate(job).zip(request.map(|request| request.composition.frame_rate));
+    let rates = planned_rate(job).zip(request.map(|request| frame_rate(&request.composition, job)));
     let convert = |count| match rates {
         Some((planned, own)) if planned != own && count > 0 => {
             MediaTime::of_frame(FrameIndex(count), planned).frame_count(own)
@@ -347,17 +348,32 @@ fn planned_rate(job: &Job) -> Option<FrameRate> {
     planned.or_else(|| job.artifact.as_ref().map(|artifact| artifact.rate))
 }
 
-/// The composition in short, with the length that its sources gave it.
-fn summary(composition: &Outline, job: &Job) -> CompositionBody {
+/// The output's frame rate, which a source may have decided. That of an audio-only plan is its sample rate.
+fn frame_rate(composition: &Outline, job: &Job) -> FrameRate {
+    let has_frames = composition.output_format.facts().holds != Holds::Sound;
+    planned_rate(job)
+        .filter(|_| has_frames)
+        .unwrap_or(composition.frame_rate)
+}
+
+/// The composition in short, with the length and format that its sources gave it.
+fn summary(request: &AcceptedRequest, job: &Job, details: &Details) -> CompositionBody {
+    let composition = &request.composition;
     let probed = job.frames.zip(planned_rate(job));
+    let (width, height) = match (&job.artifact, &details.found) {
+        _ if !request.has_late_size => (composition.width, composition.height),
+        (Some(artifact), _) => (artifact.width, artifact.height),
+        (None, Some(found)) => (found.width, found.height),
+        (None, None) => (0, 0),
+    };
     CompositionBody {
-        width: u64::from(composition.width),
-        height: u64::from(composition.height),
+        width: u64::from(width),
+        height: u64::from(height),
         duration: composition
             .duration
             .map(MediaTime::as_f64)
             .or_else(|| probed.map(|(frames, rate)| status::seconds(frames, rate))),
-        frame_rate: status::rate(composition.frame_rate),
+        frame_rate: status::rate(frame_rate(composition, job)),
         output_format: composition.output_format.facts().name.to_owned(),
         element_count: composition.element_count,
     }

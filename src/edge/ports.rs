@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::broadcast;
 use utoipa::ToSchema;
 
+use framelane_model::composition::LateRequest;
 use framelane_model::preview::{Preview, PreviewError, PreviewRequest};
 
 /// A view of the work going on, as fresh as the last polls.
@@ -69,6 +70,16 @@ pub trait Observer: Send + Sync + 'static {
 pub trait Previewer: Send + Sync + 'static {
     /// Draws what is asked for.
     fn draw(&self, request: PreviewRequest) -> BoxFuture<'static, Result<Preview, PreviewError>>;
+
+    /// The same for a request with late values, whose composition is a stand-in. By default, no node can draw it.
+    #[doc(hidden)]
+    fn draw_late(
+        &self,
+        _request: PreviewRequest,
+        _late: LateRequest,
+    ) -> BoxFuture<'static, Result<Preview, PreviewError>> {
+        Box::pin(async { Err(PreviewError::Unavailable) })
+    }
 
     /// Whether a preview of any server is in progress on a render node, or has recently found none.
     fn wants_node(&self) -> BoxFuture<'static, bool> {

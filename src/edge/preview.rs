@@ -28,17 +28,17 @@ use super::openapi::FileBytes;
 use super::params::Params;
 use super::renders::{self, Checked};
 use crate::composition::time::MediaTime;
-use crate::composition::{Composition, Json, Violation, ViolationCode, Warning, WarningCode};
+use crate::composition::{
+    Composition, Json, LateRequest, Validated, Violation, ViolationCode, Warning, WarningCode,
+};
 use crate::output::{Container, Holds};
 use crate::plan::{assets_used, placeholders};
 use crate::template::{Expanded, Missing, Template, Values};
-use crate::timeline::FrameLayout;
+use crate::timeline::{FrameLayout, Timeline};
 use framelane_model::preview::{PreviewError, PreviewRequest};
 
 /// Moments that one sheet can show.
 const MOST: usize = 36;
-/// The longer side of a proof, in pixels.
-const PROOF_SIDE: f64 = 480.0;
 /// SHA-256 of each frame as the encoder of a render would get it.
 const DIGESTS: HeaderName = HeaderName::from_static("x-frame-digest");
 /// Codes and places of warnings beyond those that a dry run gives.
@@ -195,6 +195,7 @@ pub(super) async fn respond(
 ) -> Result<Response, ApiError> {
     let Drawing {
         composition,
+        late,
         at,
         validated,
         expanded,
@@ -232,7 +233,9 @@ pub(super) async fn respond(
     let length = |url: &str| ready.probe(url)?.duration;
     let (placeholders, at, is_spread) = match at {
         // Every element's time depends on its source, and a window moves the frame.
-        Frames::At(at) if with_layout || composition.window.is_some() => (Vec::new(), at, false),
+        Frames::At(at) if with_layout || late.is_some() || composition.window.is_some() => {
+            (Vec::new(), at, false)
+        }
         Frames::At(at) => (placeholders(&composition, &at, length), at, false),
         Frames::Spread(count) => (Vec::new(), vec![MediaTime::ZERO; count], true),
     };
@@ -249,17 +252,21 @@ pub(super) async fn respond(
         with_checkerboard: accepted().any(|accept| accept.contains("matte=checkerboard")),
         as_jpeg,
     };
-    let mut drawn = edge
-        .parts
-        .previewer
-        .draw(request)
-        .await
-        .map_err(|mut error| {
-            if let PreviewError::Failed(failure) = &mut error {
-                failure.path = failure.path.take().map(|path| expanded.origin(&path).0);
-            }
-            refused(error)
-        })?;
+    let drawing = match late {
+        Some(late) => edge.parts.previewer.draw_late(request, late),
+        None => edge.parts.previewer.draw(request),
+    };
+    let mut drawn = drawing.await.map_err(|mut error| {
+        if let PreviewError::Failed(failure) = &mut error {
+            failure.path = failure.path.take().map(|path| expanded.origin(&path).0);
+        }
+        refused(error)
+    })?;
+    if !Timeline::has_default_size(expanded.json.value()) {
+        drawn
+            .warnings
+            .retain(|warning| warning.code != WarningCode::SourceCropped.as_str());
+    }
     drawn.warnings = expanded.locate(drawn.warnings);
     if let Some(FrameLayout {
         elements, boxes, ..
@@ -378,6 +385,7 @@ pub(super) enum Judged {
 /// A valid request for frames.
 pub(super) struct Drawing {
     composition: Composition,
+    late: Option<LateRequest>,
     at: Frames,
     validated: Vec<Warning>,
     expanded: Expanded,
@@ -421,21 +429,22 @@ pub(super) fn judge(
         let expanded = edge.expand(&template, values, missing)?;
         shown = (is_dry && template.has_variables()).then(|| expanded.json.clone());
         match edge.validate(workspace, &expanded.json) {
-            Ok((composition, warnings)) => {
-                Ok((composition, expanded.all_warnings(warnings), expanded))
+            Ok(mut validated) => {
+                validated.warnings = expanded.all_warnings(validated.warnings);
+                Ok((validated, expanded))
             }
             Err(violations) => Err(expanded.blame(violations)),
         }
     });
     if is_dry {
         let cost = match &judged {
-            Ok((_, _, expanded)) if edge.quota_of(workspace).strict => {
+            Ok((_, expanded)) if edge.quota_of(workspace).strict => {
                 let outline = edge.ready_assets(workspace).outline(expanded.json.value());
                 outline.as_ref().map(Cost::of)
             }
             _ => None,
         };
-        let judged = match judged.map(|(_, warnings, _)| warnings) {
+        let judged = match judged.map(|(validated, _)| validated.warnings) {
             Ok(warnings) => Ok(warnings.into_iter().map(JudgedBody::from).collect()),
             Err(violations) => Err(violations.into_iter().map(JudgedBody::from).collect()),
         };
@@ -446,16 +455,22 @@ pub(super) fn judge(
         };
         return Ok(Judged::Findings { findings, cost });
     }
-    let (mut composition, validated, mut expanded) = judged.map_err(ApiError::validation)?;
+    let (validated, mut expanded) = judged.map_err(ApiError::validation)?;
+    let Validated {
+        mut composition,
+        warnings,
+        mut late,
+        ..
+    } = validated;
     let output_scale = composition.render_scale;
-    let scale = width.map_or(output_scale, |width| {
-        (f64::from(width) / f64::from(composition.width)).clamp(0.1, output_scale)
-    });
     if is_render {
-        let checked = window::check(edge, workspace, &composition, expanded, scale, base)?;
+        let checked = window::check(edge, workspace, &composition, expanded, width, base)?;
         return Ok(Judged::Render(Box::new(checked)));
     }
-    composition.render_scale = scale;
+    composition.render_scale = composition.preview_scale(width, is_proof);
+    if let Some(late) = &mut late {
+        late.preview_width = width;
+    }
     if at.is_some() {
         composition.window = None;
     }
@@ -483,21 +498,18 @@ pub(super) fn judge(
         Some(one) => vec![moment(&one, "at")?],
     };
     let mut at = sheet.map_or(Frames::At(at), Frames::Spread);
-    if is_proof {
-        let longer_side = f64::from(composition.width.max(composition.height));
-        composition.render_scale = (PROOF_SIDE / longer_side).clamp(0.1, composition.render_scale);
-        // A still image has one frame, which `at` defaults to.
-        if composition.output_format.facts().holds != Holds::Still {
-            let middle = Frames::Spread(1);
-            at = composition
-                .thumbnail_time
-                .map_or(middle, |time| Frames::At(vec![time]));
-        }
+    // A still image has one frame, which `at` defaults to.
+    if is_proof && composition.output_format.facts().holds != Holds::Still {
+        let middle = Frames::Spread(1);
+        at = composition
+            .thumbnail_time
+            .map_or(middle, |time| Frames::At(vec![time]));
     }
     Ok(Judged::Frames(Box::new(Drawing {
         composition,
+        late,
         at,
-        validated,
+        validated: warnings,
         expanded,
         with_layout,
         is_proof,

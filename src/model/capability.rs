@@ -99,7 +99,9 @@ impl SpeechUse {
         let synthesis = has_field(request, "speech");
         Self {
             // Recognition also times the words of a provider that returns no timestamps.
-            transcription: synthesis || has_field(request, "transcript_source"),
+            transcription: synthesis
+                || has_field(request, "transcript_source")
+                || has_field(request, "phrase"),
             synthesis,
         }
     }
@@ -121,9 +123,13 @@ impl Composition {
     pub fn capabilities(&self) -> BTreeMap<Capability, String> {
         let mut needed = BTreeMap::new();
         let mut add = |capability, element: &Element, field: &str| {
-            needed
-                .entry(capability)
-                .or_insert_with(|| format!("{}.{field}", element.path()));
+            needed.entry(capability).or_insert_with(|| {
+                if element.is_stand_in() {
+                    element.path().to_owned()
+                } else {
+                    format!("{}.{field}", element.path())
+                }
+            });
         };
         for (text, _) in self.transcribed_texts() {
             let clip = text.followed().and_then(|id| self.element(id));

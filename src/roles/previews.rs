@@ -16,7 +16,7 @@ use super::coordinator::{
     Drawn, PREVIEW_DEMAND, PREVIEW_DRAW, PREVIEW_LIMIT, PreviewRelay, Relayed, Taken, takes_work,
 };
 use super::render::RemoteLeader;
-use crate::composition::Warning;
+use crate::composition::{LateRequest, Warning};
 use crate::edge::Previewer;
 use crate::internal::Client;
 use crate::settings::Role;
@@ -48,20 +48,15 @@ pub(crate) struct RelayedPreviews {
 
 impl Previewer for RelayedPreviews {
     fn draw(&self, request: PreviewRequest) -> BoxFuture<'static, Result<Preview, PreviewError>> {
-        let way = self.clone();
-        offload(async move {
-            if let Some((own, node)) = &way.own
-                && takes_work(&way.log, *node)
-            {
-                return own.0.draw(request).await;
-            }
-            let request = order::encode(&request).map_err(|error| engine(&error))?;
-            match way.relayed(request).await {
-                Relayed::Answer(answer) => Answer::decode(&answer),
-                Relayed::Busy => Err(PreviewError::Busy),
-                Relayed::Unavailable => Err(PreviewError::Unavailable),
-            }
-        })
+        self.draw_anywhere(request, None)
+    }
+
+    fn draw_late(
+        &self,
+        request: PreviewRequest,
+        late: LateRequest,
+    ) -> BoxFuture<'static, Result<Preview, PreviewError>> {
+        self.draw_anywhere(request, Some(late))
     }
 
     fn wants_node(&self) -> BoxFuture<'static, bool> {
@@ -71,6 +66,28 @@ impl Previewer for RelayedPreviews {
 }
 
 impl RelayedPreviews {
+    fn draw_anywhere(
+        &self,
+        request: PreviewRequest,
+        late: Option<LateRequest>,
+    ) -> BoxFuture<'static, Result<Preview, PreviewError>> {
+        let way = self.clone();
+        offload(async move {
+            if let Some((own, node)) = &way.own
+                && takes_work(&way.log, *node)
+            {
+                return own.0.draw_with_late(request, late).await;
+            }
+            let request =
+                order::encode_with_late(&request, late.as_ref()).map_err(|error| engine(&error))?;
+            match way.relayed(request).await {
+                Relayed::Answer(answer) => Answer::decode(&answer),
+                Relayed::Busy => Err(PreviewError::Busy),
+                Relayed::Unavailable => Err(PreviewError::Unavailable),
+            }
+        })
+    }
+
     /// `None`: the leader is unreachable, or of a build without this route.
     async fn leader_wants_node(&self) -> Option<bool> {
         if self.log.leads() {
@@ -213,8 +230,8 @@ pub(crate) async fn draw_for_others(
             Taken::Request(number, request) => {
                 let (own, source) = (own.clone(), source.clone());
                 drawing.spawn(offload(async move {
-                    let drawn = match order::decode(&request) {
-                        Ok(request) => own.0.draw(request).await,
+                    let drawn = match order::decode_with_late(&request) {
+                        Ok((request, late)) => own.0.draw_with_late(request, late).await,
                         Err(error) => Err(engine(&error).into()),
                     };
                     match Answer::encode(drawn) {

@@ -30,6 +30,7 @@ mod golden;
 mod gpu_check;
 pub mod host;
 mod ingest;
+mod late;
 mod loudness;
 mod memory;
 mod node_codecs;

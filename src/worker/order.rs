@@ -12,7 +12,7 @@ use framelane_model::faces::Section;
 use framelane_model::speech::{Chunk, Speech};
 
 use crate::composition::time::MediaTime;
-use crate::composition::{Composition, SourceKind, SourceUse, Warning};
+use crate::composition::{Composition, LateRequest, SourceKind, SourceUse, Warning};
 use crate::media::Report;
 use crate::media::chunks::Encode;
 use crate::plan::{CutSettings, Placeholder, Probe, Spans};
@@ -337,4 +337,35 @@ pub fn encode<T: Serialize>(value: &T) -> Result<Vec<u8>, serde_json::Error> {
 /// When the bytes are something else.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, serde_json::Error> {
     serde_json::from_slice(bytes)
+}
+
+/// Bytes of an order or a preview request. With `late`, its composition is a stand-in, and the bytes are a pair, which
+/// an older node rejects instead of drawing that.
+///
+/// # Errors
+/// As [`encode`].
+#[doc(hidden)]
+pub fn encode_with_late<T: Serialize>(
+    value: &T,
+    late: Option<&LateRequest>,
+) -> Result<Vec<u8>, serde_json::Error> {
+    match late {
+        Some(late) => encode(&(value, late)),
+        None => encode(value),
+    }
+}
+
+/// Reads what [`encode_with_late`] wrote.
+///
+/// # Errors
+/// As [`decode`].
+#[doc(hidden)]
+pub fn decode_with_late<T: DeserializeOwned>(
+    bytes: &[u8],
+) -> Result<(T, Option<LateRequest>), serde_json::Error> {
+    if bytes.starts_with(b"[") {
+        decode(bytes)
+    } else {
+        Ok((decode(bytes)?, None))
+    }
 }

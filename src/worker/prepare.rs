@@ -12,9 +12,11 @@ use super::memory::Budget;
 use super::order::{FetchedSource, Made, PrepareOrder};
 use super::smart_copy::{self, Search};
 use super::tools::{Font, Tools, text_warnings};
-use super::{faces, failure, speech};
+use super::{faces, failure, late, speech};
 use crate::composition::time::MediaTime;
-use crate::composition::{Composition, Limits, SourceKind, TextStyle, Warning, WarningCode};
+use crate::composition::{
+    Composition, LateRequest, Limits, SourceKind, TextStyle, Warning, WarningCode,
+};
 use crate::media::{MediaInfo, VideoInfo};
 use crate::output::Holds;
 use crate::plan::{self, Boundaries, CutSettings, Findings, Placeholder, Plan, PlannedFont, Reuse};
@@ -25,6 +27,20 @@ use crate::timeline::{
     MixPlan, Source, TextBlock, TextMeasure, Timeline, speech_tracks, subtitles,
 };
 use framelane_model::speech::{Speech, Timing};
+
+/// A composition whose sources are probed. The other fields are as in [`Known`].
+#[derive(Clone)]
+pub(super) struct Probed {
+    pub(super) composition: Composition,
+    pub(super) infos: Vec<Source>,
+    pub(super) speech: Vec<Speech>,
+    /// Those of late values.
+    pub(super) warnings: Vec<Warning>,
+    media: Vec<FetchedSource>,
+    files: Vec<PathBuf>,
+    fonts: Vec<FetchedSource>,
+    text: Arc<TextEngine>,
+}
 
 /// A composition whose sources are known.
 pub(super) struct Known {
@@ -66,17 +82,15 @@ impl TextMeasure for Counted<'_> {
     }
 }
 
-/// Probes the sources of a composition and resolves it. `limits`: of its length, and of frames times pixels. A preview
-/// detects speech only for cuts.
-pub(super) fn resolve(
+/// Probes the sources of a composition. A preview detects speech only for cuts.
+pub(super) fn probe_all(
     tools: &mut Tools,
     mut composition: Composition,
     sources: Vec<FetchedSource>,
     placeholders: &[Placeholder],
-    limits: (MediaTime, u64),
     (out, is_preview): (&Path, bool),
     run: &Run,
-) -> Result<Known, Failure> {
+) -> Result<Probed, Failure> {
     let (fonts, mut media): (Vec<_>, Vec<_>) = sources
         .into_iter()
         .partition(|source| source.kind == SourceKind::Font);
@@ -113,11 +127,6 @@ pub(super) fn resolve(
     let text = tools.text(&brought)?;
     run.advance(1);
 
-    let limits = Limits {
-        duration: limits.0,
-        render_pixels: limits.1,
-        ..Limits::default()
-    };
     let mut tracks = speech_tracks(&composition, &infos, false);
     if !is_preview {
         let captioned = speech_tracks(&composition, &infos, true).into_iter();
@@ -127,9 +136,45 @@ pub(super) fn resolve(
         }));
     }
     let speech = speech::detect(tools, tracks, (&infos, &files), &media, out, run)?;
-    let (timeline, mut warnings) =
+    Ok(Probed {
+        composition,
+        infos,
+        speech,
+        warnings: Vec::new(),
+        media,
+        files,
+        fonts,
+        text,
+    })
+}
+
+/// Resolves a probed composition. `limits`: of its length, and of frames times pixels.
+pub(super) fn resolve(
+    tools: &Tools,
+    probed: Probed,
+    placeholders: &[Placeholder],
+    limits: (MediaTime, u64),
+    run: &Run,
+) -> Result<Known, Failure> {
+    let Probed {
+        composition,
+        infos,
+        speech,
+        mut warnings,
+        media,
+        files,
+        fonts,
+        text,
+    } = probed;
+    let limits = Limits {
+        duration: limits.0,
+        render_pixels: limits.1,
+        ..Limits::default()
+    };
+    let (timeline, resolved) =
         Timeline::resolve_with_speech(composition, infos, &speech, &Counted(&text, run), &limits)
             .map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))?;
+    warnings.extend(resolved);
     warnings.extend(text_warnings(&text, &timeline, run)?);
     warnings.extend(timeline.layout_warnings(|element| {
         let source = timeline.source_of(element.index);
@@ -159,20 +204,47 @@ pub(super) fn resolve(
 }
 
 /// Probes, resolves and cuts; writes the plan and the findings for clients.
-pub(super) fn prepare(tools: &mut Tools, order: PrepareOrder, run: &Run) -> Result<(), Failure> {
+pub(super) fn prepare(
+    tools: &mut Tools,
+    order: PrepareOrder,
+    late: Option<&LateRequest>,
+    run: &Run,
+) -> Result<(), Failure> {
     if !run.begin(0) {
         return Ok(());
     }
     let limits = (order.max_duration, order.max_render_pixels);
-    let mut known = resolve(
+    let mut probed = probe_all(
         tools,
         order.composition,
         order.sources,
         &[],
-        limits,
         (&order.out, false),
         run,
     )?;
+    if let Some(late) = late {
+        let decision = late::decide(late, &probed)?;
+        if !decision.missing.is_empty() {
+            let chunks = decision.missing.into_iter().collect();
+            return run.made(&speech::needed(
+                &*tools.engine()?,
+                &probed.media,
+                chunks,
+                &order.out,
+                run,
+            )?);
+        }
+        let limits = late::limits(
+            order.max_duration,
+            tools.settings().pixels,
+            order.max_render_pixels,
+        );
+        (probed.composition, probed.warnings) =
+            late::validate_render(late, &decision.numbers, &limits)?;
+        probed.warnings.extend(decision.warnings);
+        speech::write_json(&order.out.join(late::NUMBERS_FILE), &decision.numbers)?;
+    }
+    let mut known = resolve(tools, probed, &[], limits, run)?;
     if let Some(made) = speech::instead_of_plan(
         &*tools.engine()?,
         &known,

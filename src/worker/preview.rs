@@ -10,12 +10,12 @@ use cluster::model::{Failure, FrameIndex};
 use super::child::Run;
 use super::frames::FrameDigests;
 use super::order::{Made, PreviewOrder};
-use super::prepare::{Known, resolve};
+use super::prepare::{Known, probe_all, resolve};
 use super::segment::single_frames;
 use super::tools::Tools;
-use super::{faces, failure, proof};
+use super::{faces, failure, late, proof};
 use crate::composition::time::MediaTime;
-use crate::composition::{ElementKind, Json, Limits, validate};
+use crate::composition::{ElementKind, Json, LateRequest, Limits, validate};
 use crate::media::{Frame, PixelFormat, Plane, stills};
 use crate::output::{Container, Holds};
 use crate::render::rgba_frame;
@@ -32,39 +32,65 @@ const GAP: u32 = 8;
 /// Draws the frames that are asked for.
 pub(super) fn preview(
     tools: &mut Tools,
-    mut order: PreviewOrder,
+    order: PreviewOrder,
+    late: Option<&LateRequest>,
     run: &Run,
 ) -> Result<(), Failure> {
     if !run.begin(0) {
         return Ok(());
     }
-    let container = order.composition.output_format;
+    let mut probed = probe_all(
+        tools,
+        order.composition,
+        order.sources,
+        &order.placeholders,
+        (&order.out, true),
+        run,
+    )?;
+    if let Some(late) = late {
+        let decision = late::decide(late, &probed)?;
+        let limits = late::limits(
+            order.max_duration,
+            tools.settings().pixels,
+            order.max_render_pixels,
+        );
+        let (mut composition, warnings) = late::validate(late, &decision.numbers, &limits)?;
+        composition.window = probed.composition.window.take();
+        composition.render_scale = composition.preview_scale(late.preview_width, order.is_proof);
+        probed.composition = composition;
+        probed.warnings = [warnings, decision.warnings].concat();
+    }
+    let container = probed.composition.output_format;
     if container.facts().holds == Holds::Still {
         // As a film with the same pixels: the output's own moment is not the one that is asked for.
-        order.composition.output_format = Container::Gif;
+        probed.composition.output_format = Container::Gif;
     }
-    let drawn_scale = order.composition.render_scale;
+    let drawn_scale = probed.composition.render_scale;
     let output_scale = order.output_scale.unwrap_or(drawn_scale);
     let limits = (order.max_duration, order.max_render_pixels);
-    let mut resolve_at = |render_scale: f64| {
-        let mut composition = order.composition.clone();
-        composition.render_scale = render_scale;
+    // Only a proof stands for its render. Any other preview needs to fit the limits just at its own size.
+    let reduced = (drawn_scale < output_scale && !order.is_proof).then(|| probed.clone());
+    probed.composition.render_scale = output_scale;
+    let mut known = resolve(tools, probed, &order.placeholders, limits, run).or_else(|error| {
         resolve(
             tools,
-            composition,
-            order.sources.clone(),
+            reduced.ok_or(error)?,
             &order.placeholders,
             limits,
-            (&order.out, true),
             run,
         )
-    };
-    let mut known = match resolve_at(output_scale) {
-        // Only a proof stands for its render. Any other preview needs to fit the limits just at its own size.
-        Err(_) if drawn_scale < output_scale && !order.is_proof => resolve_at(drawn_scale),
-        result => result,
-    }?;
+    })?;
     known.timeline.composition.render_scale = drawn_scale;
+    // The edge drops these if the request has a size.
+    let mut cropped = known.timeline.cropped_sources();
+    for unread in order
+        .placeholders
+        .iter()
+        .flat_map(|placeholder| &placeholder.elements)
+    {
+        cropped.retain(|warning| warning.path != known.timeline.composition.path_of(*unread));
+    }
+    known.warnings.extend(cropped);
     if order.is_proof {
         let damaged = proof::decode_images(tools, &known, run)?;
         known.warnings.extend(damaged);

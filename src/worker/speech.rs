@@ -6,7 +6,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use cluster::model::{Digest, Failure};
-use framelane_model::speech::{Span, Speech};
+use framelane_model::speech::{Chunk, Span, Speech};
 
 use super::child::Run;
 use super::failure;
@@ -100,28 +100,7 @@ pub(super) fn instead_of_plan(
         result = Some(transcript);
     }
     if !chunks.is_empty() {
-        let file = out.join("speech.pcm");
-        let mut pcm = File::create(&file).map_err(|error| failure::of_io(&error))?;
-        for (index, chunk) in &chunks {
-            let source = &known.media[*index];
-            let read = speech::read(engine, &source.file, chunk.track, chunk.span, |samples| {
-                run.advance(1);
-                #[expect(clippy::cast_possible_truncation, reason = "it saturates")]
-                let bytes: Vec<u8> = samples
-                    .iter()
-                    .flat_map(|sample| ((sample * 32_768.0) as i16).to_le_bytes())
-                    .collect();
-                Ok(pcm.write_all(&bytes)?)
-            });
-            read.map_err(|error| failure::of_media(&error, Some(&source.path)))?;
-        }
-        let chunks = chunks
-            .into_iter()
-            .map(|(index, chunk)| (known.media[index].object.sha256, chunk));
-        return Ok(Some(Made::SpeechNeeded {
-            file,
-            chunks: chunks.collect(),
-        }));
+        return needed(engine, &known.media, chunks, out, run).map(Some);
     }
     let Some(mut transcript) = result.filter(|_| is_transcription) else {
         return Ok(None);
@@ -151,7 +130,39 @@ pub(super) fn instead_of_plan(
     Ok(Some(Made::Transcript { file, warnings }))
 }
 
-fn write_json(file: &Path, value: &impl serde::Serialize) -> Result<(), Failure> {
+/// Decodes the `chunks` that are to be transcribed. Each has the index of its source in `media`.
+pub(super) fn needed(
+    engine: &dyn MediaEngine,
+    media: &[FetchedSource],
+    chunks: BTreeSet<(usize, Chunk)>,
+    out: &Path,
+    run: &Run,
+) -> Result<Made, Failure> {
+    let file = out.join("speech.pcm");
+    let mut pcm = File::create(&file).map_err(|error| failure::of_io(&error))?;
+    for (index, chunk) in &chunks {
+        let source = &media[*index];
+        let read = speech::read(engine, &source.file, chunk.track, chunk.span, |samples| {
+            run.advance(1);
+            #[expect(clippy::cast_possible_truncation, reason = "it saturates")]
+            let bytes: Vec<u8> = samples
+                .iter()
+                .flat_map(|sample| ((sample * 32_768.0) as i16).to_le_bytes())
+                .collect();
+            Ok(pcm.write_all(&bytes)?)
+        });
+        read.map_err(|error| failure::of_media(&error, Some(&source.path)))?;
+    }
+    let chunks = chunks
+        .into_iter()
+        .map(|(index, chunk)| (media[index].object.sha256, chunk));
+    Ok(Made::SpeechNeeded {
+        file,
+        chunks: chunks.collect(),
+    })
+}
+
+pub(super) fn write_json(file: &Path, value: &impl serde::Serialize) -> Result<(), Failure> {
     let json = serde_json::to_vec(value).map_err(std::io::Error::from);
     json.and_then(|json| fs::write(file, json))
         .map_err(|error| failure::of_io(&error))

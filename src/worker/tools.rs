@@ -17,7 +17,7 @@ use super::order::{self, Order};
 use super::settings::WorkerSettings;
 use super::stills::WorkspaceStills;
 use super::{audio, faces, failure, finish, ingest, prepare, preview, segment};
-use crate::composition::{ElementKind, SourceKind, Warning, WarningCode};
+use crate::composition::{ElementKind, LateRequest, SourceKind, Warning, WarningCode};
 use crate::media::{CodecSelection, MediaEngine, MediaError, MediaInfo};
 use crate::render::text::{FontFiles, LARGEST_FONT, TextEngine, TextNotice};
 use crate::render::{Backend, Compositor, GpuTraffic, RenderError};
@@ -89,17 +89,22 @@ impl Tools {
     /// # Errors
     /// The failure to report for the current output of `run`.
     pub(super) fn carry_out(&mut self, order: &[u8], run: &Run) -> Result<(), Failure> {
-        let order: Order = order::decode(order).map_err(|error| {
+        let (order, late) = order::decode_with_late(order).map_err(|error| {
             failure::engine(format!("failed to parse the worker request: {error}"))
         })?;
-        self.dispatch(order, run)
+        self.dispatch(order, late.as_ref(), run)
     }
 
-    fn dispatch(&mut self, order: Order, run: &Run) -> Result<(), Failure> {
+    fn dispatch(
+        &mut self,
+        order: Order,
+        late: Option<&LateRequest>,
+        run: &Run,
+    ) -> Result<(), Failure> {
         match order {
             Order::Partial(order) => {
                 self.has_partial_sources = true;
-                let result = self.dispatch(*order, run);
+                let result = self.dispatch(*order, late, run);
                 self.has_partial_sources = false;
                 if result.is_err() {
                     // It may have cached a damaged frame, which the retry decodes from the whole file.
@@ -110,20 +115,20 @@ impl Tools {
             }
             Order::InWorkspace(workspace, order) => {
                 self.stills.switch_to(workspace);
-                let result = self.dispatch(*order, run);
+                let result = self.dispatch(*order, late, run);
                 // Its caches know neither workspaces nor an expiry.
                 if let Some(compositor) = &mut self.compositor {
                     compositor.clear_caches();
                 }
                 result
             }
-            Order::Prepare(order) => prepare::prepare(self, order, run),
+            Order::Prepare(order) => prepare::prepare(self, order, late, run),
             Order::Segments(order) => segment::segments(self, &order, run),
             Order::Audio(order) => audio::audio(self, &order, run),
             Order::AudioStep(order, step) => audio::step(self, &order, step, run),
             Order::Join(order) => finish::join(self, &order, run),
             Order::Ingest(order) => ingest::ingest(self, &order, run),
-            Order::Preview(order) => preview::preview(self, order, run),
+            Order::Preview(order) => preview::preview(self, order, late, run),
             Order::Faces {
                 source,
                 section,

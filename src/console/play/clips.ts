@@ -49,7 +49,7 @@ export function chainsOf(composition: Composition, parent: string): string[][] {
   const paths = new Map([...clips].flatMap(([path, clip]) => (clip.id && isSingle(clip) ? [[clip.id, path]] : [])));
   const successors = new Map<string, string>();
   for (const [path, clip] of clips) {
-    const previous = isObject(clip.time) && isSingle(clip) && paths.get(asText(clip.time.after));
+    const previous = isObject(clip.time) && !clip.time.phrase && isSingle(clip) && paths.get(asText(clip.time.after));
     if (previous && !successors.has(previous)) successors.set(previous, path);
   }
   const later = new Set(successors.values());
@@ -73,11 +73,15 @@ export function named(text: string, path: string): { text: string; id: string } 
 
 /** The `time` at which a composition with this `duration` ends. */
 export function timeAfter(duration: unknown): unknown {
-  return isObject(duration) ? { after: duration.until, offset: duration.offset } : duration;
+  if (!isObject(duration)) return duration;
+  const { until, ...rest } = duration;
+  return { after: until, ...rest };
 }
 
 function durationUntil(time: unknown): unknown {
-  return isObject(time) ? time.after && { until: time.after, offset: time.offset } : time || undefined;
+  if (!isObject(time)) return time || undefined;
+  const { after, ...rest } = time;
+  return after && { until: after, ...rest };
 }
 
 /** Makes the chain `before` into `after`. It keeps its start, its transitions, and a `duration` that ends with it. */
@@ -109,6 +113,7 @@ export function rechained(original: string, before: string[], after: string[]): 
     if (cut > 0) text = withFields(text, location, { from_id: idOf(after[cut - 1]), to_id: idOf(after[cut]) });
   }
   if (!isObject(composition.duration) || composition.duration.until !== idOf(before.at(-1))) return text;
+  if (composition.duration.phrase) return text;
   if (after.length) return withValue(text, ["duration", "until"], idOf(after.at(-1)));
   return parentOf(head) ? text : withFields(text, [], { duration: durationUntil(start) });
 }

@@ -27,6 +27,7 @@ export const REFERRING_FIELDS = [
   "follow",
   "audio_source",
   "transcript_source",
+  "format_source",
 ];
 
 /** What a repeat appends to an ID, as in `bar.2` or `say.{{ loop.index }}`. */
@@ -41,6 +42,8 @@ export interface Reference {
   /** Relative to the composition. */
   location: JSONPath;
   value: string;
+  /** Whether it means words that the element speaks. */
+  hasPhrase: boolean;
 }
 
 function stringsAt(value: unknown, pattern: string[], field: JSONPath): Pick<Reference, "field" | "value">[] {
@@ -56,6 +59,7 @@ export function referencesOf(composition: Composition): Reference[] {
       ...found,
       owner,
       location: [...steps(owner), ...found.field],
+      hasPhrase: stringsAt(object, [String(found.field[0]), "phrase"], []).length > 0,
     })),
   );
 }

@@ -4,7 +4,7 @@ import type { FrameLayout } from "../shared/api";
 import { type Composition, childrenOf, elementsOf, indexOf, isWithin } from "./composition";
 import { labelOf, parentOf, parse, steps } from "./composition";
 import type { Edit } from "./edits";
-import { nodeAt, withValue, without } from "./json";
+import { nodeAt, withFields, withValue, without } from "./json";
 import { type Reference, captionsOf, idsOf, masksOf, referencesOf, targetsOf } from "./references";
 
 /** The references that an element can do without, and the fields that need them. */
@@ -69,6 +69,13 @@ export function removed(original: string, path: string, layout?: FrameLayout): E
   // The elements are removed last, so that paths match the layout. An emptied group leaves further references.
   for (let reference = dangling(text); reference; reference = dangling(text)) {
     const name = String(reference.field[0]);
+    if (name === "format_source" && layout) {
+      const { width = layout.width, height = layout.height } = composition;
+      const frame_rate = composition.frame_rate ?? Number(layout.frame_rate.toFixed(3));
+      text = withFields(text, [], { format_source: undefined, width, height, frame_rate });
+      notes.add(`The canvas stays ${layout.width}×${layout.height}.`);
+      continue;
+    }
     const subject = `${name} of ${quoted(reference.owner)}`;
     const isTiming = name === "time" || name === "duration";
     const seconds = isTiming && layout ? secondsOf(reference, layout) : undefined;

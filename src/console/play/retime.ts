@@ -18,7 +18,7 @@ import { captionStyleOf } from "./twins";
 export type Grip = "body" | "start" | "end";
 
 /** With these, a time in the output does not give the time in the source. */
-const NONLINEAR = ["keep", "remove", "remove_silence", "follow"];
+const NONLINEAR = ["keep", "remove", "remove_silence", "follow", "fit_speed"];
 /** These run from the element's start, and would restart in its second part. */
 const UNSPLITTABLE = `keyframes loop hold captions_url transcript_source word_animation counter marquee trim_keyframes
   mask`.split(/\s+/);
@@ -38,8 +38,8 @@ function shifted(value: unknown, by: number): unknown {
 }
 
 /** Whether its ends trim a source. */
-function playsSource({ type, loop, freeze_at }: Element): boolean {
-  return ["video", "audio"].includes(type) && !loop && (freeze_at ?? null) === null;
+function playsSource({ type, loop, freeze_at, fit_speed }: Element): boolean {
+  return ["video", "audio"].includes(type) && !loop && !fit_speed && (freeze_at ?? null) === null;
 }
 
 function isLinear(element: Element): boolean {
@@ -64,7 +64,7 @@ export function canDrag(element: Element, grip: Grip): boolean {
 /** Whether trimming its start leaves no gap: it is the first clip, or follows one. */
 export function staysInPlace(composition: Composition, path: string): boolean {
   const clip = clipsOf(composition, parentOf(path)).get(path);
-  return clip !== undefined && (isObject(clip.time) ? Boolean(clip.time.after) : !clip.time);
+  return clip !== undefined && (isObject(clip.time) ? Boolean(clip.time.after && !clip.time.phrase) : !clip.time);
 }
 
 /** The seconds of source before its start. */
@@ -156,10 +156,11 @@ export async function split(context: Context, roles: MotionRoles): Promise<Edit>
   const first = span.path;
   const { text: original, id } = named(context.text, first);
   const isNeededWhole = referencesOf(composition).some(
-    ({ field, value }) => value === id && ["mask", "of", "audio_source"].includes(String(field.at(-1))),
+    ({ field, value, hasPhrase }) =>
+      value === id && (hasPhrase || ["mask", "of", "audio_source"].includes(String(field.at(-1)))),
   );
   const obstacle = isNeededWhole
-    ? "a mask, a waveform or a duration needs all of it"
+    ? "a phrase, a mask, a waveform or a duration needs all of it"
     : obstacleToSplit(element, elements.get(parentOf(first)));
   if (obstacle) throw new Error(`Cannot split “${labelOf(element)}”: ${obstacle}.`);
 

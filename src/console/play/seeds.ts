@@ -10,7 +10,11 @@ import { nodeAt, withValue, without } from "./json";
 const POSITIONS = ["time", "start", "offset"];
 const COLORS = ["#4f46e5", "#f43f8e"];
 const NEEDED_ON_CANVAS: Record<string, Values> = { width: { height: 720 }, height: { width: 1280 } };
-const NEEDED_ON_ELEMENT: Record<string, Values> = { loop: { duration: "end" }, freeze_at: { duration: 3 } };
+const NEEDED_ON_ELEMENT: Record<string, Values> = {
+  loop: { duration: "end" },
+  freeze_at: { duration: 3 },
+  fit_speed: { duration: "end" },
+};
 
 /** Sets a field, with those that it needs. `undefined` removes it. */
 export function withField(original: string, location: JSONPath, value: unknown): string {
@@ -71,5 +75,5 @@ export function withSeed(
   }
   const positions = isObject(previous) ? [...POSITIONS, "end"].map((name) => Number(previous[name]) + 1 || 0) : [];
   const value = (typeof location.at(-1) === "number" ? scalar : group)(field, Math.max(0, ...positions));
-  return withValue(text, location, value);
+  return withField(text, location, value);
 }

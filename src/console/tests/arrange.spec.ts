@@ -113,7 +113,8 @@ unit("a variable cannot take a name that is in use", () => {
 });
 
 test("every field that the schema describes as an ID is a known reference", async ({ request }) => {
-  const fields = Object.values((await schemaOf(request)).$defs).flatMap((one) => Object.entries(one.properties ?? {}));
+  const schema = await schemaOf(request);
+  const fields = [schema, ...Object.values(schema.$defs)].flatMap((one) => Object.entries(one.properties ?? {}));
   const referring = fields.filter(([, { description }]) => /^(IDs?|`id`) of |with this ID/.test(description));
   const known = REFERRING_FIELDS.map((pattern) => pattern.split(".").findLast((step) => step !== "*"));
   expect(new Set(referring.map(([name]) => name))).toEqual(new Set(known));

@@ -228,3 +228,25 @@ test.describe(() => {
     await expectDraft(page).toMatchObject({ elements: [{ type: "text" }, { name: "red.mp4" }, { name: "blue.mp4" }] });
   });
 });
+
+test("a drag keeps a phrase, and a deleted source leaves its format", async ({ page, browserCopy }) => {
+  await page.goto("/play");
+  await replace(page, CANVAS);
+  await page.locator("[type=file]").setInputFiles(browserCopy(clip("red")));
+  await expectClips(page).toBe("red 0-2");
+  const [video] = (await draft(page)).elements;
+  const word_animation = { style: "color", words: [{ text: "now", start: 0.5, end: 1 }] };
+  const time = { with: "clip", phrase: "now" };
+  const elements = [
+    { type: "text", text: "Sale", time, duration: 0.5 },
+    { type: "text", text: "now", follow: "clip", word_animation },
+    { ...video, id: "clip" },
+  ];
+  await replace(page, { format_source: "clip", elements });
+  await dragSeconds(page, bar(page, "Sale"), 0.5);
+  await expectDraft(page).toHaveProperty("elements.0.time", { ...time, offset: 0.5 });
+  await settled(page);
+  await bar(page, "red").click();
+  await button(page, "Delete").click();
+  await expectDraft(page).toEqual({ ...CANVAS, elements: [{ ...elements[0], time: 1 }] });
+});

@@ -9,7 +9,9 @@ use framelane_model::capability::Capability;
 use super::cost::BatchCost;
 use super::draft::{Draft, MAX_BYTES};
 use crate::admin::violation;
-use crate::composition::{Violation, ViolationCode, Warning, WarningCode, validate};
+use crate::composition::{
+    Validated, Violation, ViolationCode, Warning, WarningCode, validate_request,
+};
 use crate::context::Edge;
 use crate::error::ApiError;
 use crate::plan::assets_used;
@@ -130,7 +132,11 @@ impl Totals {
             return Err(vec![violation("", ViolationCode::LimitExceeded, &message)]);
         }
         self.bytes += serde_json::to_vec(expanded.json.value()).map_or(0, |bytes| bytes.len());
-        let (composition, warnings) = validate(&expanded.json, &edge.limits_of(workspace))
+        let Validated {
+            composition,
+            warnings,
+            ..
+        } = validate_request(&expanded.json, &edge.limits_of(workspace))
             .map_err(|found| expanded.blame(found))?;
         edge.destination_prefix(workspace, &composition)
             .map_err(|found| expanded.blame(vec![found]))?;

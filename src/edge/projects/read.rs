@@ -192,8 +192,8 @@ pub(super) fn findings(
             .validate(workspace, &expanded.json)
             .map_err(|violations| expanded.blame(violations))
         {
-            Ok((_, warnings)) => Ok(expanded
-                .all_warnings(warnings)
+            Ok(validated) => Ok(expanded
+                .all_warnings(validated.warnings)
                 .into_iter()
                 .map(JudgedBody::from)
                 .collect()),

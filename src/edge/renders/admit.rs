@@ -14,7 +14,7 @@ use framelane_model::capability::Capability;
 
 use crate::accepted::AcceptedRequest;
 use crate::access::{ComingRender, Cost, reserve};
-use crate::composition::{ElementKind, Violation, canonical_bytes};
+use crate::composition::{ElementKind, Validated, Violation, canonical_bytes};
 use crate::context::Edge;
 use crate::creation::conflict;
 use crate::error::{ApiError, Code};
@@ -51,6 +51,14 @@ pub(crate) struct Checked {
 }
 
 impl Checked {
+    /// Stores the `width` of a window's preview, to which the render node reduces a canvas that a source decides.
+    pub(crate) fn with_preview_width(mut self, width: u32) -> Result<Self, ApiError> {
+        let request = RequestObject::from_bytes(&self.bytes)
+            .map_err(|error| ApiError::unexpected("parse a checked request", error))?;
+        self.bytes = request.to_bytes_with_preview_width(width);
+        Ok(self)
+    }
+
     /// What it needs of the quotas. A task uses no minutes.
     pub(crate) fn cost(&self) -> Cost {
         let cost = Cost::of(&self.accepted.composition);
@@ -113,7 +121,11 @@ impl Edge {
         task_type: Option<Label>,
     ) -> Result<Checked, ApiError> {
         let invalid = |violations| ApiError::validation(expanded.blame(violations));
-        let (composition, warnings) = self.validate(workspace, &expanded.json).map_err(invalid)?;
+        let Validated {
+            composition,
+            warnings,
+            ..
+        } = self.validate(workspace, &expanded.json).map_err(invalid)?;
         let prefix = self.destination_prefix(workspace, &composition);
         let canonical = serde_json::from_slice(&canonical_bytes(&expanded.json));
         let request = RequestObject {

@@ -11,6 +11,7 @@ mod fields;
 pub(crate) mod generated_path;
 mod json;
 mod keyframes;
+pub(crate) mod late;
 mod limits;
 pub(crate) mod locale;
 pub(crate) mod luminance;
@@ -19,6 +20,7 @@ mod outline;
 #[cfg(test)]
 mod pages;
 mod path_data;
+mod preview_scale;
 mod problem;
 mod schema;
 mod source_use;
@@ -30,12 +32,12 @@ mod warning_codes;
 pub use canonical::{body_digest, canonical_bytes};
 pub use capabilities::{Capabilities, FeatureList, capabilities};
 pub use captions::Caption;
-#[doc(hidden)]
-pub use check::validate_speak;
 pub use check::{
     validate, validate_import, validate_probe, validate_transcription, validate_upload,
     validate_webhook,
 };
+#[doc(hidden)]
+pub use check::{validate_request, validate_speak};
 #[doc(hidden)]
 pub use contract::SpeakRequest;
 pub(crate) use contract::flex;
@@ -69,6 +71,8 @@ pub(crate) use fields::typed::Typed;
 pub use generated_path::PathFit;
 pub use json::{Json, MAX_DEPTH, ParseError};
 pub use keyframes::{Curve, Keyframe};
+#[doc(hidden)]
+pub use late::{LateNumbers, LateRequest, Validated};
 pub use limits::Limits;
 pub use outline::Outline;
 pub use path_data::PathData;

@@ -44,7 +44,8 @@ impl Outline {
         derive_duration: impl FnOnce(Composition) -> Option<MediaTime>,
     ) -> Option<Self> {
         let limits = Limits::none();
-        let mut given = read_composition(request, &mut Report::new(&limits))?;
+        let mut report = Report::new(&limits);
+        let mut given = read_composition(request, &mut report)?;
         let destination = given.destination.take().and_then(|destination| {
             let s3 = destination.s3?;
             Some((s3.bucket?, s3.key?))
@@ -68,7 +69,8 @@ impl Outline {
             provider_characters: provider_characters(&given),
         };
         if outline.output_format.facts().holds != Holds::Still {
-            let derived = || derive_duration(for_timing(given, request)?).map(rendered);
+            let derived =
+                || derive_duration(for_timing(given, request, &mut report)?).map(rendered);
             outline.planned_seconds = outline
                 .duration
                 .or_else(derived)

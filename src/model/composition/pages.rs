@@ -8,6 +8,7 @@ use std::path::Path;
 use serde_json::{Map, Value};
 use shaders::catalogue::{self, BLENDS, EFFECTS, Exit, MOTIONS, PRESETS, TRANSITIONS};
 
+use super::contract::fit_speed::FitSpeed;
 use super::contract::spans::TextSpan;
 use super::contract::text_defaults::InheritedStyle;
 use super::contract::text_marquee::Marquee;
@@ -36,7 +37,8 @@ const COMMON: [(&Table, &str); 5] = [
 ];
 
 /// Every object except the elements, with a link to the section that documents it.
-const OBJECTS: [(&Table, &str); 34] = [
+const OBJECTS: [(&Table, &str); 35] = [
+    (FitSpeed::TABLE, "late-values.md#fitted-speed"),
     (Utterance::TABLE, "audio.md#speech"),
     (FlexItem::TABLE, "box.md#children"),
     (SourceRange::TABLE, "video.md#cuts"),

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
 use super::{Composition, Element, RelativeDuration};
 
 /// A time that may depend on others.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) enum Unknown {
     Start(usize),
     Duration(usize),
@@ -13,6 +15,14 @@ pub(crate) enum Unknown {
 }
 
 impl Unknown {
+    /// The index of its element.
+    pub(crate) fn element(self) -> Option<usize> {
+        match self {
+            Self::Start(index) | Self::Duration(index) => Some(index),
+            Self::OutputEnd => None,
+        }
+    }
+
     pub(crate) fn path(self, composition: &Composition) -> String {
         match self {
             Self::Start(index) => format!("{}.time", composition.path_of(index)),
@@ -107,7 +117,13 @@ pub(crate) fn dependencies(composition: &Composition) -> BTreeMap<Unknown, Vec<U
 /// Each relative time after those that it needs, or one that is part of a cycle. The output's end comes as late as
 /// possible, so that it can be derived from all elements that do not depend on it.
 pub(crate) fn timing_order(composition: &Composition) -> Result<Vec<Unknown>, Unknown> {
-    let mut needs = dependencies(composition);
+    order_of(dependencies(composition))
+}
+
+/// The same for given dependencies.
+pub(crate) fn order_of(
+    mut needs: BTreeMap<Unknown, Vec<Unknown>>,
+) -> Result<Vec<Unknown>, Unknown> {
     let mut order = Vec::new();
     while let Some(&first) = needs.keys().next() {
         let blocker = |time: &Unknown| {

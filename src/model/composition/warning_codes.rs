@@ -117,7 +117,7 @@ warning_codes! {
             remedy: "Shorten `duration`, or set `loop` or `hold`";
         AudioCutOff = "audio_cut_off", Warning,
             cause: "A scene, or the output's last visual element, ends before a voice-over does. Audio counts as a voice-over if it has `speech`, or if others duck under it. In a scene, or while a visual element lasts until `\"end\"` or has `hold` without a `duration`, so does audio with neither a fade-out nor a low `volume`",
-            remedy: "Remove the scene's `duration`, or set the composition's `duration` to `{\"until\": ID}`";
+            remedy: "Remove the scene's `duration`, or set the composition's `duration` to `{\"until\": ID}`. To speed the voice up, set [`fit_speed`](elements/late-values.md#fitted-speed), or raise its `max`";
         AudioMuted = "audio_muted", Warning,
             cause: "Audio is muted where `speed` changes or is outside 0.25 to 4",
             remedy: "Set `muted`, or add the audio as an element of its own";
@@ -218,7 +218,7 @@ warning_codes! {
             cause: "Speech was detected, but the model recognised no words in it",
             remedy: "Set `language`, use a larger model, or [correct the transcript](speech.md#correcting-a-transcript)";
         ScriptMismatch = "script_mismatch", Warning,
-            cause: "The speech differs widely from `script`",
+            cause: "The speech differs widely from `script`, or a [`phrase`](elements/late-values.md#phrases) matches only approximately",
             remedy: "Correct the [script](speech.md#captions-from-a-script)";
         SpeechUnreadable = "speech_unreadable", Warning,
             cause: "The [voice](voices.md) cannot read some words, or SSML",
@@ -242,7 +242,7 @@ warning_codes! {
             cause: "A local voice's [phonemes](voices.md#phonemes) are probably wrong",
             remedy: "Follow the message";
         TranscriptPending = "transcript_pending", Note,
-            cause: "A preview omits captions whose [speech](speech.md) is not transcribed yet",
+            cause: "A preview omits captions, and estimates phrases, whose [speech](speech.md) is not transcribed yet",
             remedy: "Render once, or run a transcription task with the same options";
         CaptionOutsideElement = "caption_outside_element", Warning,
             cause: "Words or cues fall outside the element's time range",
@@ -253,6 +253,9 @@ warning_codes! {
         SourceShorterThanOutPoint = "source_shorter_than_out_point", Warning,
             cause: "The source ends before `out_point` or `freeze_at`; the rest is transparent or silent",
             remedy: "Lower `out_point`";
+        SourceCropped = "source_cropped", Warning,
+            cause: "The request has no size, and a video that fills the default canvas loses over 40 % of its area",
+            remedy: "Set [`format_source`](elements/late-values.md#format-of-a-source), or `width` and `height`";
         SourceStartsLate = "source_starts_late", Warning,
             cause: "The first frame is after `in_point`; transparent until then",
             remedy: "Raise `in_point`";

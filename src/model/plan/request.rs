@@ -6,6 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::composition::{Outline, Warning};
 
+/// An optional key beside the fields of [`RequestObject`].
+const PREVIEW_WIDTH: &str = "preview_width";
+
 /// An accepted request. Stored as JSON.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RequestObject {
@@ -59,10 +62,14 @@ impl RequestObject {
         ];
         let elements = Outline::of(&self.composition).map_or(0, |outline| outline.element_count);
         if let Some(fields) = self.composition.as_object_mut() {
+            let has_format_source = fields.get("format_source").is_some_and(|id| !id.is_null());
             // A relative duration names an element.
             fields.retain(|name, value| {
                 KEPT.contains(&name.as_str()) && !(name == "duration" && value.is_object())
             });
+            if has_format_source {
+                fields.insert("format_source".to_owned(), "purged".into());
+            }
             fields.insert(
                 "elements".to_owned(),
                 vec![serde_json::json!({"type": "text"}); elements].into(),
@@ -88,6 +95,21 @@ impl RequestObject {
     /// The bytes to store.
     pub fn to_bytes(&self) -> Bytes {
         Bytes::from(serde_json::to_vec(self).expect("strings and JSON values always serialise"))
+    }
+
+    /// The same for the preview of a window, whose `width` gives a scale only once the canvas is known.
+    #[doc(hidden)]
+    pub fn to_bytes_with_preview_width(&self, width: u32) -> Bytes {
+        let mut stored = serde_json::json!(self);
+        stored[PREVIEW_WIDTH] = width.into();
+        stored.to_string().into()
+    }
+
+    /// The width that [`Self::to_bytes_with_preview_width`] has stored.
+    #[doc(hidden)]
+    pub fn preview_width(bytes: &[u8]) -> Option<u32> {
+        let stored: serde_json::Value = serde_json::from_slice(bytes).ok()?;
+        stored[PREVIEW_WIDTH].as_u64()?.try_into().ok()
     }
 
     /// Reads what [`RequestObject::to_bytes`] wrote.
@@ -139,5 +161,15 @@ mod tests {
             Outline::of(&purged.composition),
             Outline::of(&request.composition)
         );
+    }
+
+    #[test]
+    fn a_stored_format_source_and_preview_width_are_read() {
+        const STORED: &str = r#"{"version":1,"composition":{"format_source":"secret"},"warnings":[],"public_url":"","preview_width":480}"#;
+        const PURGED: &str = r#"{"version":2,"composition":{"format_source":"purged","elements":[]},"warnings":[],"public_url":""}"#;
+        let request = RequestObject::from_bytes(STORED.as_bytes()).unwrap();
+        assert_eq!(RequestObject::preview_width(STORED.as_bytes()), Some(480));
+        assert_eq!(request.to_bytes_with_preview_width(480), STORED);
+        assert_eq!(request.purged().to_bytes(), PURGED);
     }
 }

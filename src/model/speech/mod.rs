@@ -5,6 +5,7 @@ pub(crate) mod markup;
 #[cfg(test)]
 mod markup_tests;
 mod pairing;
+pub(crate) mod phrases;
 mod pronounced;
 pub(crate) mod script;
 pub(crate) mod spoken_forms;

@@ -15,14 +15,14 @@ const SEARCHED: usize = 32;
 const MAX_WORD: usize = 40;
 
 /// One spoken word of a written one.
-struct Token {
+pub(super) struct Token {
     /// The index of the written word.
-    word: usize,
-    text: String,
+    pub(super) word: usize,
+    pub(super) text: String,
 }
 
 /// At least one token for each word. The English reading of another language's numerals matches only the same numerals.
-fn tokens<'a>(words: impl Iterator<Item = &'a String>) -> Vec<Token> {
+pub(super) fn tokens<'a>(words: impl Iterator<Item = &'a String>) -> Vec<Token> {
     let items: Vec<String> = words.map(|word| format!("{word} ")).collect();
     let mut tokens = Vec::new();
     for (word, spoken) in framelane_notation::english(&items).iter().enumerate() {

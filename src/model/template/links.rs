@@ -385,11 +385,19 @@ impl Links {
                 time.shift_remove("after");
                 time.insert("with".to_owned(), id.into());
             }
-            self.anchors.extend(self.point(time.get_mut("with"), false));
+            if let Some(id) = self.point(time.get_mut("with"), false) {
+                if time.contains_key("phrase") {
+                    self.explain(&member(&path, "time"), "phrase", &id);
+                }
+                self.anchors.insert(id);
+            }
         }
         if let Some(duration) = object.get_mut("duration") {
             let offset = duration["offset"].as_f64().unwrap_or(0.0);
             if let Some(id) = self.point(duration.get_mut("until"), true) {
+                if !duration["phrase"].is_null() {
+                    self.explain(&member(&path, "duration"), "phrase", &id);
+                }
                 // A new field can double the object's capacity.
                 let fields = duration.as_object().map_or(0, Map::len);
                 if self.budget.spend(object_bytes(2 * fields)) {
@@ -402,7 +410,10 @@ impl Links {
             }
         }
         for field in clip_id_fields() {
-            self.check_copies(&path, field, object.get(field));
+            // An output has one format, so the first copy is all that can be meant.
+            if field != "format_source" {
+                self.check_copies(&path, field, object.get(field));
+            }
             if let Some(id) = self.point(object.get_mut(field), false) {
                 self.explain(&path, field, &id);
             }

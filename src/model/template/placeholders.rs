@@ -114,7 +114,7 @@ impl Place {
             "pronunciations" => Self::Pronunciations,
             "metadata" => Self::Metadata,
             "text" | "script" | "prefix" | "suffix" | "font_family" | "word" | "word_boost"
-            | "name" | "qr" | "voice" => Self::Text,
+            | "name" | "qr" | "voice" | "phrase" => Self::Text,
             "output_filename" | "key" => Self::Name,
             "webhook_url" => Self::Webhook,
             "type" | "id" => Self::Fixed,

@@ -106,7 +106,7 @@ impl Round<'_> {
     }
 
     /// A word stays if its middle does. One in a removed pause stays too: it was only timed badly.
-    fn keeps(&self, word: &Word) -> bool {
+    pub(super) fn keeps(&self, word: &Word) -> bool {
         let (timeline, mut middle) = (
             self.timeline,
             MediaTime::from((word.start + word.end).ratio() / 2),

@@ -6,6 +6,7 @@ mod backdrops;
 mod boxes;
 mod captions;
 mod contrast;
+mod cropping;
 mod cues;
 #[cfg(test)]
 mod cut_tests;
@@ -26,6 +27,7 @@ mod hold;
 mod joins;
 mod keyframes;
 mod language;
+mod late;
 mod layout;
 mod looks;
 mod masks;
@@ -94,6 +96,8 @@ pub use cues::Caption;
 pub use cuts::Removed;
 pub use frame_table::FrameTable;
 pub use groups::Groups;
+#[doc(hidden)]
+pub use late::Decision;
 pub use mix::{Course, MixClip, MixDenoise, MixDuck, MixPlan, SAMPLE_RATE};
 pub use resolve::{ResolveError, Resolved, TextBlock, TextMeasure, Timeline};
 pub use source::{AudioInfo, Matrix, MediaInfo, Notice, Source, VideoInfo, YuvColor};

@@ -50,16 +50,7 @@ impl Timeline {
     }
 
     pub(super) fn resolve_relative_times(&mut self) -> Result<Vec<Warning>, ResolveError> {
-        let mut warnings = Vec::new();
-        for index in 0..self.composition.elements.len() {
-            if self.composition.elements[index]
-                .common()
-                .relative_duration
-                .is_none()
-            {
-                warnings.extend(self.resolve_keyframes(index));
-            }
-        }
+        let mut warnings = self.resolve_fixed_keyframes();
         if !self.composition.has_relative_times() {
             return Ok(warnings);
         }
@@ -74,37 +65,12 @@ impl Timeline {
             })
             .map(|element| element.index)
             .collect();
-        let frame = MediaTime::of_frame(FrameIndex(1), self.composition.frame_rate);
         let order = timing_order(&self.composition).map_err(|unknown| self.unresolved(unknown))?;
         for unknown in order {
             let value = self
                 .value_of(unknown)
                 .ok_or_else(|| self.unresolved(unknown))?;
-            let path = unknown.path(&self.composition);
-            if value > MediaTime::new(MAX_SECONDS, 1) {
-                let message = format!("resolves to {value}; the limit is {MAX_SECONDS} seconds");
-                return Err(ResolveError {
-                    code: "limit_exceeded".to_owned(),
-                    message,
-                    path,
-                });
-            }
-            let min = match unknown {
-                Unknown::Start(index) => self.origin(&self.composition.elements[index]),
-                Unknown::Duration(_) | Unknown::OutputEnd => frame,
-            };
-            let value = value.snapped(self.composition.frame_rate);
-            if value < min.snapped(self.composition.frame_rate) {
-                warnings.push(Warning::of(
-                    path,
-                    WarningCode::Clamped,
-                    format!("resolves to {value}; clamped to {min}"),
-                ));
-            }
-            self.assign(unknown, value.max(min));
-            if let Unknown::Duration(index) = unknown {
-                warnings.extend(self.resolve_keyframes(index));
-            }
+            self.settle(unknown, value, &mut warnings)?;
         }
         for element in unchecked
             .into_iter()
@@ -138,6 +104,57 @@ impl Timeline {
         Ok(warnings)
     }
 
+    /// Resolves the keyframes of the elements whose duration is not relative.
+    pub(super) fn resolve_fixed_keyframes(&mut self) -> Vec<Warning> {
+        let mut warnings = Vec::new();
+        for index in 0..self.composition.elements.len() {
+            if self.composition.elements[index]
+                .common()
+                .relative_duration
+                .is_none()
+            {
+                warnings.extend(self.resolve_keyframes(index));
+            }
+        }
+        warnings
+    }
+
+    /// Gives a relative time its `value`, clamped to its range.
+    pub(super) fn settle(
+        &mut self,
+        unknown: Unknown,
+        value: MediaTime,
+        warnings: &mut Vec<Warning>,
+    ) -> Result<(), ResolveError> {
+        let frame = MediaTime::of_frame(FrameIndex(1), self.composition.frame_rate);
+        let path = unknown.path(&self.composition);
+        if value > MediaTime::new(MAX_SECONDS, 1) {
+            let message = format!("resolves to {value}; the limit is {MAX_SECONDS} seconds");
+            return Err(ResolveError {
+                code: "limit_exceeded".to_owned(),
+                message,
+                path,
+            });
+        }
+        let min = match unknown {
+            Unknown::Start(index) => self.origin(&self.composition.elements[index]),
+            Unknown::Duration(_) | Unknown::OutputEnd => frame,
+        };
+        let value = value.snapped(self.composition.frame_rate);
+        if value < min.snapped(self.composition.frame_rate) {
+            warnings.push(Warning::of(
+                path,
+                WarningCode::Clamped,
+                format!("resolves to {value}; clamped to {min}"),
+            ));
+        }
+        self.assign(unknown, value.max(min));
+        if let Unknown::Duration(index) = unknown {
+            warnings.extend(self.resolve_keyframes(index));
+        }
+        Ok(())
+    }
+
     /// Whether the start and duration of an element are resolved by now.
     pub(super) fn is_timed(&self, element: &Element) -> bool {
         let has_start = |one: &Element| {
@@ -150,7 +167,7 @@ impl Timeline {
             && (element.scene().is_none() || common.duration.is_some())
     }
 
-    fn unresolved(&self, unknown: Unknown) -> ResolveError {
+    pub(super) fn unresolved(&self, unknown: Unknown) -> ResolveError {
         ResolveError {
             code: "invalid_source".to_owned(),
             message: "failed to resolve a relative time".to_owned(),
@@ -227,7 +244,7 @@ impl Timeline {
         Some(origin + (start - origin).times(1.0))
     }
 
-    fn value_of(&self, unknown: Unknown) -> Option<MediaTime> {
+    pub(super) fn value_of(&self, unknown: Unknown) -> Option<MediaTime> {
         let composition = &self.composition;
         let span = |id: &str| self.span(composition.element(id)?);
         Some(match unknown {

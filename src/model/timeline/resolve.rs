@@ -152,24 +152,7 @@ impl Timeline {
         measure: &dyn TextMeasure,
         limits: &Limits,
     ) -> Result<Resolved, ResolveError> {
-        let mut timeline = Self::new(composition, sources);
-        for index in 0..timeline.composition.elements.len() {
-            if timeline
-                .source_of(index)
-                .is_some_and(|(_, info)| info.is_image())
-            {
-                timeline.composition.elements[index].become_image();
-            }
-        }
-        for element in timeline
-            .composition
-            .elements
-            .iter()
-            .filter(|e| e.is_visible())
-        {
-            timeline.check_source(element)?;
-        }
-        timeline.check_background()?;
+        let mut timeline = Self::with_checked_sources(composition, sources)?;
         for element in &mut timeline.composition.elements {
             element.common_mut().identity = Some(looks::identity(element));
         }
@@ -233,6 +216,32 @@ impl Timeline {
         }
         warnings.extend(timeline.clamped_thumbnail());
         Ok((timeline, warnings))
+    }
+
+    /// A timeline whose sources are what their elements take them for.
+    pub(super) fn with_checked_sources(
+        composition: Composition,
+        sources: Vec<Source>,
+    ) -> Result<Self, ResolveError> {
+        let mut timeline = Self::new(composition, sources);
+        for index in 0..timeline.composition.elements.len() {
+            if timeline
+                .source_of(index)
+                .is_some_and(|(_, info)| info.is_image())
+            {
+                timeline.composition.elements[index].become_image();
+            }
+        }
+        for element in timeline
+            .composition
+            .elements
+            .iter()
+            .filter(|e| e.is_visible())
+        {
+            timeline.check_source(element)?;
+        }
+        timeline.check_background()?;
+        Ok(timeline)
     }
 
     /// A timeline on which no pass has run.

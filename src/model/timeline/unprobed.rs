@@ -8,7 +8,8 @@ use super::slips::Known;
 use super::{TextMeasure, Timeline, text_fit};
 use crate::composition::time::MediaTime;
 use crate::composition::{
-    Composition, Element, ElementKind, Fit, Limits, Size, Text, TextFit, TextStyle, Warning,
+    Composition, Element, ElementKind, Fit, Limits, Size, Text, TextFit, TextStyle, Validated,
+    Warning,
 };
 
 /// Bytes of text that are shaped. Further text is checked by the render.
@@ -17,6 +18,18 @@ const SHAPING_BUDGET: usize = 4096;
 const FITTING: usize = 20;
 /// Elements times frames that are evaluated.
 const BUDGET: usize = 10_000;
+
+impl Validated {
+    /// Adds the [`layout_warnings`], unless they would be about the stand-in of late values.
+    #[must_use]
+    pub fn with_layout_warnings(mut self, measure: &dyn TextMeasure) -> Self {
+        if self.late.is_none() {
+            self.warnings
+                .extend(layout_warnings(&self.composition, measure));
+        }
+        self
+    }
+}
 
 /// Warnings about a request whose sources are not probed yet.
 pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> Vec<Warning> {

@@ -9,7 +9,7 @@ const MAX_COMPARED: usize = 4;
 
 impl Timeline {
     /// Whether a clip shows a sign of being background music.
-    fn is_background(&self, element: &Element) -> bool {
+    pub(super) fn is_background(&self, element: &Element) -> bool {
         element.clip().is_some_and(|clip| clip.duck.is_some())
             || self.gain(element) < 0.5
             || element.common().keyframes.is_some()
@@ -74,11 +74,11 @@ impl Timeline {
             let message = match scene_end {
                 Some(_) => format!(
                     "the audio lasts until {end}, but its scene ends at {cut}; to play all of it, remove the scene's duration, \
-                     or else give the audio \"duration\": \"end\""
+                     or else give the audio \"duration\": \"end\", with fit_speed to speed it up"
                 ),
                 None if self.composition.duration.is_some() && element.utterance().is_some() => format!(
-                    "the speech lasts until {end}, but the output ends at {cut}; shorten the text, or set the composition's \
-                     duration to {{\"until\": {:?}}}",
+                    "the speech lasts until {end}, but the output ends at {cut}; shorten the text, set fit_speed, or set the \
+                     composition's duration to {{\"until\": {:?}}}",
                     element.common().id.as_deref().unwrap_or("an id of this element")
                 ),
                 None => format!(

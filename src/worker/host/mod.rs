@@ -21,6 +21,7 @@ mod offload;
 mod plan_bytes;
 mod previews;
 mod publish;
+mod request;
 mod segment_cache;
 mod single;
 mod sources;
@@ -57,11 +58,11 @@ pub use framelane_model::preview::{Preview, PreviewError, PreviewRequest};
 pub use offload::offload;
 pub use previews::{FetchedPreview, Previews};
 #[doc(hidden)]
+pub use request::composition as stored_composition;
+#[doc(hidden)]
 pub use segment_cache::SegmentCache;
 #[doc(hidden)]
 pub use speech_engine::SpeechEngine;
-#[doc(hidden)]
-pub use stage::composition as stored_composition;
 pub use transfer::{SOURCES_AT_ONCE, fetched_sources};
 pub use transfers::Transfers;
 #[doc(hidden)]

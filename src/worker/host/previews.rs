@@ -19,7 +19,7 @@ use super::take::take;
 use super::transfer::Fetched;
 use super::turns::{Ticket, Turns};
 use super::{Host, Shared, accept, excerpts, faces, speech, transfer, voices};
-use crate::composition::SourceUse;
+use crate::composition::{LateRequest, SourceUse};
 use crate::failure;
 use crate::order::{self, FetchedSource, Made, Order, PreviewOrder};
 use crate::plan::{self, Spans, asset_of};
@@ -36,6 +36,7 @@ const REMEMBERED: usize = 1_000;
 /// A request whose sources are on this node. Its files are removed with it.
 pub struct FetchedPreview {
     order: PreviewOrder,
+    late: Option<LateRequest>,
     workspace: String,
     ticket: Ticket,
     dirs: RunDirs,
@@ -97,7 +98,21 @@ impl Previews {
     /// # Errors
     /// [`PreviewError`].
     pub async fn draw(&self, request: PreviewRequest) -> Result<Preview, PreviewError> {
-        let fetched = self.fetch(request).await?;
+        self.draw_with_late(request, None).await
+    }
+
+    /// The same. With `late`, the request's composition is its stand-in.
+    ///
+    /// # Errors
+    /// [`PreviewError`].
+    #[doc(hidden)]
+    pub async fn draw_with_late(
+        &self,
+        request: PreviewRequest,
+        late: Option<LateRequest>,
+    ) -> Result<Preview, PreviewError> {
+        let mut fetched = self.fetch(request).await?;
+        fetched.late = late;
         self.draw_fetched(fetched).await
     }
 
@@ -163,6 +178,7 @@ impl Previews {
         };
         Ok(FetchedPreview {
             order,
+            late: None,
             workspace: request.workspace,
             ticket,
             dirs,
@@ -177,6 +193,7 @@ impl Previews {
     pub async fn draw_fetched(&self, fetched: FetchedPreview) -> Result<Preview, PreviewError> {
         let FetchedPreview {
             mut order,
+            late,
             workspace,
             ticket,
             dirs,
@@ -186,7 +203,10 @@ impl Previews {
         let (mut file, mut digests, mut warnings) = (PathBuf::new(), Vec::new(), Vec::new());
         let (mut time_left, mut layout) = (LIMIT, None);
         while order.frames_done < order.at.len() {
-            for output in self.turn(&workspace, &order, &dirs, &mut time_left).await? {
+            for output in self
+                .turn(&workspace, &order, late.as_ref(), &dirs, &mut time_left)
+                .await?
+            {
                 let Ok(Made::Preview {
                     file: latest,
                     digests: digest,
@@ -229,11 +249,12 @@ impl Previews {
         &self,
         workspace: &str,
         order: &PreviewOrder,
+        late: Option<&LateRequest>,
         dirs: &RunDirs,
         time_left: &mut Duration,
     ) -> Result<Vec<Vec<u8>>, Failure> {
         let order = Box::new(Order::Preview(order.clone()));
-        let order = order::encode(&Order::InWorkspace(workspace.to_owned(), order))
+        let order = order::encode_with_late(&Order::InWorkspace(workspace.to_owned(), order), late)
             .map_err(|error| failure::engine(error.to_string()))?;
         let (_worker, contention) = self.single.turns.worker().await;
         let start = Instant::now();

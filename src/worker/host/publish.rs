@@ -11,17 +11,18 @@ use framelane_model::speech::{Chunk, Transcript};
 
 use super::auxiliary::{Attempt, Driver};
 use super::ingest::Taken;
+use super::stage::Prepared;
 use super::take::{TakeError, take};
 use super::{Shared, accept, audio, faces, segment_cache, speech, stage, voices};
 use crate::composition::Warning;
 use crate::composition::time::MediaTime;
-use crate::failure;
-use crate::order::{self, Made, PrepareOrder};
+use crate::order::{self, Made};
 use crate::plan::{self, Findings, Plan};
 use crate::scratch::RunDirs;
 use crate::store::{ObjectAbout, keys};
 use crate::telemetry::metrics;
 use crate::timeline::subtitle_file;
+use crate::{failure, late};
 
 /// Longest that joining can have taken: beyond this it is not the truth.
 const LONGEST_JOIN: u64 = 24 * 3600 * 1000;
@@ -63,7 +64,7 @@ pub(super) async fn publish(
         (TaskKind::Prepare, Made::FacesNeeded(sections)) => {
             faces::deferred(
                 output.attempt(),
-                &output.prepared().await?.sources,
+                &output.prepared().await?.order.sources,
                 sections,
             )
             .await?
@@ -147,13 +148,13 @@ struct Output<'a> {
 }
 
 impl Output<'_> {
-    /// The order of a prepare that has ended. Caches the speech regions that it detected.
-    async fn prepared(&self) -> Result<PrepareOrder, Failure> {
-        let order: PrepareOrder = accept::read_json(&stage::kept_order(&self.dirs)).await?;
+    /// The record of a prepare that has ended. Caches the speech regions that it detected.
+    async fn prepared(&self) -> Result<Prepared, Failure> {
+        let prepared: Prepared = accept::read_json(&stage::kept_order(&self.dirs)).await?;
         speech::Cache::of(self.shared, self.assignment)
-            .keep_regions(&self.dirs, &order.sources)
+            .keep_regions(&self.dirs, &prepared.order.sources)
             .await;
-        Ok(order)
+        Ok(prepared)
     }
 
     async fn chunks(
@@ -161,7 +162,7 @@ impl Output<'_> {
         audio: &Path,
         chunks: Vec<(Digest, Chunk)>,
     ) -> Result<TaskOutput, Failure> {
-        let (order, audio) = (self.prepared().await?, self.take(audio).await?);
+        let (order, audio) = (self.prepared().await?.order, self.take(audio).await?);
         let audio = self.put(self.key("pcm"), &audio, None).await?;
         // A chunk that is known already would be asked for forever.
         let is_new = |digest: &Digest, chunk: &Chunk| {
@@ -209,7 +210,7 @@ impl Output<'_> {
     }
 
     async fn transcript(&self, file: &Path, warnings: Vec<Warning>) -> Result<TaskOutput, Failure> {
-        let (order, taken) = (self.prepared().await?, self.take(file).await?);
+        let (order, taken) = (self.prepared().await?.order, self.take(file).await?);
         let transcript: Transcript = accept::read_json(&taken).await?;
         let filename = format!("{}.json", TaskId(self.assignment.granted.task.job.0));
         let about = ObjectAbout {
@@ -269,11 +270,28 @@ impl Output<'_> {
         facts: PlanFacts,
     ) -> Result<TaskOutput, Failure> {
         let (plan, findings) = (self.take(plan).await?, self.take(findings).await?);
-        let order = self.prepared().await?;
+        let Prepared {
+            mut order,
+            late,
+            has_default_size,
+        } = self.prepared().await?;
+        if let Some(late) = &late {
+            let file = self.take(&order.out.join(late::NUMBERS_FILE)).await?;
+            let numbers = accept::read_json(&file).await?;
+            let limits = late::limits(
+                order.max_duration,
+                self.shared.settings.limits.pixels,
+                order.max_render_pixels,
+            );
+            (order.composition, _) = late::validate_render(late, &numbers, &limits)?;
+        }
         let read = accept::read_plan(&plan).await?;
-        let found: Findings = accept::read_json(&findings).await?;
+        let mut found: Findings = accept::read_json(&findings).await?;
         accept::plan(&order, &read, &found, &facts)?;
-        let findings = self.put(self.findings_key(), &findings, None).await?;
+        if has_default_size {
+            found.warnings.extend(read.timeline.cropped_sources());
+        }
+        let findings = self.put_json(self.findings_key(), &found).await?;
         let object = self.put(self.key("plan"), &plan, None).await?;
         Ok(TaskOutput::Planned {
             object,

@@ -165,7 +165,7 @@ async fn of_run(
             {
                 return Some((sources, Needs::default()));
             }
-            let composition = stage::composition(&*shared.store, &assignment.request)
+            let composition = super::request::composition(&*shared.store, &assignment.request)
                 .await
                 .ok()?;
             Some((

@@ -12,20 +12,29 @@ use super::auxiliary::{Attempt, Driver};
 use super::files::Files;
 use super::ingest::Taken;
 use super::needs::Needs;
+use super::request::Request;
 use super::transfer::{self, FetchedSources, SOURCES_AT_ONCE};
 use super::{Shared, audio, faces, speech, voices};
-use crate::composition::{Composition, Json, Limits, SourceUse, validate};
+use crate::composition::{LateRequest, SourceUse};
 use crate::failure;
 use crate::order::{
     self, AudioOrder, AudioStep, FetchedSource, IngestOrder, JoinOrder, Order, PrepareOrder,
     SegmentsOrder,
 };
-use crate::plan::{CutSettings, Plan, RequestObject, asset_of};
+use crate::plan::{CutSettings, Plan, asset_of};
 use crate::scratch::RunDirs;
-use crate::store::{ObjectStore, Purpose};
+use crate::store::Purpose;
 
 /// How often a join writes the bytes of its inputs: once as its output, and once as downloads or as the muxer's file.
 const JOINED: u64 = 2;
+
+/// The node's record of a prepare.
+#[derive(serde::Serialize, serde::Deserialize)]
+pub(super) struct Prepared {
+    pub(super) order: PrepareOrder,
+    pub(super) late: Option<LateRequest>,
+    pub(super) has_default_size: bool,
+}
 
 /// Brings a run's inputs here.
 pub(super) async fn stage(
@@ -72,17 +81,19 @@ pub(super) async fn stage(
         reserved.map_err(|error| failure::of_io(&error))?;
     }
     let mut files = Files::new(shared, &dirs, progress);
-    let mut order = order(&mut files, first, run, to_probe).await?;
-    if let Order::Prepare(order) = &order {
-        keep(&dirs, order).await?;
-    }
+    let (mut order, late) = if first.granted.task.kind == TaskKind::Prepare {
+        Box::pin(prepare(&mut files, first)).await?
+    } else {
+        (order(&mut files, first, run, to_probe).await?, None)
+    };
     if matches!(order, Order::Segments(_)) {
         order = Order::InWorkspace(first.workspace.clone(), Box::new(order));
     }
     if files.is_partial.into_inner() {
         order = Order::Partial(Box::new(order));
     }
-    let bytes = order::encode(&order).map_err(|error| unwritten(&error))?;
+    let bytes =
+        order::encode_with_late(&order, late.as_ref()).map_err(|error| unwritten(&error))?;
     unfinished.0 = None;
     Ok(Staged {
         order: bytes,
@@ -146,9 +157,6 @@ async fn order(
     } = *files;
     let out = dirs.output.clone();
 
-    if first.granted.task.kind == TaskKind::Prepare {
-        return Box::pin(prepare(files, first, out)).await;
-    }
     if let Some(driver) = Driver::of(shared, first).await? {
         return match driver.run(progress).await? {
             Some(output) => finished(dirs, output).await,
@@ -251,14 +259,14 @@ fn segment_indices(run: &[Assignment]) -> Result<Vec<u32>, Failure> {
 async fn prepare(
     files: &mut Files<'_>,
     assignment: &Assignment,
-    out: PathBuf,
-) -> Result<Order, Failure> {
+) -> Result<(Order, Option<LateRequest>), Failure> {
     let shared = files.shared;
-    let (composition, is_transcription) = request(&*shared.store, &assignment.request).await?;
+    let request = Request::read(&*shared.store, &assignment.request).await?;
+    let composition = &request.composition;
     let attempt = Attempt { shared, assignment };
-    let recordings = voices::tasks::Recordings::of(attempt, &composition).await?;
+    let recordings = voices::tasks::Recordings::of(attempt, composition).await?;
     if let Some(stages) = recordings.missing(attempt).await? {
-        return finished(files.dirs, stages).await;
+        return Ok((finished(files.dirs, stages).await?, None));
     }
     let fetched = match assignment.fetched {
         Some(epoch) => {
@@ -267,7 +275,7 @@ async fn prepare(
         }
         None => None,
     };
-    files.needs = Needs::of_prepare(assignment, &composition, |url| {
+    files.needs = Needs::of_prepare(assignment, &request.for_range_reads(), |url| {
         stored(url, &assignment.assets, fetched.as_ref())
     });
     let (files, uses) = (&*files, composition.source_urls());
@@ -282,15 +290,15 @@ async fn prepare(
         .try_collect()
         .await?;
     speech::Cache::of(shared, assignment)
-        .fill(&composition, &mut sources, &speech::results(assignment))
+        .fill(composition, &mut sources, &speech::results(assignment))
         .await?;
-    if let Some(stages) = recordings.retakes(attempt, &composition, &sources).await? {
-        return finished(files.dirs, stages).await;
+    if let Some(stages) = recordings.retakes(attempt, composition, &sources).await? {
+        return Ok((finished(files.dirs, stages).await?, None));
     }
     faces::give_results(shared, assignment, &sources).await?;
-    Ok(Order::Prepare(PrepareOrder {
-        is_transcription,
-        composition,
+    let order = PrepareOrder {
+        is_transcription: request.is_transcription,
+        composition: request.composition,
         sources,
         cuts: CutSettings {
             parallel_audio: shared.settings.cuts.parallel_audio
@@ -299,42 +307,15 @@ async fn prepare(
         },
         max_duration: shared.settings.limits.duration,
         max_render_pixels: shared.settings.limits.render_pixels,
-        out,
-    }))
-}
-
-/// The composition of a request that the edge accepted. Validated again, because only validation makes
-/// the type, but under no limits: those of this node may be older ones. What an earlier build does not
-/// know may render on another node.
-pub async fn composition(
-    store: &dyn ObjectStore,
-    request: &ObjectRef,
-) -> Result<Composition, Failure> {
-    Ok(self::request(store, request).await?.0)
-}
-
-/// The same, and whether it is that of a transcription task.
-async fn request(
-    store: &dyn ObjectStore,
-    request: &ObjectRef,
-) -> Result<(Composition, bool), Failure> {
-    let bytes = store
-        .get(&request.key)
-        .await
-        .map_err(|error| failure::of_store(&error))?;
-    let request =
-        RequestObject::from_bytes(&bytes).map_err(|error| failure::engine(error.to_string()))?;
-    let json = Json::parse(request.composition.to_string().as_bytes())
-        .map_err(|error| failure::engine(format!("failed to parse the stored request: {error}")))?;
-    match validate(&json, &Limits::none()) {
-        Ok((composition, _warnings)) => Ok((composition, request.is_transcription)),
-        Err(violations) => {
-            let first = violations.first();
-            let message = first.map_or("the composition is not valid", |v| v.message.as_str());
-            let path = first.map(|violation| violation.path.as_str());
-            Err(failure::passing("engine_error", message, path))
-        }
-    }
+        out: files.dirs.output.clone(),
+    };
+    let prepared = Prepared {
+        order,
+        late: request.late,
+        has_default_size: request.has_default_size,
+    };
+    keep(files.dirs, &prepared).await?;
+    Ok((Order::Prepare(prepared.order), prepared.late))
 }
 
 /// A source's bytes: from the store if its URL is that of an upload or import, whatever its

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::auxiliary::Driver;
 use super::excerpts::{Excerpt, WantedSpans};
-use super::{Shared, deliver, ingest, stage};
+use super::{Shared, deliver, ingest, request};
 use crate::composition::{SourceKind, SourceUse};
 use crate::plan::{self, Spans};
 use crate::store::fetch::Wanted;
@@ -103,7 +103,7 @@ async fn fetch(
     scratch: &Path,
     progress: &Arc<AtomicU64>,
 ) -> Result<(), Failure> {
-    let composition = stage::composition(&*shared.store, &assignment.request).await?;
+    let composition = request::composition(&*shared.store, &assignment.request).await?;
     let mut uses = composition.source_urls();
     uses.retain(SourceUse::is_remote);
     let composition = &composition;

@@ -164,7 +164,7 @@ fn a_value_that_renders_changes_the_composition() {
                 "alpha" | "at" | "video_codec" | "word_animation" | "spacing" | "groups"
                 | "duck" | "audio_source" | "preset" | "custom" | "keep" | "remove"
                 | "transcript_source" | "language" | "word_boost" | "script" | "follow"
-                | "mask" | "offset_path" => continue,
+                | "mask" | "offset_path" | "format_source" | "fit_speed" => continue,
                 _ => field.kind.another(),
             };
             let default = match field.presence {

@@ -11,6 +11,7 @@ mod element_rules;
 mod flex;
 mod graphics;
 mod hosted;
+mod late;
 mod markup;
 mod offset_path;
 mod outlines;
@@ -30,11 +31,14 @@ use super::contract::{
 };
 use super::fields::object::{Object, Part, read, reader_except};
 use super::fields::report::{Report, member};
+use super::late::{LateFields, LateRequest, Validated};
 use super::{
-    Composition, Json, Limits, SCHEMA_FIELD, Violation, ViolationCode, Warning, type_name,
+    Composition, Json, Limits, SCHEMA_FIELD, Violation, ViolationCode, Warning, WarningCode,
+    type_name,
 };
 
-/// Checks a request body.
+/// Checks a request body. It rejects `format_source`, `phrase` and `fit_speed`, with which the composition depends on
+/// the sources.
 ///
 /// # Errors
 /// Every violation at once, never an empty list.
@@ -43,41 +47,98 @@ pub fn validate(
     limits: &Limits,
 ) -> Result<(Composition, Vec<Warning>), Vec<Violation>> {
     let mut report = Report::new(limits);
-    let given = read_composition(json.value(), &mut report);
-    let Some(mut given) = given else {
-        return Err(report.violations);
-    };
-    if !report.is_full() {
-        animation::check(&mut given, json.value(), &mut report);
-        rules::check(&given, json.value(), &mut report);
-    }
-    if !report.violations.is_empty() {
+    let checked = check(json.value(), &mut report);
+    if let Some(path) = report.late_field.take() {
+        let message = "the value depends on the sources, which only a server or the CLI probes; write out its numbers";
+        report.violation(&path, ViolationCode::UnsupportedFeature, message);
         return Err(report.violations);
     }
-    let mut composition = whole(given);
-    track_mattes::link(&mut composition);
-    defaults::apply(&mut composition, json.value());
-    outlines::generate(&mut composition, json.value(), &mut report);
-    scenes::check(&composition, &mut report);
-    flex::check(&composition, json.value(), &mut report);
-    graphics::check(&composition, &mut report);
-    references::check(&composition, &mut report);
-    if !report.violations.is_empty() {
-        return Err(report.violations);
-    }
-    hosted::apply(&mut composition, json.value());
-    warnings::check(&composition, &mut report);
-    slips::check(&composition, json.value(), &mut report);
+    let (composition, _) = checked.ok_or(report.violations)?;
     Ok((composition, report.warnings))
 }
 
+/// Checks a request body that may have late values.
+///
+/// # Errors
+/// Every violation at once, never an empty list.
+pub fn validate_request(json: &Json, limits: &Limits) -> Result<Validated, Vec<Violation>> {
+    let mut report = Report::new(limits);
+    let checked = check(json.value(), &mut report);
+    let (mut composition, fields) = checked.ok_or(report.violations)?;
+    fields.add_needs(&mut composition);
+    let late = report.late_field.map(|_| LateRequest {
+        json: json.value().clone(),
+        fields,
+        reported: report.warnings.clone(),
+        preview_width: None,
+    });
+    Ok(Validated {
+        composition,
+        warnings: report.warnings,
+        late,
+    })
+}
+
+/// `None`: the report has violations.
+fn check(request: &Value, report: &mut Report<'_>) -> Option<(Composition, LateFields)> {
+    let mut given = read_composition(request, report)?;
+    let is_late = report.late_field.is_some();
+    let has_late_size = is_late && late::has_late_size(request);
+    let fits = is_late.then(|| late::fitted_clips(&mut given, request));
+    if !report.is_full() {
+        animation::check(&mut given, request, report);
+        // The rules skip a field that is missing.
+        let stand_in = given.width.take_if(|_| has_late_size);
+        rules::check(&given, request, report);
+        given.width = given.width.or(stand_in);
+    }
+    if !report.violations.is_empty() {
+        return None;
+    }
+    let mut composition = whole(given);
+    track_mattes::link(&mut composition);
+    defaults::apply(&mut composition, request);
+    outlines::generate(&mut composition, request, report);
+    scenes::check(&composition, report);
+    flex::check(&composition, request, report);
+    graphics::check(&composition, report);
+    let fields = fits
+        .map(|fits| late::check(&mut composition, fits, request, report))
+        .unwrap_or_default();
+    references::check(&composition, request, &fields, report);
+    if !report.violations.is_empty() {
+        return None;
+    }
+    hosted::apply(&mut composition, request);
+    warnings::check(&composition, report);
+    slips::check(&composition, request, report);
+    if has_late_size {
+        // These quote pixels of the canvas.
+        report
+            .warnings
+            .retain(|warning| warning.code != WarningCode::SuspiciousUnit.as_str());
+    }
+    Some((composition, fields))
+}
+
 /// The composition of an accepted `request`, with the defaults that decide its times. It is not checked again, because
-/// another build may have accepted it.
-pub(super) fn for_timing(mut given: CompositionGiven, request: &Value) -> Option<Composition> {
+/// another build may have accepted it. `report` is that of reading it.
+pub(super) fn for_timing(
+    mut given: CompositionGiven,
+    request: &Value,
+    report: &mut Report<'_>,
+) -> Option<Composition> {
+    let fits = report
+        .late_field
+        .is_some()
+        .then(|| late::fitted_clips(&mut given, request));
     animation::check(&mut given, request, &mut Report::new(&Limits::none()));
     let mut composition = Composition::build(given)?;
     track_mattes::link(&mut composition);
     defaults::apply(&mut composition, request);
+    if let Some(fits) = fits {
+        late::check(&mut composition, fits, request, report).assume_for_quotas(&mut composition);
+    }
     Some(composition)
 }
 

@@ -2,15 +2,23 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde_json::Value;
+
 use crate::composition::fields::report::Report;
-use crate::composition::timing_order::{Unknown, timing_order};
+use crate::composition::late::LateFields;
+use crate::composition::timing_order::Unknown;
 use crate::composition::{
     Composition, Element, ElementKind, Motion, RelativeDuration, ViolationCode, clip_id_fields,
 };
 
 const MAX_GROUP_DEPTH: usize = 16;
 
-pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
+pub(super) fn check(
+    composition: &Composition,
+    request: &Value,
+    late: &LateFields,
+    report: &mut Report<'_>,
+) {
     let mut references = References {
         composition,
         report,
@@ -47,7 +55,10 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
     if let Some(end) = &composition.relative_end {
         references.find_timed(&end.until, "duration.until");
     }
-    if let Err(time) = timing_order(composition) {
+    if let Some(id) = request["format_source"].as_str() {
+        references.find(id, "format_source");
+    }
+    if let Err(time) = late.timing_order(composition) {
         let is_scene = matches!(time, Unknown::Duration(index) | Unknown::Start(index) if composition.elements[index].scene().is_some());
         let message = if is_scene {
             "relative times form a cycle: an element refers to this scene or a later one, whose time depends on that \

@@ -16,7 +16,7 @@ use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{Labels, Limited, List, Nested};
 use crate::composition::fields::numbers::{Bool, Integer, Number, Seconds};
 use crate::composition::fields::object::object;
-use crate::composition::fields::references::MEDIA_URL;
+use crate::composition::fields::references::{CLIP_ID, MEDIA_URL};
 use crate::composition::fields::spelled::{
     COLOR, FILE_NAME, FRAME_RATE, LOCALE, NAME, OBJECT_KEY, PlainUrl,
 };
@@ -88,6 +88,9 @@ object! {
         locale: String, optional = LOCALE;
         /// Renders only this time range, with its audio. All other times still count from the start of the composition.
         window: TimeWindow, optional = Nested::<TimeWindow>::NEW;
+    } late {
+        /// `id` of a video, image or media element whose source supplies the absent `width`, `height` and `frame_rate`.
+        format_source = CLIP_ID;
     } including {
         /// What its texts inherit.
         text_style: InheritedStyle;

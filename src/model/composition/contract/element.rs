@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::cuts::{RANGES, SilenceRemoval, SourceRange};
+use super::fit_speed::FitSpeed;
 use super::names::{AudioChannel, Fit, Letterbox};
 use super::picture::PictureLook;
 use super::scene::{SceneElement, SceneElementGiven};
@@ -171,6 +172,9 @@ object! {
         audio_channel: AudioChannel, optional = Choice::<AudioChannel>::NEW;
         /// Noise removal for speech: the share of the processed signal in percent, 0 to 100. It damages music.
         denoise: f64, or "0" = Percent::FROM_ZERO;
+    } late {
+        /// Plays the trimmed source at the speed that fills `duration`, within bounds. `{}` uses the defaults.
+        fit_speed = Nested::<FitSpeed>::NEW;
     }
 }
 

@@ -8,6 +8,7 @@ mod content_type;
 mod cuts;
 mod element;
 mod element_list;
+pub(super) mod fit_speed;
 pub(crate) mod flex;
 mod media;
 mod names;

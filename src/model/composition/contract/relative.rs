@@ -3,14 +3,18 @@
 use serde::{Deserialize, Serialize};
 
 use crate::composition::fields::adapters::Array;
-use crate::composition::fields::numbers::Number;
+use crate::composition::fields::numbers::{Integer, Number};
 use crate::composition::fields::object::object;
-use crate::composition::fields::spelled::NAME;
+use crate::composition::fields::spelled::{NAME, PHRASE};
 
 const OFFSET: Number = Number {
     min: -1e6,
     max: 1e6,
     above: false,
+};
+const OCCURRENCE: Integer<u16> = Integer {
+    min: 1,
+    max: 10_000,
 };
 const RAMP: Number = Number {
     min: 0.0,
@@ -27,6 +31,12 @@ object! {
         with: String, optional = NAME;
         /// Seconds to add; may be negative.
         offset: f64, or "0" = OFFSET;
+    } late {
+        /// Words that the video or audio element speaks, up to 4,096 characters. `with` then means their start, and
+        /// `after` their end.
+        phrase = PHRASE;
+        /// Which match of `phrase` in the clip, 1 to 10,000. Defaults to the first.
+        occurrence = OCCURRENCE;
     }
 
     /// A multiple of another element's duration.
@@ -45,6 +55,11 @@ object! {
         until: String, required = NAME;
         /// Seconds to add; may be negative.
         offset: f64, or "0" = OFFSET;
+    } late {
+        /// Words that the video or audio element speaks, up to 4,096 characters. `until` then means their end.
+        phrase = PHRASE;
+        /// Which match of `phrase` in the clip, 1 to 10,000. Defaults to the first that ends after this element starts.
+        occurrence = OCCURRENCE;
     }
 
     /// Lowers an element's audio while others are audible.

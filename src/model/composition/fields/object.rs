@@ -318,6 +318,17 @@ impl<'a, 'l> Reader<'a, '_, 'l> {
         Some(given)
     }
 
+    /// Checks a field that has no member, and records that the request has it.
+    pub(crate) fn late<K: Kind>(&mut self, name: &str, kind: &K) {
+        if self.sieve & sieve_bit(name) != 0
+            && let Some(value) = self.map.get(name).filter(|value| !value.is_null())
+        {
+            let path = member(self.path, name);
+            kind.read(value, &path, self.report);
+            self.report.late_field.get_or_insert(path);
+        }
+    }
+
     /// The fields of a group, with what is different about them here.
     pub(crate) fn group<T: Object>(&mut self, changes: &'static [Change]) -> T::Given {
         T::read(&mut Reader {

@@ -67,7 +67,7 @@ pub fn is_media_field(name: &str) -> bool {
     FIELDS.get(name) == Some(&Referent::File)
 }
 
-/// The element fields that hold a [`CLIP_ID`] or a [`SIBLING_ID`].
+/// The fields that hold a [`CLIP_ID`] or a [`SIBLING_ID`].
 pub(crate) fn clip_id_fields() -> impl Iterator<Item = &'static str> {
     FIELDS
         .iter()

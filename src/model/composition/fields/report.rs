@@ -19,6 +19,8 @@ pub(crate) struct Report<'a> {
     pub(crate) keyframes: usize,
     /// The size that viewport units refer to.
     pub(crate) canvas: (f64, f64),
+    /// The path of the first field whose value the sources decide.
+    pub(crate) late_field: Option<String>,
 }
 
 impl<'a> Report<'a> {
@@ -29,6 +31,7 @@ impl<'a> Report<'a> {
             warnings: Vec::new(),
             keyframes: 0,
             canvas: (1280.0, 720.0),
+            late_field: None,
         }
     }
 

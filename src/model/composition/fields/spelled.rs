@@ -123,6 +123,8 @@ spelled! {
         json!({ "type": "string", "minLength": 1, "maxLength": MAX_NAME }), r#""other""#;
     /// The text of a voice.
     SPOKEN_TEXT: String = spoken_text, json!({ "type": "string", "maxLength": MAX_SPOKEN }), r#""other""#;
+    /// Words to find in speech.
+    PHRASE: String = phrase, json!({ "type": "string", "minLength": 1, "maxLength": MAX_SPOKEN }), r#""other""#;
     /// A name that can be one segment of a URL's path.
     VOICE: String = voice, json!({ "type": "string", "minLength": 1, "maxLength": MAX_NAME }), r#""other""#;
     /// Phrases, and how they are spoken.
@@ -161,6 +163,15 @@ fn spoken_text(value: &Value) -> Result<String, Misfit> {
         count => Err(Misfit::range(format!(
             "has {count} characters; the limit is {MAX_SPOKEN}: divide it among several elements"
         ))),
+    }
+}
+
+fn phrase(value: &Value) -> Result<String, Misfit> {
+    let text = spoken_text(value)?;
+    if text.contains(char::is_alphanumeric) {
+        Ok(text)
+    } else {
+        Err(Misfit::range("must contain a letter or a digit"))
     }
 }
 

@@ -8,6 +8,9 @@
 ///     Whole / Given = "name", tagged {
 ///         /// A sentence for documents.
 ///         field ["name in JSON, if it is another"]: Type, presence = kind, unsupported;
+///     } late {
+///         /// A field without a member, which numbers replace once the sources are probed.
+///         field = kind;
 ///     } including {
 ///         /// What a group of fields is about.
 ///         group: Type [changes];
@@ -26,7 +29,9 @@ macro_rules! object {
                 $field:ident $([$json:literal])? : $type:ty, $presence:ident $($default:literal)?
                     = $kind:expr $(, $support:ident)? ;
             )*
-        } $(including {
+        } $(late {
+            $( $(#[doc = $late_doc:literal])+ $late:ident = $late_kind:expr; )*
+        })? $(including {
             $(
                 $(#[doc = $group_doc:literal])+
                 $group:ident : $part:ty $([$($change:expr),* $(,)?])? ;
@@ -72,7 +77,13 @@ macro_rules! object {
                         presence: $crate::composition::fields::object::presence!($presence $($default)?),
                         is_rendered: $crate::composition::fields::object::support!($($support)?),
                         kind: $crate::composition::fields::object::described::<$type, _>(&$kind),
-                    }, )*],
+                    }, )* $($( $crate::composition::fields::object::Field {
+                        name: stringify!($late),
+                        doc: concat!($($late_doc),+),
+                        presence: $crate::composition::fields::object::Presence::Optional,
+                        is_rendered: true,
+                        kind: &$late_kind,
+                    }, )*)?],
                     groups: &[$($( $crate::composition::fields::object::Group {
                         table: <$part as $crate::composition::fields::object::Object>::TABLE,
                         changes: &[$($($change),*)?],
@@ -83,6 +94,7 @@ macro_rules! object {
                 reader: &mut $crate::composition::fields::object::Reader<'_, '_, '_>,
             ) -> $given {
                 let mut fields = Self::TABLE.fields.iter();
+                $($( reader.late(stringify!($late), &$late_kind); )*)?
                 $given {
                     $( $field: {
                         type Given = <$type as $crate::composition::fields::object::Part>::Given;

@@ -1,0 +1,142 @@
+//! Late values: `format_source`, `phrase` and `fit_speed`, which stand for numbers that only the sources know.
+//!
+//! A request with them is validated with stand-ins. Once its sources are probed, the numbers are written into its JSON,
+//! which is validated again. The plan and every later stage therefore see an ordinary composition.
+
+mod numbers;
+mod stand_in;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+pub(crate) use self::numbers::Format;
+pub use self::numbers::LateNumbers;
+pub(crate) use self::stand_in::captions_of;
+use super::timing_order::{Unknown, dependencies, order_of};
+use super::{Composition, Warning};
+
+/// A valid request.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Validated {
+    /// With `late`, a stand-in that has the same sources and needs the same models. It must not be drawn.
+    pub composition: Composition,
+    /// Those that hold whatever the sources decide.
+    pub warnings: Vec<Warning>,
+    /// `None`: the request has no late values.
+    pub late: Option<LateRequest>,
+}
+
+/// A valid request that waits for its numbers.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct LateRequest {
+    pub(super) json: Value,
+    pub(crate) fields: LateFields,
+    /// The warnings of the first validation.
+    pub(super) reported: Vec<Warning>,
+    /// The width in pixels that a preview is reduced to.
+    pub preview_width: Option<u32>,
+}
+
+/// The late values of a request. Elements are given by index.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub(crate) struct LateFields {
+    pub(crate) format_source: Option<usize>,
+    pub(crate) phrases: Vec<Phrase>,
+    pub(crate) fits: Vec<FittedClip>,
+}
+
+/// A time that is relative to spoken words.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Phrase {
+    pub(crate) time: Unknown,
+    /// The path of that time's field.
+    pub(crate) path: String,
+    /// `None`: nothing visible depends on the time, so the words are not searched for.
+    pub(crate) clip: Option<usize>,
+    pub(crate) relation: Relation,
+    pub(crate) text: String,
+    pub(crate) occurrence: Option<usize>,
+    pub(crate) offset: f64,
+}
+
+/// The field that names a phrase's clip.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Relation {
+    With,
+    After,
+    Until,
+}
+
+impl Relation {
+    pub(crate) const ALL: [Self; 3] = [Self::With, Self::After, Self::Until];
+
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::With => "with",
+            Self::After => "after",
+            Self::Until => "until",
+        }
+    }
+}
+
+/// A clip with `fit_speed`.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct FittedClip {
+    pub(crate) element: usize,
+    pub(crate) path: String,
+    pub(crate) min: f64,
+    pub(crate) max: f64,
+}
+
+impl Phrase {
+    pub(crate) fn field_path(&self) -> String {
+        format!("{}.phrase", self.path)
+    }
+}
+
+impl LateRequest {
+    /// Whether the request has a top-level field.
+    pub(crate) fn states(&self, field: &str) -> bool {
+        !self.json[field].is_null()
+    }
+}
+
+impl LateFields {
+    /// The order in which times can be resolved, or one that is part of a cycle. A phrase needs its clip's start, and
+    /// its duration only if the speed depends on that.
+    pub(crate) fn timing_order(&self, composition: &Composition) -> Result<Vec<Unknown>, Unknown> {
+        let mut needs = dependencies(composition);
+        let has_derived_end = composition.duration.is_none() && composition.relative_end.is_none();
+        for phrase in &self.phrases {
+            let Some(clip) = phrase.clip else {
+                continue;
+            };
+            let mut inputs = vec![Unknown::Start(clip)];
+            if self.fits.iter().any(|fit| fit.element == clip)
+                || composition.elements[clip].has_speed_ramp()
+            {
+                inputs.push(Unknown::Duration(clip));
+            }
+            match phrase.time {
+                Unknown::Start(index) => {
+                    let parent = composition.elements[index].common().parent;
+                    inputs.extend(parent.map(Unknown::Start));
+                }
+                Unknown::Duration(index) => {
+                    inputs.push(Unknown::Start(index));
+                    // Otherwise a voice that is fitted to its own scenes would get the default duration.
+                    if has_derived_end && composition.elements[index].scene().is_some() {
+                        needs
+                            .entry(Unknown::OutputEnd)
+                            .or_default()
+                            .push(phrase.time);
+                    }
+                }
+                Unknown::OutputEnd => {}
+            }
+            needs.insert(phrase.time, inputs);
+        }
+        order_of(needs)
+    }
+}

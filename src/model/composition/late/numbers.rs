@@ -1,0 +1,110 @@
+//! Writes the numbers that the sources have decided into a request.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::{LateRequest, Relation};
+use crate::composition::time::FrameRate;
+use crate::composition::{Composition, Json, Limits, Violation, Warning, validate};
+
+/// The numbers of a [`LateRequest`], in the order of its fields.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct LateNumbers {
+    pub(crate) format: Option<Format>,
+    /// For each phrase, the offset from its clip's start, or with `until` the duration.
+    pub(crate) seconds: Vec<f64>,
+    pub(crate) speeds: Vec<f64>,
+}
+
+/// A source's displayed size, and the frame rate that suits it.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Format {
+    pub(crate) width: u32,
+    pub(crate) height: u32,
+    pub(crate) frame_rate: FrameRate,
+}
+
+impl LateRequest {
+    /// The composition with the `numbers` written out, and the warnings that the first validation did not give.
+    ///
+    /// # Errors
+    /// The violations that the numbers reveal.
+    pub fn validate(
+        &self,
+        numbers: &LateNumbers,
+        limits: &Limits,
+    ) -> Result<(Composition, Vec<Warning>), Vec<Violation>> {
+        match validate(&Json::new(self.written(numbers)), limits) {
+            Ok((composition, mut warnings)) => {
+                warnings.retain(|warning| !self.reported.contains(warning));
+                Ok((composition, warnings))
+            }
+            Err(violations) => Err(violations
+                .into_iter()
+                .map(|violation| self.blame(violation))
+                .collect()),
+        }
+    }
+
+    /// Moves a violation of a field that the source has supplied to `format_source`.
+    fn blame(&self, mut violation: Violation) -> Violation {
+        let field = violation.path.as_str();
+        if matches!(field, "width" | "height")
+            && self.states("format_source")
+            && !self.states(field)
+        {
+            violation.message = format!(
+                "the source's {field} is unusable: {}; set width and height",
+                violation.message
+            );
+            "format_source".clone_into(&mut violation.path);
+        }
+        violation
+    }
+
+    /// A late field without a number stays, so that validation rejects it.
+    pub(crate) fn written(&self, numbers: &LateNumbers) -> Value {
+        let mut request = self.json.clone();
+        if let Some(format) = numbers
+            .format
+            .filter(|_| self.fields.format_source.is_some())
+        {
+            request["format_source"] = Value::Null;
+            if !self.states("width") {
+                request["width"] = format.width.into();
+                request["height"] = format.height.into();
+            }
+            if !self.states("frame_rate") {
+                let rate = format.frame_rate;
+                request["frame_rate"] =
+                    format!("{}/{}", rate.numerator(), rate.denominator()).into();
+            }
+        }
+        for (phrase, seconds) in self.fields.phrases.iter().zip(&numbers.seconds) {
+            if let Some(time) = value_at(&mut request, &phrase.path) {
+                // A numeric start would change the origin of the element's motions and words.
+                *time = match phrase.relation {
+                    Relation::Until => json!(seconds),
+                    Relation::With | Relation::After => {
+                        json!({"with": time[phrase.relation.name()], "offset": seconds})
+                    }
+                };
+            }
+        }
+        for (fit, speed) in self.fields.fits.iter().zip(&numbers.speeds) {
+            if let Some(element) = value_at(&mut request, &fit.path) {
+                element["fit_speed"] = Value::Null;
+                element["speed"] = speed.max(fit.min).min(fit.max).into();
+            }
+        }
+        request
+    }
+}
+
+fn value_at<'a>(request: &'a mut Value, path: &str) -> Option<&'a mut Value> {
+    let mut steps = path.split(['[', ']', '.']).filter(|step| !step.is_empty());
+    steps.try_fold(request, |value, step| match step.parse::<usize>() {
+        Ok(index) => value.get_mut(index),
+        Err(_) => value.get_mut(step),
+    })
+}

@@ -1,0 +1,255 @@
+//! Finds a phrase among timed words, ignoring case and punctuation, and comparing numbers as they are spoken.
+
+use std::collections::HashMap;
+use std::ops::Range;
+
+use icu_normalizer::ComposingNormalizerBorrowed;
+
+use super::spoken_forms::{self, Token};
+use crate::composition::Word;
+use crate::composition::time::MediaTime;
+use crate::timeline::words::{self, is_unspaced};
+
+/// A phrase of at least this many words may differ from the speech in one of this many.
+const WORDS_PER_ERROR: usize = 4;
+
+/// Where a phrase is spoken.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Match {
+    pub(crate) start: MediaTime,
+    pub(crate) end: MediaTime,
+    /// The tokens that are missing, added or different.
+    pub(crate) errors: usize,
+}
+
+/// Tokens, joined without spaces so that "ice cream" equals "icecream".
+#[derive(Default)]
+struct Tokens {
+    text: String,
+    /// The byte offset of each token.
+    starts: Vec<usize>,
+    /// The index of each token's word.
+    words: Vec<usize>,
+}
+
+impl Tokens {
+    /// What is said. Scripts without spaces have a token per character, since their words depend on the context.
+    fn spoken(words: &[String]) -> Self {
+        let mut tokens = Self::default();
+        for Token { word, text } in spoken_forms::tokens(words.iter()) {
+            for part in text.split_inclusive(is_unspaced) {
+                tokens.push(word, part);
+            }
+        }
+        tokens
+    }
+
+    /// What is written, for notation whose reading depends on the context, as that of "$5" does on "million".
+    fn written(words: &[String]) -> Self {
+        let mut tokens = Self::default();
+        for (index, word) in words.iter().enumerate() {
+            let bare =
+                word.trim_matches(|sign: char| !sign.is_alphanumeric() && !"$€£¥%".contains(sign));
+            tokens.push(index, &bare.to_lowercase());
+        }
+        tokens
+    }
+
+    fn push(&mut self, word: usize, text: &str) {
+        if !text.is_empty() {
+            self.starts.push(self.text.len());
+            self.words.push(word);
+            self.text.push_str(text);
+        }
+    }
+
+    fn offset(&self, token: usize) -> usize {
+        self.starts.get(token).copied().unwrap_or(self.text.len())
+    }
+
+    fn texts(&self) -> impl Iterator<Item = &str> {
+        (0..self.starts.len()).map(|token| &self.text[self.offset(token)..self.offset(token + 1)])
+    }
+
+    fn starts_word(&self, token: usize) -> bool {
+        token == 0 || self.words.get(token) != self.words.get(token - 1)
+    }
+
+    /// The runs of tokens that spell `wanted`, without overlaps.
+    fn find(&self, wanted: &Self, unit: Unit) -> Vec<Range<usize>> {
+        let is_edge = |token| unit == Unit::Token || self.starts_word(token);
+        let mut runs: Vec<Range<usize>> = Vec::new();
+        let mut next = 0;
+        for (first, start) in self.starts.iter().enumerate() {
+            if first >= next && self.text[*start..].starts_with(&wanted.text) {
+                let length = start + wanted.text.len();
+                let end = self.starts.partition_point(|start| *start < length);
+                if end > first && self.offset(end) == length && is_edge(first) && is_edge(end) {
+                    runs.push(first..end);
+                    next = end;
+                }
+            }
+        }
+        runs
+    }
+}
+
+/// What a match starts and ends with.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Unit {
+    Word,
+    Token,
+}
+
+/// NFKC, which also folds full-width digits and letters.
+fn normalized(text: &str) -> String {
+    ComposingNormalizerBorrowed::new_nfkc()
+        .normalize(text.trim())
+        .into_owned()
+}
+
+/// A phrase.
+pub(crate) struct Query {
+    spoken: Tokens,
+    written: Tokens,
+}
+
+impl Query {
+    pub(crate) fn new(phrase: &str) -> Self {
+        let words = words::split(&normalized(phrase));
+        Self {
+            spoken: Tokens::spoken(&words),
+            written: Tokens::written(&words),
+        }
+    }
+
+    /// The errors that a match may have.
+    pub(crate) fn tolerance(&self) -> usize {
+        if self.written.starts.len() < WORDS_PER_ERROR {
+            0
+        } else {
+            self.spoken.starts.len() / WORDS_PER_ERROR
+        }
+    }
+}
+
+/// The words that phrases are found in.
+pub(crate) struct Index {
+    spoken: Tokens,
+    written: Tokens,
+    times: Vec<Range<MediaTime>>,
+}
+
+/// The best alignment of the phrase's first tokens that ends at a token of the speech.
+#[derive(Clone, Copy)]
+struct Alignment {
+    errors: usize,
+    start: usize,
+}
+
+impl Index {
+    pub(crate) fn new(words: &[Word]) -> Self {
+        let texts: Vec<String> = words.iter().map(|word| normalized(&word.text)).collect();
+        Self {
+            spoken: Tokens::spoken(&texts),
+            written: Tokens::written(&texts),
+            times: words.iter().map(|word| word.start..word.end).collect(),
+        }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.times.is_empty()
+    }
+
+    /// Lists of matches without errors, each in order: of whole words, as written, and then within words.
+    pub(crate) fn exact<'a>(&'a self, query: &'a Query) -> impl Iterator<Item = Vec<Match>> + 'a {
+        let searches = [
+            (&self.spoken, &query.spoken, Unit::Word),
+            (&self.written, &query.written, Unit::Word),
+            (&self.spoken, &query.spoken, Unit::Token),
+        ];
+        searches.into_iter().map(|(tokens, wanted, unit)| {
+            let runs = tokens.find(wanted, unit).into_iter();
+            runs.map(|run| self.timed(tokens, run, 0)).collect()
+        })
+    }
+
+    /// The cost of [`Self::approximate`].
+    pub(crate) fn comparisons(&self, query: &Query) -> usize {
+        self.spoken.starts.len() * query.spoken.starts.len()
+    }
+
+    /// The closest runs that share a token with the phrase, in order and without overlaps: Sellers' algorithm, see
+    /// <https://doi.org/10.1016/0196-6774(80)90016-4>.
+    pub(crate) fn approximate(&self, query: &Query) -> Vec<Match> {
+        let codes: HashMap<&str, usize> = query.spoken.texts().zip(0..).collect();
+        let wanted: Vec<usize> = query.spoken.texts().map(|text| codes[text]).collect();
+        let mut column: Vec<Alignment> = (0..=wanted.len())
+            .map(|errors| Alignment { errors, start: 0 })
+            .collect();
+        let mut runs: Vec<(Alignment, usize)> = Vec::new();
+        for (text, end) in self.spoken.texts().zip(1..) {
+            let heard = codes.get(text);
+            let mut diagonal = std::mem::replace(
+                &mut column[0],
+                Alignment {
+                    errors: 0,
+                    start: end,
+                },
+            );
+            for (row, code) in wanted.iter().enumerate() {
+                let mut best = diagonal;
+                best.errors += usize::from(heard != Some(code));
+                for gap in [column[row], column[row + 1]] {
+                    if gap.errors + 1 < best.errors {
+                        best = Alignment {
+                            errors: gap.errors + 1,
+                            ..gap
+                        };
+                    }
+                }
+                diagonal = std::mem::replace(&mut column[row + 1], best);
+            }
+            let whole = column[wanted.len()];
+            // At equal cost, a misheard last word belongs to the match, unless a pause precedes it.
+            let extends = |other: &Alignment| {
+                whole.errors == other.errors
+                    && whole.start == other.start
+                    && !self.follows_pause(end - 1)
+            };
+            let apart = runs.partition_point(|(_, end)| *end <= whole.start);
+            if whole.errors < wanted.len()
+                && runs[apart..]
+                    .iter()
+                    .all(|(other, _)| whole.errors < other.errors || extends(other))
+            {
+                runs.truncate(apart);
+                runs.push((whole, end));
+            }
+        }
+        runs.into_iter()
+            .map(|(run, end)| self.timed(&self.spoken, run.start..end, run.errors))
+            .collect()
+    }
+
+    fn follows_pause(&self, token: usize) -> bool {
+        let word = self.spoken.words[token];
+        word > 0 && self.times[word].start - self.times[word - 1].end > MediaTime::new(1, 4)
+    }
+
+    /// A word's time is divided among its tokens by their lengths.
+    fn timed(&self, tokens: &Tokens, run: Range<usize>, errors: usize) -> Match {
+        let time = |word: usize, edge: usize| {
+            let start = tokens.offset(tokens.words.partition_point(|other| *other < word));
+            let end = tokens.offset(tokens.words.partition_point(|other| *other <= word));
+            let share = (tokens.offset(edge) - start) as f64 / (end - start) as f64;
+            let span = &self.times[word];
+            span.start + (span.end - span.start).times(share)
+        };
+        Match {
+            start: time(tokens.words[run.start], run.start),
+            end: time(tokens.words[run.end - 1], run.end),
+            errors,
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! The warning for a video that the default canvas crops.
+
+use serde_json::Value;
+
+use super::Timeline;
+use super::layout::{Natural, box_size};
+use crate::composition::{Element, ElementKind, Fit, Warning, WarningCode};
+use crate::output::Holds;
+
+const DEFAULT_CANVAS: (u32, u32) = (1280, 720);
+/// The share of a video's area that may be cropped without a warning. 4:3 loses a quarter.
+const MAX_LOSS: f64 = 0.4;
+
+#[doc(hidden)]
+impl Timeline {
+    /// Whether a request leaves its size to the default, which a composition cannot tell.
+    pub fn has_default_size(request: &Value) -> bool {
+        request["width"].is_null() && request["format_source"].is_null()
+    }
+
+    /// The warnings that apply if the request has the default size.
+    pub fn cropped_sources(&self) -> Vec<Warning> {
+        let composition = &self.composition;
+        if (composition.width, composition.height) != DEFAULT_CANVAS
+            || composition.output_format.facts().holds == Holds::Sound
+        {
+            return Vec::new();
+        }
+        let drawn = composition
+            .elements
+            .iter()
+            .filter(|element| element.is_visible() && !element.is_mask());
+        drawn.filter_map(|element| cropped(self, element)).collect()
+    }
+}
+
+fn cropped(timeline: &Timeline, element: &Element) -> Option<Warning> {
+    let ElementKind::Video(video) = &element.kind else {
+        return None;
+    };
+    let source = timeline.source_of(element.index)?.1.video.as_ref()?;
+    let width = f64::from(source.width) * (1.0 - video.look.crop_left - video.look.crop_right);
+    let height = f64::from(source.height) * (1.0 - video.look.crop_top - video.look.crop_bottom);
+    let canvas = timeline.canvas();
+    let size = box_size(
+        &video.visual,
+        timeline.canvas_of(element),
+        Natural::Picture(width, height),
+    );
+    let fills = video.fit == Fit::Cover
+        && !video.visual.is_in_flow()
+        && size.0 >= canvas.0
+        && size.1 >= canvas.1;
+    let ratio = (width / height) / (canvas.0 / canvas.1);
+    let loss = 1.0 - ratio.min(ratio.recip());
+    // A backdrop, as behind a pillarboxed copy.
+    let shows_all = |other: &Element| {
+        other.is_visible()
+            && other.fit() == Fit::Contain
+            && other.kind.source() == element.kind.source()
+    };
+    (fills && loss > MAX_LOSS && !timeline.composition.elements.iter().any(shows_all)).then(|| {
+        let message = format!(
+            "the default canvas of {}x{} crops {:.0} % of this {}x{} video; set format_source to its id, or set width and height",
+            canvas.0, canvas.1, 100.0 * loss, source.width, source.height
+        );
+        Warning::of(element.path(), WarningCode::SourceCropped, message)
+    })
+}

@@ -1,0 +1,119 @@
+//! Decides a request's late values from its probed sources. It drives the timing passes over the stand-in, because a
+//! phrase or a fitted speed may need earlier ones.
+
+mod format;
+mod phrases;
+mod played_words;
+mod speed;
+#[cfg(test)]
+mod tests;
+
+use self::phrases::Phrases;
+use super::{Missing, ResolveError, Source, Timeline};
+use crate::composition::late::{LateFields, Phrase, Relation};
+use crate::composition::time::MediaTime;
+use crate::composition::timing_order::Unknown;
+use crate::composition::{Composition, LateNumbers, LateRequest, Warning};
+use crate::speech::Speech;
+
+/// What the sources have decided.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Decision {
+    /// Estimates, while a transcript is incomplete.
+    pub numbers: LateNumbers,
+    /// Those that the request with its numbers written out would not give.
+    pub warnings: Vec<Warning>,
+    /// The chunks that phrases need transcribed.
+    pub missing: Missing,
+}
+
+impl LateRequest {
+    /// `sources` and `speech` are as for [`Timeline::resolve_with_speech`].
+    ///
+    /// # Errors
+    /// When a source does not suit its element, or does not speak a phrase.
+    pub fn decide(
+        &self,
+        mut stand_in: Composition,
+        sources: &[Source],
+        speech: &[Speech],
+    ) -> Result<Decision, ResolveError> {
+        let fields = &self.fields;
+        let mut decision = Decision::default();
+        let format = fields
+            .format_source
+            .and_then(|element| format::of(&stand_in, element, sources));
+        if let Some(format) = format.filter(|_| !self.states("frame_rate")) {
+            stand_in.frame_rate = format.frame_rate;
+        }
+        decision.numbers.format = format;
+        let timeline = Timeline::with_checked_sources(stand_in, sources.to_vec())?;
+        if !fields.phrases.is_empty() || !fields.fits.is_empty() {
+            decide_times(fields, timeline, speech, &mut decision)?;
+        }
+        Ok(decision)
+    }
+}
+
+fn decide_times(
+    fields: &LateFields,
+    mut timeline: Timeline,
+    speech: &[Speech],
+    decision: &mut Decision,
+) -> Result<(), ResolveError> {
+    timeline.resolve_cuts(speech)?;
+    timeline.default_caption_durations()?;
+    timeline.resolve_fixed_keyframes();
+    let clips = played_words::of_clips(&timeline, fields, speech, &mut decision.missing)?;
+    let mut phrases = Phrases::new(&clips);
+    let order = fields
+        .timing_order(&timeline.composition)
+        .map_err(|time| timeline.unresolved(time))?;
+    let Decision {
+        numbers, warnings, ..
+    } = decision;
+    numbers.seconds = fields.phrases.iter().map(Phrase::zero).collect();
+    for fit in &fields.fits {
+        speed::apply(&mut timeline, fit);
+    }
+    // The second pass repeats the warnings of times that stay relative.
+    let mut repeated = Vec::new();
+    for time in order {
+        let mut own = fields.phrases.iter().zip(&mut numbers.seconds);
+        if let Some((phrase, seconds)) =
+            own.find(|(phrase, _)| phrase.time == time && phrase.clip.is_some())
+        {
+            let value = phrases.resolve(&timeline, phrase, warnings)?;
+            if phrase.relation == Relation::Until {
+                timeline.settle(time, value, warnings)?;
+                *seconds = value.max(timeline.time_of(1)).as_f64();
+            } else {
+                *seconds = value.as_f64();
+                phrase.assume(*seconds, &mut timeline.composition);
+                timeline.settle(time, value_of(&timeline, time)?, &mut repeated)?;
+            }
+        } else {
+            timeline.settle(time, value_of(&timeline, time)?, &mut repeated)?;
+        }
+        if let Some(fit) = fields
+            .fits
+            .iter()
+            .find(|fit| time.element() == Some(fit.element))
+        {
+            speed::apply(&mut timeline, fit);
+        }
+    }
+    for fit in &fields.fits {
+        let clip = timeline.composition.elements[fit.element].clip();
+        numbers.speeds.push(clip.map_or(1.0, |clip| clip.speed));
+        warnings.extend(speed::cut_off(&timeline, fit));
+    }
+    phrases.check_played(&timeline)
+}
+
+fn value_of(timeline: &Timeline, time: Unknown) -> Result<MediaTime, ResolveError> {
+    timeline
+        .value_of(time)
+        .ok_or_else(|| timeline.unresolved(time))
+}

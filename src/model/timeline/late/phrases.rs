@@ -1,0 +1,283 @@
+//! Chooses the match of each phrase, and moves it onto the output's timeline.
+
+use std::collections::BTreeMap;
+
+use super::played_words::PlayedWords;
+use crate::composition::late::{Phrase, Relation};
+use crate::composition::time::MediaTime;
+use crate::composition::{Element, Warning, WarningCode};
+use crate::speech::phrases::{Match, Query};
+use crate::timeline::cues::millis;
+use crate::timeline::span::rounding_gap;
+use crate::timeline::{ResolveError, Timeline, words};
+
+/// Pairs of words that the approximate searches of one request may compare.
+const MAX_COMPARISONS: usize = 200_000_000;
+/// The pace at which a preview estimates words that are not transcribed.
+const MILLIS_PER_LETTER: i64 = 80;
+
+/// The phrases of one request.
+pub(super) struct Phrases<'a> {
+    clips: &'a BTreeMap<usize, PlayedWords>,
+    comparisons: usize,
+    found: Vec<Found<'a>>,
+}
+
+/// A phrase, and the output time that its clip must reach.
+struct Found<'a> {
+    phrase: &'a Phrase,
+    clip: usize,
+    time: MediaTime,
+}
+
+impl<'a> Phrases<'a> {
+    pub(super) fn new(clips: &'a BTreeMap<usize, PlayedWords>) -> Self {
+        Self {
+            clips,
+            comparisons: 0,
+            found: Vec::new(),
+        }
+    }
+
+    /// The offset from the clip's start, or with `until` the duration. The times that it depends on must be resolved.
+    pub(super) fn resolve(
+        &mut self,
+        timeline: &Timeline,
+        phrase: &'a Phrase,
+        warnings: &mut Vec<Warning>,
+    ) -> Result<MediaTime, ResolveError> {
+        let elements = &timeline.composition.elements;
+        let clips = self.clips;
+        let known = phrase
+            .clip
+            .and_then(|clip| Some((&elements[clip], clips.get(&clip)?)));
+        let (clip, words) = known.ok_or_else(|| timeline.unresolved(phrase.time))?;
+        let element = phrase.time.element().map(|index| &elements[index]);
+        let origin = match phrase.relation {
+            Relation::Until => element.map_or(MediaTime::ZERO, |element| element.common().time),
+            Relation::With | Relation::After => clip.common().time,
+        };
+        let offset = MediaTime::from_f64(phrase.offset);
+        // With a negative offset, the previous scene ends before its words do. They must not end this one too.
+        let earliest_end = (phrase.relation == Relation::Until && phrase.occurrence.is_none())
+            .then(|| origin + rounding_gap() - offset.min(MediaTime::ZERO));
+        let search = Search {
+            timeline,
+            clip,
+            phrase,
+            earliest_end,
+        };
+        // Any estimate may have moved this phrase's element.
+        let is_pending = clips.values().any(|words| words.is_pending);
+        let found = match search.run(words, &mut self.comparisons) {
+            Err(_) if is_pending => search.estimate(origin),
+            result => result?,
+        };
+        if words.is_pending {
+            let message =
+                "the time is estimated until a render or a task has transcribed this speech";
+            warnings.push(Warning::of(
+                phrase.field_path(),
+                WarningCode::TranscriptPending,
+                message,
+            ));
+        } else if found.errors > 0 {
+            let message = format!(
+                "the speech differs from the phrase in {} word(s)",
+                found.errors
+            );
+            warnings.push(Warning::during(
+                &phrase.field_path(),
+                WarningCode::ScriptMismatch,
+                (found.start, found.end),
+                &message,
+            ));
+        }
+        let mut time = offset
+            + match phrase.relation {
+                Relation::With => found.start,
+                Relation::After | Relation::Until => found.end,
+            };
+        if !is_pending {
+            self.found.push(Found {
+                phrase,
+                clip: clip.index,
+                time: found.start.min(time),
+            });
+        }
+        if phrase.relation == Relation::Until && element.and_then(Element::scene).is_some() {
+            time = time.next_frame(timeline.composition.frame_rate);
+        }
+        Ok(time - origin)
+    }
+
+    /// Fails if a clip has turned out to end before its phrase, while the output continues.
+    pub(super) fn check_played(&self, timeline: &Timeline) -> Result<(), ResolveError> {
+        let output_end = timeline.derived_duration();
+        for found in &self.found {
+            let clip = &timeline.composition.elements[found.clip];
+            let own_end = timeline.span(clip).map(|(_, end)| end);
+            if let Some(end) = own_end.into_iter().chain(timeline.scene_end(clip)).min()
+                && end + rounding_gap() < found.time.min(output_end)
+            {
+                let message = format!(
+                    "the phrase would be spoken at {}, but {} ends at {}",
+                    shown(found.time),
+                    clip.path(),
+                    shown(end)
+                );
+                return Err(failure("invalid_source", found.phrase, message));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The search for one phrase.
+struct Search<'a> {
+    timeline: &'a Timeline,
+    clip: &'a Element,
+    phrase: &'a Phrase,
+    /// The output time after which a match must end.
+    earliest_end: Option<MediaTime>,
+}
+
+impl Search<'_> {
+    /// The match, in output time. Closer matches take precedence, since sentences of a list may differ in one word.
+    fn run(&self, words: &PlayedWords, comparisons: &mut usize) -> Result<Match, ResolveError> {
+        let query = Query::new(&self.phrase.text);
+        let mut played = Vec::new();
+        for matches in words.index.exact(&query) {
+            if let Some(found) = self.choose(&matches) {
+                return Ok(found);
+            }
+            if matches.len() > played.len() {
+                played = matches;
+            }
+        }
+        *comparisons += words.index.comparisons(&query);
+        if *comparisons > MAX_COMPARISONS {
+            let message = "too many words differ from the speech to search for them; shorten the phrases, or give the captions a script";
+            return Err(failure("limit_exceeded", self.phrase, message.to_owned()));
+        }
+        let partial = words.index.approximate(&query);
+        for errors in 0..=query.tolerance() {
+            let close: Vec<Match> = partial
+                .iter()
+                .copied()
+                .filter(|one| one.errors <= errors)
+                .collect();
+            if let Some(found) = self.choose(&close) {
+                return Ok(Match { errors, ..found });
+            }
+        }
+        Err(failure(
+            "invalid_source",
+            self.phrase,
+            self.explanation(words, &played, &partial),
+        ))
+    }
+
+    /// The wanted one of a round's `matches`, in output time.
+    fn choose(&self, matches: &[Match]) -> Option<Match> {
+        let Some(earliest_end) = self.earliest_end else {
+            let number = self.phrase.occurrence.unwrap_or(1) - 1;
+            let round = number.checked_div(matches.len())?;
+            return self.output(matches[number % matches.len()], round as i128);
+        };
+        let played = self.timeline.played(
+            self.clip,
+            self.clip.clip()?,
+            (earliest_end - self.clip.common().time).max(MediaTime::ZERO),
+        );
+        let current = self
+            .loop_length()
+            .map_or(0, |length| (played.ratio() / length.ratio()).to_integer());
+        (current..=current + 1).find_map(|round| {
+            let first = matches.partition_point(|one| {
+                self.output(*one, round)
+                    .is_some_and(|one| one.end <= earliest_end)
+            });
+            self.output(*matches.get(first)?, round)
+        })
+    }
+
+    /// The source time of one round. `None`: the clip does not loop.
+    fn loop_length(&self) -> Option<MediaTime> {
+        let clip = self.clip.clip().filter(|clip| clip.repeats)?;
+        let length =
+            self.timeline.out_point(self.clip, clip)? - self.timeline.in_point(self.clip, clip);
+        (length > MediaTime::ZERO).then_some(length)
+    }
+
+    /// `None`: the clip has no such round.
+    fn output(&self, found: Match, round: i128) -> Option<Match> {
+        let clip = self.clip.clip()?;
+        let before = match round {
+            0 => MediaTime::ZERO,
+            _ => MediaTime::from(self.loop_length()?.ratio() * round),
+        };
+        // Nanoseconds keep the denominators of a chain of scenes small.
+        let output = |played| {
+            (self.clip.common().time + self.timeline.elapsed(self.clip, clip, before + played))
+                .times(1.0)
+        };
+        Some(Match {
+            start: output(found.start),
+            end: output(found.end),
+            ..found
+        })
+    }
+
+    /// The clip's start. With `until`, the words are assumed to be spoken from `origin`, so that a preview shows every scene.
+    fn estimate(&self, origin: MediaTime) -> Match {
+        let start = origin.max(self.clip.common().time);
+        let length = match self.phrase.relation {
+            Relation::Until => millis(MILLIS_PER_LETTER * words::letters(&self.phrase.text)),
+            Relation::With | Relation::After => MediaTime::ZERO,
+        };
+        Match {
+            start,
+            end: start + length,
+            errors: 0,
+        }
+    }
+
+    /// Why there is no match. It quotes no speech, because an error outlives a purge.
+    fn explanation(&self, words: &PlayedWords, exact: &[Match], partial: &[Match]) -> String {
+        let clip = self.clip.path();
+        let start = |found: Option<&Match>| Some(shown(self.output(*found?, 0)?.start));
+        if let Some(last) = start(exact.last()) {
+            let problem = match self.phrase.occurrence {
+                Some(number) => format!("occurrence is {number}"),
+                None => "this element starts later".to_owned(),
+            };
+            format!(
+                "{clip} plays the phrase {} time(s), last at {last}, but {problem}",
+                exact.len()
+            )
+        } else if words.index.is_empty() {
+            format!("the phrase was not found: {clip} plays no speech")
+        } else {
+            let nearest = match start(partial.iter().min_by_key(|one| one.errors)) {
+                Some(time) => format!("the nearest partial match is at {time}"),
+                None => "none of its words is spoken".to_owned(),
+            };
+            format!(
+                "the phrase was not found in what {clip} plays; {nearest}. Check the trim and cuts, or give the clip's captions a script"
+            )
+        }
+    }
+}
+
+fn shown(time: MediaTime) -> MediaTime {
+    MediaTime::new(time.round_to(1000), 1000)
+}
+
+fn failure(code: &str, phrase: &Phrase, message: String) -> ResolveError {
+    ResolveError {
+        code: code.to_owned(),
+        message,
+        path: phrase.field_path(),
+    }
+}

@@ -1,0 +1,146 @@
+//! The words that a clip plays, before its start, speed and duration are known.
+
+use std::collections::BTreeMap;
+
+use crate::composition::late::{LateFields, captions_of};
+use crate::composition::time::MediaTime;
+use crate::composition::{Element, SourceKind, Text, Word};
+use crate::speech::Speech;
+use crate::speech::phrases::Index;
+use crate::timeline::cues::{self, millis};
+use crate::timeline::subtitles::{Cue, Piece};
+use crate::timeline::{Missing, ResolveError, Timeline};
+
+/// Seconds that no source exceeds.
+const AMPLE_SECONDS: i128 = 16_000_000;
+
+/// The words of one round of a clip. Their times count from its in point, after cuts, at speed 1.
+pub(super) struct PlayedWords {
+    pub(super) index: Index,
+    /// The transcript is incomplete, so the words are estimates at best.
+    pub(super) is_pending: bool,
+}
+
+/// The words of each clip that a phrase refers to. Adds the chunks that their transcripts lack to `missing`.
+pub(super) fn of_clips(
+    timeline: &Timeline,
+    fields: &LateFields,
+    speech: &[Speech],
+    missing: &mut Missing,
+) -> Result<BTreeMap<usize, PlayedWords>, ResolveError> {
+    let mut clips = BTreeMap::new();
+    if fields.phrases.is_empty() {
+        return Ok(clips);
+    }
+    let timeline = untimed(timeline);
+    for clip in fields.phrases.iter().filter_map(|phrase| phrase.clip) {
+        if !clips.contains_key(&clip)
+            && let Some((element, text)) =
+                captions_of(&timeline.composition, &timeline.composition.elements[clip])
+        {
+            clips.insert(
+                clip,
+                of_captions(&timeline, element, text, speech, missing)?,
+            );
+        }
+    }
+    Ok(clips)
+}
+
+/// A timeline on which each clip plays, once and from zero, all that it may play. Fitted clips have their highest speed.
+fn untimed(timeline: &Timeline) -> Timeline {
+    let mut untimed = timeline.clone();
+    untimed.ramps.clear();
+    untimed.composition.duration = None;
+    untimed.last = MediaTime::new(AMPLE_SECONDS, 1).frame_count(timeline.composition.frame_rate);
+    for element in &mut untimed.composition.elements {
+        let duration = element.clip().zip(element.common().duration);
+        let played = duration.map(|(clip, duration)| timeline.played(element, clip, duration));
+        if let Some(clip) = element.clip_mut() {
+            clip.speed = 1.0;
+            clip.repeats = false;
+        }
+        let common = element.common_mut();
+        common.time = MediaTime::ZERO;
+        common.duration = played;
+        common.parent = None;
+    }
+    untimed
+}
+
+fn of_captions(
+    timeline: &Timeline,
+    element: &Element,
+    text: &Text,
+    speech: &[Speech],
+    missing: &mut Missing,
+) -> Result<PlayedWords, ResolveError> {
+    let Some(round) = timeline.rounds(element, 1)?.pop() else {
+        return Ok(PlayedWords {
+            index: Index::new(&[]),
+            is_pending: false,
+        });
+    };
+    let mut is_pending = false;
+    let mut words = if let Some(url) = element.captions_url() {
+        of_file(timeline, url)
+    } else if text.style.transcript_source.is_some() {
+        let (transcript, lacking) = timeline.transcript(element, text, speech)?;
+        is_pending = lacking.as_ref().is_none_or(|chunks| !chunks.is_empty());
+        missing.extend(lacking.into_iter().flatten());
+        let spoken = round
+            .element
+            .utterance()
+            .map(|utterance| utterance.text.as_str());
+        match text.style.given_script().or(spoken).filter(|_| is_pending) {
+            Some(script) => estimated(script, timeline.trim(round.element)),
+            None => Vec::from_iter(transcript.words.into_iter().map(|word| Word {
+                text: word.text,
+                start: millis(word.start),
+                end: millis(word.end),
+            })),
+        }
+    } else {
+        let animation = text.style.word_animation.iter();
+        animation
+            .flat_map(|animation| animation.words.clone())
+            .collect()
+    };
+    words.retain(|word| round.keeps(word));
+    for word in &mut words {
+        word.start = round.output(word.start);
+        word.end = round.output(word.end);
+    }
+    Ok(PlayedWords {
+        index: Index::new(&words),
+        is_pending,
+    })
+}
+
+fn of_file(timeline: &Timeline, url: &str) -> Vec<Word> {
+    let uses = timeline.composition.source_urls();
+    let files = uses
+        .iter()
+        .zip(&timeline.sources)
+        .filter(|(used, _)| used.is_of(url, SourceKind::Captions));
+    files
+        .flat_map(|(_, source)| &source.info.cues)
+        .flat_map(|cue| cues::words(&cue.without_carried_line(), MediaTime::ZERO))
+        .collect()
+}
+
+/// A script's words, spread over a trim by their letters.
+fn estimated(script: &str, trim: Option<(MediaTime, MediaTime)>) -> Vec<Word> {
+    let Some((start, end)) = trim else {
+        return Vec::new();
+    };
+    let cue = Cue {
+        start: 0,
+        end: i64::try_from((end - start).round_to(1000)).unwrap_or(0),
+        pieces: vec![Piece {
+            start: 0,
+            text: script.to_owned(),
+        }],
+    };
+    cues::words(&cue, start)
+}

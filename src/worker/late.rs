@@ -1,0 +1,57 @@
+//! The worker's part in late values: it decides them between probing and resolving, and reports the numbers. The host
+//! validates the request with those again, and holds the plan to the result.
+
+use cluster::model::Failure;
+use framelane_model::timeline::Decision;
+
+use super::failure;
+use super::prepare::Probed;
+use crate::composition::time::MediaTime;
+use crate::composition::{Composition, LateNumbers, LateRequest, Limits, ViolationCode, Warning};
+
+/// The output of a prepare with the numbers that it has decided.
+pub(crate) const NUMBERS_FILE: &str = "numbers.json";
+
+/// The limits that late values can exceed. The edge has applied the others.
+pub(crate) fn limits(duration: MediaTime, pixels: u64, render_pixels: u64) -> Limits {
+    Limits {
+        duration,
+        pixels,
+        render_pixels,
+        ..Limits::none()
+    }
+}
+
+pub(crate) fn decide(late: &LateRequest, probed: &Probed) -> Result<Decision, Failure> {
+    late.decide(probed.composition.clone(), &probed.infos, &probed.speech)
+        .map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))
+}
+
+/// The second validation. Its violations are final: every node would find them.
+pub(crate) fn validate(
+    late: &LateRequest,
+    numbers: &LateNumbers,
+    limits: &Limits,
+) -> Result<(Composition, Vec<Warning>), Failure> {
+    late.validate(numbers, limits).map_err(|violations| {
+        let Some(first) = violations.into_iter().next() else {
+            return failure::engine("the composition is not valid");
+        };
+        let code = match first.code {
+            ViolationCode::LimitExceeded => "limit_exceeded",
+            _ => "invalid_source",
+        };
+        failure::permanent(code, first.message, Some(&first.path))
+    })
+}
+
+/// The same for a render, which may be the reduced preview of a window.
+pub(crate) fn validate_render(
+    late: &LateRequest,
+    numbers: &LateNumbers,
+    limits: &Limits,
+) -> Result<(Composition, Vec<Warning>), Failure> {
+    let (mut composition, warnings) = validate(late, numbers, limits)?;
+    composition.render_scale = composition.window_scale(late.preview_width);
+    Ok((composition, warnings))
+}
