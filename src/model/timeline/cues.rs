@@ -6,6 +6,7 @@ use crate::speech::Speech;
 use framelane_types::{FrameIndex, FrameRange};
 use serde::{Deserialize, Serialize};
 
+use super::keywords::{self, Keyword, Keywords};
 use super::resolve::ResolveError;
 use super::subtitles::Cue;
 use super::words::letters;
@@ -282,9 +283,7 @@ impl Timeline {
             if text.style.captions_output == CaptionsOutput::File {
                 continue;
             }
-            if text.style.page_words().is_some() {
-                cues = paging::of_cues(&cues, &text.style);
-            }
+            let cues = styled(cues, &text.style);
             let shown =
                 shown(text, origin, &cues, limits).map_err(|(code, message)| ResolveError {
                     code: code.to_owned(),
@@ -312,6 +311,25 @@ impl Timeline {
     }
 }
 
+/// A cue or a page, with the keywords in its text.
+pub(super) struct StyledCue<'a> {
+    pub(super) cue: Cue,
+    pub(super) keywords: Vec<Keyword<'a>>,
+}
+
+/// Finds the keywords of `cues`, and then pages them.
+fn styled(cues: Vec<Cue>, style: &TextStyle) -> Vec<StyledCue<'_>> {
+    let keywords = Keywords::new(&style.words);
+    if style.page_words().is_some() {
+        return paging::of_cues(&cues, style, &keywords);
+    }
+    let whole = |cue: Cue| StyledCue {
+        keywords: keywords.find(&cue.joined_text()),
+        cue,
+    };
+    cues.into_iter().map(whole).collect()
+}
+
 /// What is written for a while: captions that are there together are written together.
 struct Shown {
     /// As in [`Caption`].
@@ -324,22 +342,26 @@ struct Shown {
 fn shown(
     text: &Text,
     begin: MediaTime,
-    cues: &[Cue],
+    cues: &[StyledCue<'_>],
     limits: &Limits,
 ) -> Result<Vec<Shown>, (&'static str, String)> {
-    let blank = text.style.without_origin();
-    let mut edges: Vec<i64> = cues.iter().flat_map(|cue| [cue.start, cue.end]).collect();
+    let mut blank = text.style.without_origin();
+    blank.words.clear();
+    let mut edges: Vec<i64> = cues
+        .iter()
+        .flat_map(|one| [one.cue.start, one.cue.end])
+        .collect();
     edges.sort_unstable();
     edges.dedup();
     let mut shown: Vec<Shown> = Vec::new();
     // Where the captions that overlap begin among `shown`.
     let mut first = 0;
     let mut later = cues.iter().peekable();
-    let mut there: Vec<&Cue> = Vec::new();
+    let mut there: Vec<&StyledCue<'_>> = Vec::new();
     for edge in edges.windows(2) {
         let (from, to) = (edge[0], edge[1]);
-        there.retain(|cue| cue.end > from);
-        while let Some(cue) = later.next_if(|cue| cue.start <= from) {
+        there.retain(|one| one.cue.end > from);
+        while let Some(cue) = later.next_if(|one| one.cue.start <= from) {
             there.push(cue);
         }
         if there.is_empty() {
@@ -353,11 +375,20 @@ fn shown(
             );
             return Err(("invalid_source", message));
         }
-        let lines = there.iter().map(|cue| {
-            let pieces = cue.pieces.iter().map(|piece| piece.text.as_str());
-            pieces.collect::<String>().trim().to_owned()
-        });
-        let written = lines.collect::<Vec<_>>().join("\n");
+        let mut written = String::new();
+        let mut found = Vec::new();
+        for one in &there {
+            let line = one.cue.joined_text();
+            let start = line.len() - line.trim_start().len();
+            let kept = start..start + line.trim().len();
+            found.extend(
+                one.keywords
+                    .iter()
+                    .filter_map(|keyword| keyword.within(&kept, written.len())),
+            );
+            written.extend([line.trim(), "\n"]);
+        }
+        written.pop();
         let (count, most) = (written.chars().count(), limits.text_chars);
         if count > most {
             let message = format!(
@@ -370,11 +401,15 @@ fn shown(
             text: Some(written),
             ..blank.clone()
         };
+        keywords::apply(&found, &mut style);
         if let Some(animation) = &mut style.word_animation {
-            animation.words = there.iter().flat_map(|cue| words(cue, begin)).collect();
+            animation.words = there
+                .iter()
+                .flat_map(|one| words(&one.cue, begin))
+                .collect();
         }
         let span = (begin + millis(from), begin + millis(to));
-        if !there.iter().any(|cue| cue.start < from) {
+        if !there.iter().any(|one| one.cue.start < from) {
             first = shown.len();
         }
         let whole = shown
@@ -416,7 +451,7 @@ pub(super) fn words(cue: &Cue, begin: MediaTime) -> Vec<Word> {
 
 /// The text of a cue, its words, and their bytes in it.
 pub(super) fn located_words(cue: &Cue) -> (String, Vec<Word>, Vec<Range<usize>>) {
-    let text: String = cue.pieces.iter().map(|piece| piece.text.as_str()).collect();
+    let text = cue.joined_text();
     let timed = words(cue, MediaTime::ZERO);
     let ranges = timed.iter().scan(0, |position, word| {
         let start = *position + text[*position..].find(&word.text)?;
@@ -502,7 +537,12 @@ mod tests {
         let text: Text = example(&style);
         let shown = |file: &str| {
             let cues = subtitles::read(file.as_bytes()).unwrap();
-            let shown = shown(&text, text.common.time, &cues, &Limits::default())?;
+            let shown = shown(
+                &text,
+                text.common.time,
+                &styled(cues, &text.style),
+                &Limits::default(),
+            )?;
             let shown = shown.into_iter().map(|one| {
                 let ((from, to), (begin, end)) = (one.span, one.whole);
                 let whole = (begin.as_f64(), end.as_f64());

@@ -26,6 +26,7 @@ mod handle_tests;
 mod hold;
 mod joins;
 mod keyframes;
+mod keywords;
 mod language;
 mod late;
 mod layout;

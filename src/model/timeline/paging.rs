@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use super::cues::StyledCue;
+use super::keywords::Keywords;
 use super::subtitles::{Cue, Piece};
 use super::{Caption, ResolveError, TextMeasure, Timeline, cues, layout, words};
 use crate::composition::time::MediaTime;
@@ -132,19 +134,24 @@ fn near(words: &[Word], span: Span) -> Vec<Span> {
 }
 
 /// A cue for each time that a page is visible, ordered by start.
-pub(super) fn of_cues(cues: &[Cue], style: &TextStyle) -> Vec<Cue> {
+pub(super) fn of_cues<'a>(
+    cues: &[Cue],
+    style: &TextStyle,
+    keywords: &Keywords<'a>,
+) -> Vec<StyledCue<'a>> {
     let millis = |time: MediaTime| i64::try_from(time.round_to(1000)).unwrap_or(i64::MAX);
-    let mut paged: Vec<Cue> = Vec::new();
+    let mut paged: Vec<StyledCue<'a>> = Vec::new();
     for cue in cues {
         let cue = &cue.without_carried_line();
         if cue.pieces.iter().all(|piece| piece.text.trim().is_empty()) {
             // It bridges two rolling cues.
-            if let Some(previous) = paged.last_mut().filter(|page| page.end == cue.start) {
-                previous.end = cue.end;
+            if let Some(previous) = paged.last_mut().filter(|page| page.cue.end == cue.start) {
+                previous.cue.end = cue.end;
             }
         }
         let (text, timed, ranges) = cues::located_words(cue);
         let span = (cues::millis(cue.start), cues::millis(cue.end));
+        let found = keywords.find(&text);
         for page in pages(&text, &timed, &ranges, style, span) {
             let (mut pieces, mut from) = (Vec::new(), page.text.start);
             for index in page.words.clone() {
@@ -163,14 +170,23 @@ pub(super) fn of_cues(cues: &[Cue], style: &TextStyle) -> Vec<Cue> {
                 });
                 from = to;
             }
-            paged.extend(page.spans.into_iter().map(|(start, end)| Cue {
-                start: millis(start),
-                end: millis(end),
-                pieces: pieces.clone(),
+            paged.extend(page.spans.into_iter().map(|(start, end)| {
+                StyledCue {
+                    cue: Cue {
+                        start: millis(start),
+                        end: millis(end),
+                        pieces: pieces.clone(),
+                    },
+                    keywords: Vec::from_iter(
+                        found
+                            .iter()
+                            .filter_map(|keyword| keyword.within(&page.text, 0)),
+                    ),
+                }
             }));
         }
     }
-    paged.sort_by_key(|page| page.start);
+    paged.sort_by_key(|page| page.cue.start);
     paged
 }
 

@@ -33,6 +33,13 @@ pub struct Cue {
 }
 
 impl Cue {
+    pub(super) fn joined_text(&self) -> String {
+        self.pieces
+            .iter()
+            .map(|piece| piece.text.as_str())
+            .collect()
+    }
+
     /// The cue without the line that a rolling caption repeats.
     pub(super) fn without_carried_line(&self) -> Self {
         let is_carried = matches!(&self.pieces[..], [first, next, ..]

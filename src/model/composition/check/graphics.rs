@@ -62,6 +62,10 @@ fn shape_violation(shape: &Shape) -> Option<(&'static str, ViolationCode, String
 }
 
 fn words(text: &Text, path: &str, report: &mut Report<'_>) {
+    // Keywords of captions may be missing, and in any order.
+    if text.style.cue_field().is_some() {
+        return;
+    }
     let matched = text.style.styled_ranges().len();
     let Some(missing) = text
         .style
@@ -71,17 +75,9 @@ fn words(text: &Text, path: &str, report: &mut Report<'_>) {
     else {
         return;
     };
-    if let Some(field) = text.style.cue_field() {
-        report.violation(
-            path,
-            ViolationCode::Conflict,
-            format!("words cannot be combined with {field}; remove one"),
-        );
-    } else {
-        let message = format!(
-            "{:?} was not found, so it and later words are not styled; list words in text order",
-            missing.word
-        );
-        report.warning(&item(path, matched), WarningCode::WordsDiffer, message);
-    }
+    let message = format!(
+        "{:?} was not found, so it and later words are not styled; list words in text order",
+        missing.word
+    );
+    report.warning(&item(path, matched), WarningCode::WordsDiffer, message);
 }

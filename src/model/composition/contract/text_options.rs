@@ -132,7 +132,7 @@ object! {
 
     /// A word with its own style.
     StyledWord / StyledWordGiven = "styled_word" {
-        /// A word or phrase of `text`, up to 255 characters.
+        /// A word or phrase of the text, up to 255 characters.
         word: String, required = NAME;
         /// Start time in seconds, for the client's own use: the style always applies.
         start: MediaTime, optional = Seconds::MOMENT;

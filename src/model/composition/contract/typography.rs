@@ -113,7 +113,8 @@ object! {
         /// Name of a per-character text animation, such as `typewriter`; `GET /v1/capabilities` lists them. An unknown
         /// name is ignored with a warning.
         animation_preset: String, optional = NAME;
-        /// Styles of up to 5,000 words of `text`, in text order.
+        /// Styles of up to 5,000 words of `text`, in text order. On captions from a file or from speech, each entry styles
+        /// every match.
         words: Vec<StyledWord>, or "[]" = Array { of: Nested::<StyledWord>::NEW, min: 0, max: 5000 };
         /// An animated number, which replaces `text`.
         counter: Counter, optional = Nested::<Counter>::NEW;

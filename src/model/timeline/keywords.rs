@@ -1,0 +1,223 @@
+//! The `words` of captions from a file or from speech: each entry styles every match in every cue.
+
+use std::collections::HashMap;
+use std::ops::Range;
+
+use icu_casemap::CaseMapper;
+use icu_normalizer::ComposingNormalizerBorrowed;
+use icu_properties::CodePointMapData;
+use icu_properties::props::{GeneralCategory, GeneralCategoryGroup};
+use unicode_segmentation::UnicodeSegmentation as _;
+
+use crate::composition::{Emphasis, StyledWord, TextStyle};
+
+const UNSTYLED: Emphasis = Emphasis {
+    color: None,
+    bold: false,
+    italic: false,
+    underline: false,
+    font_size: None,
+    font_family: None,
+    font_weight: None,
+    strikethrough: false,
+};
+
+/// A match in a text.
+#[derive(Debug, Clone)]
+pub(super) struct Keyword<'a> {
+    bytes: Range<usize>,
+    style: &'a Emphasis,
+}
+
+impl Keyword<'_> {
+    /// What remains of it in an `excerpt` of its text, which is moved to the byte `offset`.
+    pub(super) fn within(&self, excerpt: &Range<usize>, offset: usize) -> Option<Self> {
+        let moved = |byte: usize| byte.max(excerpt.start).min(excerpt.end) - excerpt.start + offset;
+        let bytes = moved(self.bytes.start)..moved(self.bytes.end);
+        (!bytes.is_empty()).then_some(Self {
+            bytes,
+            style: self.style,
+        })
+    }
+}
+
+/// A trie of the entries' tokens.
+#[derive(Default)]
+pub(super) struct Keywords<'a> {
+    entry: Option<&'a StyledWord>,
+    next: HashMap<String, Self>,
+}
+
+impl<'a> Keywords<'a> {
+    pub(super) fn new(entries: &'a [StyledWord]) -> Self {
+        let mut root = Self::default();
+        for entry in entries {
+            let last = tokens(&entry.word).fold(&mut root, |node, (_, token)| {
+                node.next.entry(token).or_default()
+            });
+            last.entry.get_or_insert(entry);
+        }
+        root
+    }
+
+    /// The matches in order. Of those that start together, the longest wins.
+    pub(super) fn find(&self, text: &str) -> Vec<Keyword<'a>> {
+        let mut found: Vec<Keyword<'a>> = Vec::new();
+        if self.next.is_empty() {
+            return found;
+        }
+        let tokens: Vec<_> = tokens(text).collect();
+        for (first, (bytes, _)) in tokens.iter().enumerate() {
+            let styled = found.last().map_or(0, |last| last.bytes.end);
+            if bytes.start < styled {
+                continue;
+            }
+            let nodes = tokens[first..].iter().scan(self, |node, (bytes, token)| {
+                *node = node.next.get(token)?;
+                Some(node.entry.map(|entry| (entry, bytes.end)))
+            });
+            if let Some((entry, end)) = nodes.flatten().last() {
+                // As on `text`, punctuation is styled where the entry has it too.
+                let word = entry.word.trim();
+                let leading = &word[..word.len() - word.trim_start_matches(is_ignored).len()];
+                let trailing = &word[word.trim_end_matches(is_ignored).len()..];
+                let start = text[styled..bytes.start]
+                    .strip_suffix(leading)
+                    .map_or(bytes.start, |before| styled + before.len());
+                let end = text[end..]
+                    .strip_prefix(trailing)
+                    .map_or(end, |after| text.len() - after.len());
+                found.push(Keyword {
+                    bytes: start..end,
+                    style: &entry.style,
+                });
+            }
+        }
+        found
+    }
+}
+
+/// Symbols count, so that `$5` does not style every 5.
+fn is_ignored(character: char) -> bool {
+    let category = CodePointMapData::<GeneralCategory>::new().get(character);
+    character.is_whitespace()
+        || GeneralCategoryGroup::Punctuation.contains(category) && !"%#@&".contains(character)
+}
+
+/// The words and symbols of a text, case-folded, with their bytes.
+fn tokens(text: &str) -> impl Iterator<Item = (Range<usize>, String)> {
+    let words = text
+        .split_word_bound_indices()
+        .filter(|(_, word)| !word.chars().all(is_ignored));
+    words.map(|(start, word)| {
+        let composed = ComposingNormalizerBorrowed::new_nfc()
+            .normalize(word)
+            .replace('’', "'")
+            .replace('İ', "i");
+        (
+            start..start + word.len(),
+            CaseMapper::new().fold_string(&composed).into_owned(),
+        )
+    })
+}
+
+/// Gives a caption the `keywords` of its text as spans, whose positions need no second search.
+pub(super) fn apply(keywords: &[Keyword<'_>], caption: &mut TextStyle) {
+    let Some(text) = caption.text.as_deref().filter(|_| !keywords.is_empty()) else {
+        return;
+    };
+    let mut start = 0;
+    let edges = keywords.iter().flat_map(|keyword| {
+        [
+            (keyword.bytes.start, UNSTYLED),
+            (keyword.bytes.end, keyword.style.clone()),
+        ]
+    });
+    for (end, style) in edges.chain([(text.len(), UNSTYLED)]) {
+        if let Some(span) = text.get(start..end).filter(|span| !span.is_empty()) {
+            caption.words.push(StyledWord {
+                word: span.to_owned(),
+                start: None,
+                end: None,
+                style,
+            });
+            start = end;
+        }
+    }
+    caption.has_spans = true;
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use crate::timeline::{subtitles, testing};
+
+    /// The pages of one cue, with brackets around what is styled.
+    fn styled(cue: &str, entries: &[&str], fields: &Value) -> String {
+        let words = Vec::from_iter(
+            entries
+                .iter()
+                .map(|word| json!({"word": word, "style": {"bold": true}})),
+        );
+        let mut text = fields.clone();
+        text["type"] = json!("text");
+        text["captions_url"] = json!("https://a.example/a.srt");
+        text["words"] = json!(words);
+        let file =
+            subtitles::probe(format!("00:00:00,0 --> 00:00:04,0\n{cue}\n").as_bytes()).unwrap();
+        let timeline = testing::timeline(&json!({"elements": [text]}), vec![file]);
+        let pages = timeline.captions.iter().map(|page| {
+            let mut text = page.style.caption().text.into_owned();
+            for (range, span) in page
+                .style
+                .styled_ranges()
+                .iter()
+                .zip(&page.style.words)
+                .rev()
+            {
+                if span.style.bold {
+                    text.insert(range.end, ']');
+                    text.insert(range.start, '[');
+                }
+            }
+            text
+        });
+        pages.collect::<Vec<_>>().join("|")
+    }
+
+    #[test]
+    fn every_match_of_every_entry_is_styled() {
+        for (entries, expected) in [
+            (
+                &["now", "absent", "free"][..],
+                "[Free] [now], freedom for [free].",
+            ),
+            (&["new", "New York"], "[new] in [New\nYork]"),
+            (&["$5", "C++", "10%"], "5 for [$5], C or [C++], 10 is [10%]"),
+            (
+                &["well", "15", "apart", "don't"],
+                "We'll 1.5 a part [well] [Don’t]",
+            ),
+            (
+                &["¿qué?", "STRASSE", "🔥", "!"],
+                "[¿Que\u{301}?] [qué] [Straße] [🔥]!",
+            ),
+            (&["東京", "ครับ"], "明日は[東京]へ สวัสดี[ครับ]"),
+        ] {
+            assert_eq!(
+                styled(&expected.replace(['[', ']'], ""), entries, &json!({})),
+                expected
+            );
+        }
+    }
+
+    #[test]
+    fn keywords_are_matched_before_paging_and_case_conversion() {
+        let fields = json!({"max_words": 3, "text_transform": "uppercase"});
+        assert_eq!(
+            styled("new Straße New York is big", &["new york"], &fields),
+            "NEW STRASSE [NEW]|[YORK] IS BIG"
+        );
+    }
+}
