@@ -146,9 +146,15 @@ async fn create(
 /// The other task types of the hosted API.
 pub(crate) async fn unsupported(request: Request) -> ApiError {
     let name = request.uri().path().rsplit('/').next().unwrap_or_default();
+    let remedy = match name {
+        "remove-background" => {
+            "make a matte video with another tool, and use it as the clip's mask with mask_mode \"luminance\""
+        }
+        _ => "use transcribe or speak",
+    };
     violation(
         "task_type",
-        format!("the task type {name} is not supported; use transcribe or speak"),
+        format!("the task type {name} is not supported; {remedy}"),
     )
 }
 

@@ -199,6 +199,14 @@ fn an_unsupported_field_is_rejected_with_its_alternative() {
             json!({"type": "text", "text": "a", "duration": 1, "motion_blur": true}),
             "`whip_*`",
         ),
+        (
+            json!({"type": "video", "source_url": "http://a.example/v", "remove_background": true}),
+            "mask_mode \"luminance\"",
+        ),
+        (
+            json!({"type": "video", "source_url": "http://a.example/v", "in_point": "00:01:01,1"}),
+            "write 61.1, or pass the time in a variable of type duration",
+        ),
     ] {
         let violations = check(&json!({"elements": [element]})).unwrap_err();
         assert!(

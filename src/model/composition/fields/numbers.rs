@@ -283,9 +283,7 @@ impl Seconds {
     pub(crate) const LENGTH: Self = Self { above: true };
 
     fn check(&self, value: &Value) -> Result<MediaTime, Misfit> {
-        let number = value
-            .as_f64()
-            .ok_or_else(|| Misfit::of_type("a number of seconds", value))?;
+        let number = value.as_f64().ok_or_else(|| not_seconds(value))?;
         let most = MediaTime::new(i128::from(MAX_SECONDS), 1);
         let time = MediaTime::from_json_number(number).filter(|&time| time <= most);
         time.filter(|&time| time > MediaTime::ZERO || (time == MediaTime::ZERO && !self.above))
@@ -297,6 +295,25 @@ impl Seconds {
                 })
             })
     }
+}
+
+/// The error for a time that is no number. A clock time, as `FFmpeg` takes it, gets its remedy.
+fn not_seconds(value: &Value) -> Misfit {
+    let mut misfit = Misfit::of_type("a number of seconds", value);
+    let clock = value.as_str().filter(|text| text.contains(':'));
+    if let Some(clock) = clock {
+        let seconds = clock.splitn(3, ':').try_fold(0.0, |sum: f64, part| {
+            Some(sum * 60.0 + part.replace(',', ".").parse::<f64>().ok()?)
+        });
+        let number = seconds
+            .filter(|seconds| (0.0..1e6).contains(seconds) && !clock.contains('-'))
+            .map_or("seconds".to_owned(), |seconds| {
+                ((seconds * 1e6).round() / 1e6).to_string()
+            });
+        misfit.message +=
+            &format!("; write {number}, or pass the time in a variable of type duration");
+    }
+    misfit
 }
 
 impl Described for Seconds {
