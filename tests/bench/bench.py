@@ -11,6 +11,7 @@ import fields
 import former
 import graphics
 import host
+import late
 import layout
 import peers
 import phones
@@ -75,6 +76,8 @@ def main() -> None:
     if only == ["host"]:
         host.measure(binary, arguments.former, media, arguments.pairs)
         return
+    if only == ["late"]:
+        raise SystemExit(0 if late.measure(binary, arguments.former, media, arguments.pairs) else 1)
     if arguments.former:
         raise SystemExit(0 if former.measure(binary, arguments.former.absolute(), media, only, arguments.pairs) else 1)
     if only[:1] == ["templates"]:
@@ -94,7 +97,7 @@ def main() -> None:
         raise SystemExit(0 if all(within_bounds) else 1)
     known = {row.name: row for row in ROWS + EXTRA_ROWS}
     if not arguments.fields and (unknown := set(only) - set(known)):
-        others = ", ".join(["cache", "everyday", "host", "phones", "templates", *groups])
+        others = ", ".join(["cache", "everyday", "host", "late", "phones", "templates", *groups])
         parser.error(f"unknown rows: {sorted(unknown)}; known: {', '.join(known)}; or: {others}")
     sources.derive(arguments.media)
     if arguments.fields:

@@ -8,7 +8,7 @@ use chaos::claim::Bench;
 use chaos::measure::probe;
 use chaos::origin::Origin;
 use chaos::receiver::Receiver;
-use framelane::composition::{Dialect, Limits, validate};
+use framelane::composition::{Dialect, Limits, validate_request};
 use framelane_model::template::{Missing, Template};
 use serde_json::{Value, json};
 use tokio::process::Command;
@@ -80,8 +80,8 @@ fn json_blocks_are_valid_compositions() -> Result<()> {
             replace_paths(&mut value);
             let warnings = Template::new(value, Dialect::Native)
                 .and_then(|template| template.expand(&[], Missing::Sample, 500, 1 << 20))
-                .and_then(|expanded| validate(&expanded.json, &Limits::default()))
-                .map(|(_, warnings)| warnings);
+                .and_then(|expanded| validate_request(&expanded.json, &Limits::default()))
+                .map(|validated| validated.warnings);
             ensure!(
                 warnings.as_ref().is_ok_and(Vec::is_empty),
                 "{page:?}: {warnings:?}"

@@ -38,6 +38,7 @@ mod hostile;
 mod idempotency;
 mod imports;
 mod keys;
+mod late_values;
 mod limits;
 mod loops;
 mod masks;

@@ -6,6 +6,7 @@ mod cuts;
 mod damaged_models;
 mod faces;
 mod models;
+mod phrases;
 mod portraits;
 mod provider_faults;
 mod providers;
