@@ -306,11 +306,14 @@ fn pages_say_what_requests_are_checked_by() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/elements");
     let mut remaining = tables();
     let elements = Elements::TABLES.map(|table| table.name);
-    for name in
-        elements
-            .into_iter()
-            .chain(["README", "animation", "captions", "catalogue", "common"])
-    {
+    for name in elements.into_iter().chain([
+        "README",
+        "animation",
+        "captions",
+        "catalogue",
+        "common",
+        "late-values",
+    ]) {
         let file = folder.join(format!("{name}.md"));
         let stored = std::fs::read_to_string(&file).expect("a page");
         let mut page = stored.clone();
