@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use anyhow::Context as _;
 use cluster::model::FrameRate;
@@ -17,22 +18,30 @@ const VERSIONS: usize = 7;
 /// Chroma rows per frame.
 const PAN: usize = 5;
 
+/// The versions, one after another.
+static TEXTURE: LazyLock<Vec<u8>> = LazyLock::new(|| {
+    let tile = (0..TILE * TILE).map(|index| {
+        let (x, y) = (index % TILE, index / TILE);
+        let blocks = |size: usize| noise(y / size * TILE + x / size + size);
+        32 + blocks(61) / 3 + blocks(13) / 3 + blocks(3) / 20
+    });
+    let mut texture = tile.collect::<Vec<u8>>().repeat(VERSIONS);
+    for (index, sample) in texture.iter_mut().enumerate() {
+        *sample += noise(index) / 50;
+    }
+    texture
+});
+
 pub(super) struct TestClip {
     width: u32,
     height: u32,
     coding: Coding,
     pub(super) rate: FrameRate,
-    texture: Vec<u8>,
 }
 
 impl TestClip {
     /// `width` and `height` are even.
     pub(super) fn new(codec: VideoCodec, width: u32, height: u32) -> anyhow::Result<Self> {
-        let samples = (0..VERSIONS * TILE * TILE).map(|index| {
-            let (x, y) = (index % TILE, index / TILE % TILE);
-            let blocks = |size: usize| noise(y / size * TILE + x / size + size);
-            32 + blocks(61) / 3 + blocks(13) / 3 + blocks(3) / 20 + noise(index) / 50
-        });
         Ok(Self {
             width,
             height,
@@ -41,7 +50,6 @@ impl TestClip {
                 alpha: false,
             },
             rate: FrameRate::new(30, 1).context("invalid frame rate")?,
-            texture: samples.collect(),
         })
     }
 
@@ -55,7 +63,7 @@ impl TestClip {
             let mut plane = Vec::with_capacity(width * height);
             for y in 0..height {
                 let row = (top + y + index * 2 * PAN / subsampling) % TILE;
-                let row = &self.texture[(index % VERSIONS * TILE + row) * TILE..][..TILE];
+                let row = &TEXTURE[(index % VERSIONS * TILE + row) * TILE..][..TILE];
                 for x in (0..width).step_by(TILE) {
                     plane.extend_from_slice(&row[..TILE.min(width - x)]);
                 }
