@@ -320,15 +320,23 @@ fn of_text(
         .into_iter()
         .filter(|page| !page.spans.is_empty())
         .map(|page| {
+            let on_page = |range: Range<usize>| {
+                let [start, end] = [range.start, range.end]
+                    .map(|offset| offset.min(page.text.end).max(page.text.start));
+                caption.text[start..end].to_owned()
+            };
             let words = if style.has_spans {
-                let on_page = |offset: usize| offset.min(page.text.end).max(page.text.start);
-                style.cut_spans(&styled, |range| {
-                    caption.text[on_page(range.start)..on_page(range.end)].to_owned()
-                })
+                style.cut_spans(&styled, on_page)
             } else {
-                let [first, last] = [page.text.start, page.text.end]
-                    .map(|at| styled.partition_point(|word| word.start < at));
-                style.words[first..last].to_vec()
+                let first = styled.partition_point(|word| word.end <= page.text.start);
+                let last = styled.partition_point(|word| word.start < page.text.end);
+                Vec::from_iter((first..last).map(|index| {
+                    let mut entry = style.words[index].clone();
+                    if styled[index].start < page.text.start || styled[index].end > page.text.end {
+                        entry.word = on_page(styled[index].clone());
+                    }
+                    entry
+                }))
             };
             let style = TextStyle {
                 text: Some(caption.text[page.text].trim().to_owned()),
