@@ -36,7 +36,20 @@ impl Tokens {
     /// What is said. Scripts without spaces have a token per character, since their words depend on the context.
     fn spoken(words: &[String]) -> Self {
         let mut tokens = Self::default();
-        for Token { word, text } in spoken_forms::tokens(words.iter()) {
+        let words: Vec<String> = words.iter().map(|word| uncontracted(word)).collect();
+        let mut said = spoken_forms::tokens(words.iter()).into_iter().peekable();
+        while let Some(Token { word, text }) = said.next() {
+            let is_scale = |next: &Token| {
+                matches!(
+                    next.text.as_str(),
+                    "hundred" | "thousand" | "million" | "billion"
+                )
+            };
+            let text = if text == "a" && said.peek().is_some_and(is_scale) {
+                "one"
+            } else {
+                &text
+            };
             for part in text.split_inclusive(is_unspaced) {
                 tokens.push(word, part);
             }
@@ -50,7 +63,7 @@ impl Tokens {
         for (index, word) in words.iter().enumerate() {
             let bare =
                 word.trim_matches(|sign: char| !sign.is_alphanumeric() && !"$€£¥%".contains(sign));
-            tokens.push(index, &bare.to_lowercase());
+            tokens.push(index, &bare.replace(['\'', '’'], ""));
         }
         tokens
     }
@@ -59,7 +72,7 @@ impl Tokens {
         if !text.is_empty() {
             self.starts.push(self.text.len());
             self.words.push(word);
-            self.text.push_str(text);
+            self.text.push_str(&words::folded(text));
         }
     }
 
@@ -106,6 +119,26 @@ fn normalized(text: &str) -> String {
     ComposingNormalizerBorrowed::new_nfkc()
         .normalize(text.trim())
         .into_owned()
+}
+
+/// A word with its English contraction or ampersand written out, since scripts and transcripts differ in those.
+fn uncontracted(word: &str) -> String {
+    const ENDINGS: [(&str, &str); 9] = [
+        ("won't", "will not"),
+        ("can't", "can not"),
+        ("n't", " not"),
+        ("'s", " is"),
+        ("'re", " are"),
+        ("'m", " am"),
+        ("'ll", " will"),
+        ("'ve", " have"),
+        ("'d", " would"),
+    ];
+    let bare = words::folded(word.trim_end_matches(|sign: char| !sign.is_alphanumeric()));
+    let long = ENDINGS
+        .iter()
+        .find_map(|(short, long)| Some(format!("{}{long}", bare.strip_suffix(short)?)));
+    long.as_deref().unwrap_or(word).replace('&', " and ")
 }
 
 /// A phrase.

@@ -3,12 +3,11 @@
 use std::collections::HashMap;
 use std::ops::Range;
 
-use icu_casemap::CaseMapper;
-use icu_normalizer::ComposingNormalizerBorrowed;
 use icu_properties::CodePointMapData;
 use icu_properties::props::{GeneralCategory, GeneralCategoryGroup};
 use unicode_segmentation::UnicodeSegmentation as _;
 
+use super::words::folded;
 use crate::composition::{Emphasis, StyledWord, TextStyle};
 
 const UNSTYLED: Emphasis = Emphasis {
@@ -109,16 +108,41 @@ fn tokens(text: &str) -> impl Iterator<Item = (Range<usize>, String)> {
     let words = text
         .split_word_bound_indices()
         .filter(|(_, word)| !word.chars().all(is_ignored));
-    words.map(|(start, word)| {
-        let composed = ComposingNormalizerBorrowed::new_nfc()
-            .normalize(word)
-            .replace('’', "'")
-            .replace('İ', "i");
-        (
-            start..start + word.len(),
-            CaseMapper::new().fold_string(&composed).into_owned(),
-        )
+    words.flat_map(|(start, word)| {
+        parts(word).into_iter().scan(start, move |position, part| {
+            let bytes = *position..*position + part.len();
+            *position = bytes.end;
+            // Korean particles are suffixes, so a match may end within a word, but not start there.
+            let mark = if bytes.start > start && part.ends_with(is_hangul) {
+                "-"
+            } else {
+                ""
+            };
+            Some((bytes, folded(part) + mark))
+        })
     })
+}
+
+fn is_hangul(character: char) -> bool {
+    ('가'..='힣').contains(&character)
+}
+
+/// A word, split from its possessive or its elided article, or into Korean syllables.
+fn parts(word: &str) -> Vec<&str> {
+    const ELIDED: [&str; 8] = ["l", "d", "qu", "un", "all", "dell", "nell", "sull"];
+    let Some((before, after)) = word.split_once(['\'', '’']) else {
+        return word.split_inclusive(is_hangul).collect();
+    };
+    if after.eq_ignore_ascii_case("s") {
+        vec![before, &word[before.len()..]]
+    } else if ELIDED
+        .iter()
+        .any(|article| article.eq_ignore_ascii_case(before))
+    {
+        vec![&word[..word.len() - after.len()], after]
+    } else {
+        vec![word]
+    }
 }
 
 /// Gives a caption the `keywords` of its text as spans, whose positions need no second search.
@@ -203,6 +227,11 @@ mod tests {
                 &["¿qué?", "STRASSE", "🔥", "!"],
                 "[¿Que\u{301}?] [qué] [Straße] [🔥]!",
             ),
+            (
+                &["Nike", "amour", "서울", "말"],
+                "[Nike]’s l'[amour] [서울]에 정말",
+            ),
+            (&["ışık", "istanbul", "AI"], "[IŞIK] [İstanbul] [ＡＩ]"),
             (&["東京", "ครับ"], "明日は[東京]へ สวัสดี[ครับ]"),
         ] {
             assert_eq!(

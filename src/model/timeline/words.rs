@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use icu_casemap::CaseMapper;
+use icu_normalizer::ComposingNormalizerBorrowed;
 use icu_properties::CodePointMapData;
 use icu_properties::props::GeneralCategory;
 use icu_segmenter::WordSegmenter;
@@ -12,6 +14,16 @@ pub(crate) fn is_unspaced(character: char) -> bool {
     matches!(character,
         '\u{e00}'..='\u{eff}' | '\u{1000}'..='\u{109f}' | '\u{1780}'..='\u{17ff}' | '\u{3040}'..='\u{30ff}'
         | '\u{3400}'..='\u{9fff}' | '\u{f900}'..='\u{faff}' | '\u{20000}'..='\u{3ffff}')
+}
+
+/// A word without differences of case, width and apostrophe. The language is unknown, so Turkish `ı` and `İ` equal `i`.
+pub(crate) fn folded(word: &str) -> String {
+    let composed = ComposingNormalizerBorrowed::new_nfkc().normalize(word);
+    CaseMapper::new()
+        .fold_string(&composed)
+        .replace('’', "'")
+        .replace("i\u{307}", "i")
+        .replace('ı', "i")
 }
 
 fn is_opening(character: char) -> bool {
