@@ -9,6 +9,8 @@ use crate::timeline::words;
 const MIN_WORD: i64 = 60;
 /// How late the engine may time the first word after a pause. A later one follows speech that it has omitted.
 const MAX_DELAY: i64 = 600;
+/// The longest name of a currency.
+const MAX_CURRENCY: i64 = 1000;
 
 /// The engine's output for one chunk.
 #[derive(Debug, Deserialize)]
@@ -93,11 +95,27 @@ impl Chunk {
             let region = self.region_of(&group[0]);
             fit(group, region);
         }
+        self.extend_amounts(&mut words);
         Transcribed {
             omitted_terms: Some(recognized.omitted_terms),
             chunk: self,
             language: recognized.language,
             words,
+        }
+    }
+
+    /// The "dollars" of `$5` has no token, so such a word takes the speech up to the next one.
+    fn extend_amounts(&self, words: &mut [TimedWord]) {
+        let mut next = self.span.1;
+        for word in words.iter_mut().rev() {
+            if word.text.starts_with(['$', '€', '£', '¥']) {
+                let limit = next.min(word.end + MAX_CURRENCY);
+                let speech = self.regions.iter().filter(|region| region.0 < limit);
+                word.end = speech
+                    .map(|region| region.1.min(limit))
+                    .fold(word.end, i64::max);
+            }
+            next = word.start;
         }
     }
 

@@ -31,6 +31,18 @@ fn aligned(regions: &[Span], tokens: &[(&[u8], u16)]) -> Vec<(String, i64, i64)>
 }
 
 #[test]
+fn an_amount_lasts_while_its_currency_is_spoken() {
+    let words = aligned(
+        &[(1000, 2000), (2200, 3000)],
+        &[(b" $", 200), (b"5", 400), (b".", 1100), (b" Go", 1700)],
+    );
+    assert_eq!(
+        words,
+        [("$5.".into(), 1000, 2000), ("Go".into(), 2200, 2700)]
+    );
+}
+
+#[test]
 fn a_word_starts_where_the_previous_token_ends_and_within_its_speech() {
     let words = aligned(
         &[(1200, 2000), (4000, 5000)],

@@ -9,10 +9,13 @@ use crate::speech::Speech;
 use crate::speech::phrases::Index;
 use crate::timeline::cues::{self, millis};
 use crate::timeline::subtitles::{Cue, Piece};
+use crate::timeline::words::letters;
 use crate::timeline::{Missing, ResolveError, Timeline};
 
 /// Seconds that no source exceeds.
 const AMPLE_SECONDS: i128 = 16_000_000;
+/// Milliseconds of a slowly spoken word, and of each of its letters.
+const SLOW_WORD: (i64, i64) = (400, 60);
 
 /// The words of one round of a clip. Their times count from its in point, after cuts, at speed 1.
 pub(super) struct PlayedWords {
@@ -125,8 +128,25 @@ fn of_file(timeline: &Timeline, url: &str) -> Vec<Word> {
         .filter(|(used, _)| used.is_of(url, SourceKind::Captions));
     files
         .flat_map(|(_, source)| &source.info.cues)
-        .flat_map(|cue| cues::words(&cue.without_carried_line(), MediaTime::ZERO))
+        .flat_map(of_cue)
         .collect()
+}
+
+/// Word timestamps mark only starts, so a pause would count as part of the word before it.
+fn of_cue(cue: &Cue) -> Vec<Word> {
+    let mut words = cues::words(&cue.without_carried_line(), MediaTime::ZERO);
+    if cue.pieces.len() > 1 {
+        for word in words
+            .iter_mut()
+            .filter(|word| !word.text.contains(char::is_numeric))
+        {
+            let slow = millis(SLOW_WORD.0 + SLOW_WORD.1 * letters(&word.text));
+            if word.end > word.start + slow + slow {
+                word.end = word.start + slow;
+            }
+        }
+    }
+    words
 }
 
 /// A script's words, spread over a trim by their letters.

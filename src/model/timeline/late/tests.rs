@@ -206,6 +206,18 @@ fn a_phrase_is_found_as_it_is_spoken() {
 }
 
 #[test]
+fn the_pause_after_a_word_timestamp_is_not_part_of_a_phrase() {
+    let file =
+        subtitles::probe(b"WEBVTT\n\n00:00.000 --> 00:09.000\nworkers <00:01.000>unite\n").unwrap();
+    let body = json!({"elements": [until("unite", json!({})), clip("audio", json!({})),
+        {"type": "text", "captions_url": URL, "follow": "clip"}]});
+    assert_eq!(
+        span(&resolved(&body, vec![sound(20), file]).unwrap().0, 0),
+        [0.0, 1.7]
+    );
+}
+
+#[test]
 fn a_phrase_passes_through_trims_cuts_speeds_and_loops() {
     for (voice, occurrence, expected) in [
         (json!({}), 2, 8.0),
