@@ -76,7 +76,7 @@ async fn the_output_has_the_displayed_size_and_rate_of_its_source() -> Result<()
         ("rotated.mp4", 160, 90, "24/1"),
         ("anamorphic.mp4", 160, 90, "25/1"),
         ("odd.mp4", 101, 75, "30000/1001"),
-        ("vfr.mp4", 160, 88, "25/1"),
+        ("vfr.mp4", 160, 88, "30/1"),
     ] {
         let request = json!({"duration": 0.2, "elements": [
             {"type": "text", "text": "Size", "font_size": "5vmin", "duration": "end"},

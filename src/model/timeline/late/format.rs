@@ -17,7 +17,7 @@ const STANDARD_RATES: [(u32, u32); 9] = [
     (60_000, 1001),
     (60, 1),
 ];
-/// The relative difference up to which an average rate counts as a standard one.
+/// The relative difference up to which a measured rate counts as a standard one.
 const TOLERANCE: f64 = 0.02;
 const STILL_RATE: f64 = 30.0;
 const MAX_RATE: f64 = 60.0;
@@ -32,7 +32,12 @@ pub(super) fn of(composition: &Composition, element: usize, sources: &[Source]) 
         .position(|used| used.is_of(url, kind))?;
     let info = &sources.get(index)?.info;
     let video = info.video.as_ref()?;
-    let average = video.frames.average_rate().filter(|_| info.moves());
+    // A screen recording has few frames while nothing moves, so its average would drop most of the others.
+    let rate = video
+        .frames
+        .nominal_rate()
+        .or_else(|| video.frames.average_rate())
+        .filter(|_| info.moves());
     let limit = match composition.output_format {
         Container::Gif => MAX_GIF_RATE,
         _ => MAX_RATE,
@@ -40,7 +45,7 @@ pub(super) fn of(composition: &Composition, element: usize, sources: &[Source]) 
     Some(Format {
         width: video.width,
         height: video.height,
-        frame_rate: nearest_rate(average.unwrap_or(STILL_RATE).clamp(1.0, limit))?,
+        frame_rate: nearest_rate(rate.unwrap_or(STILL_RATE).clamp(1.0, limit))?,
     })
 }
 
@@ -49,14 +54,14 @@ pub(super) fn of(composition: &Composition, element: usize, sources: &[Source]) 
     clippy::cast_sign_loss,
     reason = "the rate is from 1 to 60"
 )]
-fn nearest_rate(average: f64) -> Option<FrameRate> {
+fn nearest_rate(measured: f64) -> Option<FrameRate> {
     let error = |&(frames, seconds): &(u32, u32)| {
-        (average * f64::from(seconds) / f64::from(frames) - 1.0).abs()
+        (measured * f64::from(seconds) / f64::from(frames) - 1.0).abs()
     };
     let (frames, seconds) = STANDARD_RATES
         .into_iter()
         .filter(|rate| error(rate) <= TOLERANCE)
         .min_by(|one, other| error(one).total_cmp(&error(other)))
-        .unwrap_or((average.round() as u32, 1));
+        .unwrap_or((measured.round() as u32, 1));
     FrameRate::new(frames, seconds)
 }
