@@ -211,6 +211,60 @@ async fn a_rejected_clip_or_size_is_a_warning_with_the_job() -> Result<()> {
 }
 
 #[tokio::test]
+async fn the_crop_of_an_sps_is_applied_at_every_side_and_after_a_change() -> Result<()> {
+    let turn = shared_turn().await?;
+    let driver = Driver::build(&turn)?;
+    let origin = turn.bench.origin().await?;
+    let server = driver
+        .selected(on_cpu())
+        .slots(1)
+        .segment_frames(100)
+        .start()
+        .await?;
+    let api = server.api()?;
+    for (number, (codec, filter, earlier_size)) in [
+        (H264, "h264_metadata=crop_top=12", None),
+        (H264, "h264_metadata=crop_left=16", None),
+        (H265, "hevc_metadata=crop_left=72:crop_top=8", None),
+        (H264, "null", Some("320x180")),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        let names = [format!("{number}.ts"), format!("{number}.mp4")];
+        let file = clip(
+            &turn,
+            &names[0],
+            "320x192",
+            &format!("{codec} -bf 0 -bsf:v {filter} -output_ts_offset 0.4"),
+        )?;
+        let lossless = [
+            "-flags",
+            "unaligned",
+            "-i",
+            file.to_str().unwrap(),
+            "-qp",
+            "0",
+        ];
+        ffmpeg(&lossless, &[], &turn.bench.file(&names[1]));
+        if let Some(size) = earlier_size {
+            let earlier = clip(&turn, "earlier.ts", size, &format!("{codec} -bf 0"))?;
+            fs::write(&file, [fs::read(earlier)?, fs::read(&file)?].concat())?;
+        }
+        let mut last_frames = Vec::new();
+        for name in &names {
+            let mut composition = over(&origin.url(name), &[]);
+            composition["elements"][0]["fit"] = "fill".into();
+            let id = render(&server, &composition).await?;
+            wait_for_warning(&server, &[&id, "render.decoder"]).await?;
+            last_frames.push(api.frames(&id).await?.pop().unwrap());
+        }
+        assert_eq!(last_frames[0], last_frames[1], "{filter}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_worker_that_is_refused_a_session_at_its_start_is_replaced() -> Result<()> {
     let turn = shared_turn().await?;
     let driver = Driver::build(&turn)?;

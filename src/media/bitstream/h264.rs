@@ -3,13 +3,14 @@
 
 use super::bits::Bits;
 use super::nal::{Form, unescaped, units};
-use super::{Chroma, Coded, Entry};
+use super::{Chroma, Coded, Entry, SpsCrop};
 use crate::container::ColorTags;
 
 /// What of a sequence parameter set is used.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct Sps {
     pub(super) coded: Coded,
+    pub(super) crop: SpsCrop,
     pub(super) profile: u32,
     pub(super) constraints: u32,
     pub(super) frame_num_bits: u32,
@@ -93,17 +94,14 @@ impl Sps {
         bits.flag()?;
         let fields = if is_frames_only { 1 } else { 2 };
         let height = map_height.checked_mul(fields)?;
-        let (mut crop_width, mut crop_height) = (0_u32, 0_u32);
+        let mut crop = SpsCrop::default();
         if bits.flag()? {
             let (unit_x, unit_y) = match chroma {
                 1 => (2, 2 * fields),
                 2 => (2, fields),
                 _ => (1, fields),
             };
-            let (left, right) = (bits.unsigned()?, bits.unsigned()?);
-            let (top, bottom) = (bits.unsigned()?, bits.unsigned()?);
-            crop_width = left.checked_add(right)?.checked_mul(unit_x)?;
-            crop_height = top.checked_add(bottom)?.checked_mul(unit_y)?;
+            crop = SpsCrop::read(&mut bits, unit_x, unit_y)?;
         }
         let mut color = ColorTags::default();
         let mut pixel_aspect = None;
@@ -114,8 +112,8 @@ impl Sps {
         let is_rgb = color.matrix == Some(0) && chroma == 3;
         Some(Self {
             coded: Coded {
-                width: width.checked_sub(crop_width)?,
-                height: height.checked_sub(crop_height)?,
+                width: width.checked_sub(crop.left)?.checked_sub(crop.right)?,
+                height: height.checked_sub(crop.top)?.checked_sub(crop.bottom)?,
                 pixel_aspect,
                 chroma: match chroma {
                     0 => Chroma::Monochrome,
@@ -129,6 +127,7 @@ impl Sps {
                 is_interlaced: !is_frames_only,
                 has_alpha: false,
             },
+            crop,
             profile,
             constraints,
             frame_num_bits,

@@ -3,7 +3,7 @@
 use super::bits::Bits;
 use super::h264::usability;
 use super::nal::{Form, unescaped, units};
-use super::{Chroma, Coded, Entry};
+use super::{Chroma, Coded, Entry, SpsCrop};
 use crate::container::ColorTags;
 
 /// A unit's type.
@@ -11,7 +11,7 @@ pub(super) fn kind(unit: &[u8]) -> Option<u8> {
     unit.first().map(|head| (head >> 1) & 0x3f)
 }
 
-fn read(unit: &[u8]) -> Option<Coded> {
+fn read(unit: &[u8]) -> Option<(Coded, SpsCrop)> {
     let payload = unescaped(unit.get(2..)?);
     let mut bits = Bits::new(&payload);
     bits.skip(4)?;
@@ -36,17 +36,14 @@ fn read(unit: &[u8]) -> Option<Coded> {
         bits.flag()?;
     }
     let (width, height) = (bits.unsigned()?, bits.unsigned()?);
-    let (mut crop_width, mut crop_height) = (0_u32, 0_u32);
+    let mut crop = SpsCrop::default();
     if bits.flag()? {
         let (unit_x, unit_y) = match chroma {
             1 => (2, 2),
             2 => (2, 1),
             _ => (1, 1),
         };
-        let (left, right) = (bits.unsigned()?, bits.unsigned()?);
-        let (top, bottom) = (bits.unsigned()?, bits.unsigned()?);
-        crop_width = left.checked_add(right)?.checked_mul(unit_x)?;
-        crop_height = top.checked_add(bottom)?.checked_mul(unit_y)?;
+        crop = SpsCrop::read(&mut bits, unit_x, unit_y)?;
     }
     let depth = bits.unsigned()?.checked_add(8)?;
     let mut color = ColorTags::default();
@@ -55,9 +52,9 @@ fn read(unit: &[u8]) -> Option<Coded> {
     let _: Option<()> = to_usability(&mut bits, sub_layers, chroma)
         .and_then(|()| usability(&mut bits, &mut color, &mut pixel_aspect));
     let is_rgb = color.matrix == Some(0) && chroma == 3;
-    Some(Coded {
-        width: width.checked_sub(crop_width)?,
-        height: height.checked_sub(crop_height)?,
+    let coded = Coded {
+        width: width.checked_sub(crop.left)?.checked_sub(crop.right)?,
+        height: height.checked_sub(crop.top)?.checked_sub(crop.bottom)?,
         pixel_aspect,
         chroma: match chroma {
             0 => Chroma::Monochrome,
@@ -70,7 +67,8 @@ fn read(unit: &[u8]) -> Option<Coded> {
         color,
         is_interlaced: false,
         has_alpha: false,
-    })
+    };
+    Some((coded, crop))
 }
 
 /// Passes over everything between the bit depths and the usability information.
@@ -177,7 +175,7 @@ fn record_units(config: &[u8]) -> Vec<&[u8]> {
     found
 }
 
-pub(super) fn coded(form: Form, config: &[u8], packet: &[u8]) -> Option<Coded> {
+pub(super) fn sps(form: Form, config: &[u8], packet: &[u8]) -> Option<(Coded, SpsCrop)> {
     let is_set = |unit: &&[u8]| kind(unit) == Some(33);
     let own = units(form, packet).filter(is_set).last().and_then(read);
     own.or_else(|| match form {

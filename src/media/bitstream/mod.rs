@@ -86,7 +86,7 @@ pub fn coded(codec: &Codec, config: &[u8], packet: &[u8]) -> Option<Coded> {
             h264::coded(nal::form(codec, config), config, packet)
         }
         Codec::H265 | Codec::H265ByteStream => {
-            h265::coded(nal::form(codec, config), config, packet)
+            h265::sps(nal::form(codec, config), config, packet).map(|(coded, _)| coded)
         }
         Codec::Av1 => av1::coded(config, packet),
         Codec::Vp8 => vpx::coded_vp8(packet),
@@ -94,6 +94,37 @@ pub fn coded(codec: &Codec, config: &[u8], packet: &[u8]) -> Option<Coded> {
         Codec::Mpeg2Video => mpeg2::coded(config, packet),
         Codec::Mpeg4 => mpeg4::coded(config, packet),
         _ => intra::coded(codec, config, packet),
+    }
+}
+
+/// The luma samples that an SPS crops at each side.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) struct SpsCrop {
+    pub(crate) left: u32,
+    right: u32,
+    pub(crate) top: u32,
+    bottom: u32,
+}
+
+impl SpsCrop {
+    fn read(bits: &mut Bits<'_>, unit_x: u32, unit_y: u32) -> Option<Self> {
+        Some(Self {
+            left: bits.unsigned()?.checked_mul(unit_x)?,
+            right: bits.unsigned()?.checked_mul(unit_x)?,
+            top: bits.unsigned()?.checked_mul(unit_y)?,
+            bottom: bits.unsigned()?.checked_mul(unit_y)?,
+        })
+    }
+
+    /// That of an H.264 or H.265 packet.
+    #[cfg(feature = "gst")]
+    pub(crate) fn of(codec: &Codec, config: &[u8], packet: &[u8]) -> Option<Self> {
+        let form = nal::form(codec, config);
+        match codec {
+            Codec::H264 | Codec::H264ByteStream => Some(h264::sps(form, config, packet)?.crop),
+            Codec::H265 | Codec::H265ByteStream => Some(h265::sps(form, config, packet)?.1),
+            _ => None,
+        }
     }
 }
 

@@ -211,6 +211,7 @@ impl AudioReader {
             ranks: None,
             from,
             part: Part::Sound,
+            fixed_crop: None,
             until: None,
             skip_below: 0,
         };

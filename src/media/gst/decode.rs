@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::super::bitstream::{Entry, is_disposable};
+use super::super::bitstream::{Entry, SpsCrop, is_disposable};
 use super::super::container::{Description, Input, Packets, Track};
 use super::super::{Frame, FrameSource, MediaError, Window};
 use super::develop::Development;
@@ -252,6 +252,7 @@ impl VideoReader {
             until,
             skip_below,
             part: Part::Picture,
+            fixed_crop: None,
         };
         let counted = (self.pictured.shown.packets)
             .partition_point(|&packet| (packet as usize) < from) as u64;
@@ -305,7 +306,10 @@ impl VideoReader {
         };
         let started = Stream::with_decoder(
             &self.file,
-            feeding.clone(),
+            Feeding {
+                fixed_crop: SpsCrop::of(&description.codec, &description.config, &bytes),
+                ..feeding.clone()
+            },
             description,
             &decoder,
             self.stall,

@@ -13,16 +13,24 @@ use super::upright::{cropped, progressive, turned, unturned};
 pub(super) struct Development {
     format: VideoFormat,
     coded: Option<Coded>,
+    /// The columns that the SPS crops at the left.
+    left_crop: u32,
     orientation: Orientation,
     decided: Option<(Layout, u32, ColorDecision)>,
 }
 
 impl Development {
     /// For pictures that the container describes by `format` and their own headers by `coded`.
-    pub(super) fn new(format: VideoFormat, coded: Option<Coded>, orientation: Orientation) -> Self {
+    pub(super) fn new(
+        format: VideoFormat,
+        coded: Option<Coded>,
+        left_crop: u32,
+        orientation: Orientation,
+    ) -> Self {
         Self {
             format,
             coded,
+            left_crop,
             orientation,
             decided: None,
         }
@@ -79,11 +87,27 @@ impl Development {
         self.is_untouched(picture) && self.yuv(picture) == Some(YuvColor::OUTPUT)
     }
 
+    /// The container's crop, and the columns that libavcodec has kept so that its rows stay aligned.
+    fn crop(&self, picture: &Decoded) -> Crop {
+        let kept = self
+            .coded
+            .and_then(|coded| picture.width.checked_sub(coded.width));
+        let kept = kept.filter(|kept| *kept <= self.left_crop).unwrap_or(0);
+        Crop {
+            left: self
+                .format
+                .crop
+                .left
+                .saturating_add(kept.saturating_mul(1000)),
+            ..self.format.crop
+        }
+    }
+
     fn is_untouched(&self, picture: &Decoded) -> bool {
         matches!(picture.layout, Layout::I420 | Layout::Nv12)
             && picture.alpha.is_none()
             && !picture.is_interlaced
-            && self.format.crop == Crop::default()
+            && self.crop(picture) == Crop::default()
             && self.orientation == Orientation::default()
     }
 
@@ -101,7 +125,7 @@ impl Development {
         }
         let picture = &picture.deinterleaved()?;
         let is_interlaced = picture.is_interlaced;
-        let (crop, orientation) = (self.format.crop, self.orientation);
+        let (crop, orientation) = (self.crop(picture), self.orientation);
         let native = Native {
             layout: self.layout(picture),
             ..picture.native()
@@ -128,7 +152,7 @@ impl Development {
         if self.yuv(picture).is_some()
             || picture.alpha.is_some()
             || picture.is_interlaced
-            || self.format.crop != Crop::default()
+            || self.crop(picture) != Crop::default()
         {
             return Ok(None);
         }

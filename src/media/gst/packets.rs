@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use gstreamer as gst;
 use gstreamer_app as gst_app;
 
+use super::super::bitstream::SpsCrop;
 use super::super::container::{Addition, Codec, Contents, Input, Packet, Packets, Track};
 use super::super::{MediaError, bitstream};
 use super::coded::PacketForm;
@@ -42,6 +43,8 @@ pub(super) struct Feeding {
     pub(super) skip_below: u32,
     /// What is taken of each packet, and how it is timed.
     pub(super) part: Part,
+    /// A keyframe with another crop is an error. Hardware decoders ignore a change that keeps the coded size.
+    pub(super) fixed_crop: Option<SpsCrop>,
 }
 
 /// What is fed of a packet.
@@ -219,6 +222,14 @@ impl Cursor {
                 {
                     continue;
                 }
+            }
+            if packet.flags.is_sync
+                && let Some((fixed, description)) =
+                    self.feeding.fixed_crop.zip(track.description(index))
+                && SpsCrop::of(&description.codec, &description.config, &self.bytes)
+                    .is_some_and(|crop| crop != fixed)
+            {
+                return Err(MediaError::Unsupported("the frame size changes".to_owned()));
             }
             if self.description.is_none() {
                 self.prepend_parameter_sets(track, index)?;

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::super::bitstream::{self, Chroma, Coded};
+use super::super::bitstream::{self, Chroma, Coded, SpsCrop};
 use super::super::container::{
     Codec, Contents, Description, Detail, Finding, Input, Packets, Track, TrackKind, VideoFormat,
 };
@@ -360,7 +360,8 @@ pub(super) fn development(
         known_samples(&description.codec, coded)?;
     }
     let format = format_of(description);
-    let made = Development::new(format, coded, track.orientation);
+    let crop = SpsCrop::of(&description.codec, &description.config, &bytes).unwrap_or_default();
+    let made = Development::new(format, coded, crop.left, track.orientation);
     Ok((made, description.codec.clone()))
 }
 
@@ -401,6 +402,7 @@ fn first_picture(
         until: None,
         skip_below: 0,
         part: Part::Picture,
+        fixed_crop: None,
     };
     // Fed the whole track, a decoder fills its reorder buffer and reads ahead. The keyframe alone is usually enough.
     if pictured.ranks.is_some() {

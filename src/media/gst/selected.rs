@@ -9,7 +9,7 @@ use gstreamer::prelude::*;
 use super::coded::{self, Decoder};
 use super::encoders::{self, Encoder};
 use super::plugins::Plugin;
-use crate::bitstream::{self, Chroma, Entry};
+use crate::bitstream::{self, Chroma, Entry, SpsCrop};
 use crate::container::{Codec, Description};
 use crate::{CodecUse, EncodeSettings, MediaError, VideoDecoder, VideoEncoder};
 
@@ -182,12 +182,20 @@ impl SelectedDecoder {
     ) -> Result<Decoder, String> {
         let (codec, config) = (&description.codec, description.config.as_slice());
         let headers = bitstream::coded(codec, config, packet).ok_or("its SPS is unreadable")?;
-        if headers.chroma != Chroma::Yuv420
-            || headers.is_interlaced
-            || headers.has_alpha
-            || description.encryption.is_some()
-        {
-            return Err("it is not progressive, unencrypted 4:2:0 without alpha".to_owned());
+        let crop = SpsCrop::of(codec, config, packet).unwrap_or_default();
+        let obstacles = [
+            (headers.chroma != Chroma::Yuv420, "it is not 4:2:0"),
+            (headers.is_interlaced, "it is interlaced"),
+            (headers.has_alpha, "it has alpha"),
+            (description.encryption.is_some(), "it is encrypted"),
+            // GStreamer's NVDEC elements always keep the top left corner.
+            (
+                crop.left > 0 || crop.top > 0,
+                "its SPS crops the top or the left",
+            ),
+        ];
+        if let Some((_, reason)) = obstacles.into_iter().find(|(applies, _)| *applies) {
+            return Err(reason.to_owned());
         }
         let is_h264 = matches!(codec, Codec::H264 | Codec::H264ByteStream);
         let usage = match headers.depth {
