@@ -335,7 +335,10 @@ async fn a_fault_of_h265_alone_falls_back_with_a_warning() -> Result<()> {
         let log = server.log();
         assert_eq!(log.contains(ENCODED), encoder == "software", "{log}");
         assert_eq!(log.contains(DECODED), decoder == "software", "{log}");
-        render(&server, &composition).await?;
+        let id = render(&server, &composition).await?;
+        if encoder == "software" {
+            wait_for_warning(&server, &[&id, "lacks h265"]).await?;
+        }
         assert_eq!(
             frames(&server, "encoder", encoder).await?,
             FRAMES,

@@ -212,6 +212,19 @@ impl MediaEngine for GstEngine {
         settings: &EncodeSettings,
         file: &Path,
     ) -> Result<Box<dyn FrameSink>, MediaError> {
+        if let Some(codec) = settings.coding.codec
+            && matches!(codec.name(), "h264" | "h265")
+            && self.selected(settings).is_none()
+            && self
+                .encoders
+                .iter()
+                .any(|encoder| encoder.plugin != plugins::Plugin::Openh264)
+        {
+            tracing::warn!(
+                "render.encoder lacks {} on this node, encoding in software",
+                codec.name()
+            );
+        }
         encode::begin(settings, self.selected(settings), file, self.stall)
     }
 

@@ -79,7 +79,8 @@ impl Plugin {
             Self::Nvcodec => {
                 "it needs a GPU that supports the codec, the NVIDIA driver with libcuda, \
                  libnvidia-encode and libnvcuvid (in a container, `compute,video` in \
-                 NVIDIA_DRIVER_CAPABILITIES), access to /dev/nvidia* and a free NVENC session"
+                 NVIDIA_DRIVER_CAPABILITIES), access to /dev/nvidia* and a free NVENC session; \
+                 `framelane doctor --qualify` tells whether the sandbox is at fault"
             }
             Self::Va => {
                 "it needs a GPU that supports the codec, a VA-API driver \

@@ -109,8 +109,7 @@ impl SelectedEncoder {
         };
         let advice = match self.plugin {
             Plugin::Nvcodec if self.has_legacy_presets => {
-                "GStreamer 1.22 has only NVENC's legacy presets, which current NVIDIA drivers reject, so use GStreamer 1.24 \
-                 or later, as in Debian 13 and the container image"
+                "the GPU is out of encoder sessions, or its driver rejects the legacy presets of GStreamer 1.22 and needs 1.24"
             }
             Plugin::Nvcodec | Plugin::Va => {
                 "the GPU may be out of encoder sessions or memory, so lower render.slots or render.slots_per_gpu"
@@ -118,7 +117,7 @@ impl SelectedEncoder {
             Plugin::Openh264 => "a frame may be too noisy for it, so raise encoding.crf",
         };
         MediaError::Engine(format!(
-            "`{}` (render.encoder) failed: {cause}; {advice}",
+            "`{}` (render.encoder) failed; {advice}: {cause}",
             self.factory.name()
         ))
     }
@@ -348,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn nvenc_without_the_current_presets_names_them_as_the_cause() {
+    fn nvenc_without_the_current_presets_names_them_as_a_cause() {
         let legacy = SelectedEncoder {
             plugin: Plugin::Nvcodec,
             ..SelectedEncoder::load(VideoEncoder::Openh264, None)
@@ -359,7 +358,7 @@ mod tests {
             .retryable(MediaError::Unsupported("not negotiated".into()))
             .to_string();
         assert!(
-            error.contains("legacy presets") && !error.contains("slots"),
+            error.contains("legacy presets") && error.contains("sessions"),
             "{error}"
         );
     }
