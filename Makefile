@@ -103,6 +103,7 @@ long-tests: $(CONSOLE_TOOLS)
 	$(MAKE) --no-print-directory acceptance CLAIMS=corpus
 	FRAMELANE_CASES=500 $(TEST) --test main -- random:: media::splicing:: media::downloaded:: end_to_end::verdicts::
 	FRAMELANE_CASES=300 $(TEST) --test template_memory
+	FRAMELANE_CASES=200 $(TEST) --lib -- fetch::hls::
 	$(TEST) --test main -- --ignored api::batch_archives::
 	FRAMELANE_CASES=all FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::edits:: --nocapture
 	FRAMELANE_CASES=500 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::sequences:: caches::audio_chunks:: gpu_traffic:: --nocapture

@@ -282,6 +282,7 @@ pub(crate) fn fetcher(
     let memory = data_dir.join("sources.json");
     let fetcher = Fetcher::new(Arc::clone(store), guard, limits, &memory)?;
     let fetcher = fetcher.with_pages(YtDlp::find(&media.yt_dlp));
+    let fetcher = fetcher.with_playlists(!media.yt_dlp.is_empty());
     let fetcher = fetcher.within(Arc::clone(marks));
     let cache =
         source_cache(settings, data_dir, marks).context("failed to open the source cache")?;

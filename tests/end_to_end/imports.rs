@@ -10,7 +10,6 @@ use serde_json::{Value, json};
 use super::observe::wait_until;
 use crate::support::clips::{HEIGHT, WIDTH, decoded_numbers, numbered_clip, sound_clip};
 use crate::support::server::{node, shared_turn};
-use crate::support::skip;
 
 #[tokio::test]
 async fn what_a_client_names_is_fetched_and_judged_by_what_it_is() -> Result<()> {
@@ -37,14 +36,6 @@ async fn import(api: &Api, url: &str) -> Result<Value> {
 #[tokio::test]
 async fn hls_playlists_are_imported_whole_or_not_at_all() -> Result<()> {
     const FRAMES: u64 = 75;
-    if framelane::store::fetch::YtDlp::find("auto").is_none() {
-        assert!(
-            std::env::var_os("FRAMELANE_REQUIRE_YTDLP").is_none(),
-            "yt-dlp is not installed"
-        );
-        skip::report("yt-dlp is not installed, so HLS imports are not tested");
-        return Ok(());
-    }
     let turn = shared_turn().await?;
     let bench = &turn.bench;
     let origin = bench.origin().await?;
@@ -54,7 +45,17 @@ async fn hls_playlists_are_imported_whole_or_not_at_all() -> Result<()> {
         let name = format!("{kind}.m3u8");
         let options = ["-g", "25", "-hls_time", "1", "-hls_segment_type", kind];
         numbered_clip(bench.scratch(), &name, "25", FRAMES, &options);
-        let imported = import(&api, &origin.url(&name)).await?;
+        // The same segments again, after a discontinuity.
+        let once = fs::read_to_string(bench.file(&name))?;
+        let again = format!(
+            "#EXT-X-DISCONTINUITY\n{}",
+            &once[once.find("#EXTINF").unwrap()..]
+        );
+        fs::write(
+            bench.file("twice.m3u8"),
+            once.replace("#EXT-X-ENDLIST\n", &again),
+        )?;
+        let imported = import(&api, &origin.url("twice.m3u8")).await?;
         assert_eq!(imported["status"], "ready", "{imported}");
         assert_eq!(imported["probe"]["warnings"], Value::Null);
         let composition = json!({"width": WIDTH, "height": HEIGHT, "frame_rate": 25,
@@ -62,7 +63,7 @@ async fn hls_playlists_are_imported_whole_or_not_at_all() -> Result<()> {
         let rendered = bench.rendered(&api, &composition).await?;
         assert_eq!(
             decoded_numbers(&rendered.file),
-            Vec::from_iter(0..FRAMES),
+            Vec::from_iter(0..FRAMES).repeat(2),
             "{kind}"
         );
     }
@@ -72,7 +73,7 @@ async fn hls_playlists_are_imported_whole_or_not_at_all() -> Result<()> {
         (
             "gap.m3u8",
             playlist.replace("mpegts1.ts", "gone.ts"),
-            "yt-dlp failed",
+            "lacks segment 2",
         ),
         (
             "live.m3u8",
@@ -96,12 +97,6 @@ async fn hls_playlists_are_imported_whole_or_not_at_all() -> Result<()> {
                   #EXT-X-STREAM-INF:BANDWIDTH=90000,RESOLUTION=160x88,AUDIO=\"a\"\nmpegts.m3u8\n";
     fs::write(bench.file("master.m3u8"), master)?;
     let imported = import(&api, &origin.url("master.m3u8")).await?;
-    // Whether a variant without CODECS gets its audio is up to yt-dlp.
-    let has_warning = imported["probe"]["warnings"][0]["code"] == "tracks_ignored";
-    assert_eq!(
-        has_warning,
-        imported["probe"]["audio"].is_null(),
-        "{imported}"
-    );
+    assert!(imported["probe"]["audio"].is_object(), "{imported}");
     Ok(())
 }

@@ -15,8 +15,8 @@ use crate::extract::Accepts;
 
 /// Import a file from a URL.
 ///
-/// Accepts direct URLs, Google Drive and Dropbox share links and, if yt-dlp is installed on the
-/// server, video pages and HLS playlists. `source_url` is set once the import is ready.
+/// Accepts direct URLs, HLS playlists, Google Drive and Dropbox share links and, if yt-dlp is
+/// installed on the server, video pages. `source_url` is set once the import is ready.
 #[utoipa::path(
     post,
     path = "/v1/imports",

@@ -9,14 +9,15 @@ use url::Url;
 use super::answer::clean;
 use super::download::Downloaded;
 use super::error::FetchError;
-use super::hls::{self, Playlist};
+use super::hls;
 use super::progress::{Meter as _, Progress};
 use super::sniff::{Sniffed, sniff};
 use super::{Fetcher, Scratch, UNASKED};
 use crate::landing::blocking;
 use crate::{hash_file, moving_file};
 
-const PLAYLIST_NEEDS_YT_DLP: &str = "an HLS playlist needs ffmpeg and yt-dlp on the render nodes: pip install 'yt-dlp[default,deno]'";
+const PLAYLISTS_DISABLED: &str =
+    "imports of HLS playlists are disabled, because media.yt_dlp is empty";
 
 /// An import that is there.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,7 +28,7 @@ pub struct Imported {
     pub content_type: String,
     /// Its name, where the server or the link gives one.
     pub filename: Option<String>,
-    /// Whether its HLS playlist lists separate audio, which yt-dlp may have ignored.
+    /// Always false: a playlist's separate audio is part of the import.
     #[doc(hidden)]
     pub has_separate_audio: bool,
 }
@@ -63,7 +64,7 @@ impl Fetcher {
     ) -> Result<Imported, FetchError> {
         let given = self.guard.admit(url)?;
         let _turn = self.turn(workspace, &given, progress).await?;
-        let playlist = {
+        {
             let file = Scratch::within(scratch);
             let Downloaded::Body(body) = self
                 .obtain(owner, &given, None, &file.0, None, progress)
@@ -76,10 +77,24 @@ impl Fetcher {
             let declared = body.answer.content_type.as_deref();
             match sniff(&head, declared, filename.as_deref().unwrap_or_default()) {
                 _ if hls::is_playlist(&head) => {
-                    if self.pages.is_none() {
-                        return Err(FetchError::WrongKind(PLAYLIST_NEEDS_YT_DLP));
+                    if self.pages.is_none() && !self.imports_playlists {
+                        return Err(FetchError::WrongKind(PLAYLISTS_DISABLED));
                     }
-                    Some(Playlist::read(&file.0).await?)
+                    let directory = tempfile::tempdir_in(scratch)
+                        .map_err(|error| FetchError::from_io(&error))?;
+                    let work = Box::pin(hls::import(
+                        self,
+                        &file.0,
+                        &body.answer,
+                        directory.path(),
+                        progress,
+                    ));
+                    let joined = tokio::time::timeout(self.limits.total, work).await;
+                    let joined = joined.map_err(|_| FetchError::TooLong(self.limits.total))??;
+                    let title = filename
+                        .as_deref()
+                        .and_then(|name| Path::new(name).file_stem()?.to_str());
+                    return self.import_file(owner, &joined, title, progress).await;
                 }
                 Sniffed::Media(content_type) => {
                     return Ok(Imported {
@@ -92,18 +107,16 @@ impl Fetcher {
                 Sniffed::Other => {
                     return Err(rejection(&head));
                 }
-                Sniffed::Html => None,
+                Sniffed::Html => {}
             }
-        };
-        self.import_page(owner, &given, playlist, scratch, progress)
-            .await
+        }
+        self.import_page(owner, &given, scratch, progress).await
     }
 
     async fn import_page(
         &self,
         owner: Option<AssetId>,
         url: &Url,
-        playlist: Option<Playlist>,
         scratch: &Path,
         progress: &Progress,
     ) -> Result<Imported, FetchError> {
@@ -114,26 +127,36 @@ impl Fetcher {
                     .to_owned(),
             ));
         };
-        let tool = if playlist.is_some() {
-            pages.for_playlist()
-        } else {
-            pages.clone()
-        };
-        let found = tool
+        let found = pages
             .download(&self.guard, &self.limits, url, scratch, progress)
             .await?;
-        let head = head_of(&found.file).await?;
-        let name = found.file.file_name().map(|name| name.to_string_lossy());
+        self.import_file(owner, &found.file, found.title.as_deref(), progress)
+            .await
+    }
+
+    /// Stores the file that a page or a playlist has led to.
+    async fn import_file(
+        &self,
+        owner: Option<AssetId>,
+        path: &Path,
+        title: Option<&str>,
+        progress: &Progress,
+    ) -> Result<Imported, FetchError> {
+        let head = head_of(path).await?;
+        let name = path.file_name().map(|name| name.to_string_lossy());
         let Sniffed::Media(content_type) = sniff(&head, None, &name.unwrap_or_default()) else {
             return Err(rejection(&head));
         };
-        let file = found.file.clone();
+        let file = path.to_owned();
         let size = tokio::fs::metadata(&file).await;
         let size = size.map_err(|error| FetchError::from_io(&error))?.len();
+        if size > self.limits.bytes {
+            return Err(FetchError::TooLarge(self.limits.bytes));
+        }
         let hashing = blocking(move || Ok(hash_file(&file)?));
         let (sha256, _) = moving_file(size, || progress.waiting(), hashing).await?;
-        let extension = found.file.extension().and_then(|end| end.to_str());
-        let filename = found.title.as_deref().and_then(|title| {
+        let extension = path.extension().and_then(|end| end.to_str());
+        let filename = title.and_then(|title| {
             // A title is no path: its slashes are part of it.
             clean(&format!(
                 "{}.{}",
@@ -142,12 +165,10 @@ impl Fetcher {
             ))
         });
         Ok(Imported {
-            object: self
-                .put(owner, (sha256, size), &found.file, progress)
-                .await?,
+            object: self.put(owner, (sha256, size), path, progress).await?,
             content_type: content_type.to_owned(),
             filename,
-            has_separate_audio: playlist.is_some_and(|playlist| playlist.has_separate_audio),
+            has_separate_audio: false,
         })
     }
 }

@@ -75,6 +75,8 @@ pub struct Fetcher {
     limits: FetchLimits,
     /// Asked for the videos of web pages.
     pages: Option<YtDlp>,
+    /// Whether HLS playlists are imported also without `pages`.
+    imports_playlists: bool,
     /// Stands in for every service of shared files.
     #[cfg(test)]
     service: Option<Url>,
@@ -129,6 +131,7 @@ impl Fetcher {
             turns: Turns::new(limits.downloads),
             limits,
             pages: None,
+            imports_playlists: false,
             cache: None,
             #[cfg(test)]
             service: None,
@@ -146,6 +149,13 @@ impl Fetcher {
     #[must_use]
     pub fn with_pages(mut self, pages: Option<YtDlp>) -> Self {
         self.pages = pages;
+        self
+    }
+
+    /// Has imports read HLS playlists, which [`Self::with_pages`] enables too.
+    #[must_use]
+    pub fn with_playlists(mut self, is_enabled: bool) -> Self {
+        self.imports_playlists = is_enabled;
         self
     }
 

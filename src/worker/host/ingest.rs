@@ -12,7 +12,7 @@ use futures::StreamExt;
 use serde::{Deserialize, Serialize};
 
 use super::{Shared, goes_on, sources};
-use crate::composition::{ContentType, Named as _, Warning, WarningCode};
+use crate::composition::{ContentType, Named as _};
 use crate::failure;
 use crate::media::Report;
 use crate::plan::Probe;
@@ -30,9 +30,6 @@ pub(super) struct Taken {
     pub(super) object: ObjectRef,
     pub(super) content_type: String,
     pub(super) filename: Option<String>,
-    /// Whether it is an import whose playlist lists separate audio.
-    #[serde(default)]
-    has_separate_audio: bool,
 }
 
 impl Taken {
@@ -40,13 +37,6 @@ impl Taken {
     pub(super) fn probed(self, mut probe: Probe, report: Option<Report>) -> Ingested {
         // A worker's own would be unbounded.
         probe.warnings.clear();
-        if self.has_separate_audio && probe.audio.is_none() {
-            let message = "the playlist's separate audio was not imported; \
-                           add CODECS to its variants, or also import its audio playlist";
-            probe
-                .warnings
-                .push(Warning::of("url", WarningCode::TracksIgnored, message));
-        }
         Ingested {
             object: self.object,
             content_type: self.content_type,
@@ -112,7 +102,6 @@ async fn import(
         object: imported.object,
         content_type: imported.content_type,
         filename: asset.new.filename.clone().or(imported.filename),
-        has_separate_audio: imported.has_separate_audio,
     })
 }
 
@@ -143,7 +132,6 @@ async fn fetched(
         content_type: sniffed(&file, None, "").await?,
         object,
         filename: None,
-        has_separate_audio: false,
     })
 }
 
@@ -216,7 +204,6 @@ async fn upload(
         object,
         content_type,
         filename: asset.new.filename.clone(),
-        has_separate_audio: false,
     })
 }
 

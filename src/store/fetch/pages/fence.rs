@@ -18,20 +18,20 @@ const RULES: ABI = ABI::V5;
 
 /// What is left open.
 #[derive(Debug, Clone)]
-pub(super) struct Fence {
+pub(in crate::fetch) struct Fence {
     /// The only port that can be connected to.
-    pub(super) port: u16,
+    pub(in crate::fetch) port: u16,
     /// The only directory that can be written to, beside `/dev`.
-    pub(super) directory: PathBuf,
+    pub(in crate::fetch) directory: PathBuf,
     /// Most bytes in one file.
-    pub(super) file_bytes: u64,
+    pub(in crate::fetch) file_bytes: u64,
     /// Most bytes of memory.
-    pub(super) memory_bytes: u64,
+    pub(in crate::fetch) memory_bytes: u64,
 }
 
 /// A process group; killed when this is dropped.
 #[derive(Debug)]
-pub(super) struct Group(Pid);
+pub(in crate::fetch) struct Group(Pid);
 
 impl Drop for Group {
     fn drop(&mut self) {
@@ -41,7 +41,10 @@ impl Drop for Group {
 }
 
 /// Starts `command` within `fence`, as the head of a process group.
-pub(super) async fn start(mut command: Command, fence: Fence) -> io::Result<(Child, Group)> {
+pub(in crate::fetch) async fn start(
+    mut command: Command,
+    fence: Fence,
+) -> io::Result<(Child, Group)> {
     command.process_group(0);
     let runtime = Handle::current();
     // Landlock holds a thread and the processes it starts, for good: a thread for this alone.

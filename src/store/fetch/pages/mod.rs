@@ -24,6 +24,8 @@ use super::error::FetchError;
 use super::guard::Guard;
 use super::limits::FetchLimits;
 use super::progress::Meter;
+pub(super) use fence::{Fence, start};
+pub(super) use run::tail;
 use run::{Found, ProgramRun};
 
 /// For saying its version: it is a large Python program.
@@ -35,8 +37,6 @@ pub struct YtDlp {
     program: PathBuf,
     /// Joins separate pictures and sound, which most large sites send.
     ffmpeg: bool,
-    /// Whether ffmpeg copies the result into a new container.
-    remuxes: bool,
 }
 
 impl YtDlp {
@@ -51,16 +51,7 @@ impl YtDlp {
         Some(Self {
             program,
             ffmpeg: on_path("ffmpeg").is_some(),
-            remuxes: false,
         })
-    }
-
-    /// The same for an HLS playlist. Joined fMP4 segments keep the stream's start time, unless they are remuxed.
-    pub(super) fn for_playlist(&self) -> Self {
-        Self {
-            remuxes: self.ffmpeg,
-            ..self.clone()
-        }
     }
 
     /// Where it is.
@@ -144,7 +135,7 @@ impl YtDlp {
     }
 }
 
-fn on_path(name: &str) -> Option<PathBuf> {
+pub(super) fn on_path(name: &str) -> Option<PathBuf> {
     let directories = std::env::var_os("PATH")?;
     std::env::split_paths(&directories)
         .map(|directory| directory.join(OsStr::new(name)))

@@ -187,9 +187,6 @@ impl ProgramRun<'_> {
             // With --abort-on-error, the second choice reports the missing ffmpeg.
             format!("b{allowed}/bv*{allowed}+ba{allowed}")
         };
-        if self.tool.remuxes {
-            command.args(["--use-postprocessor", "FFmpegCopyStream"]);
-        }
         command
             .args(["--abort-on-error", "--no-playlist"])
             .args(["--playlist-items", "1", "--match-filters", "!is_live"])
@@ -256,7 +253,7 @@ fn title(file: &Path) -> Option<String> {
 }
 
 /// Reads to the end and keeps the last of it.
-async fn tail(stream: Option<impl AsyncRead + Unpin>) -> String {
+pub(in crate::fetch) async fn tail(stream: Option<impl AsyncRead + Unpin>) -> String {
     let mut kept = Vec::new();
     if let Some(mut stream) = stream {
         let mut buffer = [0; 4096];

@@ -56,7 +56,6 @@ async fn script(directory: &Path, lines: &str) -> YtDlp {
         tokio::task::yield_now().await;
     }
     YtDlp {
-        remuxes: false,
         program,
         ffmpeg: false,
     }

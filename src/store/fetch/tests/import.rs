@@ -43,7 +43,7 @@ async fn what_is_no_media_is_not_imported() {
     for (path, code, text) in [
         ("/page.mp4", "import_unsupported", "yt-dlp"),
         ("/list.m3u8", "invalid_source", "HLS playlist"),
-        ("/list.m3u8", "invalid_source", "pip install"),
+        ("/list.m3u8", "invalid_source", "media.yt_dlp"),
         ("/empty.mp4", "invalid_source", "unrecognised media"),
         ("/nothing.mp4", "source_not_found", "404"),
     ] {
