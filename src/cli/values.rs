@@ -1,10 +1,11 @@
-//! `--set` and `--values`. The CLI expands a template itself, so that values can name local files.
+//! `--set`, `--values` and `--column`. The CLI expands a template itself, so that values can name local files.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
-use framelane_model::template::{Expanded, Missing, Template, Values};
+use framelane_model::template::{Expanded, Missing, Template, UnfilledFields, Values};
 use serde_json::{Value, json};
 
 use super::api::{ApiError, describe};
@@ -20,6 +21,9 @@ pub(super) struct ValueFlags {
     /// JSON file with the values of template variables. Paths in it are relative to it; `--set` overrides it.
     #[arg(long, value_name = "FILE")]
     values: Option<PathBuf>,
+    /// Fill a variable or list field from this column of a CSV file, as in `price=AAPL.Close`; repeatable.
+    #[arg(long, value_name = "NAME=COLUMN", value_parser = pair)]
+    column: Vec<(String, String)>,
 }
 
 fn pair(text: &str) -> Result<(String, String), &'static str> {
@@ -62,14 +66,15 @@ fn read_tables(
     values: &mut Values,
     shared: &Values,
     warnings: &mut Vec<Warning>,
-) -> Result<(), Vec<Violation>> {
+) -> Result<UnfilledFields, Vec<Violation>> {
     let texts = shared.iter().filter(|(_, value)| value.is_string());
     let texts: Values = texts
         .map(|(name, text)| (name.clone(), text.clone()))
         .collect();
-    let tables = template.read_tables(&[&*values, &texts], warnings)?;
+    let mut unfilled = UnfilledFields::default();
+    let tables = template.read_tables_noting(&[&*values, &texts], warnings, &mut unfilled)?;
     values.extend(tables);
-    Ok(())
+    Ok(unfilled)
 }
 
 /// Reads the tables in a row's `values` and resolves its paths, which must stay inside `directory`: spreadsheets come from other people.
@@ -79,8 +84,8 @@ pub(super) fn confine(
     shared: &Values,
     directory: &Path,
     warnings: &mut Vec<Warning>,
-) -> Result<(), Vec<Violation>> {
-    read_tables(template, values, shared, warnings)?;
+) -> Result<UnfilledFields, Vec<Violation>> {
+    let unfilled = read_tables(template, values, shared, warnings)?;
     for (name, url) in template.urls(values) {
         let Some(path) = url.as_str().and_then(local_path) else {
             continue;
@@ -101,7 +106,7 @@ pub(super) fn confine(
             suggestion: None,
         }]);
     }
-    Ok(())
+    Ok(unfilled)
 }
 
 /// The value of `list` from a CSV file, with absolute paths.
@@ -109,18 +114,25 @@ fn read_list(
     template: &Template,
     list: &str,
     file: &Path,
+    columns: &[(String, String)],
     shared: &Values,
-) -> anyhow::Result<Values> {
+) -> anyhow::Result<(Values, UnfilledFields)> {
     let bytes =
         std::fs::read(file).with_context(|| format!("failed to read `{}`", file.display()))?;
     let directory = std::path::absolute(file)?
         .with_file_name("")
         .canonicalize()?;
-    let (table, mut warnings) = Template::table_value(list, &bytes).map_err(invalid)?;
+    let (mut table, mut warnings) = Template::table_value(list, &bytes).map_err(invalid)?;
+    table["columns"] = columns
+        .iter()
+        .filter(|(name, _)| template.has_field(list, name))
+        .cloned()
+        .collect();
     let mut values = Values::from_iter([(list.to_owned(), table)]);
-    confine(template, &mut values, shared, &directory, &mut warnings).map_err(invalid)?;
+    let unfilled =
+        confine(template, &mut values, shared, &directory, &mut warnings).map_err(invalid)?;
     print_warnings(&warnings);
-    Ok(values)
+    Ok((values, unfilled))
 }
 
 pub(super) fn print_warnings(warnings: &[Warning]) {
@@ -131,7 +143,7 @@ pub(super) fn print_warnings(warnings: &[Warning]) {
 
 impl ValueFlags {
     pub(super) fn is_empty(&self) -> bool {
-        self.set.is_empty() && self.values.is_none()
+        self.set.is_empty() && self.values.is_none() && self.column.is_empty()
     }
 
     /// The file of `--values`.
@@ -139,8 +151,19 @@ impl ValueFlags {
         self.values.as_ref()
     }
 
-    /// The values, with absolute paths.
-    pub(super) fn read(&self, template: &Template) -> anyhow::Result<Values> {
+    /// The `--column` pairs that no list of `--set LIST=@FILE` takes.
+    pub(super) fn other_columns(&self, template: &Template) -> BTreeMap<String, String> {
+        let files = self.set.iter().filter(|(_, text)| text.starts_with('@'));
+        let lists = Vec::from_iter(files.filter_map(|(name, _)| template.list_name(name)));
+        let others = self
+            .column
+            .iter()
+            .filter(|(name, _)| !lists.iter().any(|list| template.has_field(list, name)));
+        others.cloned().collect()
+    }
+
+    /// The values, with absolute paths, and the fields that their files do not fill.
+    pub(super) fn read(&self, template: &Template) -> anyhow::Result<(Values, UnfilledFields)> {
         let anchored = |mut values: Values, file: &Path| {
             template
                 .urls(&mut values)
@@ -167,13 +190,15 @@ impl ValueFlags {
             }
         }
         template.set_values(&mut values, &pairs).map_err(invalid)?;
+        let mut unfilled = UnfilledFields::default();
         for (list, file) in files {
-            let items = read_list(template, list, Path::new(file), &values)?;
+            let (items, own) = read_list(template, list, Path::new(file), &self.column, &values)?;
+            unfilled.extend(own);
             values.extend(items);
             // The pairs have chosen the file's locale, and now override its cells.
             template.set_values(&mut values, &pairs).map_err(invalid)?;
         }
-        Ok(anchored(values, Path::new("-")))
+        Ok((anchored(values, Path::new("-")), unfilled))
     }
 
     /// The composition in `file`, with its expansion if it is a template.
@@ -189,7 +214,15 @@ impl ValueFlags {
             return Ok((body, None));
         }
         let template = Template::new(request, Dialect::Native).map_err(invalid)?;
-        let expanded = expand(&template, &[&self.read(&template)?], missing).map_err(invalid)?;
+        if let Some(name) = self.other_columns(&template).keys().next() {
+            anyhow::bail!(
+                "--column: `{name}` is no field of a list that is read with --set LIST=@FILE"
+            );
+        }
+        let (values, unfilled) = self.read(&template)?;
+        let expanded = expand(&template, &[&values], missing)
+            .map_err(|violations| invalid(unfilled.explain(violations)))?
+            .with_unfilled(unfilled);
         Ok((serde_json::to_vec(expanded.json.value())?, Some(expanded)))
     }
 }

@@ -163,6 +163,36 @@ async fn a_group_is_listed_erased_and_retried_as_one_row() {
 }
 
 #[tokio::test]
+async fn a_mapped_column_fills_its_variable_and_is_erased() {
+    let world = World::new();
+    let template = json!({"variables": {"name": {"type": "text"}}, "elements": [{"type": "text", "text": "{{name}}", "duration": 1}]});
+    let query = project(&world, &template)
+        .await
+        .replace("/v1/projects/", "project_id=");
+    let submit = async |columns: &str| {
+        post_csv(
+            &world,
+            &format!("{query}{columns}"),
+            "Id,Guest\n1,Anabel".to_owned(),
+        )
+        .await
+    };
+    assert_has(&submit("").await, 422, "Guest");
+    assert_has(&submit("&column=name=Host").await, 422, "columns.name");
+    let batch = path_of(&submit("&column=name=Guest").await);
+    assert_has(
+        &world.get(&format!("{batch}/rows")).await,
+        200,
+        r#"{"name":"Anabel"}"#,
+    );
+    feed(&world);
+    let job = unfinished(&world, 1).await[0];
+    world.complete(job, b"video").await;
+    assert_has(&post(&world, &erasure(job)).await, 200, "");
+    assert!(names(&world, &batch).await.is_empty());
+}
+
+#[tokio::test]
 async fn a_request_that_has_read_the_old_input_brings_no_cells_back() {
     for is_retry in [false, true] {
         let world = World::new();

@@ -8,7 +8,8 @@ use std::sync::Arc;
 use anyhow::{Context as _, ensure};
 use framelane_model::capability::SpeechUse;
 use framelane_model::template::{
-    Extreme, FileName, Missing, Packed, ParsedRows, Row, Table, Template, Values, number_duplicates,
+    Extreme, FileName, Missing, Packed, ParsedRows, Row, RowOptions, Table, Template, Values,
+    number_duplicates,
 };
 use serde_json::{Value, json};
 
@@ -79,8 +80,11 @@ impl Input {
         let template = Template::new(request.clone(), Dialect::Native).map_err(invalid)?;
         let bytes = std::fs::read(&call.rows)
             .with_context(|| format!("failed to read `{}`", call.rows.display()))?;
-        let values = Arc::new(call.values.read(&template)?);
-        let group_by = call.group_by.as_deref();
+        let values = Arc::new(call.values.read(&template)?.0);
+        let options = RowOptions::new(
+            call.group_by.as_deref(),
+            call.values.other_columns(&template),
+        );
         let parsed: Result<ParsedRows<Vec<Row>>, _> = if call
             .rows
             .extension()
@@ -90,14 +94,14 @@ impl Input {
             let rows = Json::parse(&bytes)
                 .with_context(|| format!("`{}` is not valid JSON", call.rows.display()))?;
             Packed::of_array(rows.into_value())
-                .and_then(|rows| ParsedRows::of_grouped_json(&rows, &template, &values, group_by))
+                .and_then(|rows| ParsedRows::of_json_with(&rows, &template, &values, &options))
         } else {
-            ParsedRows::of_grouped_csv(
+            ParsedRows::of_csv_with(
                 &bytes,
                 call.charset.as_deref(),
                 &template,
                 &values,
-                group_by,
+                &options,
             )
         };
         let (mut table, mut warnings) = parsed.map_err(invalid)?.into_table();
@@ -120,7 +124,7 @@ impl Input {
                 &directory,
                 &mut warnings,
             )
-            .and_then(|()| paths.complete(&row.values, &values))
+            .and_then(|_| paths.complete(&row.values, &values))
             .and_then(|own| output(&template, own, label))
             {
                 Ok(output) => outputs.push(output),
@@ -129,6 +133,9 @@ impl Input {
                     fails_throughout |= table.generalise(&mut violation);
                     table.rows[index].blame(index, violation)
                 })),
+            }
+            if fails_throughout {
+                table.list_columns(&mut violations);
             }
             if fails_throughout || violations.len() >= MAX_VIOLATIONS {
                 break;

@@ -32,7 +32,7 @@ use crate::preview::JudgedBody;
 use crate::projects::{LEVEL, encode, named_assets};
 use crate::store::{digest, keys};
 use crate::template::{
-    BatchJson, Document, Fields, Packed, ParsedRows, Table, Values, merge_unused_data,
+    BatchJson, Document, Fields, Packed, ParsedRows, RowOptions, Table, Values, merge_unused_data,
     number_duplicates,
 };
 
@@ -67,6 +67,8 @@ pub(crate) struct NewBody {
     rows: Rows,
     /// A column or key. Rows with equal values in it make one render, and each adds an item to the lists whose fields it names.
     group_by: Option<String>,
+    /// The column or key that fills each variable or list field, as in `{"price": "AAPL.Close"}`. Others are matched by name.
+    columns: Option<BTreeMap<String, String>>,
     /// Values for all rows. A row's own take precedence.
     #[schema(value_type = Option<Object>)]
     values: Option<Values>,
@@ -124,6 +126,7 @@ fn read_request(options: &Value, rows: Rows) -> Result<NewBody, ApiError> {
         render_request: fields.optional("render_request"),
         rows,
         group_by: fields.optional("group_by"),
+        columns: fields.optional("columns"),
         values: fields.optional("values"),
         priority: given("priority").map(|render| render.priority),
         metadata: given("metadata").map(|render| render.metadata.clone()),
@@ -157,6 +160,24 @@ fn read_request(options: &Value, rows: Rows) -> Result<NewBody, ApiError> {
     Ok(new)
 }
 
+/// The `column=NAME=COLUMN` parameters, which may repeat.
+fn take_columns(params: &mut Params) -> Result<BTreeMap<String, String>, ApiError> {
+    let mut columns = BTreeMap::new();
+    while let Some(pair) = params.take("column") {
+        let (name, column) = pair.split_once('=').ok_or_else(|| {
+            ApiError::parameter("column", "type", "`column` must be NAME=COLUMN.")
+        })?;
+        if columns.insert(name.to_owned(), column.to_owned()).is_some() {
+            return Err(ApiError::parameter(
+                "column",
+                "conflict",
+                "`column` maps a name more than once.",
+            ));
+        }
+    }
+    Ok(columns)
+}
+
 async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, u128>, ApiError> {
     if !creation.body.is_csv {
         let max_bytes = edge.config().limits.body_bytes;
@@ -173,6 +194,7 @@ async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, 
             .begin_as(edge, split, BatchJson::digest, read)
             .await;
     }
+    let columns = take_columns(&mut creation.params)?;
     let Params(params) =
         std::mem::take(&mut creation.params).only(&[&TEXT_PARAMS[..], &JSON_PARAMS].concat())?;
     let mut options = Values::new();
@@ -186,6 +208,9 @@ async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, 
             ApiError::parameter(&name, "type", format!("`{name}` must be JSON: {error}."))
         })?;
         options.insert(name, value);
+    }
+    if !columns.is_empty() {
+        options.insert("columns".to_owned(), json!(columns));
     }
     options.sort_keys();
     let query = json!(options).to_string();
@@ -218,6 +243,7 @@ async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, 
         ("version" = Option<u32>, Query, description = "With CSV: its version"),
         ("charset" = Option<String>, Query, description = "With CSV: its encoding; detected by default"),
         ("group_by" = Option<String>, Query, description = "With CSV: `group_by`"),
+        ("column" = Option<Vec<String>>, Query, description = "With CSV: an entry of `columns`, as `NAME=COLUMN`; repeatable"),
         ("values" = Option<String>, Query, description = "With CSV: `values`, as JSON"),
         ("metadata" = Option<String>, Query, description = "With CSV: `metadata`, as JSON"),
         ("priority" = Option<i8>, Query, description = "With CSV: `priority`"),
@@ -286,16 +312,15 @@ pub(crate) async fn create(
     let load = move || -> Result<_, Vec<Violation>> {
         let values = Arc::new(request.values.unwrap_or_default());
         let template = document.template()?.with_shared(Arc::clone(&values));
-        let group_by = request.group_by.as_deref();
+        let options = RowOptions::new(
+            request.group_by.as_deref(),
+            request.columns.unwrap_or_default(),
+        );
         let parsed: ParsedRows<BoundedRows> = match request.rows {
-            Rows::Json(rows) => ParsedRows::of_grouped_json(&rows, &template, &values, group_by)?,
-            Rows::Csv(bytes, charset) => ParsedRows::of_grouped_csv(
-                &bytes,
-                charset.as_deref(),
-                &template,
-                &values,
-                group_by,
-            )?,
+            Rows::Json(rows) => ParsedRows::of_json_with(&rows, &template, &values, &options)?,
+            Rows::Csv(bytes, charset) => {
+                ParsedRows::of_csv_with(&bytes, charset.as_deref(), &template, &values, &options)?
+            }
             Rows::Invalid(violations) => return Err(violations),
         };
         let BoundedRows(rows) = parsed.rows;

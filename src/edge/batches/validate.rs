@@ -86,6 +86,9 @@ impl Totals {
                             draft.rows.iter(),
                             &mut totals.supplied,
                         );
+                        if totals.fails_throughout && row.csv.is_some() {
+                            draft.input.table.list_columns(&mut found);
+                        }
                         let blamed = found.into_iter().map(|one| row.blame(index, one));
                         totals.violations.extend(blamed);
                     }

@@ -1,4 +1,5 @@
-//! The unused list items of a row. An unticked checkbox, or an `IF` without an alternative, leaves `FALSE` in their cells.
+//! The unused list items of a row. An unticked checkbox, or an `IF` without an alternative, leaves `FALSE` in their cells,
+//! and a left join `NULL`.
 
 use serde_json::Value;
 
@@ -16,6 +17,10 @@ pub(super) fn is_false(cell: &str) -> bool {
         .any(|word| word.eq_ignore_ascii_case(cell.trim()))
 }
 
+pub(super) fn is_null(cell: &str) -> bool {
+    matches!(cell.trim(), "NULL" | "null" | r"\N")
+}
+
 pub(super) fn is_blank_or_false(value: &Value) -> bool {
     match value {
         Value::Null | Value::Bool(false) => true,
@@ -28,6 +33,7 @@ pub(super) fn is_blank_or_false(value: &Value) -> bool {
 pub(super) fn is_blank_item(fields: &Variables, item: &Values) -> bool {
     let is_filler = |(name, value): (&String, &Value)| {
         is_blank_or_false(value)
+            || value.as_str().is_some_and(is_null)
             || fields.get(name).is_some_and(|field| {
                 matches!(field.kind, Kind::Boolean)
                     && field.kind.converted(value) == Some(Value::Bool(false))

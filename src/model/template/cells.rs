@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use csv::StringRecord;
 use serde_json::{Value, json};
 
-use super::blank_items::{is_blank_item, is_false};
+use super::blank_items::{is_blank_item, is_false, is_null};
 use super::fields::{unknown, violation};
 use super::notation::{self, Mark};
 use super::variables::{Kind, MAX_ITEMS, Variable, Variables};
@@ -58,10 +58,10 @@ pub(super) struct Column<'a> {
 impl<'a> Column<'a> {
     pub(super) fn all(
         delimiter: u8,
-        targets: BTreeMap<usize, Target<'a>>,
+        targets: impl Iterator<Item = (usize, Target<'a>)>,
         rows: &[(usize, StringRecord)],
     ) -> Vec<Self> {
-        let mut columns = Vec::from_iter(targets.into_iter().map(|(index, target)| Self {
+        let mut columns = Vec::from_iter(targets.map(|(index, target)| Self {
             index,
             target,
             delimiter,
@@ -69,6 +69,7 @@ impl<'a> Column<'a> {
             file_marks: BTreeSet::new(),
             is_checkbox: false,
         }));
+        columns.sort_by_key(|column| column.index);
         for (_, cells) in rows {
             for column in &mut columns {
                 let Some(cell) = cells.get(column.index) else {
@@ -371,6 +372,8 @@ pub(super) fn values_of<'a>(
     let mut lists = BTreeMap::new();
     // A `FALSE` of the wrong type is an error only if its item is kept.
     let mut deferred = Vec::new();
+    // The items that have a `NULL` of the wrong type.
+    let mut nulled = BTreeSet::new();
     for (column, cell) in cells {
         let target = &column.target;
         let Variable { name, kind, .. } = target.variable;
@@ -386,6 +389,14 @@ pub(super) fn values_of<'a>(
             ) && notation::is_missing(cell)
         {
             unchecked.extend(column.is_checkbox.then_some(target));
+            continue;
+        }
+        if let Some((list, number)) = target.list
+            && is_null(cell)
+            && !is_text
+            && !matches!(kind, Kind::Enum(options) if notation::option(options, cell).is_some())
+        {
+            nulled.insert((&list.name, number));
             continue;
         }
         let mut parsed = parse(kind, cell, Some(column), locale_mark);
@@ -421,6 +432,12 @@ pub(super) fn values_of<'a>(
     items.retain(
         |(list, _), item| !matches!(lists[list], Kind::List(fields) if is_blank_item(fields, item)),
     );
+    items.retain(|key, item| {
+        !nulled.contains(key)
+            || !item
+                .values()
+                .all(|value| value.as_str().is_some_and(is_null))
+    });
     for (item, error) in deferred {
         if items.contains_key(&item) && errors.len() < MAX_VIOLATIONS {
             errors.push(error);

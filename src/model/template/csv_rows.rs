@@ -1,29 +1,28 @@
 //! Rows from CSV as spreadsheets save it.
 
 use std::cell::LazyCell;
-use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 
 use csv::StringRecord;
 
 use super::budget::Budget;
 use super::cells::{Column, loose_target, targets, values_of};
+use super::csv_records::{Record, find_header, records};
 use super::fields::violation;
+use super::file_order::FileOrders;
 use super::groups::{MAX_GROUPED_ROWS, check_input_rows, key_column, merge, number_groups};
-use super::item_columns::{FieldNames, ItemColumns};
+use super::item_columns::{FieldNames, ItemColumns, canonical};
 use super::json_rows::json_lines;
+use super::mapping::{Mapped, RowOptions, listed};
 use super::numbers::{CellWarnings, NumberReader};
-use super::row_slips::{Sheet, drops_quotes};
+use super::row_slips::Sheet;
+use super::series::{repeated_in_sheet, skip_footer};
 use super::table::{check_count, check_width, needs_apostrophe, result_columns};
 use super::unused::Unused;
 use super::variables::{Kind, Variable, Variables};
 use super::{MAX_VIOLATIONS, ParsedRows, Row, Table, Template, Values};
 use crate::charset;
 use crate::composition::{Violation, ViolationCode, Warning, WarningCode, item};
-
-/// Rows that may precede the header.
-const MAX_TITLE_ROWS: usize = 100;
-/// The columns of a sheet in Excel.
-const SPREADSHEET_COLUMNS: usize = 16_384;
 
 /// What the records below a header stand for.
 #[derive(Clone, Copy)]
@@ -97,13 +96,43 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
         shared: &Values,
         group_by: Option<&str>,
     ) -> Result<Self, Vec<Violation>> {
+        Self::of_csv_with(
+            bytes,
+            charset,
+            template,
+            shared,
+            &RowOptions::new(group_by, BTreeMap::new()),
+        )
+    }
+
+    /// Like [`Self::of_grouped_csv`], with mapped columns.
+    ///
+    /// # Errors
+    /// Also a mapping of an unknown name or column.
+    pub fn of_csv_with(
+        bytes: &[u8],
+        charset: Option<&str>,
+        template: &Template,
+        shared: &Values,
+        options: &RowOptions,
+    ) -> Result<Self, Vec<Violation>> {
         let (text, mut warnings) = decode(bytes, charset)
             .map_err(|message| vec![violation("rows", ViolationCode::Type, message)])?;
-        let layout = group_by.map_or(Layout::Rows, Layout::Groups);
+        let layout = options
+            .group_by
+            .as_deref()
+            .map_or(Layout::Rows, Layout::Groups);
         let mut budget = Budget::TABLES;
         let mut parsed = match json_lines(&text, layout.max_records()) {
-            Some(rows) => Self::of_grouped_json(&rows?, template, shared, group_by)?,
-            None => Self::of_sheet(&text, template, shared, layout, &mut budget)?,
+            Some(rows) => Self::of_json_with(&rows?, template, shared, options)?,
+            None => Self::of_sheet(
+                &text,
+                template,
+                shared,
+                layout,
+                &options.columns,
+                &mut budget,
+            )?,
         };
         warnings.append(&mut parsed.warnings);
         Ok(Self { warnings, ..parsed })
@@ -115,6 +144,7 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
         template: &Template,
         shared: &Values,
         layout: Layout<'_>,
+        mapping: &BTreeMap<String, String>,
         budget: &mut Budget,
     ) -> Result<Self, Vec<Violation>> {
         let variables = &match layout {
@@ -125,21 +155,30 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
             Layout::Rows => FieldNames::default(),
             _ => FieldNames::of(variables),
         };
-        let (text, delimiter, header) = find_header(text, variables, &field_names)
-            .ok_or_else(|| vec![no_header(variables, layout)])?;
+        let sources = BTreeSet::from_iter(mapping.values().map(|column| canonical(column)));
+        let is_known = |cell: &str| {
+            loose_target(variables, cell).is_some()
+                || field_names.contains(cell)
+                || !sources.is_empty() && !cell.is_empty() && sources.contains(&canonical(cell))
+        };
+        let (text, delimiter, header) =
+            find_header(text, &is_known, matches!(layout, Layout::List { .. }))
+                .ok_or_else(|| vec![no_header(text, variables, layout)])?;
         check_width(header.cells.len())?;
         let mut columns = Vec::from_iter(header.cells.iter().map(str::to_owned));
-        let results = result_columns(&columns);
-        let (item_columns, targets) = if matches!(layout, Layout::Rows) {
+        let mut results = result_columns(&columns);
+        let mapped = Mapped::new(mapping, &columns, variables, &field_names)?;
+        let (mut item_columns, targets) = if matches!(layout, Layout::Rows) {
             (
                 ItemColumns::default(),
-                targets(variables, &columns, &results)?,
+                targets(variables, &mapped.headers, &results)?,
             )
         } else {
-            let item_columns = field_names.columns(variables, &columns)?;
-            let targets = targets(variables, &item_columns.numbered(&columns), &results)?;
+            let item_columns = field_names.columns(variables, &mapped.headers)?;
+            let targets = targets(variables, &item_columns.numbered(&mapped.headers), &results)?;
             (item_columns, targets)
         };
+        item_columns.follow(&mapped);
         let mut rows = R::default();
         let mut errors = Vec::new();
         let named = columns
@@ -165,7 +204,31 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
             }
             columns = Vec::from_iter(header.cells.iter().map(unescaped).map(str::to_owned));
         }
+        let targets = targets
+            .into_iter()
+            .map(|(index, target)| (mapped.column(index), target));
         let targets = Column::all(delimiter, targets, &below);
+        let mut warnings = Vec::new();
+        let mut orders = FileOrders::default();
+        match layout {
+            Layout::List { fields, .. } => {
+                warnings.extend(skip_footer(&mut below, &targets, fields));
+            }
+            Layout::Groups(_) => {
+                for Column { index, target, .. } in &targets {
+                    orders.add(
+                        &target.root().name,
+                        target.variable,
+                        below.iter().filter_map(|(_, cells)| cells.get(*index)),
+                    );
+                }
+            }
+            Layout::Rows => {}
+        }
+        let finished = |mut group: Row| {
+            orders.apply(&mut group.values, template, shared);
+            group
+        };
         let sheet = Sheet {
             header: &columns[..named],
             columns: &targets,
@@ -173,7 +236,9 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
             row_indices: &row_indices,
             unquoted: &unquoted,
         };
-        let mut warnings = sheet.warnings(template);
+        warnings.extend(sheet.warnings(template));
+        warnings.extend(repeated_in_sheet(&sheet, &item_columns));
+        results.extend(mapped.replaced.iter().take(MAX_VIOLATIONS));
         let mut unused = Unused::new(template, shared);
         unused.add_columns(variables, &columns[..named], &targets, &results, &below);
         unused.add_item_columns(&item_columns, &columns, &below);
@@ -187,7 +252,7 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
         let mut group_start = 0;
         for (position, (index, (number, cells))) in ordered.into_iter().enumerate() {
             if index != group_index {
-                rows.extend(group.take());
+                rows.extend(group.take().map(finished));
                 group_index = index;
                 group_start = position;
                 *budget = full_budget;
@@ -249,7 +314,7 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
         if !errors.is_empty() {
             return Err(errors);
         }
-        rows.extend(group);
+        rows.extend(group.map(finished));
         warnings.extend(cell_warnings.finish());
         for warning in &mut warnings {
             item_columns.reindex(&mut warning.path, "");
@@ -268,54 +333,26 @@ fn unescaped(cell: &str) -> &str {
     rest.filter(|rest| needs_apostrophe(rest)).unwrap_or(cell)
 }
 
-/// The text without a `sep=` line, its delimiter and its header.
-fn find_header<'a>(
-    text: &'a str,
-    variables: &Variables,
-    field_names: &FieldNames<'_>,
-) -> Option<(&'a str, u8, Record)> {
-    let (text, delimiters) = match text.trim_start_matches('"').as_bytes() {
-        [
-            b's' | b'S',
-            b'e' | b'E',
-            b'p' | b'P',
-            b'=',
-            delimiter @ 0..=127,
-            ..,
-        ] => (
-            text.split_once('\n').unwrap_or_default().1,
-            vec![*delimiter],
-        ),
-        _ => (text, b"\t;,".to_vec()),
-    };
-    let matches = |cells: &StringRecord| {
-        cells
-            .iter()
-            .filter(|cell| loose_target(variables, cell).is_some() || field_names.contains(cell))
-            .count()
-    };
-    let headers = delimiters.into_iter().filter_map(|delimiter| {
-        // A title can be a variable's name too.
-        let first = records(text, delimiter, SPREADSHEET_COLUMNS)
-            .take(MAX_TITLE_ROWS)
-            .filter(|record| matches(&record.cells) > 0);
-        Some((
-            delimiter,
-            first.min_by_key(|record| Reverse(matches(&record.cells)))?,
-        ))
-    });
-    let (delimiter, header) =
-        headers.max_by_key(|(_, Record { cells, .. })| (matches(cells), cells.len()))?;
-    Some((text, delimiter, header))
-}
-
-fn no_header(variables: &Variables, layout: Layout<'_>) -> Violation {
+fn no_header(text: &str, variables: &Variables, layout: Layout<'_>) -> Violation {
     let (subject, expected) = match layout {
         Layout::List { fields, .. } => ("a field of the list", fields),
         _ => ("a variable of the template", variables),
     };
     let names = Vec::from_iter(expected.names()).join(", ");
-    let message = format!("no header row names {subject}, which has: {names}");
+    let first = text
+        .lines()
+        .next()
+        .unwrap_or_default()
+        .split([',', ';', '\t']);
+    let cells = Vec::from_iter(
+        first
+            .take(MAX_VIOLATIONS)
+            .map(|cell| cell.trim_matches('"').to_owned()),
+    );
+    let message = format!(
+        "no header row names {subject}, which has: {names}; the first row has {}, which columns or --column can map",
+        listed(&cells)
+    );
     violation("rows", ViolationCode::Required, message)
 }
 
@@ -356,58 +393,4 @@ pub(super) fn decode(
         decoded.text + "\n\0",
         guessed.map(warning).into_iter().collect(),
     ))
-}
-
-struct Record {
-    /// The row number that a spreadsheet shows.
-    number: usize,
-    /// In one buffer: a `String` for each would take 28 times the size of short cells.
-    cells: StringRecord,
-    drops_quotes: bool,
-}
-
-/// The records that are not blank. Empty cells at a record's end are stored only in the first `width` columns.
-fn records(text: &str, delimiter: u8, width: usize) -> impl Iterator<Item = Record> {
-    let mut reader = csv::ReaderBuilder::new()
-        .flexible(true)
-        .delimiter(delimiter)
-        .from_reader(text.as_bytes());
-    let mut record = StringRecord::new();
-    // With a given header, the reader returns the first record and keeps no copies of it.
-    reader.set_headers(StringRecord::new());
-    let mut number = 0;
-    std::iter::from_fn(move || {
-        while reader.read_record(&mut record).ok()? {
-            // The reader skips empty lines, which are rows in a spreadsheet.
-            let start = record
-                .position()
-                .and_then(|position| usize::try_from(position.byte()).ok())
-                .unwrap_or(0);
-            number += 1 + text.as_bytes()[start..]
-                .iter()
-                .take_while(|byte| **byte == b'\n')
-                .count();
-            if record
-                .iter()
-                .all(|cell| cell == "\0" || cell.trim().is_empty())
-            {
-                continue;
-            }
-            let padding = record.iter().rev().take_while(|cell| cell.is_empty());
-            let length = width.max(record.len() - padding.count());
-            let mut cells =
-                StringRecord::with_capacity(record.as_slice().len(), length.min(record.len()));
-            cells.extend(record.iter().take(length));
-            let raw = text
-                .get(start..)
-                .unwrap_or_default()
-                .trim_start_matches('\n');
-            return Some(Record {
-                number,
-                drops_quotes: drops_quotes(raw, &cells, delimiter),
-                cells,
-            });
-        }
-        None
-    })
 }

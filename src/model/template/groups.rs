@@ -7,7 +7,9 @@ use serde_json::{Value, json};
 use super::budget::Budget;
 use super::cells::find;
 use super::fields::{unknown, violation, wrong_type};
+use super::file_order::FileOrders;
 use super::item_columns::{FieldNames, ItemColumns, canonical};
+use super::mapping::{RowOptions, with_keys};
 use super::table::{check_count, check_width};
 use super::variables::Variables;
 use super::{Packed, ParsedRows, Row, Template, Values};
@@ -70,7 +72,13 @@ pub(super) fn number_groups(
     Ok(groups)
 }
 
+fn is_blank(value: &Value) -> bool {
+    value.as_str().is_some_and(|text| text.trim().is_empty())
+        || value.as_array().is_some_and(Vec::is_empty)
+}
+
 /// Adds an input row to its group. Cells and keys that differ within the group are removed, unless they are variables.
+/// A blank variable does not differ: shops write it only in a product's first row.
 pub(super) fn merge(
     group: &mut Row,
     row: &Row,
@@ -79,6 +87,7 @@ pub(super) fn merge(
     budget: &mut Budget,
 ) -> Result<(), Violation> {
     let mut varying = BTreeSet::new();
+    let mut inherited = Values::new();
     for name in group.values.keys().chain(row.values.keys()) {
         if columns.lists.contains_key(name.as_str())
             || group.values.get(name) == row.values.get(name)
@@ -86,8 +95,15 @@ pub(super) fn merge(
             continue;
         }
         if let Some(variable) = find(variables, &canonical(name)) {
+            let Some(value) = row.values.get(name).filter(|value| !is_blank(value)) else {
+                continue;
+            };
+            if group.values.get(name).is_none_or(is_blank) {
+                inherited.insert(name.clone(), value.clone());
+                continue;
+            }
             let message =
-                "differs from the first row of its group; only the fields of a list may vary";
+                "differs from an earlier row of its group; only the fields of a list may vary";
             return Err(violation(
                 &member("values", &variable.name),
                 ViolationCode::Conflict,
@@ -97,6 +113,7 @@ pub(super) fn merge(
         varying.insert(name.clone());
     }
     group.values.retain(|name, _| !varying.contains(name));
+    group.values.append(&mut inherited);
     for &list in columns.lists.keys() {
         for added in row
             .values
@@ -125,8 +142,9 @@ pub(super) fn merge(
     }
     if let (Some((_, common)), Some((_, cells))) = (&mut group.csv, &row.csv) {
         common.truncate(cells.len());
-        for (common, cell) in common.iter_mut().zip(cells) {
-            if *common != *cell {
+        for (index, (common, cell)) in common.iter_mut().zip(cells).enumerate() {
+            let is_inherited = cell.is_empty() && !columns.fields.contains_key(&index);
+            if *common != *cell && !is_inherited {
                 common.clear();
             }
         }
@@ -135,6 +153,34 @@ pub(super) fn merge(
 }
 
 impl<R: Default + Extend<Row>> ParsedRows<R> {
+    /// Like [`Self::of_grouped_json`], with mapped keys.
+    ///
+    /// # Errors
+    /// Also a mapping of an unknown name or key.
+    pub fn of_json_with(
+        rows: &Packed<Value>,
+        template: &Template,
+        shared: &Values,
+        options: &RowOptions,
+    ) -> Result<Self, Vec<Violation>> {
+        let mapped = || {
+            with_keys(
+                rows,
+                options,
+                &template.variables.clone().unwrap_or_default(),
+            )
+        };
+        let mapped = (!options.columns.is_empty() && rows.count() > 0)
+            .then(mapped)
+            .transpose()?;
+        Self::of_grouped_json(
+            mapped.as_ref().unwrap_or(rows),
+            template,
+            shared,
+            options.group_by.as_deref(),
+        )
+    }
+
     /// Like [`Self::of_json`], with a row for each value of the key `group_by`, if that is given.
     ///
     /// # Errors
@@ -150,12 +196,19 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
         };
         let variables = template.variables.clone().unwrap_or_default();
         let groups = group_objects(rows, &variables, group_by)?;
-        Self::of_json(groups.iter(), template, shared)
+        let orders = FileOrders::of_groups(&groups, &variables);
+        let dated = groups.iter().map(|mut group| {
+            if let Value::Object(values) = &mut group {
+                orders.apply(values, template, shared);
+            }
+            group
+        });
+        Self::of_json(dated, template, shared)
     }
 }
 
 /// The keys of all rows, sorted.
-fn keys_of(rows: &Packed<Value>) -> Result<Vec<String>, Vec<Violation>> {
+pub(super) fn keys_of(rows: &Packed<Value>) -> Result<Vec<String>, Vec<Violation>> {
     let mut keys = BTreeSet::new();
     for (index, row) in rows.iter().enumerate() {
         let Value::Object(values) = row else {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::cells::{is_near, loose_target, normalised, undecorated};
 use super::fields::{unknown, violation};
+use super::mapping::{Mapped, listed};
 use super::variables::{Kind, Variables};
 use crate::composition::{Violation, ViolationCode};
 
@@ -65,6 +66,12 @@ impl<'a> FieldNames<'a> {
         self.own.contains_key(&header) || self.aliases.contains_key(&header)
     }
 
+    /// The field that `header` is the own name of, such as `days.price`.
+    pub(super) fn path_of(&self, header: &str) -> Option<String> {
+        let field = self.own.get(&canonical(header))?.first()?;
+        Some(format!("{}.{}", field.list, field.name))
+    }
+
     /// The fields that `headers` name. A variable takes precedence over a field of the same name.
     pub(super) fn columns(
         &self,
@@ -119,7 +126,10 @@ impl<'a> FieldNames<'a> {
             }
         }
         if columns.fields.is_empty() {
-            let message = "no column names a field of a list, as `price` or `days.price` would";
+            let message = format!(
+                "no column names a field of a list, as `price` or `days.price` would; map one of {}",
+                listed(headers)
+            );
             return Err(vec![violation("rows", ViolationCode::Required, message)]);
         }
         for (&list, fields) in &columns.lists {
@@ -156,6 +166,17 @@ impl ItemColumns<'_> {
             headers[index] = format!("{}.1.{}", field.list, field.name);
         }
         headers
+    }
+
+    /// Moves the mapped fields to their real columns, which are no longer among the others.
+    pub(super) fn follow(&mut self, mapped: &Mapped) {
+        for (name, source) in &mapped.sources {
+            self.others.remove(source);
+            if let Some(&field) = self.fields.get(name) {
+                self.fields.entry(*source).or_insert(field);
+            }
+        }
+        self.others.retain(|index| !mapped.replaced.contains(index));
     }
 
     /// Replaces the `[0]` of that item in a path.

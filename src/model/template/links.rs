@@ -7,6 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::budget::{Budget, ENTRY_BYTES, object_bytes};
 use super::fields::MAX_QUOTED;
+use super::mapping::UnfilledFields;
 use super::origins::{Origin, Origins};
 use super::scope::MAX_REPEAT_LEVELS;
 use crate::composition::{Warning, WarningCode, clip_id_fields, item, member};
@@ -125,6 +126,7 @@ pub(super) struct Notes {
     pub(super) warnings: Vec<Warning>,
     /// The message for a violation of a field that refers to a dropped element.
     pub(super) causes: BTreeMap<String, String>,
+    pub(super) unfilled: UnfilledFields,
 }
 
 impl Links {

@@ -24,7 +24,7 @@ fn request(text: &str) -> Value {
     })
 }
 
-fn expansion(request: Value, values: &Value) -> Result<Expanded, Vec<Violation>> {
+pub(super) fn expansion(request: Value, values: &Value) -> Result<Expanded, Vec<Violation>> {
     let template = Template::new(request, Dialect::Native)?;
     template.expand(
         &[values.as_object().unwrap()],
@@ -169,7 +169,7 @@ fn rows_that_cannot_be_grouped_are_errors() {
             "row 4: differs",
         ),
         (
-            "{\"id\":1,\"Title\":\"a\",\"price\":1}\n{\"id\":1}",
+            "{\"id\":1,\"Title\":\"a\",\"price\":1}\n{\"id\":1,\"Title\":\"b\"}",
             "rows[0].title",
             "row 2: differs",
         ),

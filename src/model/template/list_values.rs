@@ -7,8 +7,10 @@ use serde_json::{Value, json};
 use super::budget::Budget;
 use super::cells::{find, is_near};
 use super::csv_rows::{Layout, decode};
-use super::fields::violation;
-use super::item_columns::{MAX_OTHER_KEYS, canonical};
+use super::fields::{Fields, violation};
+use super::item_columns::{FieldNames, MAX_OTHER_KEYS, canonical};
+use super::mapping::UnfilledFields;
+use super::series::repeated_in_array;
 use super::unused::{Extra, Unused, bits};
 use super::variables::{Kind, Variable, Variables};
 use super::{ParsedRows, Row, Template, Values};
@@ -20,6 +22,17 @@ impl Template {
     pub fn list_name(&self, name: &str) -> Option<&str> {
         let variable = find(self.variables.as_ref()?, name)?;
         matches!(variable.kind, Kind::List(_)).then_some(variable.name.as_str())
+    }
+
+    /// Whether `name` stands for a field of `list` in `--column`.
+    #[doc(hidden)]
+    pub fn has_field(&self, list: &str, name: &str) -> bool {
+        let list = self
+            .variables
+            .as_ref()
+            .and_then(|all| all.get(list))
+            .map(Variables::only);
+        list.is_some_and(|list| FieldNames::of(&list).path_of(name).is_some())
     }
 
     /// The value of `list` for a CSV file in any encoding.
@@ -47,16 +60,38 @@ impl Template {
         given: &[&Values],
         warnings: &mut Vec<Warning>,
     ) -> Result<Values, Vec<Violation>> {
+        self.read_tables_noting(given, warnings, &mut UnfilledFields::default())
+    }
+
+    /// The same, which also records the fields that no column fills.
+    ///
+    /// # Errors
+    /// As [`Self::read_tables`].
+    #[doc(hidden)]
+    pub fn read_tables_noting(
+        &self,
+        given: &[&Values],
+        warnings: &mut Vec<Warning>,
+        unfilled: &mut UnfilledFields,
+    ) -> Result<Values, Vec<Violation>> {
         let mut tables = Values::new();
         let mut budget = Budget::TABLES;
         for (list, fields) in self.variables.iter().flat_map(lists) {
-            let Some(text) = list.value_in(given).and_then(table_text) else {
+            let Some((table, text)) = list
+                .value_in(given)
+                .and_then(|table| Some((table, table_text(table)?)))
+            else {
                 continue;
             };
             let path = member("values", &list.name);
+            let mut options = Fields::of(table, &path);
+            options.raw("csv");
+            let mapping: BTreeMap<String, String> = options.optional("columns").unwrap_or_default();
+            options.finish()?;
             // The table is read as a batch of one group.
             let relocated = |found: &str| match found.strip_prefix("rows[0].") {
                 Some(rest) => format!("values.{rest}"),
+                None if found.starts_with("columns") => format!("{path}.{found}"),
                 None => path.clone(),
             };
             let (text, _) = decode(text.as_bytes(), None)
@@ -67,6 +102,7 @@ impl Template {
                 self,
                 &self.texts(given),
                 layout,
+                &mapping,
                 &mut budget,
             );
             let mut parsed = parsed.map_err(|mut violations| {
@@ -87,7 +123,9 @@ impl Template {
                 .rows
                 .pop()
                 .and_then(|mut row| row.values.remove(&list.name));
-            tables.insert(list.name.clone(), items.unwrap_or_else(|| json!([])));
+            let items = items.unwrap_or_else(|| json!([]));
+            unfilled.add(list, fields, &items, &parsed.columns);
+            tables.insert(list.name.clone(), items);
         }
         Ok(tables)
     }
@@ -118,10 +156,13 @@ impl Template {
             let Some(mut copy) = value.and_then(|value| budget.copy(value)) else {
                 continue;
             };
+            let path = member("values", &list.name);
+            warnings.extend(
+                repeated_in_array(&copy, fields).map(|message| unused_fields(&path, message)),
+            );
             let mut unused = Unused::new(self, &self.values);
             let prefix = format!("{}.", list.name);
             remove_unrelated(fields, objects(&mut copy).collect(), &prefix, &mut unused);
-            let path = member("values", &list.name);
             warnings.extend(
                 unused
                     .warning()
@@ -141,7 +182,11 @@ fn unused_fields(path: &str, message: String) -> Warning {
 fn table_text(value: &Value) -> Option<&str> {
     value
         .as_object()
-        .filter(|object| object.len() == 1)?
+        .filter(|object| {
+            object
+                .keys()
+                .all(|key| key == "csv" || key.starts_with("col"))
+        })?
         .get("csv")?
         .as_str()
 }

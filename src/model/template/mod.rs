@@ -5,16 +5,20 @@ mod budget;
 #[cfg(test)]
 mod built_in_tests;
 mod cells;
+mod csv_records;
 mod csv_rows;
 #[cfg(test)]
 mod date_tests;
 mod definitions;
 mod edit;
 mod expand;
+#[cfg(test)]
+mod export_tests;
 mod expression;
 mod extremes;
 mod fields;
 mod file_names;
+mod file_order;
 mod format;
 #[cfg(test)]
 mod graphics_tests;
@@ -25,6 +29,7 @@ mod links;
 #[cfg(test)]
 mod list_tests;
 mod list_values;
+mod mapping;
 mod masks;
 mod notation;
 mod number_uses;
@@ -39,6 +44,7 @@ mod row_tests;
 mod scope;
 #[cfg(test)]
 mod scope_tests;
+mod series;
 mod shared_values;
 mod slips;
 mod table;
@@ -65,6 +71,8 @@ pub use extremes::Extreme;
 pub use fields::Fields;
 #[doc(hidden)]
 pub use file_names::{FileName, number_duplicates};
+#[doc(hidden)]
+pub use mapping::{RowOptions, UnfilledFields};
 #[doc(hidden)]
 pub use packed::{BatchJson, Packed};
 #[doc(hidden)]
@@ -238,7 +246,9 @@ impl Template {
         let stand_ins = shared_lists.stand_ins(declared);
         let unread = [&[&stand_ins], &given[..]].concat();
         let mut value_warnings = shared_lists.warnings;
-        let replacements = self.normalised(declared, &unread, &mut value_warnings)?;
+        let mut unfilled = shared_lists.unfilled;
+        let replacements =
+            self.normalised(declared, &unread, &mut value_warnings, &mut unfilled)?;
         let mut errors = Vec::new();
         let values = declared
             .complete(
@@ -250,7 +260,7 @@ impl Template {
             .with(shared_lists.entries.into_iter());
         drop(replacements);
         if !errors.is_empty() {
-            return Err(errors);
+            return Err(unfilled.explain(errors));
         }
         let Some(variables) = &self.variables else {
             return Ok(Expanded {
@@ -274,11 +284,12 @@ impl Template {
         }
         let mut composition = expansion.composition(self.body.value());
         if !expansion.errors.is_empty() {
-            return Err(expansion.errors);
+            return Err(unfilled.explain(expansion.errors));
         }
         let (origins, mut notes) = expansion
             .link(&mut composition)
             .map_err(|error| vec![error])?;
+        notes.unfilled = unfilled;
         notes.warnings.extend_from_slice(&self.warnings);
         notes.warnings.append(&mut value_warnings);
         for variable in variables.0.iter() {
@@ -301,8 +312,9 @@ impl Template {
         declared: &Variables,
         given: &[&Values],
         warnings: &mut Vec<Warning>,
+        unfilled: &mut UnfilledFields,
     ) -> Result<Values, Vec<Violation>> {
-        let mut replacements = self.read_tables(given, warnings)?;
+        let mut replacements = self.read_tables_noting(given, warnings, unfilled)?;
         self.check_values(declared, &[&replacements], "values", warnings);
         replacements.extend(self.without_unrelated_keys(given, warnings));
         let reader = NumberReader {
@@ -371,6 +383,14 @@ impl Expanded {
     #[doc(hidden)]
     pub fn fuel(&self) -> u64 {
         self.fuel
+    }
+
+    /// Adds what is known of tables that were read before the expansion.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_unfilled(mut self, unfilled: UnfilledFields) -> Self {
+        self.notes.unfilled.extend(unfilled);
+        self
     }
 
     /// Replaces its `output_filename`.
@@ -445,6 +465,6 @@ impl Expanded {
                 blamed.push(violation);
             }
         }
-        blamed
+        self.notes.unfilled.explain(blamed)
     }
 }

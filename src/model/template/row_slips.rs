@@ -66,6 +66,17 @@ pub(super) fn drops_quotes(mut raw: &str, cells: &StringRecord, delimiter: u8) -
     false
 }
 
+/// Whether only the first cell has text.
+pub(super) fn is_note(cells: &StringRecord) -> bool {
+    cells.iter().skip(1).all(|cell| cell.trim().is_empty())
+}
+
+pub(super) fn is_total(cells: &StringRecord) -> bool {
+    cells
+        .get(0)
+        .is_some_and(|cell| TOTALS.contains(&&*cell.trim_matches([' ', ':']).to_lowercase()))
+}
+
 /// The rows below a header, each with its number.
 pub(super) struct Sheet<'a> {
     pub(super) header: &'a [String],
@@ -176,13 +187,6 @@ impl Sheet<'_> {
 
     /// The index from which all rows are totals, or notes in the first of several columns that every other row uses.
     fn footer_start(&self) -> usize {
-        let is_note =
-            |cells: &StringRecord| cells.iter().skip(1).all(|cell| cell.trim().is_empty());
-        let is_total = |cells: &StringRecord| {
-            cells.get(0).is_some_and(|cell| {
-                TOTALS.contains(&&*cell.trim_matches([' ', ':']).to_lowercase())
-            })
-        };
         let start = self
             .rows
             .iter()

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use serde_json::json;
 
+use super::mapping::UnfilledFields;
 use super::notation::Mark;
 use super::numbers::NumberReader;
 use super::record::Entry;
@@ -37,6 +38,7 @@ struct Cache {
     entries: BTreeMap<Option<Mark>, Vec<Entry>>,
     /// Their warnings.
     warnings: BTreeMap<Reading, Vec<Warning>>,
+    unfilled: UnfilledFields,
 }
 
 /// A row's decimal mark and currencies.
@@ -47,6 +49,7 @@ type Reading = (Option<Mark>, Vec<Option<String>>);
 pub(super) struct SharedLists {
     pub(super) entries: Vec<Entry>,
     pub(super) warnings: Vec<Warning>,
+    pub(super) unfilled: UnfilledFields,
 }
 
 impl SharedLists {
@@ -62,6 +65,9 @@ impl SharedLists {
     fn remove(&mut self, index: usize, list: &Variable) {
         self.entries.retain(|entry| entry.index != index);
         self.warnings.retain(|warning| !is_about(warning, list));
+        self.unfilled
+            .0
+            .retain(|path, _| !path.starts_with(&format!("values.{}.", list.name)));
     }
 }
 
@@ -127,10 +133,12 @@ impl Template {
                 .unwrap_or_default();
             cache.entries.entry(mark).or_insert(read.entries);
             cache.warnings.insert(key.clone(), read.warnings);
+            cache.unfilled = read.unfilled;
         }
         let mut inherited = SharedLists {
             entries: cache.entries[&mark].clone(),
             warnings: cache.warnings[&key].clone(),
+            unfilled: cache.unfilled.clone(),
         };
         for (index, list) in lists(declared).filter(|(_, list)| !is_inherited(list)) {
             inherited.remove(index, list);
@@ -141,7 +149,9 @@ impl Template {
     /// `None`: a list is invalid. The expansion of a row that does not replace it then reports that.
     fn read_lists(&self, declared: &Variables, given: &[&Values]) -> Option<SharedLists> {
         let mut read = SharedLists::default();
-        let replacements = self.normalised(declared, given, &mut read.warnings).ok()?;
+        let replacements = self
+            .normalised(declared, given, &mut read.warnings, &mut read.unfilled)
+            .ok()?;
         read.warnings
             .retain(|warning| lists(declared).any(|(_, list)| is_about(warning, list)));
         let normalised = [&[&replacements], given].concat();

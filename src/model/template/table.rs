@@ -9,6 +9,7 @@ use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::fields::violation;
 use super::json_rows::{items_of, read_objects};
+use super::mapping::listed;
 use super::slips::unindexed;
 use super::variables::is_word_character;
 use super::{Template, Values};
@@ -123,6 +124,24 @@ impl Table {
     pub fn generalise(&self, violation: &mut Violation) -> bool {
         let violations = std::slice::from_mut(violation);
         Self::generalise_all(violations, self.rows.iter(), &mut BTreeSet::new())
+    }
+
+    /// Adds the columns to the first missing value among `violations`, which no row has, and drops those of further items.
+    #[doc(hidden)]
+    pub fn list_columns(&self, violations: &mut Vec<Violation>) {
+        let is_missing = |violation: &Violation| violation.code == ViolationCode::Required;
+        let mut seen = BTreeSet::new();
+        violations
+            .retain(|violation| !is_missing(violation) || seen.insert(unindexed(&violation.path)));
+        if let Some(first) = violations
+            .iter_mut()
+            .find(|violation| is_missing(violation))
+        {
+            first.message += &format!(
+                "; columns or --column can map one of {}",
+                listed(&self.columns)
+            );
+        }
     }
 
     /// Like [`Self::generalise`] for any of `violations`, in at most one pass over `rows`. `supplied` caches the values that

@@ -114,7 +114,7 @@ fn month_or_year(
 }
 
 /// The orders that fit all numeric dates among `texts`. Other texts rule out none.
-pub(super) fn possible_orders<'a>(texts: impl Iterator<Item = &'a str>) -> Vec<Order> {
+pub(in crate::template) fn possible_orders<'a>(texts: impl Iterator<Item = &'a str>) -> Vec<Order> {
     const ALL: [Order; 3] = [Order::Dmy, Order::Mdy, Order::Ymd];
     let mut orders = ALL.to_vec();
     for text in texts.filter(|text| text.len() <= MAX_BYTES && customary_orders(text).len() > 1) {
@@ -132,6 +132,16 @@ pub(in crate::template) fn settled_order<'a>(
 ) -> Option<Order> {
     let orders = possible_orders(texts);
     orders.first().copied().filter(|_| orders.len() == 1)
+}
+
+/// The text with its numeric date in ISO 8601. `None`: it is not ambiguous.
+pub(in crate::template) fn disambiguated(text: &str, order: Order) -> Option<String> {
+    parse(text, None, Vec::new).err()?;
+    let date = parse(text, Some(order), Vec::new).ok()?;
+    let text = normalised(text);
+    let last = numbers(&text).nth(2)?;
+    let end = last.as_ptr().addr() - text.as_ptr().addr() + last.len();
+    Some(format!("{date}{}", &text[end..]))
 }
 
 /// Whether the text can mean at least one date.

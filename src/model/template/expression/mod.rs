@@ -30,7 +30,9 @@ use minijinja::{AutoEscape, Environment, Error, ErrorKind, Value};
 
 pub(super) use calendar::{Calendar, Moment, PARSE_FUEL};
 pub(super) use context::{Context, deferred_error, to_json};
-pub(super) use dates::{ORDER_REMEDY, Order, parse_order, settled_order};
+pub(super) use dates::{
+    ORDER_REMEDY, Order, disambiguated, parse_order, possible_orders, settled_order,
+};
 pub(super) use filters::printed;
 pub use literals::{Choices, chosen_literals};
 pub(super) use names::names_read;

@@ -1,0 +1,149 @@
+//! The records of CSV text, and which of them is the header.
+
+use std::cmp::Reverse;
+
+use csv::StringRecord;
+
+use super::row_slips::drops_quotes;
+
+/// Rows that may precede the header.
+const MAX_TITLE_ROWS: usize = 100;
+/// The columns of a sheet in Excel.
+const SPREADSHEET_COLUMNS: usize = 16_384;
+/// The levels of a stacked header.
+const MAX_LEVELS: usize = 3;
+
+/// The text without a `sep=` line, its delimiter and its header: the row with the most cells that are `is_known`.
+pub(super) fn find_header<'a>(
+    text: &'a str,
+    is_known: &dyn Fn(&str) -> bool,
+    may_be_stacked: bool,
+) -> Option<(&'a str, u8, Record)> {
+    let (text, delimiters) = match text.trim_start_matches('"').as_bytes() {
+        [
+            b's' | b'S',
+            b'e' | b'E',
+            b'p' | b'P',
+            b'=',
+            delimiter @ 0..=127,
+            ..,
+        ] => (
+            text.split_once('\n').unwrap_or_default().1,
+            vec![*delimiter],
+        ),
+        _ => (text, b"\t;,".to_vec()),
+    };
+    let matches = |cells: &StringRecord| cells.iter().filter(|cell| is_known(cell)).count();
+    let headers = delimiters.into_iter().filter_map(|delimiter| {
+        if may_be_stacked && let Some(header) = stacked_header(text, delimiter, is_known) {
+            return Some((delimiter, header));
+        }
+        // A title can be a variable's name too.
+        let first = records(text, delimiter, SPREADSHEET_COLUMNS)
+            .take(MAX_TITLE_ROWS)
+            .filter(|record| matches(&record.cells) > 0);
+        Some((
+            delimiter,
+            first.min_by_key(|record| Reverse(matches(&record.cells)))?,
+        ))
+    });
+    let (delimiter, header) =
+        headers.max_by_key(|(_, Record { cells, .. })| (matches(cells), cells.len()))?;
+    Some((text, delimiter, header))
+}
+
+/// The header that pandas writes for columns with several levels: `Price,Close`, `Ticker,AAPL`, and then `Date,` with the
+/// name of the index. The levels that tell the columns apart are joined by dots.
+fn stacked_header(text: &str, delimiter: u8, is_known: &dyn Fn(&str) -> bool) -> Option<Record> {
+    let mut levels: Vec<StringRecord> = Vec::new();
+    let mut rows = records(text, delimiter, SPREADSHEET_COLUMNS).take(MAX_LEVELS + 1);
+    let mut index = loop {
+        let record = rows
+            .next()
+            .filter(|record| (2..SPREADSHEET_COLUMNS).contains(&record.cells.len()))?;
+        if record.cells.iter().skip(1).all(str::is_empty) {
+            break record;
+        }
+        levels.push(record.cells);
+    };
+    let width = index.cells.len();
+    if levels.len() < 2
+        || levels.iter().any(|level| level.len() != width)
+        || !is_known(&index.cells[0])
+    {
+        return None;
+    }
+    let mut telling = Vec::from_iter(
+        levels
+            .iter()
+            .filter(|level| level.iter().skip(2).any(|cell| cell != &level[1])),
+    );
+    if telling.is_empty() {
+        telling.push(
+            levels
+                .iter()
+                .find(|level| is_known(&level[1]))
+                .unwrap_or(&levels[0]),
+        );
+    }
+    index.cells.truncate(1);
+    index.cells.extend(
+        (1..width)
+            .map(|column| Vec::from_iter(telling.iter().map(|level| &level[column])).join(".")),
+    );
+    Some(index)
+}
+
+pub(super) struct Record {
+    /// The row number that a spreadsheet shows.
+    pub(super) number: usize,
+    /// In one buffer: a `String` for each would take 28 times the size of short cells.
+    pub(super) cells: StringRecord,
+    pub(super) drops_quotes: bool,
+}
+
+/// The records that are not blank. Empty cells at a record's end are stored only in the first `width` columns.
+pub(super) fn records(text: &str, delimiter: u8, width: usize) -> impl Iterator<Item = Record> {
+    let mut reader = csv::ReaderBuilder::new()
+        .flexible(true)
+        .delimiter(delimiter)
+        .from_reader(text.as_bytes());
+    let mut record = StringRecord::new();
+    // With a given header, the reader returns the first record and keeps no copies of it.
+    reader.set_headers(StringRecord::new());
+    let mut number = 0;
+    std::iter::from_fn(move || {
+        while reader.read_record(&mut record).ok()? {
+            // The reader skips empty lines, which are rows in a spreadsheet.
+            let start = record
+                .position()
+                .and_then(|position| usize::try_from(position.byte()).ok())
+                .unwrap_or(0);
+            number += 1 + text.as_bytes()[start..]
+                .iter()
+                .take_while(|byte| **byte == b'\n')
+                .count();
+            if record
+                .iter()
+                .all(|cell| cell == "\0" || cell.trim().is_empty())
+            {
+                continue;
+            }
+            let padding = record.iter().rev().take_while(|cell| cell.is_empty());
+            let length = width.max(record.len() - padding.count());
+            let mut cells =
+                StringRecord::with_capacity(record.as_slice().len(), length.min(record.len()));
+            cells.extend(record.iter().take(length));
+            let raw = text
+                .get(start..)
+                .unwrap_or_default()
+                .trim_start_matches('\n');
+            return Some(Record {
+                number,
+                drops_quotes: drops_quotes(raw, &cells, delimiter),
+                cells,
+            });
+        }
+        None
+    })
+}
