@@ -216,3 +216,48 @@ proptest! {
         prop_assert_eq!(shown(&request), json!(expected));
     }
 }
+
+#[test]
+fn a_zone_name_that_is_ignored_or_ambiguous_warns() {
+    for (zone, kind, cell, expected) in [
+        (
+            "Europe/Berlin",
+            "date",
+            "2026-07-01 14:30 BST",
+            Some("is ignored"),
+        ),
+        (
+            "Europe/Berlin",
+            "text",
+            "2026-07-01 14:30 Asia/Tokyo",
+            Some("is ignored"),
+        ),
+        ("Europe/Berlin", "text", "14:30 UTC", Some("is ignored")),
+        (
+            "Asia/Shanghai",
+            "date",
+            "2026-01-05 14:30 CST",
+            Some("is read as UTC-6"),
+        ),
+        (
+            "Asia/Manila",
+            "text",
+            "2026-01-05 14:30 PST",
+            Some("is read as UTC-8"),
+        ),
+        ("America/Chicago", "date", "2026-01-05 14:30 CST", None),
+        ("Europe/London", "text", "14:30 BST", None),
+        ("Europe/Berlin", "date", "2026-07-01 14:30 EDT", None),
+        ("Europe/Berlin", "date", "2026-07-01 14:30 +0100 BST", None),
+        ("Europe/Berlin", "text", "14:30 Uhr", None),
+    ] {
+        let mut request = request(kind, cell, "all[0]|time");
+        assert_eq!(expanded(&request).unwrap().warnings(), []);
+        request["time_zone"] = json!(zone);
+        match (expanded(&request).unwrap().warnings(), expected) {
+            ([], None) => {}
+            ([warning], Some(part)) if warning.message.contains(part) => {}
+            (found, _) => panic!("{cell} in {zone}: {found:?}"),
+        }
+    }
+}

@@ -28,7 +28,7 @@ impl Expansion<'_> {
         }
     }
 
-    /// Warns, once for each field, if the last expression ordered text against time.
+    /// Warns, once for each field, if the last expression ordered text against time, or formatted a time with a doubtful zone.
     pub(super) fn lint_text_order(&mut self, path: &str) {
         if let Some(message) = self.calendar.lint.take()
             && self.warnings.len() < MAX_VIOLATIONS

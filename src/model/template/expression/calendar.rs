@@ -85,6 +85,41 @@ impl Calendar {
             && times::read(text, || self.months()).is_some_and(|clock| clock.offset.is_some())
     }
 
+    /// Warns if `text` names a zone that is ignored, or that may be misread.
+    pub(super) fn check_zone(&self, text: &str, order: Option<Order>) {
+        if let Some(zone) = &self.zone {
+            self.lint.run(|| self.zone_warning(zone, text, order));
+        }
+    }
+
+    fn zone_warning(&self, zone: &TimeZone, text: &str, order: Option<Order>) -> Option<String> {
+        /// Days in January and July 2026, for a time without a usable date.
+        const SEASONS: [i128; 2] = [
+            1_768_000_000 * NANOS_PER_SECOND,
+            1_784_000_000 * NANOS_PER_SECOND,
+        ];
+        let clock = times::read(text, || self.months())?;
+        let name = times::zone_name(text).filter(|name| zone.iana_name() != Some(name.as_str()))?;
+        let instants = self
+            .read(text, order)
+            .map_or(SEASONS, |moment| [moment.instant; 2]);
+        let own_offset = instants.into_iter().find_map(|instant| {
+            let info = zone.to_offset_info(timestamp(instant)?);
+            (info.abbreviation() == name).then(|| info.offset().seconds())
+        });
+        let problem = match (clock.offset, own_offset) {
+            (None, None) => "is ignored, so the time is not converted to time_zone".to_owned(),
+            (Some(read), Some(own)) if read != own => format!(
+                "is read as UTC{:+}, but is also the name of time_zone's own time",
+                read / 3600
+            ),
+            _ => return None,
+        };
+        Some(format!(
+            "{name} in '{text:.40}' {problem}; write a date with an offset, as in 2026-07-01T14:30+01:00"
+        ))
+    }
+
     pub(in crate::template) fn is_date(&self, text: &str) -> bool {
         dates::is_date(text.trim(), || self.months())
     }

@@ -343,6 +343,12 @@ fn moment(
     order: Option<dates::Order>,
 ) -> Outcome<Option<Arc<Moment>>> {
     let calendar = calendar(state);
+    let typed = value
+        .downcast_object_ref::<Moment>()
+        .map(|moment| &*moment.written);
+    if let Some(text) = typed.or(value.as_str()) {
+        calendar.check_zone(text, order);
+    }
     Ok(match value.as_str() {
         Some(text) if calendar.converts(text) => {
             Some(Arc::new(calendar.read(text, order).map_err(invalid)?))

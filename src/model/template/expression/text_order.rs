@@ -22,6 +22,16 @@ pub(in crate::template) struct TextOrderLint {
 }
 
 impl TextOrderLint {
+    /// Runs another check of dates within the same budget.
+    pub(super) fn run(&self, check: impl FnOnce() -> Option<String>) {
+        if self.checked_pairs.fetch_add(1, Ordering::Relaxed) < MAX_PAIRS
+            && let Some(found) = check()
+            && let Ok(mut message) = self.message.lock()
+        {
+            *message = Some(found);
+        }
+    }
+
     /// The warning of the last expression.
     pub(in crate::template) fn take(&self) -> Option<String> {
         self.message.lock().ok()?.take()

@@ -47,6 +47,14 @@ fn named_offset(zone: &str) -> Option<i32> {
     })
 }
 
+/// The zone's name in a time that has no numeric offset.
+pub(super) fn zone_name(text: &str) -> Option<String> {
+    let text = dates::normalised(text);
+    let parts = TIMESTAMP.as_ref()?.captures(text.trim())?;
+    let name = parts.name("zone")?.as_str();
+    (parts.name("sign").is_none() && !matches!(name, "h" | "Uhr")).then(|| name.to_owned())
+}
+
 /// Reads the hour and minute. The date may be ambiguous. `local_months` is that of [`dates::parse`].
 pub(super) fn parse(
     text: &str,
