@@ -25,10 +25,17 @@ pub(super) fn path_beside(output: &Path) -> Option<PathBuf> {
     (!is_stream).then(|| output.with_file_name(name))
 }
 
-/// Downloads the subtitle file of a render's `output`, if it has one.
+/// Downloads the subtitle file of a render's `output`, if it has one. Otherwise it warns if `file` exists, since players
+/// would load it.
 pub(super) async fn save(api: &Api, output: &Value, file: Option<&Path>) -> anyhow::Result<()> {
     let url = &output["captions_url"];
     if url.is_null() {
+        if let Some(earlier) = file.filter(|file| file.metadata().is_ok()) {
+            errln!(
+                "warning: this render has no subtitle cues, but the earlier `{}` is still next to it",
+                earlier.display()
+            );
+        }
         return Ok(());
     }
     let Some(file) = file else {

@@ -73,6 +73,8 @@ pub(super) fn run(
             {
                 check_place(subtitles, &inputs)?;
             }
+            let subtitles =
+                subtitles.filter(|file| !inputs.iter().any(|input| is_same_file(input, file)));
             let speech = serde_json::from_slice::<Value>(&body)
                 .map_or(SpeechUse::ALL, |request| SpeechUse::of(&request));
             let outcome = flags.run(speech, async |api| {

@@ -17,7 +17,9 @@ use super::order::{self, Order};
 use super::settings::WorkerSettings;
 use super::stills::WorkspaceStills;
 use super::{audio, faces, failure, finish, ingest, prepare, preview, segment};
-use crate::composition::{ElementKind, LateRequest, SourceKind, Warning, WarningCode};
+use crate::composition::{
+    CaptionsOutput, ElementKind, LateRequest, SourceKind, Warning, WarningCode,
+};
 use crate::media::{CodecSelection, MediaEngine, MediaError, MediaInfo};
 use crate::render::text::{FontFiles, LARGEST_FONT, TextEngine, TextNotice};
 use crate::render::{Backend, Compositor, GpuTraffic, RenderError};
@@ -265,6 +267,7 @@ pub(super) fn text_warnings(
     let mut warnings = Vec::new();
     let elements = timeline.composition.elements.iter();
     let texts = elements.filter_map(|element| match &element.kind {
+        ElementKind::Text(shown) if shown.style.captions_output == CaptionsOutput::File => None,
         ElementKind::Text(shown) if shown.style.has_spans => {
             Some((element.index, &shown.style, "spans"))
         }

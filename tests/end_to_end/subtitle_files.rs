@@ -215,3 +215,25 @@ async fn the_cli_and_archives_put_the_file_next_to_the_output() -> Result<()> {
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn a_render_without_cues_warns_of_an_earlier_file_but_not_of_its_font() -> Result<()> {
+    let turn = shared_turn().await?;
+    let mut job = captioned("in.srt", "file");
+    job["elements"][0]["font_family"] = json!("Absent");
+    job["window"] = json!({"from": 0, "to": 0.1});
+    fs::write(turn.bench.file("job.json"), job.to_string())?;
+    fs::write(turn.bench.file("in.srt"), SRT)?;
+    fs::write(turn.bench.file("out.srt"), SRT)?;
+    let output = tokio::process::Command::from(cli())
+        .args(["render", "job.json", "-o", "out.mp4"])
+        .current_dir(turn.bench.scratch())
+        .output()
+        .await?;
+    let stderr = String::from_utf8(output.stderr)?;
+    assert!(
+        stderr.contains("the earlier `out.srt`") && !stderr.contains("font"),
+        "{stderr}"
+    );
+    Ok(())
+}

@@ -69,6 +69,7 @@ mod stack;
 mod stills;
 #[doc(hidden)]
 pub mod subtitle_file;
+mod subtitle_lines;
 pub mod subtitles;
 #[cfg(test)]
 pub(crate) mod testing;

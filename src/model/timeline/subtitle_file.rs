@@ -5,9 +5,9 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use super::Timeline;
 use super::cues::millis;
 use super::subtitles::Cue;
+use super::{Timeline, subtitle_lines};
 use crate::composition::TextStyle;
 use crate::composition::time::MediaTime;
 use crate::output::Holds;
@@ -18,6 +18,8 @@ pub const SRT_TYPE: &str = "application/x-subrip; charset=utf-8";
 pub const VTT_TYPE: &str = "text/vtt; charset=utf-8";
 /// The mark of a timing line in both formats.
 const ARROW: &str = "-->";
+/// Milliseconds below which the rest of a clipped cue cannot be read.
+const MIN_REMNANT: i64 = 200;
 
 /// A cue on the composition's timeline.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,19 +36,28 @@ pub(super) fn export(
     origin: MediaTime,
     shown: Range<MediaTime>,
 ) -> Vec<ExportedCue> {
-    let exported = cues.iter().map(|cue| ExportedCue {
-        start: (origin + millis(cue.start)).max(shown.start),
-        end: (origin + millis(cue.end)).min(shown.end),
+    let cues = cues.iter().flat_map(|cue| match style.captions_url {
+        None => subtitle_lines::broken(cue),
         // A line that a rolling caption repeats may have been cut.
-        text: if style.captions_url.is_some() && style.follow.is_some() {
-            plain_text(&cue.without_carried_line())
-        } else {
-            plain_text(cue)
-        },
+        Some(_) if style.follow.is_some() => vec![cue.without_carried_line()],
+        Some(_) => vec![cue.clone()],
     });
-    exported
-        .filter(|cue| cue.start < cue.end && !cue.text.is_empty())
-        .collect()
+    cues.filter_map(|cue| {
+        let Range { start, end } =
+            clipped(origin + millis(cue.start)..origin + millis(cue.end), &shown)?;
+        let text = plain_text(&cue);
+        (!text.is_empty()).then_some(ExportedCue { start, end, text })
+    })
+    .collect()
+}
+
+/// The part of `cue` within `bounds`, unless it is a remnant: short, and less than half of both.
+fn clipped(cue: Range<MediaTime>, bounds: &Range<MediaTime>) -> Option<Range<MediaTime>> {
+    let part = cue.start.max(bounds.start)..cue.end.min(bounds.end);
+    let length = part.end - part.start;
+    let is_remnant = length < millis(MIN_REMNANT)
+        && length + length < (cue.end - cue.start).min(bounds.end - bounds.start);
+    (!part.is_empty() && !is_remnant).then_some(part)
 }
 
 /// A cue's text without blank lines and arrows, which would end it or start another. SRT has no escapes.
@@ -64,15 +75,18 @@ pub fn srt(timeline: &Timeline) -> Option<String> {
     }
     let window = timeline.window();
     let in_output = |time: MediaTime| {
-        let elapsed = time.clamp(window.start, window.end) - window.start;
+        let elapsed = time - window.start;
         i64::try_from(elapsed.round_to(1000)).unwrap_or(i64::MAX)
     };
     // Layered texts may show the same captions.
     let mut seen = HashSet::new();
     let mut cues = Vec::new();
     for cue in &timeline.exported_cues {
-        let start = in_output(cue.start);
-        let end = in_output(cue.end);
+        let Some(part) = clipped(cue.start..cue.end, &window) else {
+            continue;
+        };
+        let start = in_output(part.start);
+        let end = in_output(part.end);
         if start < end && seen.insert((start, end, &cue.text)) {
             cues.push(((start, end), cue.text.clone()));
         }
@@ -153,6 +167,14 @@ mod tests {
             (
                 json!({"window": {"from": 1.5, "to": 4}, "elements": [file]}),
                 "0-500 a b, 1500-2500 c",
+            ),
+            (
+                json!({"window": {"from": 1.9, "to": 3.1}, "elements": [file]}),
+                "",
+            ),
+            (
+                json!({"duration": 3.1, "elements": [file]}),
+                "1000-2000 a b",
             ),
             (
                 json!({"window": {"from": 2, "to": 3}, "elements": [file]}),
