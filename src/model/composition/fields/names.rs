@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 use super::misfit::{Misfit, keep, type_name};
 use super::object::{Described, Kind, Part};
 use super::report::{Report, item};
-use super::suggest::nearest;
+use super::suggest::{most_similar, nearest, reordered};
 use crate::composition::ViolationCode;
 
 /// A closed list of names.
@@ -80,9 +80,13 @@ fn choice<T: Named>(value: &Value) -> Result<T, Misfit> {
         let names: Vec<_> = names().collect();
         format!("must be one of {}", names.join(", "))
     } else {
-        "must be one of the values listed in /openapi.json".to_owned()
+        let rendered = T::all().filter(|one| one.is_rendered()).map(T::name);
+        format!(
+            "must be one of the values listed in /openapi.json, such as {}",
+            most_similar(text, rendered).join(", ")
+        )
     };
-    let suggestion = nearest(text, names());
+    let suggestion = reordered(text, names()).or_else(|| nearest(text, names()));
     let is_css_overflow =
         matches!(text, "hidden" | "clip") && names().any(|name| name == "visible");
     let hint = match suggestion {

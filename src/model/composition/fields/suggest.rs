@@ -77,6 +77,37 @@ pub(crate) fn nearest<'a>(
         .or_else(|| longer(&given, names))
 }
 
+/// The name with the words of `given` in any order, as animation libraries spell them: `easeOutExpo` is `expo_out`.
+pub(super) fn reordered<'a>(
+    given: &str,
+    mut names: impl Iterator<Item = &'a str>,
+) -> Option<&'a str> {
+    let wanted = sorted_words(given);
+    names.find(|name| sorted_words(name) == wanted)
+}
+
+fn sorted_words(name: &str) -> Vec<String> {
+    let mut spaced = String::new();
+    for character in name.chars().take(LONGEST) {
+        if character.is_uppercase() && spaced.ends_with(char::is_lowercase) {
+            spaced.push(' ');
+        }
+        spaced.push(character);
+    }
+    let mut words = Vec::from_iter(spaced.split([' ', '_', '-', '.']).map(str::to_lowercase));
+    words.retain(|word| word != "ease");
+    words.sort();
+    words
+}
+
+/// The three names that share most pairs of letters with `given`.
+pub(super) fn most_similar<'a>(given: &str, names: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
+    let given = format!("{given:.LONGEST$}").to_lowercase();
+    let mut scored = Vec::from_iter(names.map(|name| (strsim::sorensen_dice(&given, name), name)));
+    scored.sort_by(|one, other| other.0.total_cmp(&one.0));
+    scored.into_iter().take(3).map(|(_, name)| name).collect()
+}
+
 /// Like [`nearest`], but never the field of an accessory for a property of the element: `blur` is not `shadow_blur`.
 pub(crate) fn field_for(
     given: &str,
@@ -152,5 +183,33 @@ mod tests {
     #[test]
     fn a_slip_is_not_corrected_to_a_field_the_object_lacks() {
         assert_eq!(nearest("url", ["text", "time"].into_iter()), None);
+    }
+
+    #[test]
+    fn a_long_list_names_what_is_nearest() {
+        use crate::composition::{Json, Limits, validate};
+
+        for (motion, expected) in [
+            (
+                r#""fade", "easing": "easeOutExpo""#,
+                "did you mean expo_out?",
+            ),
+            (
+                r#""fade", "easing": "ease-in-out-back""#,
+                "did you mean back_in_out?",
+            ),
+            (
+                r#""fade", "easing": "expo.inOut""#,
+                "did you mean expo_in_out?",
+            ),
+            (r#""slow ken burns effect""#, "such as ken_burns"),
+        ] {
+            let body = format!(
+                r#"{{"elements": [{{"type": "text", "text": "a", "duration": 1, "motion": [{{"type": {motion}}}]}}]}}"#
+            );
+            let violations =
+                validate(&Json::parse(body.as_bytes()).unwrap(), &Limits::default()).unwrap_err();
+            assert!(violations[0].message.contains(expected), "{violations:?}");
+        }
     }
 }
