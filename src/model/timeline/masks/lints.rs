@@ -2,7 +2,7 @@
 
 use shaders::catalogue::MaskMode;
 
-use crate::composition::{Element, ElementKind, Fill, Warning, WarningCode};
+use crate::composition::{Element, ElementKind, Fill, Rgba, Warning, WarningCode};
 use crate::timeline::slips::Known;
 use crate::timeline::visibility::solid;
 use crate::timeline::{Timeline, motions};
@@ -18,6 +18,7 @@ pub(in crate::timeline) fn warnings(timeline: &Timeline, known: &[Known]) -> Vec
             continue;
         };
         warnings.extend(opaque_matte(timeline, element, mask, known[mask.index]));
+        warnings.extend(black_matte(element, mask));
         if is_timed {
             warnings.extend(early_end(timeline, element, mask));
         }
@@ -52,6 +53,38 @@ fn opaque_matte(
         WarningCode::FieldWithoutEffect,
         message,
     ))
+}
+
+/// By luminance, black equals the transparency around it.
+fn black_matte(element: &Element, mask: &Element) -> Option<Warning> {
+    /// The highest 8-bit code that counts as black.
+    const BLACK: u8 = 32;
+    let remedy = match element.visual()?.mask_mode {
+        MaskMode::Luminance => "alpha",
+        MaskMode::LuminanceInverted => "alpha_inverted",
+        _ => return None,
+    };
+    let colors = match &mask.kind {
+        ElementKind::Text(text) if text.style.word_animation.is_none() => {
+            let style = &text.style;
+            let words = style.words.iter().map(|word| word.style.color);
+            Vec::from_iter(words.chain([
+                Some(style.text_color),
+                style.stroke_color,
+                style.background_color,
+            ]))
+        }
+        ElementKind::Shape(shape) => match shape.fill {
+            Fill::Solid(fill) => vec![Some(fill), shape.stroke],
+            Fill::Gradient(_) => return None,
+        },
+        _ => return None,
+    };
+    let is_black = |color: Rgba| color.a == 0 || color.r.max(color.g).max(color.b) <= BLACK;
+    (mask.common().keyframes.is_none() && colors.into_iter().flatten().all(is_black)).then(|| {
+        let message = format!("the mask {} is black, so it has no luminance; make it white, or set mask_mode to {remedy:?}", mask.path());
+        Warning::of(format!("{}.mask", element.path()), WarningCode::FieldWithoutEffect, message)
+    })
 }
 
 fn early_end(timeline: &Timeline, element: &Element, mask: &Element) -> Option<Warning> {

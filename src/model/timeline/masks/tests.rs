@@ -252,6 +252,26 @@ fn opaque_mattes_and_short_reveals_are_reported() {
             shape(&json!({"fill": "linear-gradient(transparent, white)"})),
             "",
         ),
+        (
+            "luminance",
+            json!({"type": "text", "text": "A", "duration": 2, "text_color": "black"}),
+            opaque,
+        ),
+        (
+            "luminance",
+            json!({"type": "text", "text": "A", "duration": 2}),
+            "",
+        ),
+        (
+            "luminance_inverted",
+            shape(&json!({"fill": "#111"})),
+            opaque,
+        ),
+        (
+            "luminance",
+            shape(&json!({"fill": "black", "stroke": "white"})),
+            "",
+        ),
         ("luminance", clip(&short), early),
         (
             "luminance",

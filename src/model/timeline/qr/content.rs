@@ -27,6 +27,9 @@ pub(super) fn fault(text: &str) -> Option<&'static str> {
         "http" | "https" if !has_host(text, rest) => Some(
             "the QR code's link has no valid host; check for an empty value or a repeated https://",
         ),
+        "http" | "https" if has_second_query(rest) => Some(
+            "the QR code's link has a second ?, so what follows it is no parameter; join parameters with &",
+        ),
         // After a space, it is prose such as "WiFi: ask at the bar".
         "wifi" | "mecard" | "matmsg"
             if !rest.starts_with(' ')
@@ -43,6 +46,15 @@ pub(super) fn fault(text: &str) -> Option<&'static str> {
         }
         _ => None,
     }
+}
+
+/// Whether a parameter's value contains `?name=`, without being a link or a path itself.
+fn has_second_query(link: &str) -> bool {
+    let query = link.split('#').next().and_then(|link| link.split_once('?'));
+    let parameters = query.into_iter().flat_map(|(_, query)| query.split('&'));
+    parameters
+        .filter_map(|parameter| parameter.split_once('?'))
+        .any(|(before, after)| !before.contains('/') && after.contains('='))
 }
 
 /// `rest` follows the scheme's colon. The URL parser alone would take the path of `https:///a` for the host.

@@ -47,6 +47,10 @@ fn malformed_links_and_records_are_reported() {
         (" HTTPS://e.com", "See https://e.com"),
         ("https:///offer", "https://e.com:8443/José"),
         ("https://https://e.com", "https://e.com?u=https://e.com"),
+        (
+            "https://e.com?v=1?utm_source=qr",
+            "https://e.com?q=why?&next=/a?b=1#c?d=2",
+        ),
         ("https://e.com:x", "tel:+1 555 0100"),
         ("mailto:a@e.com\n", "mailto:a@e.com"),
     ] {
