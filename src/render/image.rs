@@ -6,6 +6,7 @@ mod apng;
 mod decoded;
 mod downscale;
 mod gif;
+mod grey_alpha_tiff;
 mod heif;
 mod reduce;
 mod svg;
@@ -340,8 +341,13 @@ fn open(file: &Path, max_pixels: u64) -> Result<(Box<dyn ImageDecoder>, ImageFor
     let decoder: Box<dyn ImageDecoder> = match reader.into_decoder() {
         Ok(decoder) => Box::new(decoder),
         Err(error @ ImageError::Unsupported(_)) if format == ImageFormat::Tiff => {
-            let decoder = ycbcr_tiff::open(file, max_pixels).and_then(|found| found.ok_or(error));
-            Box::new(decoder.map_err(|error| refusal(&error, max_pixels))?)
+            if let Some(decoder) = grey_alpha_tiff::open(file) {
+                Box::new(decoder)
+            } else {
+                let decoder =
+                    ycbcr_tiff::open(file, max_pixels).and_then(|found| found.ok_or(error));
+                Box::new(decoder.map_err(|error| refusal(&error, max_pixels))?)
+            }
         }
         Err(error) => return Err(refusal(&error, max_pixels)),
     };

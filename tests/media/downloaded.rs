@@ -216,3 +216,28 @@ fn bmp_and_ycbcr_tiff_have_their_colours() {
         }
     }
 }
+
+#[test]
+fn a_grey_tiff_with_alpha_equals_its_png() {
+    let dir = tempfile::tempdir().unwrap();
+    for (format, compression) in [("ya8", "lzw"), ("ya16le", "raw")] {
+        let source = format!(
+            "testsrc=65x33,format=rgba,geq=r=X*3:g=X*3:b=X*3:a=Y*7,format=ya8 -frames:v 1 -vf format={format}"
+        );
+        let files = [
+            generated(
+                dir.path(),
+                "a.tiff",
+                &format!("{source} -compression_algo {compression}"),
+            ),
+            generated(dir.path(), "a.png", &source),
+        ];
+        probe_image(&files[0], 2000).unwrap_err();
+        let [tiff, png] = files.map(|file| decode_image(&file, 20_000).unwrap().frame);
+        let mut samples = tiff.planes[0].data.iter().zip(png.planes[0].data.iter());
+        assert!(
+            tiff.height == 33 && samples.all(|(a, b)| a.abs_diff(*b) <= 1),
+            "{format}"
+        );
+    }
+}
