@@ -98,6 +98,17 @@ async fn every_copy_validates_and_previews_or_names_its_models() -> Result<()> {
     Ok(())
 }
 
+#[tokio::test]
+async fn the_advert_has_room_for_long_prices() -> Result<()> {
+    for ratio in RATIOS {
+        let line = format!(
+            "validate product-ad.json --set ratio={ratio} --set currency=IDR --set price=12499000 --set was=15999000"
+        );
+        assert_eq!(stdout(Path::new(EXAMPLES), &line).await?, "valid\n");
+    }
+    Ok(())
+}
+
 /// The `low_contrast` warnings of a template with all its examples, in any of its scenes.
 async fn low_contrast(api: &Api, template: &str, brand_color: &str) -> Result<Vec<Value>> {
     let mut request: Value = serde_json::from_str(template)?;
