@@ -74,6 +74,17 @@ pub(crate) fn read(tool: &'static Tool, mut arguments: Values) -> anyhow::Result
             | (Some(Value::Bool(_)), "boolean")
             | (Some(Value::Array(_)), "array")
             | (Some(Value::Object(_)), "object") => {}
+            (Some(Value::String(text)), _) if text.trim_start().starts_with(['{', '[']) => {
+                let cause = serde_json::from_str::<Value>(text)
+                    .err()
+                    .map(|error| error.to_string())
+                    .unwrap_or_default();
+                fields.reject(
+                    name,
+                    ViolationCode::Type,
+                    format!("must be a JSON {kind}, but is a text of invalid JSON: {cause}"),
+                );
+            }
             _ => fields.reject(name, ViolationCode::Type, format!("must be a JSON {kind}")),
         }
     }
@@ -176,5 +187,22 @@ fn typed<'a>(value: &'a mut Value, declaration: &Value, urls: &mut Vec<Media<'a>
             .iter_mut()
             .for_each(|(name, value)| typed(value, &declaration["fields"][name], urls)),
         _ => urls.extend((declaration["type"] == "url").then_some(Media::Url(value))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn broken_json_gets_the_error_of_the_parser() {
+        let takes_values = |tool: &&Tool| tool.input_schema["properties"]["values"].is_object();
+        let arguments = Values::from_iter([("values".to_owned(), json!(r#"{"a": 1"#))]);
+        let error = read(tools(false).iter().find(takes_values).unwrap(), arguments).unwrap_err();
+        let body = error.downcast_ref::<ApiError>().unwrap().0.to_string();
+        assert!(
+            body.contains("EOF while parsing an object at line 1 column 7"),
+            "{body}"
+        );
     }
 }
