@@ -65,6 +65,22 @@ pub(super) fn read(
         .boxed()
 }
 
+/// The length of a file whose response has none, from the headers of a range of it.
+pub(super) async fn length(request: RequestBuilder, etag: &str) -> Option<u64> {
+    let request = request
+        .header(header::RANGE, "bytes=0-1")
+        .header(header::IF_RANGE, etag);
+    let response = timeout(TRIAL_TIMEOUT, request.send()).await.ok()?.ok()?;
+    let headers = response.headers();
+    if response.status() != StatusCode::PARTIAL_CONTENT || text(headers, &header::ETAG)? != etag {
+        return None;
+    }
+    text(headers, &header::CONTENT_RANGE)?
+        .strip_prefix("bytes 0-1/")?
+        .parse()
+        .ok()
+}
+
 async fn read_part(
     request: RequestBuilder,
     etag: &str,

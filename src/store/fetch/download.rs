@@ -285,8 +285,13 @@ impl Download<'_> {
                 .unwrap_or_default()
                 .to_owned()
         });
-        let mut excerptable =
-            decoded_length.filter(|length| got == 0 && Paused::suits(&answer, *length));
+        let length = match declared {
+            None if got == 0 && !is_gzip(response.headers()) => {
+                self.length_for_excerpt(&answer).await
+            }
+            _ => decoded_length,
+        };
+        let mut excerptable = length.filter(|length| got == 0 && Paused::suits(&answer, *length));
         let mut head = Vec::new();
         // Bytes that are still to come in this response, but were read ahead.
         let mut ahead = 0;
@@ -350,6 +355,16 @@ impl Download<'_> {
 }
 
 impl Download<'_> {
+    /// The length of a chunked response, if range requests could replace it.
+    async fn length_for_excerpt(&self, answer: &Answer) -> Option<u64> {
+        let is_wanted = self.pause.lock().is_ok_and(|receiver| receiver.is_some());
+        let etag = answer
+            .etag
+            .as_deref()
+            .filter(|_| is_wanted && Paused::suits(answer, u64::MAX))?;
+        ahead::length(self.plain_request(&answer.url), etag).await
+    }
+
     /// Waits with the response open until the receiver of [`Self::pause`], if there is one, drops it.
     async fn pause(&self, answer: &Answer, length: u64, head: Vec<u8>) {
         let receiver = self

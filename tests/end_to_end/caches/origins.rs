@@ -84,6 +84,8 @@ struct Origin {
     file: Arc<Vec<u8>>,
     /// The paths that the current render has requested.
     requested: Mutex<BTreeSet<String>>,
+    /// The bytes of all partial responses.
+    range_bytes: Mutex<usize>,
 }
 
 impl Origin {
@@ -176,6 +178,9 @@ impl Origin {
         if self.has(BreaksOnce) && is_first {
             body = &body[..body.len().min(100_000)];
         }
+        if is_partial {
+            *self.range_bytes.lock().ok()? += body.len();
+        }
         Some((if is_partial { 206 } else { 200 }, headers.collect(), body))
     }
 }
@@ -224,6 +229,7 @@ async fn every_kind_of_origin_gives_the_output_of_an_upload() -> Result<()> {
                     &file
                 }),
                 requested: Mutex::default(),
+                range_bytes: Mutex::default(),
             });
             let mut serving = JoinSet::new();
             serving.spawn(Arc::clone(&origin).serve(listener));
@@ -234,6 +240,10 @@ async fn every_kind_of_origin_gives_the_output_of_an_upload() -> Result<()> {
                     .await
                     .context(case.clone())?;
                 assert_eq!(output, expected, "{case}");
+            }
+            if is_trimmed && quirks == [NoLength] {
+                let bytes = *origin.range_bytes.lock().unwrap();
+                assert!((10_000..file.len() / 2).contains(&bytes), "{bytes}");
             }
             Ok(())
         };
