@@ -26,6 +26,8 @@ pub(super) fn of(error: &Error, key: &ObjectKey) -> StoreError {
             (io::ErrorKind::NotFound, "the bucket does not exist")
         }
         Error::NotFound { .. } => return StoreError::NotFound(key.clone()),
+        // Older Garage servers report an absent key in a bulk delete.
+        _ if text.ends_with("(code: NoSuchKey)") => return StoreError::NotFound(key.clone()),
         Error::PermissionDenied { .. } | Error::Unauthenticated { .. } => (
             io::ErrorKind::PermissionDenied,
             "the object store rejected the credentials",
@@ -42,4 +44,44 @@ pub(super) fn of_settings(error: &Error) -> StoreError {
 
 pub(super) fn unusable(problem: impl Into<String>) -> StoreError {
     StoreError::Io(io::Error::new(io::ErrorKind::InvalidInput, problem.into()))
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::StreamExt as _;
+    use object_store::ObjectStore as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn only_an_absent_key_of_a_bulk_delete_is_not_found() {
+        let body = "<DeleteResult><Error><Key>a</Key><Code>NoSuchKey</Code><Message>Key not found</Message></Error>\
+                    <Error><Key>b</Key><Code>AccessDenied</Code><Message>Denied</Message></Error></DeleteResult>";
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let client = object_store::aws::AmazonS3Builder::new()
+            .with_endpoint(format!("http://{}", listener.local_addr().unwrap()))
+            .with_allow_http(true)
+            .with_bucket_name("bucket")
+            .with_access_key_id("id")
+            .with_secret_access_key("secret")
+            .build()
+            .unwrap();
+        tokio::spawn(
+            axum::serve(
+                listener,
+                axum::Router::new().fallback(move || async move { body }),
+            )
+            .into_future(),
+        );
+        let results =
+            client.delete_stream(futures::stream::iter([Ok("a".into()), Ok("b".into())]).boxed());
+        let errors: Vec<_> = results
+            .map(|result| of(&result.unwrap_err(), &ObjectKey("a".to_owned())))
+            .collect()
+            .await;
+        assert!(
+            matches!(errors[..], [StoreError::NotFound(_), StoreError::Io(_)]),
+            "{errors:?}"
+        );
+    }
 }
