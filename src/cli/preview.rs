@@ -12,7 +12,7 @@ use framelane_model::template::Missing;
 use serde_json::{Value, json};
 
 use super::api::{ApiFlags, describe};
-use super::values::{ValueFlags, add_warnings, blame};
+use super::values::{ValueFlags, add_warnings, blame, locate_warnings};
 
 pub(super) fn run(
     file: &Path,
@@ -54,6 +54,7 @@ pub(super) fn run(
             let mut image = response.bytes().await?.to_vec();
             // An older server responds with the image alone.
             if let Ok(mut preview) = serde_json::from_slice::<Value>(&image) {
+                locate_warnings(&mut preview, expanded.as_ref());
                 add_warnings(&mut preview, expanded.as_ref());
                 for warning in preview["warnings"].as_array().into_iter().flatten() {
                     errln!("warning: {}", describe(warning));

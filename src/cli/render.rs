@@ -15,7 +15,7 @@ use serde_json::Value;
 use super::api::{Api, ApiError, ApiFlags, describe};
 use super::captions;
 use super::progress::{self, RenderProgress};
-use super::values::{ValueFlags, add_warnings, blame};
+use super::values::{ValueFlags, add_warnings, blame, locate_warnings};
 use crate::composition::Json;
 use crate::output::Container;
 
@@ -81,6 +81,9 @@ pub(super) fn run(
                 let body = super::local_files::upload(api, file, body, json).await?;
                 let mut render = render_to(api, body, output, json).await?;
                 captions::save(api, &render["output"], subtitles.as_deref()).await?;
+                if !json {
+                    locate_warnings(&mut render, expanded.as_ref());
+                }
                 add_warnings(&mut render, expanded.as_ref());
                 report(&render, output, json);
                 Ok(ExitCode::SUCCESS)

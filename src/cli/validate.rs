@@ -55,6 +55,7 @@ fn findings(
         .ok()
     };
     if let Some(expanded) = expanded.or_else(plain) {
+        warnings = expanded.locate(warnings);
         warnings.extend_from_slice(expanded.warnings());
         violations = expanded.blame(violations);
     }

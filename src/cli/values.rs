@@ -237,6 +237,20 @@ pub(super) fn blame(mut error: anyhow::Error, expanded: Option<&Expanded>) -> an
     error
 }
 
+/// Gives the server's warnings the paths of the template.
+pub(super) fn locate_warnings(response: &mut Value, expanded: Option<&Expanded>) {
+    if let (Some(Value::Array(warnings)), Some(expanded)) = (response.get_mut("warnings"), expanded)
+    {
+        for warning in warnings {
+            let own = serde_json::from_value::<Warning>(warning.clone());
+            for located in expanded.locate(Vec::from_iter(own)) {
+                warning["path"] = located.path.into();
+                warning["message"] = located.message.into();
+            }
+        }
+    }
+}
+
 /// Adds a template's warnings to the server's. That got the expansion, in which braces are meant as text.
 pub(super) fn add_warnings(response: &mut Value, expanded: Option<&Expanded>) {
     if let (Some(Value::Array(warnings)), Some(expanded)) = (response.get_mut("warnings"), expanded)

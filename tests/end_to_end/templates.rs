@@ -157,3 +157,37 @@ async fn the_cli_renders_a_batch_and_then_only_changed_rows() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn the_cli_prints_warnings_with_the_paths_of_the_template() -> Result<()> {
+    let turn = shared_turn().await?;
+    let server = node().start().await?;
+    let template = json!({
+        "variables": {"id": {"type": "text", "default": ""}, "lines": {"type": "list", "fields": {"y": {"type": "number"}}}},
+        "width": 160, "height": 90, "duration": 0.1, "elements": [
+            {"type": "text", "repeat": {"over": "lines", "as": "line"}, "text": "a", "y": "{{line.y}}", "duration": 0.1},
+            {"type": "text", "text": "b{{id}}", "x": 900, "duration": 0.1}]});
+    fs::write(turn.bench.file("t.json"), template.to_string())?;
+    fs::write(turn.bench.file("rows.csv"), "id,Top\n1,20\n1,45\n1,70")?;
+    for line in [
+        "validate t.json --set lines=@rows.csv",
+        "preview t.json --set lines=@rows.csv -o a.png",
+        "render t.json --set lines=@rows.csv -o a.mp4",
+        "batch t.json rows.csv --group-by id -o out",
+    ] {
+        let output = Command::from(crate::support::server::cli())
+            .args(line.split(' ').chain(["--column", "y=Top"]))
+            .current_dir(turn.bench.scratch())
+            .env("FRAMELANE_URL", server.api()?.edge())
+            .output()
+            .await?;
+        let printed = String::from_utf8([output.stdout, output.stderr].concat())?;
+        ensure!(
+            output.status.success()
+                && printed.contains("elements[1]")
+                && !printed.contains("elements[3]"),
+            "{line}: {printed}"
+        );
+    }
+    Ok(())
+}

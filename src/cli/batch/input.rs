@@ -47,6 +47,20 @@ pub(super) struct Output {
 }
 
 impl Input {
+    /// The warnings of a row's render, with the paths of the template.
+    pub(super) fn located_warnings(&self, row: usize, render: &Value) -> Vec<Value> {
+        let mut render = render.clone();
+        if render["warnings"][0].is_object() {
+            let expanded = expand(
+                &self.template,
+                &[&self.outputs[row].values],
+                Missing::Reject,
+            );
+            crate::cli::values::locate_warnings(&mut render, expanded.ok().as_ref());
+        }
+        render["warnings"].as_array().cloned().unwrap_or_default()
+    }
+
     /// The name of each row's subtitle file. Empty if the template requests none.
     pub(super) fn caption_names(&self) -> Vec<String> {
         if !crate::cli::captions::are_requested(&self.request) {

@@ -203,8 +203,8 @@ impl<'a> Run<'a> {
         row: &Value,
     ) -> anyhow::Result<Vec<String>> {
         let (output, render) = (&self.input.outputs[index], &row["render"]);
-        let warnings = Vec::from_iter(render["warnings"].as_array().into_iter().flatten());
-        let is_new = |warning: &&&Value| {
+        let warnings = self.input.located_warnings(index, render);
+        let is_new = |warning: &&Value| {
             self.warned
                 .insert(format!("{}{}", warning["code"], warning["path"]))
         };
@@ -213,7 +213,7 @@ impl<'a> Run<'a> {
             .filter(is_new)
             .map(|warning| format!("warning: {}: {}", output.name, describe(warning)))
             .collect();
-        let warnings: Vec<_> = warnings.into_iter().map(describe).collect();
+        let warnings: Vec<_> = warnings.iter().map(describe).collect();
         let mut result =
             json!({"id": render["id"], "status": row["status"], "warnings": warnings.join("; ")});
         if row["status"] == "completed" {

@@ -425,7 +425,11 @@ impl Expanded {
     /// Gives warnings the template's paths.
     pub fn locate(&self, mut warnings: Vec<Warning>) -> Vec<Warning> {
         for warning in &mut warnings {
-            warning.path = self.origin(&warning.path).0;
+            let path = self.origin(&warning.path).0;
+            if let Some(rest) = warning.message.strip_prefix(&format!("{} ", warning.path)) {
+                warning.message = format!("{path} {rest}");
+            }
+            warning.path = path;
         }
         warnings
     }
