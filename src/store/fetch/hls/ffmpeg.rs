@@ -58,7 +58,8 @@ pub(super) struct Stream {
     /// The duration of the second packet: the first may be trimmed.
     pub(super) packet_seconds: f64,
     tick: f64,
-    last_dts: f64,
+    pub(super) first_dts: f64,
+    pub(super) last_dts: f64,
 }
 
 impl Stream {
@@ -83,6 +84,7 @@ impl Stream {
             [dts, pts.max(dts), duration].map(|ticks| ticks as f64 * self.tick);
         let step = dts - self.last_dts;
         if self.packets == 0 {
+            self.first_dts = dts;
             self.start = pts;
             self.end = pts + duration;
         } else {

@@ -169,13 +169,17 @@ impl<'a> Period<'a> {
                 .end
                 .max(self.lead().start + self.listed_seconds()),
         ];
-        let continues = ends
-            .iter()
-            .any(|end| (next.lead().start - end).abs() <= CONTINUOUS);
+        // If a segment starts with a B-frame, only its DTS continues.
+        let step = next.lead().first_dts - self.lead().last_dts;
+        let continues = step > 0.0 && step <= self.lead().packet_seconds + CONTINUOUS
+            || ends
+                .iter()
+                .any(|end| (next.lead().start - end).abs() <= CONTINUOUS);
         if continues {
             self.range.end = next.range.end;
             for ((_, own), (_, other)) in self.streams.iter_mut().zip(&next.streams) {
-                own.end = other.end;
+                own.end = own.end.max(other.end);
+                own.last_dts = other.last_dts;
                 own.packets += other.packets;
             }
         }

@@ -374,6 +374,22 @@ async fn an_import_has_every_frame_once_and_in_sync_or_fails() {
 }
 
 #[tokio::test]
+async fn a_segment_that_starts_with_a_b_frame_is_no_discontinuity() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path();
+    // The gap in the audio has each segment measured.
+    ffmpeg(
+        path,
+        r"-f lavfi -i color=s=32x32:r=10:d=3 -f lavfi -i sine=d=3,aselect=not(between(t\,0.3\,0.45))
+          -c:v libx264 -c:a aac -g 5 -b_strategy 0 -f segment -break_non_keyframes 1 -segment_frames 12 -individual_header_trailer 0 %d.ts",
+    );
+    let playlist = "#EXTM3U\n#EXTINF:1.3,\n0.ts\n#EXTINF:1.7,\n1.ts\n#EXT-X-ENDLIST";
+    imported(path, playlist, Fault::None).await.unwrap();
+    let frames = ffmpeg(path, "-i result.mp4 -an -vf fps=10 -f rawvideo -");
+    assert_eq!(frames.len(), 30 * 32 * 32 * 3 / 2);
+}
+
+#[tokio::test]
 async fn packed_audio_starts_at_its_id3_timestamp() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();
