@@ -53,7 +53,8 @@ pub(super) fn find_header<'a>(
 }
 
 /// The header that pandas writes for columns with several levels: `Price,Close`, `Ticker,AAPL`, and then `Date,` with the
-/// name of the index. The levels that tell the columns apart are joined by dots.
+/// name of the index. Without an index, it is `Date,Close` and `,AAPL`.
+/// The levels that tell the columns apart are joined by dots.
 fn stacked_header(text: &str, delimiter: u8, is_known: &dyn Fn(&str) -> bool) -> Option<Record> {
     let mut levels: Vec<StringRecord> = Vec::new();
     let mut rows = records(text, delimiter, SPREADSHEET_COLUMNS).take(MAX_LEVELS + 1);
@@ -64,7 +65,25 @@ fn stacked_header(text: &str, delimiter: u8, is_known: &dyn Fn(&str) -> bool) ->
         if record.cells.iter().skip(1).all(str::is_empty) {
             break record;
         }
+        let is_unindexed = matches!(&levels[..], [first] if matches!(&first[0], "Date" | "Datetime"))
+            && record.cells[0].is_empty()
+            && record.cells.iter().skip(1).all(|cell| {
+                cell.contains(char::is_uppercase) && !cell.contains(char::is_lowercase)
+            });
         levels.push(record.cells);
+        if is_unindexed {
+            // Tickers stand above numbers. Above text, they would be an item without a date.
+            rows.next().filter(|next| {
+                next.cells
+                    .iter()
+                    .skip(1)
+                    .all(|cell| cell.is_empty() || cell.parse::<f64>().is_ok())
+            })?;
+            break Record {
+                cells: levels[0].clone(),
+                ..record
+            };
+        }
     };
     let width = index.cells.len();
     if levels.len() < 2

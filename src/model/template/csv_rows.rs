@@ -163,7 +163,7 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
         };
         let (text, delimiter, header) =
             find_header(text, &is_known, matches!(layout, Layout::List { .. }))
-                .ok_or_else(|| vec![no_header(text, variables, layout)])?;
+                .ok_or_else(|| vec![no_header(text, variables, layout, mapping)])?;
         check_width(header.cells.len())?;
         let mut columns = Vec::from_iter(header.cells.iter().map(str::to_owned));
         let mut results = result_columns(&columns);
@@ -333,7 +333,19 @@ fn unescaped(cell: &str) -> &str {
     rest.filter(|rest| needs_apostrophe(rest)).unwrap_or(cell)
 }
 
-fn no_header(text: &str, variables: &Variables, layout: Layout<'_>) -> Violation {
+fn no_header(
+    text: &str,
+    variables: &Variables,
+    layout: Layout<'_>,
+    mapping: &BTreeMap<String, String>,
+) -> Violation {
+    if records(text, b',', 0)
+        .next()
+        .is_some_and(|first| first.cells.len() == 1 && first.cells[0].contains(','))
+    {
+        let message = "no header row was found, because the whole first line is in quotes, and so is one cell; export the file with separate columns";
+        return violation("rows", ViolationCode::Required, message.to_owned());
+    }
     let (subject, expected) = match layout {
         Layout::List { fields, .. } => ("a field of the list", fields),
         _ => ("a variable of the template", variables),
@@ -349,6 +361,9 @@ fn no_header(text: &str, variables: &Variables, layout: Layout<'_>) -> Violation
             .take(MAX_VIOLATIONS)
             .map(|cell| cell.trim_matches('"').to_owned()),
     );
+    if let Some((name, column)) = mapping.first_key_value() {
+        return super::mapping::unknown_column(name, column, &cells);
+    }
     let message = format!(
         "no header row names {subject}, which has: {names}; the first row has {}, which columns or --column can map",
         listed(&cells)

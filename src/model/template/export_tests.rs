@@ -41,6 +41,7 @@ fn price_files_give_their_chart() {
         [{"csv": "Date,AAPL.Open,AAPL.Close\n2024,1,2\n2025,1,3", "columns": {"price": "AAPL.Close"}}, ""],
         [{"csv": ",Price,Adj Close\n2024,9,2\n2025,9,3", "columns": {"date": "", "days.price": "adj close"}}, ""],
         [{"csv": "Price,Close\nTicker,AAPL\nDate,\n2024,2\n2025,3"}, ""],
+        [{"csv": "Date,Close,Open\n,TSLA,TSLA\n2024,2,1\n2025,3,1"}, ""],
         [{"csv": "Ticker,A,A\nPrice,Open,Close\nDate,,\n2024,1,2\n2025,1,3"}, ""],
         [{"csv": "Price,Close,Close,Low\nTicker,A,B,A\nDate,,,\n2024,1,2,1\n2025,1,3,1", "columns": {"price": "Close.B"}}, ""],
         [{"csv": "Time,Last\n2024,2\n2025,3\n\"Downloaded from example.com as of 01-02-2026\""},
@@ -61,6 +62,8 @@ fn one_error_lists_the_columns() {
     let cases = json!([
         [{"csv": "Date,AAPL.Close\n2024,2\n2025,3"}, "values.days[0].price", "\"Date\", \"AAPL.Close\""],
         [{"csv": "Month,Price\n2024,2\n2025,3"}, "values.days[0].date", "--column date=COLUMN"],
+        [{"csv": "\"Date,Price\"\n\"2024,2\""}, "values.days", "is one cell"],
+        [{"csv": "Date,Price\n29/out/21,2\n2025,3"}, "values.days[0].date", "locale"],
         [{"csv": "Month,Sales\n2024,2"}, "values.days", "\"Month\", \"Sales\""],
         [{"csv": "Date,A\n2024,2", "columns": {"price": "B"}}, "values.days.columns.price", "\"Date\", \"A\""],
         [{"csv": "Date,A\n2024,2", "columns": {"prise": "A"}}, "values.days.columns.prise", "did you mean \"price\""],
@@ -83,6 +86,10 @@ fn repeated_dates_name_the_column_that_separates_them() {
         (
             json!({"csv": "volume,symbol,date,price\n1,A,2024,2\n2,A,2025,3\n3,B,2024,50\n4,B,2025,60"}),
             "\"symbol\" separates 2 series",
+        ),
+        (
+            json!({"csv": "Date,Time,Close\n2024-01-03,17:00,4\n2024-01-03,09:00,3"}),
+            "times in the column \"Time\"",
         ),
         (
             json!([item("A"), item("B")]),

@@ -82,13 +82,7 @@ impl Mapped {
             let exact = headers.iter().position(|header| header == column);
             let source = exact
                 .or_else(|| spellings.iter().position(|header| *header == spelling))
-                .ok_or_else(|| {
-                    let message = format!(
-                        "unknown column \"{column:.MAX_QUOTED$}\"; the table has {}",
-                        listed(headers)
-                    );
-                    vec![violation(&path, ViolationCode::UnknownReference, message)]
-                })?;
+                .ok_or_else(|| vec![unknown_column(name, column, headers)])?;
             if columns.len() > MAX_NAMES
                 || mapped
                     .sources
@@ -126,6 +120,18 @@ impl Mapped {
     pub(super) fn column(&self, index: usize) -> usize {
         self.sources.get(&index).copied().unwrap_or(index)
     }
+}
+
+pub(super) fn unknown_column(name: &str, column: &str, headers: &[String]) -> Violation {
+    let message = format!(
+        "unknown column \"{column:.MAX_QUOTED$}\"; the table has {}",
+        listed(headers)
+    );
+    violation(
+        &member("columns", name),
+        ViolationCode::UnknownReference,
+        message,
+    )
 }
 
 fn unknown_name(

@@ -97,6 +97,16 @@ fn repetition<'a, K: Hash + Eq, R: Copy>(
         (!is_measure || 2 * values.len() <= items.len()).then_some((values.len(), column))
     });
     let remedy = match separating.min() {
+        Some((_, column))
+            if cell(items[0].1, column)
+                .split_once(':')
+                .is_some_and(|(hour, _)| hour.trim().parse::<u8>().is_ok()) =>
+        {
+            format!(
+                "their times in the column \"{:.64}\" are not read, so their order may be wrong; put the date and the time into one column",
+                others[column]
+            )
+        }
         Some((count, column)) => format!(
             "the column \"{:.64}\" separates {count} series; keep one, or make a batch that groups by it",
             others[column]
@@ -138,6 +148,9 @@ pub(super) fn repeated_in_sheet(sheet: &Sheet<'_>, item_columns: &ItemColumns<'_
             cells
                 .get(date.index)
                 .is_some_and(|cell| cell.contains(char::is_numeric))
+                && numbers
+                    .iter()
+                    .any(|column| cells.get(column.index).is_some_and(|cell| !cell.is_empty()))
         });
         let items = Vec::from_iter(dated.map(|(cells, group)| {
             (

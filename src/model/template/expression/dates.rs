@@ -64,6 +64,17 @@ pub(super) fn parse(
         _ if order.is_some() => Err(format!(
             "'{text:.40}' is not a date in the given order, nor one such as 2026-03-05"
         )),
+        _ if text
+            .chars()
+            .filter(|character| character.is_alphabetic())
+            .count()
+            > 2
+            && text.contains(char::is_numeric) =>
+        {
+            Err(format!(
+                "'{text:.40}' is not a date such as 2026-03-05, or that day does not exist; a month's name must be English, or in the template's locale"
+            ))
+        }
         _ => Err(format!(
             "'{text:.40}' is not a date such as 2026-03-05, or that day does not exist"
         )),
