@@ -245,6 +245,9 @@ pub(super) fn prepare(
         speech::write_json(&order.out.join(late::NUMBERS_FILE), &decision.numbers)?;
     }
     let mut known = resolve(tools, probed, &[], limits, run)?;
+    if let Some(late) = late {
+        late.drop_expected_warnings(&known.timeline.composition, &mut known.warnings);
+    }
     if let Some(made) = speech::instead_of_plan(
         &*tools.engine()?,
         &known,

@@ -81,6 +81,9 @@ pub(super) fn preview(
         )
     })?;
     known.timeline.composition.render_scale = drawn_scale;
+    if let Some(late) = late {
+        late.drop_expected_warnings(&known.timeline.composition, &mut known.warnings);
+    }
     // The edge drops these if the request has a size.
     let mut cropped = known.timeline.cropped_sources();
     for unread in order

@@ -219,6 +219,14 @@ async fn a_fitted_clip_fills_its_duration_and_keeps_its_pitch() -> Result<()> {
             "{seconds} s: {click:?}"
         );
     }
+    for (min, expected) in [(1.0, &[][..]), (0.9, &["duration_exceeds_source"])] {
+        let request = json!({"output_format": "wav", "elements": [
+            {"type": "audio", "source_url": origin.url("tone.wav"), "duration": 5, "fit_speed": {"min": min}}]});
+        assert_eq!(
+            codes(&bench.rendered(&server.api()?, &request).await?.render),
+            expected
+        );
+    }
     Ok(())
 }
 

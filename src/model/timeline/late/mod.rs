@@ -13,7 +13,7 @@ use super::{Missing, ResolveError, Source, Timeline};
 use crate::composition::late::{LateFields, Phrase, Relation};
 use crate::composition::time::MediaTime;
 use crate::composition::timing_order::Unknown;
-use crate::composition::{Composition, LateNumbers, LateRequest, Warning};
+use crate::composition::{Composition, LateNumbers, LateRequest, Warning, WarningCode};
 use crate::speech::Speech;
 
 /// What the sources have decided.
@@ -53,6 +53,20 @@ impl LateRequest {
             decide_times(fields, timeline, speech, &mut decision)?;
         }
         Ok(decision)
+    }
+
+    /// Drops the warnings that fitted audio ends early, if it may not be slowed: its duration is then only a limit.
+    pub fn drop_expected_warnings(&self, composition: &Composition, warnings: &mut Vec<Warning>) {
+        for fit in self.fields.fits.iter().filter(|fit| fit.min >= 1.0) {
+            let element = &composition.elements[fit.element];
+            if element.visual().is_none() {
+                let path = format!("{}.duration", element.path());
+                warnings.retain(|warning| {
+                    warning.code != WarningCode::DurationExceedsSource.as_str()
+                        || warning.path != path
+                });
+            }
+        }
     }
 }
 
