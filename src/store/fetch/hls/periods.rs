@@ -9,6 +9,8 @@ use crate::fetch::FetchError;
 
 /// Seconds by which the timestamps of continuous segments may miss each other.
 const CONTINUOUS: f64 = 0.05;
+/// Frames by which a B-frame may precede the packet before it.
+const REORDERED_FRAMES: f64 = 4.0;
 /// By how much a period may differ from its listed duration: in seconds, and as a share.
 const LENGTH_TOLERANCE: f64 = 0.3;
 const LENGTH_SHARE: f64 = 0.02;
@@ -169,9 +171,14 @@ impl<'a> Period<'a> {
                 .end
                 .max(self.lead().start + self.listed_seconds()),
         ];
-        // If a segment starts with a B-frame, only its DTS continues.
+        // If a segment starts with a B-frame, only its DTS continues. Some streams have only a PTS, which steps back.
         let step = next.lead().first_dts - self.lead().last_dts;
-        let continues = step > 0.0 && step <= self.lead().packet_seconds + CONTINUOUS
+        let reordering = if self.lead().is_video {
+            REORDERED_FRAMES * self.lead().packet_seconds
+        } else {
+            0.0
+        };
+        let continues = step > -reordering && step <= self.lead().packet_seconds + CONTINUOUS
             || ends
                 .iter()
                 .any(|end| (next.lead().start - end).abs() <= CONTINUOUS);
