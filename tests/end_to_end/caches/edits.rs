@@ -21,12 +21,14 @@ use crate::support::server::{node, shared_turn};
 /// Random edits by default. `FRAMELANE_CASES=all` edits every field once.
 const CASES: usize = 24;
 /// Fields that cannot change alone, or not to a random value. The test edits them explicitly.
-const COUPLED: [&str; 8] = [
+const COUPLED: [&str; 10] = [
     "alpha",
     "at",
     "custom_animations",
     "element",
     "elements",
+    "fit_speed",
+    "format_source",
     "from_id",
     "locale",
     "to_id",
@@ -175,6 +177,21 @@ impl Pair {
         assert_eq!(self.compare(&auto, "auto").await?.1, 0);
         auto["elements"][0] = json!({"type": "text", "counter": {"to_value": 99}, "duration": 1});
         assert_eq!(self.compare(&auto, "auto without video").await?.1, 6);
+        Ok(())
+    }
+
+    /// The cache keys follow the numbers that the sources decide.
+    async fn late_edits(&self, origin: &Origin) -> Result<()> {
+        let mut request = json!({"width": 64, "height": 36, "elements": [
+            {"type": "video", "id": "a", "source_url": origin.url("clip.mp4"), "out_point": 0.8, "duration": 0.5}]});
+        let (plain, _) = self.compare(&request, "no late values").await?;
+        request["format_source"] = "a".into();
+        let (formatted, _) = self.compare(&request, "format_source").await?;
+        request["elements"][0]["fit_speed"] = json!({});
+        let (fitted, _) = self.compare(&request, "fit_speed").await?;
+        ensure!(
+            fitted.file.is_ok() && fitted.file != formatted.file && formatted.file != plain.file
+        );
         Ok(())
     }
 
@@ -342,6 +359,7 @@ async fn a_cached_render_equals_an_uncached_one_after_any_edit() -> Result<()> {
     }
 
     pair.rate_control_edits(&origin).await?;
+    pair.late_edits(&origin).await?;
 
     for name in SOURCES {
         let old = fs::read(bench.file(name))?;
