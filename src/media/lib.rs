@@ -217,7 +217,7 @@ pub struct EncodeSettings {
     pub threads: u32,
 }
 
-/// What the bitstream of an H.264 segment must match, and may omit.
+/// What the bitstream of an H.264 segment must match, and what that of an H.264, VP9 or `ProRes` segment may omit.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Conformance {
     /// The `avcC` record of copied segments. `None`: that of the encoder's usual output.

@@ -9,6 +9,7 @@ use framelane_model::plan::SegmentClass;
 use super::encode::SegmentWriter;
 use super::encoders::h264;
 use super::remux::PacketWriter;
+use super::repeats::{self, Distinct};
 use super::scratch::Scratch;
 use crate::bitstream::avc::{ParameterSets, Rewriter};
 use crate::container::{self, Codec, Input, Packets, Track};
@@ -21,9 +22,6 @@ pub(super) struct ConformedWriter {
     target: ParameterSets,
     config: Vec<u8>,
     holds: Vec<u32>,
-    /// The distinct frames so far, and the coming frames that repeat the last of them.
-    distinct: usize,
-    repeats: u32,
     settings: EncodeSettings,
     out: PathBuf,
     stall: Duration,
@@ -36,7 +34,7 @@ impl ConformedWriter {
         class: Option<SegmentClass>,
         out: &Path,
         stall: Duration,
-    ) -> Result<Self, MediaError> {
+    ) -> Result<Box<dyn FrameSink>, MediaError> {
         let encoded = Scratch::beside(&out.with_extension("x264"));
         let config = match &conformance.avc_config {
             Some(config) => config.clone(),
@@ -45,7 +43,7 @@ impl ConformedWriter {
         let target = ParameterSets::parse(&Codec::H264, &config, &[])?;
         let holds = conformance.holds.clone();
         let configure = |encoder: &_| h264::conform(encoder, settings, &target, &holds, class);
-        Ok(Self {
+        let writer = Self {
             encoder: Box::new(SegmentWriter::configured(
                 settings,
                 None,
@@ -57,23 +55,16 @@ impl ConformedWriter {
             target,
             config,
             holds,
-            distinct: 0,
-            repeats: 0,
             settings: settings.clone(),
             out: out.to_owned(),
             stall,
-        })
+        };
+        Ok(Distinct::wrap(Box::new(writer), &conformance.holds))
     }
 }
 
 impl FrameSink for ConformedWriter {
     fn push(&mut self, frame: &Frame) -> Result<(), MediaError> {
-        if self.repeats > 0 {
-            self.repeats -= 1;
-            return Ok(());
-        }
-        self.repeats = repeats(&self.holds, self.distinct);
-        self.distinct += 1;
         self.encoder.push(frame)
     }
 
@@ -89,16 +80,12 @@ impl FrameSink for ConformedWriter {
             packets.read(&track, packet, &mut bytes)?;
             let (frame, is_idr) = rewriter.rewrite(&bytes)?;
             writer.push(frame, None, is_idr)?;
-            for _ in 0..repeats(&self.holds, index) {
+            for _ in 0..repeats::count(&self.holds, index) {
                 writer.push(rewriter.repeat()?, None, false)?;
             }
         }
         writer.finish_segment(&self.out)
     }
-}
-
-fn repeats(holds: &[u32], frame: usize) -> u32 {
-    holds.get(frame).map_or(0, |hold| hold.saturating_sub(1))
 }
 
 /// The `avcC` record of the render's other segments. x264 derives it from the settings alone, whatever the number of

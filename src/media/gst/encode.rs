@@ -20,6 +20,7 @@ use super::link::{add, link, location};
 use super::moov::{self, Intended, Priming};
 use super::plugins::Plugin;
 use super::property::set;
+use super::repeats::{self, Distinct};
 use super::scratch::Scratch;
 use super::selected::SelectedEncoder;
 use framelane_model::composition::time::FrameRate;
@@ -28,21 +29,25 @@ use framelane_model::output::{Coding, Container, VideoCodec};
 /// Pictures that may wait for the encoder.
 const AHEAD: usize = 2;
 
-/// Begins a segment file at `out`.
+/// Begins a segment file at `out`. `holds` are those of [`crate::Conformance`], and apply to VP9 and `ProRes`.
 pub(super) fn begin(
     settings: &EncodeSettings,
     selected: Option<&SelectedEncoder>,
+    holds: &[u32],
     out: &Path,
     stall: Duration,
 ) -> Result<Box<dyn FrameSink>, MediaError> {
-    Ok(match settings.coding {
+    let sink: Box<dyn FrameSink> = match settings.coding {
         Coding { codec: None, .. } => Box::new(stored::Writer::create(settings, out)?),
         Coding {
             codec: Some(VideoCodec::Vp9),
             alpha: true,
-        } => Box::new(PairWriter::create(settings, out, stall)?),
-        Coding { .. } => Box::new(SegmentWriter::create(settings, selected, out, stall)?),
-    })
+        } => Box::new(PairWriter::create(settings, holds, out, stall)?),
+        Coding { .. } => {
+            Box::new(SegmentWriter::create(settings, selected, out, stall)?.with_holds(holds))
+        }
+    };
+    Ok(Distinct::wrap(sink, holds))
 }
 
 /// Writes one segment of pictures and one of their opacity, and puts both into one file.
@@ -53,7 +58,12 @@ struct PairWriter {
 }
 
 impl PairWriter {
-    fn create(settings: &EncodeSettings, out: &Path, stall: Duration) -> Result<Self, MediaError> {
+    fn create(
+        settings: &EncodeSettings,
+        holds: &[u32],
+        out: &Path,
+        stall: Duration,
+    ) -> Result<Self, MediaError> {
         let opaque = EncodeSettings {
             coding: Coding {
                 alpha: false,
@@ -64,7 +74,7 @@ impl PairWriter {
         let stream = |name: &str| {
             let file = Scratch::beside(&out.with_extension(name));
             let writer = SegmentWriter::create(&opaque, None, file.path(), stall)?;
-            Ok::<_, MediaError>((Box::new(writer), file))
+            Ok::<_, MediaError>((Box::new(writer.with_holds(holds)), file))
         };
         Ok(Self {
             settings: settings.clone(),
@@ -105,7 +115,12 @@ pub(super) struct SegmentWriter {
     settings: EncodeSettings,
     muxed: Scratch,
     out: PathBuf,
+    /// The frames so far, with their repeats.
     pushed: u64,
+    /// The pad that feeds the muxer.
+    packets: gst::Pad,
+    /// How often each of the coming frames is shown, unless once.
+    holds: std::vec::IntoIter<u32>,
 }
 
 impl SegmentWriter {
@@ -174,7 +189,19 @@ impl SegmentWriter {
             muxed,
             out: out.to_owned(),
             pushed: 0,
+            packets: coders
+                .last()
+                .and_then(|last| last.static_pad("src"))
+                .ok_or_else(|| MediaError::Engine("missing GStreamer pad".into()))?,
+            holds: Vec::new().into_iter(),
         })
+    }
+
+    /// Makes it take only distinct frames.
+    fn with_holds(mut self, holds: &[u32]) -> Self {
+        repeats::insert(&self.packets, self.encoder.codec, holds, self.settings.rate);
+        self.holds = Vec::from(holds).into_iter();
+        self
     }
 }
 
@@ -192,7 +219,7 @@ impl FrameSink for SegmentWriter {
             .map_err(|error| pipeline_error(self.selected.as_ref(), error))?;
         Plugin::implementation(self.selected.as_ref().map(|selected| selected.plugin))
             .count_encoded();
-        self.pushed += 1;
+        self.pushed += self.holds.next().map_or(1, u64::from).max(1);
         Ok(())
     }
 

@@ -27,6 +27,7 @@ mod plugins;
 mod probe;
 mod property;
 mod remux;
+mod repeats;
 mod resample;
 mod scratch;
 mod selected;
@@ -42,7 +43,7 @@ mod upright;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use framelane_model::output::Container;
+use framelane_model::output::{Container, VideoCodec};
 use framelane_model::plan::SegmentClass;
 use framelane_types::{FrameRange, FrameRate};
 
@@ -225,7 +226,7 @@ impl MediaEngine for GstEngine {
                 codec.name()
             );
         }
-        encode::begin(settings, self.selected(settings), file, self.stall)
+        encode::begin(settings, self.selected(settings), &[], file, self.stall)
     }
 
     fn encode_conformed(
@@ -234,19 +235,16 @@ impl MediaEngine for GstEngine {
         conformance: &Conformance,
         file: &Path,
     ) -> Result<Box<dyn FrameSink>, MediaError> {
+        if let Some(VideoCodec::Vp9 | VideoCodec::Prores) = settings.coding.codec {
+            return encode::begin(settings, None, &conformance.holds, file, self.stall);
+        }
         // Only x264 can be conformed. Smart copy requires it, and skip frames yield to another encoder.
         if conformance.avc_config.is_none()
             && (conformance.holds.is_empty() || self.selected(settings).is_some())
         {
             return self.encode(settings, file);
         }
-        Ok(Box::new(conform::ConformedWriter::create(
-            settings,
-            conformance,
-            None,
-            file,
-            self.stall,
-        )?))
+        conform::ConformedWriter::create(settings, conformance, None, file, self.stall)
     }
 
     fn encode_auto(
@@ -270,14 +268,7 @@ impl MediaEngine for GstEngine {
             avc_config: None,
             holds: holds.to_vec(),
         };
-        let writer = conform::ConformedWriter::create(
-            settings,
-            &conformance,
-            Some(class),
-            file,
-            self.stall,
-        )?;
-        Ok(Box::new(writer))
+        conform::ConformedWriter::create(settings, &conformance, Some(class), file, self.stall)
     }
 
     fn keyframes(&self, file: &Path) -> Result<Vec<u64>, MediaError> {
@@ -423,10 +414,7 @@ impl MediaEngine for GstEngine {
         Some(self)
     }
 
-    fn software_fallbacks(
-        &self,
-        encoder: crate::VideoEncoder,
-    ) -> Vec<framelane_model::output::VideoCodec> {
+    fn software_fallbacks(&self, encoder: crate::VideoEncoder) -> Vec<VideoCodec> {
         let codecs = encoders::selected(encoder).iter().map(|row| row.codec);
         codecs
             .filter(|codec| {

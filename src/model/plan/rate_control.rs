@@ -11,6 +11,7 @@ use framelane_types::FrameRange;
 use super::Plan;
 use super::content::encoded;
 use crate::composition::{Quality, RateControl, Speed};
+use crate::output::VideoCodec;
 use classifier::Classifier;
 
 /// A segment is static if its frames are shown this often on average.
@@ -45,7 +46,12 @@ impl Plan {
             && encoding.quality == Quality::Standard
             && encoding.speed == Speed::Veryfast
             && !encoding.smart_copy
+            && self.is_h264()
             && self.allows_skip_frames()
+    }
+
+    fn is_h264(&self) -> bool {
+        self.timeline.composition.coding().codec == Some(VideoCodec::H264)
     }
 
     /// Evaluates each frame of `segment` at most once.
@@ -74,8 +80,12 @@ impl Plan {
                 previous = current;
             }
             // The limit never rises, because no frame turns a segment back into graphics.
-            let limit =
-                max_distinct_frames(frames, classifier.as_ref().and_then(Classifier::class));
+            let limit = if self.is_h264() {
+                max_distinct_frames(frames, classifier.as_ref().and_then(Classifier::class))
+            } else {
+                // These codecs have no B-frames to lose, so every repeat counts.
+                frames - 1
+            };
             holds = holds.filter(|holds| holds.len() as u64 <= limit);
             if holds.is_none() && classifier.as_ref().is_none_or(Classifier::is_final) {
                 break;

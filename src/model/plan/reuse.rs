@@ -73,15 +73,18 @@ impl Plan {
     }
 
     /// Whether repeated frames may become skip frames. Their rate control would override a client's own.
+    /// `ProRes` has none, and repeats a packet.
     pub fn allows_skip_frames(&self) -> bool {
         let composition = &self.timeline.composition;
         let encoding = &composition.encoding;
-        composition.coding().codec == Some(VideoCodec::H264)
-            && (
-                encoding.crf,
-                encoding.video_bitrate,
-                encoding.keyframe_interval,
-            ) == (None, None, None)
+        match composition.coding().codec {
+            Some(VideoCodec::H264 | VideoCodec::Vp9) => {
+                encoding.crf.is_none()
+                    && encoding.video_bitrate.is_none()
+                    && encoding.keyframe_interval.is_none()
+            }
+            codec => codec == Some(VideoCodec::Prores),
+        }
     }
 
     /// How often each distinct frame of a static segment is shown. Empty: every frame is to be encoded.

@@ -16,7 +16,7 @@ pub(super) const ENCODER: Encoder = Encoder {
     parser: Some("vp9parse"),
     muxer: "mp4mux",
     tidy: None,
-    revision: "vp9 threads=1 lag=0",
+    revision: "vp9 threads=1 lag=0 repeats",
 };
 
 /// Microseconds for a frame, which only tell the library's two ways of working apart, and how much it leaves out. By
