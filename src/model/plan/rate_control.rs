@@ -38,12 +38,12 @@ pub struct SegmentAnalysis {
 }
 
 impl Plan {
-    /// Whether `rate_control: auto` applies. Its QPs are tuned for the default encoder settings only.
+    /// Whether `rate_control: auto` applies. Its QPs are tuned for the default encoder settings and for drafts.
     #[doc(hidden)]
     pub fn has_auto_rate_control(&self) -> bool {
         let encoding = &self.timeline.composition.encoding;
         encoding.rate_control == RateControl::Auto
-            && encoding.quality == Quality::Standard
+            && encoding.quality != Quality::High
             && encoding.speed == Speed::Veryfast
             && !encoding.smart_copy
             && self.is_h264()

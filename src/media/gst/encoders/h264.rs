@@ -18,7 +18,7 @@ pub(super) const ENCODER: Encoder = Encoder {
     parser: Some("h264parse"),
     muxer: "mp4mux",
     tidy: None,
-    revision: "x264 sliced-threads cpu-independent=1 vbv=0 bframes=3 high ending auto=1",
+    revision: "x264 sliced-threads cpu-independent=1 vbv=0 bframes=3 high ending auto=2",
 };
 
 fn stored() -> gst::Caps {
@@ -53,7 +53,7 @@ fn configure(encoder: &gst::Element, settings: &EncodeSettings) -> Result<(), Me
     Ok(())
 }
 
-/// Reconfigures the encoder for `rate_control: auto`. The QPs match the size and SSIM of CRF 20 at `veryfast`.
+/// Reconfigures the encoder for `rate_control: auto`. The QPs match the size and SSIM of the CRF at `veryfast`.
 pub(in crate::gst) fn auto(
     encoder: &gst::Element,
     settings: &EncodeSettings,
@@ -62,16 +62,23 @@ pub(in crate::gst) fn auto(
     /// MB-tree, which `qcomp=1` turns off, and frame type decisions analyse every frame. B-frames add up to 3 to the QP.
     const SHARED: &str = "cpu-independent=1:qcomp=1:b-adapt=0:scenecut=0:subme=1:pbratio=1.41";
     let end = settings.frames.max(1);
+    // MB-tree saves more at a draft's CRF, which one more step makes up for.
+    let base = settings.crf.saturating_add(u8::from(settings.crf >= 28));
+    let zones = |keyframe: i8, others: i8| {
+        let [keyframe, others] =
+            [keyframe, others].map(|offset| base.saturating_add_signed(offset).min(51));
+        format!("zones=0,0,q={keyframe}/1,{end},q={others}")
+    };
     // Zones set the QPs of the keyframe and the P-frames. `pass=quant` would change the PPS, and turn off adaptive
     // quantisation, without which gradients band.
     let options = match class {
         // A static segment's keyframe has the same QP, so nothing pulses between the two.
-        SegmentClass::Graphics => format!("zones=0,0,q=18/1,{end},q=23"),
+        SegmentClass::Graphics => zones(-2, 3),
         SegmentClass::Photos => {
             // Seven would change the SPS.
             set(encoder, "bframes", 5_u32)?;
             // A photo moves as a whole, so it needs no inter partitions.
-            format!("aq-strength=0.5:partitions=i8x8,i4x4:zones=0,0,q=16/1,{end},q=22")
+            format!("aq-strength=0.5:partitions=i8x8,i4x4:{}", zones(-4, 2))
         }
     };
     set(encoder, "option-string", format!("{SHARED}:{options}"))

@@ -123,7 +123,7 @@ object! {
         /// output's size and frame rate. Copied video and audio keep their own bitrate.
         smart_copy: bool, or "false" = Bool;
         /// `auto`, which is recommended for designs, encodes segments without video faster, at a similar size and quality. It
-        /// applies to x264 with the default video settings, and otherwise means `crf`.
+        /// applies to x264 with the default video settings or `draft` quality, and otherwise means `crf`.
         rate_control: RateControl, or "\"crf\"" = Choice::<RateControl>::NEW;
     }
 
