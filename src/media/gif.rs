@@ -63,13 +63,21 @@ pub(super) fn join(
     let mut file = BufWriter::new(File::create(out)?);
     let mut encoder = Encoder::new(&mut file, size.0, size.1, &palette.bytes()).map_err(failed)?;
     encoder.set_repeat(Repeat::Infinite).map_err(failed)?;
-    let mut shown: Option<Vec<u8>> = None;
+    let mut shown = Dithered::default();
     let mut frame = 0;
     for segment in segments {
         let mut reader = Reader::open(segment)?;
-        while let Some(pixels) = reader.next()? {
-            let indices = palette.indices(pixels, width as usize);
-            let changed = change(shown.as_deref(), &indices, size);
+        if reader.size != (width, height) {
+            return Err(MediaError::Invalid(
+                "unexpected frame size in a segment".into(),
+            ));
+        }
+        while reader.next()?.is_some() {
+            let changed = if reader.is_repeat {
+                unchanged()
+            } else {
+                shown.advance(&reader.picture, &mut palette, size)
+            };
             let written = gif::Frame {
                 delay: delay(settings, frame),
                 dispose: DisposalMethod::Keep,
@@ -77,7 +85,6 @@ pub(super) fn join(
                 ..changed
             };
             encoder.write_frame(&written).map_err(failed)?;
-            shown = Some(indices);
             frame += 1;
         }
     }
@@ -90,6 +97,46 @@ pub(super) fn join(
         )));
     }
     Ok(())
+}
+
+/// The latest frame, as RGBA and as indices.
+#[derive(Default)]
+struct Dithered {
+    pixels: Vec<u8>,
+    indices: Vec<u8>,
+}
+
+impl Dithered {
+    /// The GIF frame that leads to `pixels`. Only rows that have changed are dithered.
+    fn advance(
+        &mut self,
+        pixels: &[u8],
+        palette: &mut Palette,
+        size: (u16, u16),
+    ) -> gif::Frame<'static> {
+        let width = usize::from(size.0);
+        let mut previous = self
+            .pixels
+            .chunks_exact(width * 4)
+            .zip(self.indices.chunks_exact(width));
+        let mut indices = Vec::with_capacity(pixels.len() / 4);
+        for (y, row) in pixels.chunks_exact(width * 4).enumerate() {
+            match previous.next() {
+                Some((before, dithered)) if before == row => indices.extend_from_slice(dithered),
+                _ => palette.dither(row, y, &mut indices),
+            }
+        }
+        let shown = Some(&self.indices[..]).filter(|shown| !shown.is_empty());
+        let changed = change(shown, &indices, size);
+        self.indices = indices;
+        pixels.clone_into(&mut self.pixels);
+        changed
+    }
+}
+
+/// A frame of one transparent pixel, which carries the time.
+fn unchanged() -> gif::Frame<'static> {
+    part(vec![COLORS], (0, 0, 1, 1))
 }
 
 /// Hundredths of a second from a frame to the next. Each begins at its rounded time, so that the whole is as long as it
@@ -110,9 +157,8 @@ fn change(shown: Option<&[u8]>, now: &[u8], (width, height): (u16, u16)) -> gif:
     };
     let rows = || now.chunks_exact(row).zip(shown.chunks_exact(row));
     let differs = |(now, shown): (&[u8], &[u8])| now != shown;
-    // Nothing changed: one pixel carries the time.
     let Some(top) = rows().position(differs) else {
-        return part(vec![COLORS], (0, 0, 1, 1));
+        return unchanged();
     };
     let bottom = rows().rposition(differs).unwrap_or(top);
     let (mut left, mut right) = (row, 0);
@@ -194,28 +240,23 @@ impl Palette {
             .collect()
     }
 
-    /// The index of each pixel of premultiplied RGBA, over black.
-    fn indices(&mut self, pixels: &[u8], width: usize) -> Vec<u8> {
-        let rows = pixels.chunks_exact(width * 4).zip((0..8).cycle());
-        let mut indices = Vec::with_capacity(pixels.len() / 4);
-        for (row, y) in rows {
-            let thresholds = PATTERN.get(y).into_iter().flatten().cycle();
-            for (&[r, g, b, _], threshold) in row.as_chunks::<4>().0.iter().zip(thresholds) {
-                let color = [r, g, b].map(i32::from);
-                let nearest = self.nearest(color);
-                let is_near = self
-                    .colors
-                    .get(usize::from(nearest))
-                    .is_some_and(|one| distance(*one, color) <= NEAR);
-                if is_near {
-                    indices.push(nearest);
-                    continue;
-                }
-                let shift = (2 * i32::from(*threshold) - 63) * self.reach / 63;
-                indices.push(self.nearest(color.map(|channel| (channel + shift).clamp(0, 255))));
+    /// Appends the index of each pixel of row `y`, which is premultiplied RGBA over black.
+    fn dither(&mut self, row: &[u8], y: usize, indices: &mut Vec<u8>) {
+        let thresholds = PATTERN[y % PATTERN.len()].iter().cycle();
+        for (&[r, g, b, _], threshold) in row.as_chunks::<4>().0.iter().zip(thresholds) {
+            let color = [r, g, b].map(i32::from);
+            let nearest = self.nearest(color);
+            let is_near = self
+                .colors
+                .get(usize::from(nearest))
+                .is_some_and(|one| distance(*one, color) <= NEAR);
+            if is_near {
+                indices.push(nearest);
+                continue;
             }
+            let shift = (2 * i32::from(*threshold) - 63) * self.reach / 63;
+            indices.push(self.nearest(color.map(|channel| (channel + shift).clamp(0, 255))));
         }
-        indices
     }
 
     fn nearest(&mut self, color: [i32; 3]) -> u8 {

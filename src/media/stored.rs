@@ -97,7 +97,9 @@ impl FrameSink for Writer {
             .before
             .as_ref()
             .and_then(|before| before.planes.first());
-        if before.is_some_and(|before| before.data == plane.data) {
+        if before.is_some_and(|before| {
+            std::ptr::eq(&*before.data, &*plane.data) || before.data == plane.data
+        }) {
             self.file.write_all(&SAME.to_le_bytes())?;
             return Ok(());
         }
@@ -163,7 +165,9 @@ pub(super) struct Reader {
     file: BufReader<File>,
     pub(super) size: (u32, u32),
     /// Premultiplied RGBA of the last picture, without padding.
-    picture: Vec<u8>,
+    pub(super) picture: Vec<u8>,
+    /// Whether the last picture equals the one before it.
+    pub(super) is_repeat: bool,
 }
 
 impl Reader {
@@ -179,12 +183,15 @@ impl Reader {
             file,
             size,
             picture: Vec::new(),
+            is_repeat: false,
         })
     }
 
     /// The next picture as premultiplied RGBA; `None` behind the last.
     pub(super) fn next(&mut self) -> Result<Option<&[u8]>, MediaError> {
-        match number(&mut self.file)? {
+        let length = number(&mut self.file)?;
+        self.is_repeat = length == SAME;
+        match length {
             END => return Ok(None),
             SAME => {}
             length if length > LONGEST => {
