@@ -226,6 +226,17 @@ pub struct Conformance {
     pub holds: Vec<u32>,
 }
 
+/// How the frame of a PNG or JPEG render is encoded.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Serialize)]
+#[non_exhaustive]
+pub struct ImageSettings {
+    /// 1–100. `None`: PNG.
+    pub jpeg_quality: Option<u8>,
+    /// Whether a thumbnail is made of it.
+    pub has_thumbnail: bool,
+}
+
 /// The order of a join.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct JoinSettings {
@@ -303,6 +314,20 @@ pub trait MediaEngine: Send + Sync {
         &self,
         settings: &EncodeSettings,
         _conformance: &Conformance,
+        file: &Path,
+    ) -> Result<Box<dyn FrameSink>, MediaError> {
+        self.encode(settings, file)
+    }
+
+    /// [`MediaEngine::encode`] for the frame of a PNG or JPEG render, so that the join need not decode it.
+    ///
+    /// # Errors
+    /// As [`MediaEngine::encode`].
+    #[doc(hidden)]
+    fn encode_image(
+        &self,
+        settings: &EncodeSettings,
+        _image: ImageSettings,
         file: &Path,
     ) -> Result<Box<dyn FrameSink>, MediaError> {
         self.encode(settings, file)

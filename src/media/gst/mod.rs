@@ -14,6 +14,7 @@ mod errors;
 mod excerpt;
 mod feed;
 mod hlg_clip;
+mod image_segment;
 mod init;
 mod joins;
 mod link;
@@ -247,6 +248,15 @@ impl MediaEngine for GstEngine {
         conform::ConformedWriter::create(settings, conformance, None, file, self.stall)
     }
 
+    fn encode_image(
+        &self,
+        _settings: &EncodeSettings,
+        image: crate::ImageSettings,
+        file: &Path,
+    ) -> Result<Box<dyn FrameSink>, MediaError> {
+        Ok(Box::new(image_segment::Writer::new(image, file)))
+    }
+
     fn encode_auto(
         &self,
         settings: &EncodeSettings,
@@ -395,6 +405,11 @@ impl MediaEngine for GstEngine {
         ranges: &[FrameRange],
         frame: Option<u64>,
     ) -> Result<Option<Vec<u8>>, MediaError> {
+        if matches!(container, Container::Png | Container::Jpg)
+            && let Some(contents) = image_segment::read(segments)?
+        {
+            return Ok(contents.thumbnail);
+        }
         let decode = |segment: usize, offset: u64| match container {
             Container::Gif | Container::Png | Container::Jpg => {
                 joins::stored_frame(segments.get(segment), offset)

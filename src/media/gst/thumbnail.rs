@@ -1,7 +1,9 @@
 //! Chooses, scales and encodes the thumbnail of an output.
 
 use framelane_types::FrameRange;
-use image::{ImageBuffer, Rgba, RgbaImage, imageops};
+use image::RgbaImage;
+use shaders::cpu::{Axis, Rows};
+use shaders::programs::composite::cpu::{pack, unpack};
 
 use crate::{Frame, MediaError, PixelFormat, Plane, stills};
 
@@ -44,7 +46,11 @@ pub(super) fn jpeg_at(
         .position(|range| (range.start..range.end).contains(&index));
     let segment =
         segment.ok_or_else(|| MediaError::Invalid(format!("the output has no frame {index}")))?;
-    encoded(scaled(&decode(segment, index - ranges[segment].start)?)?)
+    of_frame(&decode(segment, index - ranges[segment].start)?)
+}
+
+pub(super) fn of_frame(frame: &Frame) -> Result<Vec<u8>, MediaError> {
+    encoded(scaled(frame)?)
 }
 
 fn encoded(image: RgbaImage) -> Result<Vec<u8>, MediaError> {
@@ -83,18 +89,37 @@ fn candidates(ranges: &[FrameRange]) -> Vec<(usize, u64)> {
     candidates
 }
 
+/// The frame over black.
 fn scaled(frame: &Frame) -> Result<RgbaImage, MediaError> {
     let frame = stills::rgba(frame)?;
-    let pixels = stills::packed(&frame)?;
-    let image = ImageBuffer::<Rgba<u8>, _>::from_raw(frame.width, frame.height, &*pixels);
-    let image = image.ok_or_else(|| MediaError::Engine("incomplete RGBA frame".into()))?;
+    // It rejects an incomplete frame.
+    stills::packed(&frame)?;
     let longer = frame.width.max(frame.height).max(MAX_SIDE);
     let scale = |side: u32| ((side * MAX_SIDE + longer / 2) / longer).max(1);
-    Ok(imageops::thumbnail(
-        &image,
-        scale(frame.width),
-        scale(frame.height),
-    ))
+    let filter = |side: u32| {
+        let step = f64::from(side) / f64::from(scale(side));
+        Axis::tent(
+            scale(side) as usize,
+            (step / 2.0, step),
+            step,
+            (0, i64::from(side) - 1),
+        )
+    };
+    let plane = frame.planes[0].clone();
+    let size = (frame.width as usize, frame.height as usize);
+    let full = Rows::new(size, 3, move |y, row| {
+        unpack(&plane.data[y * plane.stride..], &mut row[..3]);
+    });
+    let mut rows = full
+        .resample(filter(frame.width), filter(frame.height))
+        .with_alpha();
+    let mut row = rows.buffer();
+    let mut image = RgbaImage::new(scale(frame.width), scale(frame.height));
+    for (y, pixels) in image.chunks_exact_mut(rows.width * 4).enumerate() {
+        rows.read(y, &mut row);
+        pack(&row, pixels);
+    }
+    Ok(image)
 }
 
 /// The span and the maximum of the approximate luma.

@@ -12,7 +12,7 @@ use super::Shared;
 use super::auxiliary::Attempt;
 use crate::damage::Damage;
 use crate::plan::{ContentDigest, ContentHasher, Plan, Reads};
-use crate::segment::encode_settings;
+use crate::segment::{encode_settings, image_settings};
 use crate::settings::WorkerSettings;
 use crate::store::segment_cache::Entry;
 use crate::telemetry::metrics;
@@ -136,6 +136,7 @@ pub(super) async fn key(shared: &Shared, assignment: &Assignment) -> Option<Cont
                 let settings = (
                     salt,
                     encode_settings(plan, frames),
+                    image_settings(plan),
                     plan.allows_skip_frames(),
                     plan.has_auto_rate_control(),
                     &reuse.avc_config,

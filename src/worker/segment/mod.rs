@@ -24,8 +24,10 @@ use super::stages::StageTimes;
 use super::tools::{Font, Tools};
 use crate::composition::Named;
 use crate::media::{
-    CodecFrames, Conformance, EncodeSettings, Frame, FrameSink, MediaEngine, MediaError,
+    CodecFrames, Conformance, EncodeSettings, Frame, FrameSink, ImageSettings, MediaEngine,
+    MediaError,
 };
+use crate::output::{Container, Holds};
 use crate::plan::{Plan, SegmentAnalysis};
 use crate::render::path::PathCounts;
 use crate::render::text::TextEngine;
@@ -47,6 +49,10 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
     let has_partial_sources = tools.has_partial_sources;
     let keeps_digests = tools.settings().frame_digests;
     let pixels = tools.settings().pixels;
+    let mut image = image_settings(&plan);
+    if let Some(image) = &mut image {
+        image.has_thumbnail = !tools.settings().is_one_shot;
+    }
     let decoders = Decoders::new(engine.clone(), order.sources.clone(), pixels);
     let mut painter = Painter::new(tools, stage, &plan.timeline, decoders);
     // The frames of earlier tasks belong to no segment.
@@ -87,7 +93,7 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
                 .copy(source, copied.frames, &encode_settings(&plan, range), &file)
                 .inspect(|_| run.reach(range.count()))
         } else {
-            let mut sink = begin_encoding(&*engine, &plan, range, &file)
+            let mut sink = begin_encoding(&*engine, &plan, range, image, &file)
                 .map_err(|error| of_encoder(&error))?;
             painter.prefers_nv12 = sink.takes_nv12();
             paint(&mut painter, range, (run, &mut digests), |frame| {
@@ -134,9 +140,13 @@ fn begin_encoding(
     engine: &dyn MediaEngine,
     plan: &Plan,
     segment: FrameRange,
+    image: Option<ImageSettings>,
     file: &Path,
 ) -> Result<Box<dyn FrameSink>, MediaError> {
     let settings = encode_settings(plan, segment);
+    if let Some(image) = image {
+        return engine.encode_image(&settings, image, file);
+    }
     let SegmentAnalysis { class, holds } = plan.analyze(segment);
     if let Some(class) = class {
         return engine.encode_auto(&settings, class, &holds, file);
@@ -232,6 +242,15 @@ fn cached_stage(
         stage = stage.with_stills_kept(usize::try_from(bytes).unwrap_or(usize::MAX));
     }
     stage.with_still_cache(tools.stills.cache.clone())
+}
+
+/// How the frame of a PNG or JPEG render is encoded.
+pub(super) fn image_settings(plan: &Plan) -> Option<ImageSettings> {
+    let composition = &plan.timeline.composition;
+    let format = composition.output_format;
+    let mut settings = ImageSettings::default();
+    settings.jpeg_quality = (format == Container::Jpg).then(|| composition.encoding.jpeg_quality());
+    (format.facts().holds == Holds::Still).then_some(settings)
 }
 
 /// How a segment is encoded. Nothing in it depends on the other segments, so edits elsewhere keep its cache key.

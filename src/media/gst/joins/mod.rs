@@ -25,6 +25,11 @@ pub(super) fn join(
         let sound = audio.zip(settings.samples);
         sound.ok_or_else(|| MediaError::Invalid("no audio to write".into()))
     };
+    if matches!(settings.container, Container::Png | Container::Jpg)
+        && let Some(contents) = super::image_segment::read(segments)?
+    {
+        return Ok(fs::write(out, contents.image)?);
+    }
     match settings.container {
         Container::Mp4 | Container::Mov => mp4::join(segments, audio, settings, out, stall),
         Container::Webm => webm::join(segments, audio, settings, out),
