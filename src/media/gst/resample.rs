@@ -1,24 +1,20 @@
-//! Converts audio to 48 kHz with `audioresample`, which is driven without a pipeline.
+//! Converts audio to 48 kHz.
 //!
 //! A resampler zero-pads its input, and so rings at a file's edges. The input is therefore
 //! extended by point reflection. Output sample positions are exact, wherever reading starts.
 
 use std::collections::VecDeque;
 use std::ops::Range;
-use std::sync::mpsc::{self, Receiver};
 
-use gstreamer as gst;
-use gstreamer::prelude::*;
 use num_rational::Ratio;
 
-use super::init::element;
 use super::moov::SOUND_RATE;
-use super::property::set;
 use crate::MediaError;
+use crate::sound::polyphase::{MAX_REACH, Polyphase};
 use crate::sound::{SoundStream, Stereo};
 
 /// Input samples that the filter reaches to each side, at most.
-const MARGIN: i64 = 512;
+const MARGIN: i64 = MAX_REACH as i64;
 /// Input samples that are converted at a time.
 const CHUNK: i64 = 4096;
 /// Output samples by which rounding may make a clip longer than its source.
@@ -27,7 +23,7 @@ const OVERRUN: i64 = 2;
 /// A stream of another sample rate, at 48 kHz.
 pub(super) struct Resampled<S> {
     source: S,
-    converter: Converter,
+    converter: Polyphase,
     /// Output samples per input sample.
     ratio: Ratio<i128>,
     /// The input positions that have audio, and the one at which `source` was opened.
@@ -71,7 +67,7 @@ impl<S: SoundStream> Resampled<S> {
         let (converted, from) = (narrow(start), i64::try_from(from).unwrap_or(i64::MAX));
         Ok(Self {
             source: open(converted.max(0).unsigned_abs())?,
-            converter: Converter::new(rate)?,
+            converter: Polyphase::new(rate),
             ratio,
             audible,
             opened_at: converted.max(0),
@@ -115,10 +111,15 @@ impl<S: SoundStream> Resampled<S> {
             [0.0; 2],
         );
         self.source.read(&mut self.window[filled..])?;
-        let chunk: Vec<Stereo> = (self.converted..end)
-            .map(|position| self.extended(position))
-            .collect();
-        self.converter.convert(&chunk, &mut self.ready)?;
+        if self.converted >= self.audible.start.max(self.window_at) && end <= self.audible.end {
+            let chunk = &self.window[count(self.converted - self.window_at)..][..count(CHUNK)];
+            self.converter.convert(chunk, &mut self.ready);
+        } else {
+            let chunk: Vec<Stereo> = (self.converted..end)
+                .map(|position| self.extended(position))
+                .collect();
+            self.converter.convert(&chunk, &mut self.ready);
+        }
         self.converted = end;
         let stale = (end - 2 * MARGIN - 1 - self.window_at).max(0);
         self.window.drain(..count(stale));
@@ -165,100 +166,5 @@ impl<S: SoundStream> SoundStream for Resampled<S> {
                 .unsigned_abs()
         };
         lost.map(|(from, to)| (here(from), here(to))).collect()
-    }
-}
-
-struct Converter {
-    element: gst::Element,
-    input: gst::Pad,
-    /// Holds the link.
-    _output: gst::Pad,
-    buffers: Receiver<gst::Buffer>,
-}
-
-fn failed(cause: impl std::fmt::Display) -> MediaError {
-    MediaError::Engine(format!("failed to resample audio: {cause}"))
-}
-
-impl Converter {
-    fn new(rate: u32) -> Result<Self, MediaError> {
-        let caps = |rate: u32| {
-            let caps = gstreamer_audio::AudioCapsBuilder::new_interleaved()
-                .format(gstreamer_audio::AudioFormat::F32le);
-            caps.channels(2)
-                .channel_mask(3)
-                .rate(i32::try_from(rate).unwrap_or(i32::MAX))
-                .build()
-        };
-        let element = element("audioresample")?;
-        set(&element, "quality", 10_i32)?;
-        let pad = |name| {
-            element
-                .static_pad(name)
-                .ok_or_else(|| failed("a pad is missing"))
-        };
-        let (sender, buffers) = mpsc::channel();
-        let template = gst::PadTemplate::new(
-            "sink",
-            gst::PadDirection::Sink,
-            gst::PadPresence::Always,
-            &caps(SOUND_RATE),
-        );
-        let output = gst::Pad::builder_from_template(&template.map_err(failed)?)
-            .chain_function(move |_, _, buffer| {
-                sender
-                    .send(buffer)
-                    .map(|()| gst::FlowSuccess::Ok)
-                    .or(Err(gst::FlowError::Flushing))
-            })
-            .event_function(|_, _, _| true)
-            .build();
-        output.set_active(true).map_err(failed)?;
-        pad("src")?.link(&output).map_err(failed)?;
-        let converter = Self {
-            input: pad("sink")?,
-            element,
-            _output: output,
-            buffers,
-        };
-        converter
-            .element
-            .set_state(gst::State::Paused)
-            .map_err(failed)?;
-        let events = [
-            gst::event::StreamStart::new("audio"),
-            gst::event::Caps::new(&caps(rate)),
-            gst::event::Segment::new(&gst::FormattedSegment::<gst::ClockTime>::new()),
-        ];
-        let is_accepted = events
-            .into_iter()
-            .all(|event| converter.input.send_event(event));
-        is_accepted
-            .then_some(converter)
-            .ok_or_else(|| failed(format_args!("{rate} Hz is rejected")))
-    }
-
-    fn convert(&self, samples: &[Stereo], into: &mut VecDeque<Stereo>) -> Result<(), MediaError> {
-        let bytes: Vec<[u8; 4]> = samples
-            .as_flattened()
-            .iter()
-            .map(|sample| sample.to_le_bytes())
-            .collect();
-        self.input
-            .chain(gst::Buffer::from_mut_slice(bytes.into_flattened()))
-            .map_err(failed)?;
-        for buffer in self.buffers.try_iter() {
-            let bytes = buffer.map_readable().map_err(failed)?;
-            let pairs = bytes.as_chunks::<4>().0.as_chunks::<2>().0;
-            into.extend(pairs.iter().map(|pair| pair.map(f32::from_le_bytes)));
-        }
-        Ok(())
-    }
-}
-
-impl Drop for Converter {
-    fn drop(&mut self) {
-        // Nothing can be done about an element that does not stop.
-        let _ = self.element.set_state(gst::State::Null);
     }
 }

@@ -24,7 +24,7 @@ const AHEAD: usize = 20;
 const SILENCE: usize = 2_400;
 
 /// Names what besides the job's settings decides the bytes; part of the render fingerprint.
-pub(super) const REVISION: &str = "aac ms=0 is=0; opus 20 ms; mp3 cbr";
+pub(super) const REVISION: &str = "aac ms=0 is=0; opus 20 ms; mp3 cbr; polyphase";
 
 /// Kilobits a second that MP3 has.
 const MP3_RATES: [u32; 14] = [
@@ -168,12 +168,12 @@ impl Stream {
         if samples.is_empty() {
             return Ok(());
         }
-        let bytes: Vec<u8> = samples
+        let samples_as_bytes = samples
+            .as_flattened()
             .iter()
-            .flatten()
-            .flat_map(|sample| sample.to_le_bytes())
-            .collect();
-        let mut buffer = gst::Buffer::from_mut_slice(bytes);
+            .map(|sample| sample.to_le_bytes());
+        let bytes: Vec<[u8; 4]> = samples_as_bytes.collect();
+        let mut buffer = gst::Buffer::from_mut_slice(bytes.into_flattened());
         if let Some(fields) = buffer.get_mut() {
             let start = time_of(self.pushed);
             fields.set_pts(start);

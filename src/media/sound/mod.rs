@@ -17,6 +17,8 @@ mod mono;
 mod part;
 mod pieces;
 #[cfg(feature = "gst")]
+pub(crate) mod polyphase;
+#[cfg(feature = "gst")]
 mod spliced;
 mod stretch;
 #[cfg(test)]
