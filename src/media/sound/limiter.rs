@@ -24,6 +24,8 @@ const RELEASE: f64 = 1.0 / 2_400.0;
 const UNITY: f64 = 0.999_99;
 /// Samples after which a gain has left both queues that the mean is taken from.
 const SETTLED: usize = 2 * LOOK_AHEAD + 2;
+/// Gains are averaged in multiples of its inverse. Their running sum is then exact, wherever the stream started.
+const GAIN_STEPS: f64 = 4_294_967_296.0;
 
 /// Limits a stream of samples.
 #[derive(Debug)]
@@ -36,6 +38,9 @@ pub struct Limiter {
     wanted: VecDeque<f64>,
     /// Released gains over which the mean is taken.
     recent: VecDeque<f64>,
+    recent_sum: f64,
+    /// The lowest of `wanted`, unless that has to be searched again.
+    lowest: Option<f64>,
     released: f64,
     /// Silence put before the first sample, so that its gain has something to come down over.
     lead: usize,
@@ -55,6 +60,8 @@ impl Default for Limiter {
             wanted: VecDeque::from(vec![1.0; LOOK_AHEAD]),
             lead: LOOK_AHEAD,
             recent: VecDeque::from(vec![1.0; LOOK_AHEAD]),
+            recent_sum: LOOK_AHEAD as f64,
+            lowest: None,
             released: 1.0,
             hold: 0,
             owed: 0,
@@ -66,6 +73,16 @@ impl Default for Limiter {
 impl Limiter {
     /// Puts samples in and appends to `out` those whose gain is settled.
     pub fn process(&mut self, samples: &[Stereo], out: &mut Vec<Stereo>) {
+        let is_idle = self.hold == 0 && self.unsettled == 0 && self.lead == 0;
+        if is_idle && !samples.iter().copied().any(over) {
+            // It is only a delay.
+            self.incoming.extend(samples);
+            self.waiting
+                .extend(self.incoming.range(REACH - 1..REACH - 1 + samples.len()));
+            self.incoming.drain(..samples.len());
+            out.extend(self.waiting.drain(..samples.len()));
+            return;
+        }
         for &sample in samples {
             self.owed += 1;
             self.take(sample, out);
@@ -102,6 +119,7 @@ impl Limiter {
         self.waiting.push_back(measured);
         self.wanted.push_back(demand);
         if demand < 1.0 {
+            self.lowest = self.lowest.map(|lowest| lowest.min(demand));
             self.unsettled = SETTLED;
         }
         if self.waiting.len() > LOOK_AHEAD {
@@ -110,11 +128,11 @@ impl Limiter {
     }
 
     fn true_peak(&self) -> f32 {
-        let side = |channel: usize| {
-            let around: Vec<f32> = self.incoming.iter().map(|s| s[channel]).collect();
-            peak(&around)
-        };
-        side(0).max(side(1))
+        let mut around = [[0.0; 2 * REACH]; 2];
+        for (index, sample) in self.incoming.iter().enumerate() {
+            [around[0][index], around[1][index]] = *sample;
+        }
+        peak(&around[0]).max(peak(&around[1]))
     }
 
     /// Samples before the first over: their own heights, without what lies between them.
@@ -122,6 +140,7 @@ impl Limiter {
         for (sample, wanted) in self.waiting.iter().zip(&mut self.wanted) {
             *wanted = wanted.min(demanded(sample[0].abs().max(sample[1].abs())));
         }
+        self.lowest = None;
         self.unsettled = SETTLED;
     }
 
@@ -148,21 +167,24 @@ impl Limiter {
             return None;
         }
         self.unsettled -= 1;
-        let lowest = self.wanted.iter().copied().fold(1.0, f64::min);
+        let search = || self.wanted.iter().copied().fold(1.0, f64::min);
+        let lowest = *self.lowest.get_or_insert_with(search);
         let risen = self.released + (1.0 - self.released) * RELEASE;
         let risen = if risen > UNITY { 1.0 } else { risen };
         self.released = risen.min(lowest);
         if self.released < 1.0 {
             self.unsettled = SETTLED;
         }
-        self.recent.pop_front();
-        self.recent.push_back(self.released);
-        self.wanted.pop_front();
-        if self.recent.iter().all(|&gain| gain >= 1.0) {
+        let stepped = (self.released * GAIN_STEPS).floor() / GAIN_STEPS;
+        self.recent_sum += stepped - self.recent.pop_front().unwrap_or(1.0);
+        self.recent.push_back(stepped);
+        if self.wanted.pop_front() == Some(lowest) && lowest < 1.0 {
+            self.lowest = None;
+        }
+        let mean = self.recent_sum / LOOK_AHEAD as f64;
+        if mean >= 1.0 {
             return None;
         }
-        let count = u32::try_from(self.recent.len()).map_or(1.0, f64::from);
-        let mean = self.recent.iter().sum::<f64>() / count;
         #[expect(
             clippy::cast_possible_truncation,
             reason = "samples are single precision"
