@@ -381,6 +381,7 @@ fn plan_segments(
         .transpose()
     {
         Ok(found) => (found, None),
+        Err(_) if smart_copy::is_for_audio(plan) => (None, None),
         Err(warning) => (None, Some(warning)),
     };
     if composition.output_format.facts().holds == Holds::Sound {

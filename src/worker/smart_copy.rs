@@ -7,11 +7,11 @@ use cluster::model::{FrameIndex, FrameRange};
 
 use super::child::Run;
 use super::segment::encode_settings;
-use crate::composition::{ElementKind, Warning, WarningCode};
+use crate::composition::{Element, ElementKind, Warning, WarningCode};
 use crate::media::bitstream::{self, Chroma, Coded};
 use crate::media::container::{self, Input, Packets};
 use crate::media::{Conformance, Frame, MediaEngine, MediaError, PictureReport, VideoInfo};
-use crate::output::VideoCodec;
+use crate::output::{Holds, VideoCodec};
 use crate::plan::{Copied, Plan};
 use crate::render::path;
 use crate::scene::Content;
@@ -42,6 +42,18 @@ pub(super) fn unused(reason: &str) -> Warning {
         WarningCode::SmartCopyUnused,
         format!("no frames were copied: {reason}"),
     )
+}
+
+/// Whether the audio is copied, and the output shows no video that could be.
+pub(super) fn is_for_audio(plan: &Plan) -> bool {
+    let composition = &plan.timeline.composition;
+    let shows_video = composition.output_format.facts().holds != Holds::Sound
+        && composition.elements.iter().any(is_video);
+    !shows_video && plan.copied_audio().is_some()
+}
+
+fn is_video(element: &Element) -> bool {
+    element.is_visible() && matches!(element.kind, ElementKind::Video(_))
 }
 
 impl Search<'_> {
@@ -178,14 +190,14 @@ fn explain(search: &Search<'_>, reasons: &BTreeMap<usize, String>) -> String {
     let videos = composition
         .elements
         .iter()
-        .filter(|element| element.is_visible() && matches!(element.kind, ElementKind::Video(_)));
+        .filter(|element| is_video(element));
     let videos = videos.filter_map(|element| {
         let ((source, info), (start, end)) =
             (timeline.source_of(element.index)?, timeline.span(element)?);
         Some((end - start, element.path(), source, info.video.as_ref()?))
     });
     let Some((_, path, source, video)) = videos.max_by_key(|(length, ..)| *length) else {
-        return "the composition has no video element".to_owned();
+        return "the composition has no video element, and its audio is not a single unprocessed clip of 48 kHz stereo AAC".to_owned();
     };
     let rate = f64::from(composition.frame_rate.numerator())
         / f64::from(composition.frame_rate.denominator());

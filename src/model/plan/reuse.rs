@@ -6,8 +6,8 @@ use framelane_types::{FrameIndex, FrameRange};
 use serde::{Deserialize, Serialize};
 
 use super::{ContentHasher, Plan};
-use crate::output::VideoCodec;
-use crate::timeline::MixClip;
+use crate::output::{SoundCodec, VideoCodec};
+use crate::timeline::{MixClip, SAMPLE_RATE};
 
 /// The segments of a plan that are not encoded.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,8 +94,25 @@ impl Plan {
 
     /// The audio clip that smart copy may take from its source: the only one, unprocessed, and playing throughout.
     pub fn copied_audio(&self) -> Option<MixClip> {
-        self.reuse.avc_config.as_ref()?;
+        let composition = &self.timeline.composition;
+        let is_aac = composition.output_format.facts().sound == Some(SoundCodec::Aac);
+        if !(composition.encoding.smart_copy && is_aac) {
+            return None;
+        }
         let mut clip = self.timeline.unprocessed_clip()?;
+        // Any other track is encoded, and a long one in parallel.
+        self.timeline
+            .sources
+            .get(clip.source)?
+            .info
+            .sounds
+            .iter()
+            .find(|track| {
+                track.track == clip.track
+                    && track.codec == "aac"
+                    && track.sample_rate == SAMPLE_RATE
+                    && track.channels == 2
+            })?;
         if let Some(window) = self.timeline.audio_window() {
             clip.source_start += window.start;
             clip.length = clip.length.min(window.end).saturating_sub(window.start);

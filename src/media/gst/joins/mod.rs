@@ -8,7 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::moov::{self, Intended, Priming};
+use super::moov::{self, Intended};
 use crate::stored::Reader;
 use crate::{Frame, JoinSettings, MediaError, PixelFormat, Plane, gif, mp3, stills, wave, webm};
 use framelane_model::output::{Container, SoundCodec};
@@ -51,7 +51,7 @@ pub(super) fn join(
                 container: Container::M4a,
                 video: None,
                 sound: Some((SoundCodec::Aac, samples)),
-                priming: Priming::Hidden(0),
+                priming: moov::priming(file, samples)?,
             };
             moov::rewrite(file, out, &intended)?;
             Ok(())
