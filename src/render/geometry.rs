@@ -171,6 +171,17 @@ impl Placement {
         is_diagonal(&self.to_texel) && is_diagonal(&self.to_region)
     }
 
+    /// The same region, filled by a single texel. It stays equal while the content pans and zooms.
+    pub(crate) fn of_one_texel(&self) -> Self {
+        Self {
+            to_texel: Homography::IDENTITY,
+            density: (1.0, 1.0),
+            texels: [(0, 0); 2],
+            exact: false,
+            ..*self
+        }
+    }
+
     /// Whether it is upright and fully covers every pixel of `rect`.
     pub(crate) fn covers(&self, rect: PixelRect) -> bool {
         let is_covered =

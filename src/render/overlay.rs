@@ -167,6 +167,32 @@ impl PreparedOverlay {
         Some(Self::from_planes(own.at, color, Some(alpha)))
     }
 
+    /// An I420 overlay with the opaque `fill` in place of the share of black that `matte` gives, on the scale 0–255.
+    /// `None`: they do not overlap.
+    pub(crate) fn with_black_replaced(&self, fill: &Self, matte: &Self) -> Option<Self> {
+        const BLACK: [f32; 3] = [16.0, 128.0, 128.0];
+        let fill = fill.moved([0, 0], matte.at.cut(self.at)?)?;
+        let matte = matte.moved([0, 0], fill.at)?;
+        let mut planes = Canvas::of(self.color.clone()).take_planes();
+        for (n, plane) in planes.iter_mut().enumerate() {
+            let rect = in_plane(fill.at, self.color.format, n);
+            let (left, top) = rect.offset_in(in_plane(self.at, self.color.format, n));
+            for y in 0..rect.height {
+                let [fill, matte] = [&fill, &matte]
+                    .map(|overlay| row(&overlay.color.planes[n], y, index(rect.width)));
+                shaders::simd!(replace(
+                    &mut plane.row(top + index(y))[left..],
+                    BLACK[n],
+                    fill,
+                    matte
+                ));
+            }
+        }
+        let mut replaced = self.clone();
+        replaced.color.planes = planes.into_iter().map(PlaneBuffer::freeze).collect();
+        Some(replaced)
+    }
+
     pub(crate) fn bytes(&self) -> usize {
         self.color
             .planes
@@ -238,6 +264,14 @@ impl PreparedOverlay {
         let mut canvas = Canvas::of(base.clone());
         canvas.blend(self, 1.0);
         Ok(canvas.finish())
+    }
+}
+
+#[inline(always)]
+fn replace(samples: &mut [u8], old: f32, new: &[u8], shares: &[u8]) {
+    for ((sample, new), share) in samples.iter_mut().zip(new).zip(shares) {
+        let share = f32::from(*share) * (1.0 / 255.0);
+        *sample = to_code(f32::from(*sample) + (f32::from(*new) - old) * share);
     }
 }
 

@@ -118,6 +118,14 @@ impl CpuCompositor {
         }))
     }
 
+    /// Whether the picture has no transparency after `stages`.
+    pub(crate) fn is_opaque_after(&mut self, picture: &Picture, stages: &[Offscreen]) -> bool {
+        match self.image(picture, stages) {
+            Image::Stored(bitmap) => bitmap.is_opaque,
+            Image::Lazy(rows) => !rows.has_alpha(),
+        }
+    }
+
     /// Places the result of the stages `before` in `stage`, and applies `passes`.
     fn stage(
         &mut self,
@@ -222,6 +230,14 @@ impl PassInputs for Inputs<'_> {
                 .iter()
                 .flat_map(|stage| &stage.passes)
                 .all(Pass::alpha_ignores_color);
+        // So does an opaque photo, however it pans and zooms in its box.
+        if let Some([only]) = stages.last_mut().map(|stage| &mut stage.instances[..])
+            && only.placement.is_upright()
+            && self.applied.iter().all(Pass::alpha_ignores_color)
+            && self.compositor.is_opaque_after(self.picture, self.before)
+        {
+            only.placement = only.placement.of_one_texel();
+        }
         let key = (
             (!is_geometric).then(|| PictureKey::of(self.picture)),
             stages,

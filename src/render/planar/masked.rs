@@ -70,7 +70,7 @@ impl PlanarCompositor {
     }
 
     /// An overlay of the even `rect` whose samples are the opacities that `mask` leaves.
-    fn matte(
+    pub(super) fn matte(
         &mut self,
         mask: &Draw,
         mode: MaskMode,

@@ -6,6 +6,7 @@
 
 mod base;
 mod flatten;
+mod framed;
 mod masked;
 mod nv12;
 mod photo;
@@ -195,6 +196,8 @@ impl PlanarCompositor {
                 video::overlay(draw, frame, color)
             } else if let Some(masked) = self.masked_overlay(draw, pictures, canvas) {
                 masked
+            } else if let Some(framed) = self.framed_overlay(draw, pictures, canvas) {
+                framed
             } else if let Some(frame) = self.reduced_photo(draw, pictures) {
                 video::overlay(draw, &frame, YuvColor::OUTPUT)
             } else {

@@ -104,3 +104,58 @@ fn a_cached_base_gives_the_bytes_of_a_first_frame() {
         );
     }
 }
+
+#[test]
+fn a_photo_that_zooms_within_its_decoration_matches_the_plain_path() {
+    use framelane_model::composition::Rgba;
+    use framelane_model::scene::{Decoration, Shadow};
+
+    let color = Rgba {
+        r: 250,
+        g: 40,
+        b: 90,
+        a: 160,
+    };
+    let ramps = (0..=255).flat_map(|y| (0..=255).flat_map(move |x| [x, y, 255 - x, 255]));
+    let photo = rgba_frame(256, 256, ramps.collect());
+    let mut warm = PlanarCompositor::new(MEMORY);
+    for (x, y, border) in [
+        (40.0, 30.0, None),
+        (41.0, 30.6, Some((5.0, color))),
+        (-20.3, 90.0, None),
+    ] {
+        for zoom in [1.05, 1.1] {
+            let mut card = layer((300.0, 270.0), shift(x, y));
+            card.is_clipped = true;
+            card.camera.zoom = zoom;
+            card.decoration = Some(Decoration {
+                radius: 24.0,
+                clips: true,
+                border,
+                shadow: Some(Shadow {
+                    sigma: 8.0,
+                    offset: (4.0, 6.0),
+                    color,
+                }),
+                ..Decoration::NONE
+            });
+            let pictures = [Picture::new(7, photo.clone(), card.area)];
+            let graph = Graph::whole(&scene((400, 340), vec![card]), &pictures);
+            let draw = &graph.draws[0];
+            let rows = CpuCompositor::new(0).layer(draw, &pictures, graph.region);
+            let [cached, uncached, plain] = [
+                warm.framed_overlay(draw, &pictures, graph.region),
+                PlanarCompositor::new(0).framed_overlay(draw, &pictures, graph.region),
+                Some(PreparedOverlay::from_rows(rows, graph.region)),
+            ]
+            .map(|overlay| {
+                let mut canvas = Canvas::new(graph.region, [20, 190, 130, 255]);
+                canvas.blend(&overlay.unwrap(), 1.0);
+                samples(&canvas.finish())
+            });
+            assert!(cached == uncached, "{x} at {zoom}");
+            let error = cached.iter().zip(plain).map(|(a, b)| a.abs_diff(b)).max();
+            assert!(error <= Some(2), "{x} at {zoom}: {error:?}");
+        }
+    }
+}
