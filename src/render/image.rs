@@ -3,6 +3,7 @@
 
 mod animation;
 mod apng;
+pub(crate) mod crop_edges;
 mod decoded;
 mod downscale;
 mod gif;

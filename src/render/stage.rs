@@ -208,9 +208,10 @@ impl Stage {
             let size = self.sizes.get(&source);
             Form::Raster(size.map_or(Level::FULL, |size| Level::of(layer, *size)))
         };
+        let file = self.file(source)?.to_owned();
         let still = self
             .stills
-            .get((source, form), self.file(source)?, &self.text)?;
+            .get_for_crop((source, form), layer.part, &file, &self.text)?;
         if still.is_damaged {
             self.damaged.insert(source);
         }

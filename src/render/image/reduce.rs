@@ -4,7 +4,7 @@
 //! because it aliases fine stripes.
 
 use bytes::Bytes;
-use framelane_model::scene::{Layer, Rect};
+use framelane_model::scene::Layer;
 use shaders::cpu::{Axis, Rows};
 use shaders::programs::composite::cpu::{pack, unpack};
 use shaders::simd;
@@ -36,8 +36,7 @@ impl Level {
 
     /// The smallest one that is enough for `layer`, whose upright image has this size.
     pub(crate) fn of(layer: &Layer, full: (u32, u32)) -> Self {
-        // The filter would spread what a crop removes over its edge.
-        if u64::from(full.0) * u64::from(full.1) <= SMALL_IMAGE || layer.part != Rect::UNIT {
+        if u64::from(full.0) * u64::from(full.1) <= SMALL_IMAGE {
             return Self::FULL;
         }
         let Some(shown) = shown_size(layer) else {

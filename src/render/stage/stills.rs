@@ -1,12 +1,14 @@
 //! The stills of one run, each at the size that its layer needs.
 
+use std::collections::HashSet;
 use std::path::Path;
 
+use framelane_model::scene::Rect;
 use framelane_types::Digest;
 
 use super::still_cache::{Form, Key, StillCache, Value};
 use crate::RenderError;
-use crate::image::{Level, Still, decode_image, decode_raster, draw_svg};
+use crate::image::{Level, Still, crop_edges, decode_image, decode_raster, draw_svg};
 use crate::text::TextEngine;
 
 /// Bytes of decoded stills that are kept where no other bound is set.
@@ -18,6 +20,8 @@ pub(super) struct Stills {
     /// Bytes that the cache may hold.
     pub(super) budget: usize,
     max_pixels: u64,
+    /// The reductions and crops that need the full size. Such a reduction may be evicted.
+    sharp_crops: HashSet<(Key, [u64; 4])>,
 }
 
 impl Stills {
@@ -26,6 +30,7 @@ impl Stills {
             cache: StillCache::default(),
             budget: DEFAULT_BUDGET,
             max_pixels,
+            sharp_crops: HashSet::new(),
         }
     }
 
@@ -61,6 +66,32 @@ impl Stills {
             self.cache.trim(self.budget, |entry| !entry.is_shown);
         }
         Ok(still)
+    }
+
+    /// The same, but at its full size if a reduction would show what the crop `part` removes.
+    pub(super) fn get_for_crop(
+        &mut self,
+        key: Key,
+        part: Rect,
+        file: &Path,
+        text: &TextEngine,
+    ) -> Result<Still, RenderError> {
+        let crop = (
+            key,
+            [part.x, part.y, part.width, part.height].map(f64::to_bits),
+        );
+        if !self.sharp_crops.contains(&crop) {
+            let still = self.get(key, file, text)?;
+            let is_reduced = matches!(key.1, Form::Raster(level) if level != Level::FULL);
+            if !is_reduced || crop_edges::are_smooth(&still.frame, part) {
+                return Ok(still);
+            }
+            self.sharp_crops.insert(crop);
+            for entry in self.cache.entries().iter_mut() {
+                entry.is_shown &= entry.key != key;
+            }
+        }
+        self.get((key.0, Form::Raster(Level::FULL)), file, text)
     }
 
     fn compute(

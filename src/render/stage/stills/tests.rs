@@ -164,12 +164,45 @@ fn a_cleared_compositor_remembers_no_image() {
 }
 
 #[test]
-fn small_and_cropped_images_keep_their_size() {
+fn small_images_keep_their_size() {
     assert_eq!(Level::of(&scaled(SIZE, 0.1), SIZE), Level::FULL);
     let mut cropped = scaled((6000, 4000), 0.1);
-    assert_ne!(Level::of(&cropped, (6000, 4000)), Level::FULL);
     cropped.part.width = 0.9;
-    assert_eq!(Level::of(&cropped, (6000, 4000)), Level::FULL);
+    assert_ne!(Level::of(&cropped, (6000, 4000)), Level::FULL);
+}
+
+#[test]
+fn a_crop_is_reduced_unless_it_removes_a_border() {
+    let folder = tempfile::tempdir().unwrap();
+    let photo = portrait(folder.path());
+    let colors = [[200, 180, 90, 255], [0, 0, 0, 255]];
+    let bordered = pattern(folder.path(), "bordered", colors, |x, y| {
+        x < 192 || y >= 384
+    });
+    let text = TextEngine::new();
+    for (file, x, height, is_reduced) in [
+        (&photo, 0.25, 0.75, true),
+        (&bordered, 0.3, 0.7, true),
+        (&bordered, 0.25, 0.7, false),
+        (&bordered, 0.3, 0.75, false),
+    ] {
+        let part = Rect {
+            x,
+            y: 0.0,
+            width: 1.0 - x,
+            height,
+        };
+        let mut stills = Stills::new(MAX_PIXELS);
+        for _frame in 0..2 {
+            let key = (SOURCE, Form::Raster(level(0.3)));
+            let frame = stills.get_for_crop(key, part, file, &text).unwrap().frame;
+            assert_eq!(
+                frame.width.max(frame.height) < SIZE.0,
+                is_reduced,
+                "{file:?} {part:?}"
+            );
+        }
+    }
 }
 
 #[test]
