@@ -105,6 +105,12 @@ pub trait FrameSource: Send {
         Ok(None)
     }
 
+    /// Tells it the new path of its file. Returns whether it can continue from there.
+    #[doc(hidden)]
+    fn relocate(&mut self, _file: &Path) -> bool {
+        false
+    }
+
     /// Whether the picture given last was decoded from damaged data, or stands for one that could
     /// not be decoded.
     fn is_damaged(&self) -> bool {
@@ -317,6 +323,21 @@ pub trait MediaEngine: Send + Sync {
         file: &Path,
     ) -> Result<Box<dyn FrameSink>, MediaError> {
         self.encode(settings, file)
+    }
+
+    /// [`MediaEngine::open_for_single`] for a decoder that can continue with the following frames. It may report
+    /// the damage of one frame for others too.
+    ///
+    /// # Errors
+    /// As [`MediaEngine::open`].
+    #[doc(hidden)]
+    fn open_for_stepping(
+        &self,
+        file: &Path,
+        info: &VideoInfo,
+        first: u64,
+    ) -> Result<Box<dyn FrameSource>, MediaError> {
+        self.open_for_single(file, info, first)
     }
 
     /// [`MediaEngine::encode`] for the frame of a PNG or JPEG render, so that the join need not decode it.

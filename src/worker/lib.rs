@@ -13,6 +13,7 @@
 mod audio;
 #[doc(hidden)]
 pub mod bench;
+mod caches;
 mod carried;
 pub mod child;
 mod codec_check;
@@ -49,7 +50,6 @@ pub mod settings;
 mod smart_copy;
 mod speech;
 mod stages;
-mod stills;
 mod test_clip;
 #[cfg(test)]
 mod tests;

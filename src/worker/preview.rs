@@ -8,14 +8,15 @@ use std::thread;
 use cluster::model::{Failure, FrameIndex};
 
 use super::child::Run;
+use super::damage::Damage;
 use super::frames::FrameDigests;
 use super::order::{Made, PreviewOrder};
 use super::prepare::{Known, probe_all, resolve};
-use super::segment::single_frames;
+use super::segment::{single_frames, stepped_frame};
 use super::tools::Tools;
 use super::{faces, failure, late, proof};
 use crate::composition::time::MediaTime;
-use crate::composition::{ElementKind, Json, LateRequest, Limits, validate};
+use crate::composition::{ElementKind, Json, LateRequest, Limits, SourceKind, validate};
 use crate::media::{Frame, PixelFormat, Plane, stills};
 use crate::output::{Container, Holds};
 use crate::render::rgba_frame;
@@ -39,6 +40,24 @@ pub(super) fn preview(
     if !run.begin(0) {
         return Ok(());
     }
+    // An editor asks for one frame after another.
+    let is_step = order.at.len() == 1
+        && !order.is_proof
+        && !tools.settings().is_one_shot
+        && order
+            .sources
+            .iter()
+            .any(|source| source.kind == SourceKind::Video);
+    let is_source = |digest| {
+        order
+            .sources
+            .iter()
+            .any(|source| source.object.sha256 == digest)
+    };
+    tools
+        .caches
+        .decoders
+        .retain(|digest| is_step && is_source(digest));
     let mut probed = probe_all(
         tools,
         order.composition,
@@ -100,6 +119,10 @@ pub(super) fn preview(
     }
     faces::detect_in_stills(tools, &known, run)?;
     faces::reframe(&mut known, &tools.still_faces, run);
+    let numbers = frame_numbers(&known.timeline, &order.at, order.is_spread);
+    let mut stepped = is_step
+        .then(|| stepped_frame(tools, &known, numbers[0]))
+        .flatten();
     let Known {
         timeline,
         files,
@@ -108,7 +131,6 @@ pub(super) fn preview(
         ..
     } = known;
     let rate = timeline.composition.frame_rate;
-    let last = timeline.frames.saturating_sub(1);
     let mut draw = single_frames(tools, &timeline, Arc::clone(&text), &files)?;
     let image = Image {
         timeline: &timeline,
@@ -118,17 +140,16 @@ pub(super) fn preview(
         with_checkerboard: order.with_checkerboard && container != Container::Jpg,
         labels: order.is_spread.then_some(&text),
     };
-    for (output, (index, at)) in (0..).zip(order.at.iter().enumerate().skip(order.frames_done)) {
+    for (output, (index, number)) in
+        (0..).zip(numbers.into_iter().enumerate().skip(order.frames_done))
+    {
         if !run.begin(output) {
             break;
         }
-        let middle = timeline.frames * (2 * index as u64 + 1) / (2 * order.at.len() as u64);
-        let number = if order.is_spread {
-            middle
-        } else {
-            at.frame_at(rate).saturating_sub(timeline.first).min(last)
+        let (frame, damage) = match stepped.take() {
+            Some(frame) => (frame, Damage::default()),
+            None => draw(number)?,
         };
-        let (frame, damage) = draw(number)?;
         warnings.extend(damage.warnings(|element| timeline.composition.path_of(element)));
         // Both take a while, and neither needs the other.
         let (digests, file) = thread::scope(|scope| {
@@ -150,6 +171,19 @@ pub(super) fn preview(
         })?;
     }
     Ok(())
+}
+
+/// The output frames at `times`, or with `is_spread` as many evenly spaced ones.
+fn frame_numbers(timeline: &Timeline, times: &[MediaTime], is_spread: bool) -> Vec<u64> {
+    let last = timeline.frames.saturating_sub(1);
+    let number = |(index, at): (u64, &MediaTime)| {
+        if is_spread {
+            return timeline.frames * (2 * index + 1) / (2 * times.len() as u64);
+        }
+        let frame = at.frame_at(timeline.composition.frame_rate);
+        frame.saturating_sub(timeline.first).min(last)
+    };
+    (0..).zip(times).map(number).collect()
 }
 
 /// The image of a preview. A contact sheet's tiles are files, so that other previews can be drawn between its frames.

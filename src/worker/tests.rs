@@ -226,7 +226,7 @@ fn a_decoded_image_serves_later_runs_of_its_workspace_until_it_expires() {
     assert!(!renders(&mut bench, "a"));
 
     cache_and_remove(&mut bench);
-    let _expiry = bench.tools.stills.start_expiry(Duration::ZERO).unwrap();
+    let _expiry = bench.tools.caches.start_expiry(Duration::ZERO).unwrap();
     let deadline = Instant::now() + Duration::from_secs(60);
     while renders(&mut bench, "a") {
         assert!(Instant::now() < deadline, "the image did not expire");

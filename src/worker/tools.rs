@@ -11,11 +11,11 @@ use std::sync::Arc;
 use cluster::model::{Digest, Failure};
 use framelane_model::faces::Analysis;
 
+use super::caches::WorkspaceCaches;
 use super::child::Run;
 use super::memory::Budget;
 use super::order::{self, Order};
 use super::settings::WorkerSettings;
-use super::stills::WorkspaceStills;
 use super::{audio, faces, failure, finish, ingest, prepare, preview, segment};
 use crate::composition::{
     CaptionsOutput, ElementKind, LateRequest, SourceKind, Warning, WarningCode,
@@ -38,7 +38,7 @@ pub(super) struct Tools {
     compositor: Option<Box<dyn Compositor>>,
     /// What sources are, those that were asked for last at the end: clients ask for many previews of one.
     probed: VecDeque<(Digest, SourceKind, MediaInfo)>,
-    pub(super) stills: WorkspaceStills,
+    pub(super) caches: WorkspaceCaches,
     /// The faces of the images of recent previews.
     pub(super) still_faces: BTreeMap<Digest, Analysis>,
     /// The images of recent proofs that decoded without damage.
@@ -73,7 +73,7 @@ impl Tools {
             text: None,
             compositor: None,
             probed: VecDeque::new(),
-            stills: WorkspaceStills::default(),
+            caches: WorkspaceCaches::default(),
             still_faces: BTreeMap::new(),
             intact_images: BTreeSet::new(),
             has_partial_sources: false,
@@ -94,6 +94,10 @@ impl Tools {
         let (order, late) = order::decode_with_late(order).map_err(|error| {
             failure::engine(format!("failed to parse the worker request: {error}"))
         })?;
+        if !matches!(order, Order::InWorkspace(..)) {
+            // Their open files may belong to another workspace than this order's.
+            self.caches.decoders.clear();
+        }
         self.dispatch(order, late.as_ref(), run)
     }
 
@@ -111,12 +115,12 @@ impl Tools {
                 if result.is_err() {
                     // It may have cached a damaged frame, which the retry decodes from the whole file.
                     self.drop_compositor();
-                    self.stills.cache.clear();
+                    self.caches.clear();
                 }
                 result.map_err(failure::of_partial_sources)
             }
             Order::InWorkspace(workspace, order) => {
-                self.stills.switch_to(workspace);
+                self.caches.switch_to(workspace);
                 let result = self.dispatch(*order, late, run);
                 // Its caches know neither workspaces nor an expiry.
                 if let Some(compositor) = &mut self.compositor {

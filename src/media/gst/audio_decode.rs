@@ -213,6 +213,7 @@ impl AudioReader {
             part: Part::Sound,
             fixed_crop: None,
             until: None,
+            is_urgent: false,
             skip_below: 0,
         };
         let source = source(&self.file, feeding, &decoder.caps, &fault)?;

@@ -27,6 +27,17 @@ const FULL_PREROLL: u32 = 2;
 /// Cached windows of the current frame, which several layers may show.
 const MAX_WINDOWS: usize = 2;
 
+/// How the frames of a file are asked for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Access {
+    /// One after another, by a slot.
+    Sequential,
+    /// Each alone and urgently: what follows it is not decoded.
+    Single,
+    /// Urgently, and perhaps those after it later.
+    Stepping,
+}
+
 /// Reads one video file.
 pub(super) struct VideoReader {
     file: PathBuf,
@@ -36,8 +47,7 @@ pub(super) struct VideoReader {
     development: Development,
     packets: Packets,
     stall: Duration,
-    /// Each picture is wanted alone: what follows it is not decoded.
-    is_single: bool,
+    access: Access,
     /// Whether pre-roll omits non-reference frames. It ends when a frame is missing.
     skips_preroll: bool,
     /// Preferred to the default decoder until it fails.
@@ -69,11 +79,11 @@ struct Running {
 }
 
 impl VideoReader {
-    /// Opens a file; the first picture wanted is `first`. `is_single`: those after it are not.
+    /// Opens a file; the first picture wanted is `first`.
     pub(super) fn open(
         file: &Path,
         first: u64,
-        is_single: bool,
+        access: Access,
         selected: Option<SelectedDecoder>,
         stall: Duration,
     ) -> Result<Self, MediaError> {
@@ -111,7 +121,11 @@ impl VideoReader {
             opened,
             stall,
             // Pictures without ranks are known by their number: none before or behind may be missing.
-            is_single: is_single && has_ranks,
+            access: if has_ranks {
+                access
+            } else {
+                Access::Sequential
+            },
             skips_preroll: has_ranks,
             selected: selected.filter(|_| is_eligible),
             fallback_reason: None,
@@ -235,7 +249,7 @@ impl VideoReader {
         self.stream = None;
         (self.latest, self.before) = (None, None);
         let description = self.description(from)?.clone();
-        let until = self.is_single.then_some(wanted + 1);
+        let until = (self.access == Access::Single).then_some(wanted + 1);
         let rank = self
             .pictured
             .ranks
@@ -250,6 +264,7 @@ impl VideoReader {
             ranks: self.pictured.ranks.clone(),
             from,
             until,
+            is_urgent: self.access != Access::Sequential,
             skip_below,
             part: Part::Picture,
             fixed_crop: None,
@@ -420,12 +435,31 @@ impl VideoReader {
             .or_else(|| both().last())
     }
 
+    /// Checks the frames that the running decoder passes before frame `index`. After a lost one, a new decoder would
+    /// give another result.
+    fn step_up_to(&mut self, index: u64) -> Result<(), MediaError> {
+        let next = self.given.as_ref().map_or(index, |(given, _)| given + 1);
+        let packet = self.packet_of(index)?;
+        if next < index && self.is_ahead(packet, self.mark(packet, index))? {
+            for passed in next..index {
+                self.decode(passed)?;
+                if self.is_damaged {
+                    return Err(MediaError::Invalid(format!("frame {passed} is damaged")));
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Decodes up to frame `index`, and returns it or its substitute.
     pub(super) fn decode(&mut self, index: u64) -> Result<Decoded, MediaError> {
         if let Some((given, picture)) = &self.given
             && *given == index
         {
             return Ok(picture.clone());
+        }
+        if self.access == Access::Stepping {
+            self.step_up_to(index)?;
         }
         self.given = None;
         self.whole = None;
@@ -459,7 +493,8 @@ impl VideoReader {
                 continue;
             }
             let from = self.stream.as_ref().map_or(0, |running| running.from);
-            if std::mem::take(&mut self.is_single) | std::mem::take(&mut self.skips_preroll) {
+            self.access = Access::Sequential;
+            if std::mem::take(&mut self.skips_preroll) {
                 // Its second field may be in the next packet, or a skipped frame may have to stand in for it.
                 self.begin(from, packet)?;
                 continue;
@@ -523,6 +558,11 @@ impl FrameSource for VideoReader {
             self.windows.truncate(MAX_WINDOWS);
         }
         Ok(frame)
+    }
+
+    fn relocate(&mut self, file: &Path) -> bool {
+        file.clone_into(&mut self.file);
+        true
     }
 
     fn is_damaged(&self) -> bool {

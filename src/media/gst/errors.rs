@@ -98,6 +98,12 @@ impl DecodeErrors {
         ranks.contains(&rank)
     }
 
+    /// Whether errors were found in any packet.
+    pub(super) fn any(&self) -> bool {
+        let ranks = self.ranks.lock().unwrap_or_else(PoisonError::into_inner);
+        !ranks.is_empty()
+    }
+
     fn note(&self) {
         let mut ranks = self.ranks.lock().unwrap_or_else(PoisonError::into_inner);
         if ranks.len() < MOST {

@@ -48,6 +48,7 @@ use framelane_model::output::{Container, VideoCodec};
 use framelane_model::plan::SegmentClass;
 use framelane_types::{FrameRange, FrameRate};
 
+use self::decode::Access;
 use self::selected::{SelectedDecoder, SelectedEncoder};
 use super::{
     CodecSelection, Conformance, DamagedClip, EncodeSettings, EncodedSegment, FrameSink,
@@ -194,8 +195,13 @@ impl MediaEngine for GstEngine {
         _info: &VideoInfo,
         first: u64,
     ) -> Result<Box<dyn FrameSource>, MediaError> {
-        let reader =
-            decode::VideoReader::open(file, first, false, self.decoder.clone(), self.stall)?;
+        let reader = decode::VideoReader::open(
+            file,
+            first,
+            Access::Sequential,
+            self.decoder.clone(),
+            self.stall,
+        )?;
         Ok(Box::new(reader))
     }
 
@@ -205,7 +211,17 @@ impl MediaEngine for GstEngine {
         _info: &VideoInfo,
         first: u64,
     ) -> Result<Box<dyn FrameSource>, MediaError> {
-        let reader = decode::VideoReader::open(file, first, true, None, self.stall)?;
+        let reader = decode::VideoReader::open(file, first, Access::Single, None, self.stall)?;
+        Ok(Box::new(reader))
+    }
+
+    fn open_for_stepping(
+        &self,
+        file: &Path,
+        _info: &VideoInfo,
+        first: u64,
+    ) -> Result<Box<dyn FrameSource>, MediaError> {
+        let reader = decode::VideoReader::open(file, first, Access::Stepping, None, self.stall)?;
         Ok(Box::new(reader))
     }
 
@@ -416,7 +432,8 @@ impl MediaEngine for GstEngine {
             }
             _ => {
                 let index = ranges.get(segment).map_or(0, |range| range.start) + offset;
-                decode::VideoReader::open(joined, index, true, None, self.stall)?.frame(index)
+                decode::VideoReader::open(joined, index, Access::Single, None, self.stall)?
+                    .frame(index)
             }
         };
         match frame {

@@ -39,6 +39,8 @@ pub(super) struct Feeding {
     /// The packet before which it ends; `None`: the end of the file. Only the picture of the last one is wanted then:
     /// those before it that no other leans on are left out.
     pub(super) until: Option<usize>,
+    /// Somebody waits for the frames, so they are decoded on several threads.
+    pub(super) is_urgent: bool,
     /// Non-reference frames of a lower rank are pre-roll that nothing needs, and are skipped.
     pub(super) skip_below: u32,
     /// What is taken of each packet, and how it is timed.

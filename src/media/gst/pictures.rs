@@ -43,6 +43,8 @@ pub(super) struct Pictures {
     fault: Fault,
     /// Errors that the decoder found and does not flag.
     errors: Arc<DecodeErrors>,
+    /// Its threads read beyond the wanted frame, so an error may belong to any frame.
+    is_stepping: bool,
     /// The container's palette, which the decoder is not given.
     palette: Option<Bytes>,
 }
@@ -60,7 +62,7 @@ impl Pictures {
         // Newer decoders drop frames after a start at an open GOP, and frame threads report that too late for a retry.
         let can_use_threads = !is_open || gst::version() < (1, 23, 0, 0);
         // Slots are what fills the machine.
-        let threads = if feeding.until.is_some() && can_use_threads {
+        let threads = if feeding.is_urgent && can_use_threads {
             THREADS
         } else {
             1
@@ -79,6 +81,7 @@ impl Pictures {
         stall: Duration,
     ) -> Result<Self, MediaError> {
         let fault = Fault::default();
+        let is_stepping = feeding.is_urgent && feeding.until.is_none();
         let source = source(file, feeding, &decoder.caps, &fault)?;
         let sink = gst_app::AppSink::builder()
             .sync(false)
@@ -102,6 +105,7 @@ impl Pictures {
             sink,
             fault,
             errors,
+            is_stepping,
             palette: palette(description),
         })
     }
@@ -125,7 +129,8 @@ impl Pictures {
                 if let (Some(of_decoder), Some(palette)) = (&mut decoded.palette, &self.palette) {
                     of_decoder.clone_from(palette);
                 }
-                decoded.is_damaged |= self.errors.contains(decoded.rank);
+                decoded.is_damaged |=
+                    self.errors.contains(decoded.rank) || self.is_stepping && self.errors.any();
                 return Ok(Some(decoded));
             }
             if let Some(error) = self.running.source_failure() {

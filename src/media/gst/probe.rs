@@ -400,6 +400,7 @@ fn first_picture(
         ranks: pictured.ranks.clone(),
         from,
         until: None,
+        is_urgent: false,
         skip_below: 0,
         part: Part::Picture,
         fixed_crop: None,

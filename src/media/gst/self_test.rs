@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use framelane_model::output::VideoCodec;
 
-use super::decode::VideoReader;
+use super::decode::{Access, VideoReader};
 use super::opened::Opened;
 use super::pictures::Decoded;
 use super::{GstEngine, property};
@@ -26,8 +26,14 @@ impl SelectedCodecs for GstEngine {
 
     fn decoder_mismatch(&self, file: &Path) -> Result<Option<String>, MediaError> {
         let frames = Opened::of(file)?.pictured(file)?.shown.packets.len();
-        let mut selected = VideoReader::open(file, 0, false, self.decoder.clone(), self.stall)?;
-        let mut software = VideoReader::open(file, 0, false, None, self.stall)?;
+        let mut selected = VideoReader::open(
+            file,
+            0,
+            Access::Sequential,
+            self.decoder.clone(),
+            self.stall,
+        )?;
+        let mut software = VideoReader::open(file, 0, Access::Sequential, None, self.stall)?;
         for index in 0..frames as u64 {
             let actual = selected.decode(index)?.deinterleaved()?;
             if selected.running_plugin().is_none() {

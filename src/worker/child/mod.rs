@@ -74,7 +74,7 @@ fn try_run(mut before: impl FnMut(&[u8])) -> anyhow::Result<()> {
         anyhow::bail!(failure.message);
     }
     confined.seal()?;
-    let _expiry = tools.stills.start_expiry(crate::stills::MAX_IDLE)?;
+    let _expiry = tools.caches.start_expiry(crate::caches::MAX_IDLE)?;
     serve(
         input,
         output,

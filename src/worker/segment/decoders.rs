@@ -6,7 +6,9 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use super::DecoderCache;
 use crate::media::{Frame, FrameSource, MediaEngine, MediaError, Window};
+use crate::order::FetchedSource;
 use crate::render::image::Animation;
 use crate::timeline::MediaInfo;
 
@@ -21,12 +23,19 @@ pub(super) struct Decoders {
     files: Vec<PathBuf>,
     /// Most pixels of a picture file.
     max_pixels: u64,
-    is_single: bool,
+    access: Access,
     open: BTreeMap<Use, Open>,
     /// Decoders whose use ended with the previous frame.
     released: Vec<Open>,
     /// Mono audio by source, track and block number; the latest is last.
     blocks: Vec<((usize, usize, u64), Vec<f32>)>,
+}
+
+/// Which of the media engine's functions opens a decoder.
+enum Access {
+    Sequential,
+    Single,
+    Stepping,
 }
 
 /// What a decoder is for.
@@ -38,7 +47,7 @@ pub(super) struct Use {
     pub(super) is_round_before: bool,
 }
 
-struct Open {
+pub(super) struct Open {
     /// The index in `files`.
     file: usize,
     source: Box<dyn FrameSource>,
@@ -55,7 +64,7 @@ impl Decoders {
             engine,
             files,
             max_pixels,
-            is_single: false,
+            access: Access::Sequential,
             open: BTreeMap::new(),
             released: Vec::new(),
             blocks: Vec::new(),
@@ -65,8 +74,35 @@ impl Decoders {
     /// The same for frames that do not follow one another.
     pub(super) fn for_single_frames(self) -> Self {
         Self {
-            is_single: true,
+            access: Access::Single,
             ..self
+        }
+    }
+
+    /// The same for one frame, which continues with the cached decoders of `sources`.
+    pub(super) fn resumed(mut self, cache: &DecoderCache, sources: &[FetchedSource]) -> Self {
+        self.access = Access::Stepping;
+        for (digest, mut open) in cache.take() {
+            if let Some(source) = sources.iter().find(|source| source.object.sha256 == digest)
+                && let Some(file) = self.files.iter().position(|file| *file == source.file)
+                && open.source.relocate(&source.file)
+            {
+                self.released.push(Open { file, ..open });
+            }
+        }
+        self
+    }
+
+    /// Leaves the decoders of the latest frame in `cache`.
+    pub(super) fn suspend(self, cache: &DecoderCache, sources: &[FetchedSource]) {
+        for mut open in self.open.into_values() {
+            open.recent.clear();
+            if let Some(source) = sources
+                .iter()
+                .find(|source| source.file == self.files[open.file])
+            {
+                cache.insert(source.object.sha256, open);
+            }
         }
     }
 
@@ -173,11 +209,12 @@ impl Decoders {
             return Err(MediaError::Invalid("no video track".to_owned()));
         };
         if !info.has_video_codec() {
-            Ok(Box::new(Animation::open(file, self.max_pixels, index)?))
-        } else if self.is_single {
-            self.engine.open_for_single(file, video, index)
-        } else {
-            self.engine.open(file, video, index)
+            return Ok(Box::new(Animation::open(file, self.max_pixels, index)?));
+        }
+        match self.access {
+            Access::Sequential => self.engine.open(file, video, index),
+            Access::Single => self.engine.open_for_single(file, video, index),
+            Access::Stepping => self.engine.open_for_stepping(file, video, index),
         }
     }
 

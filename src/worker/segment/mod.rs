@@ -2,6 +2,7 @@
 //! threads and encoding on the encoder's; this thread only hands pictures over, so that what
 //! it costs is what it draws.
 
+mod decoder_cache;
 mod decoders;
 mod painter;
 #[cfg(test)]
@@ -20,6 +21,7 @@ use super::finish::read_plan;
 use super::frames::FrameDigests;
 use super::memory::Budget;
 use super::order::{Made, SegmentsOrder};
+use super::prepare::Known;
 use super::stages::StageTimes;
 use super::tools::{Font, Tools};
 use crate::composition::Named;
@@ -33,6 +35,7 @@ use crate::render::path::PathCounts;
 use crate::render::text::TextEngine;
 use crate::render::{GpuTraffic, Stage};
 use crate::timeline::Timeline;
+pub(crate) use decoder_cache::DecoderCache;
 use decoders::Decoders;
 use painter::Painter;
 
@@ -214,6 +217,31 @@ pub(super) fn single_frames<'a>(
     })
 }
 
+/// Draws one frame with the decoders of the previous call, and caches its own. `None`: that failed or met damage,
+/// whose concealment depends on what was decoded before, so [`single_frames`] has to decide.
+pub(super) fn stepped_frame(tools: &mut Tools, known: &Known, frame: u64) -> Option<Frame> {
+    let cache = tools.caches.decoders.clone();
+    let stage = cached_stage(
+        tools,
+        Arc::clone(&known.text),
+        &known.timeline,
+        &known.files,
+    );
+    let decoders = Decoders::new(
+        tools.engine().ok()?,
+        known.files.clone(),
+        tools.settings().pixels,
+    );
+    let decoders = decoders.resumed(&cache, &known.media);
+    let mut painter = Painter::new(tools, stage, &known.timeline, decoders);
+    let begun = painter.begin(FrameIndex(frame)).ok()?;
+    let drawn = painter.finish(begun).ok()?;
+    (painter.take_damage() == Damage::default()).then(|| {
+        painter.into_decoders().suspend(&cache, &known.media);
+        drawn
+    })
+}
+
 /// What draws the plan's texts and opens its stills.
 fn stage(tools: &mut Tools, plan: &Plan, order: &SegmentsOrder) -> Result<Stage, Failure> {
     let fonts: Vec<_> = plan
@@ -241,7 +269,7 @@ fn cached_stage(
     if let Some(bytes) = Budget(tools.settings().memory).stills() {
         stage = stage.with_stills_kept(usize::try_from(bytes).unwrap_or(usize::MAX));
     }
-    stage.with_still_cache(tools.stills.cache.clone())
+    stage.with_still_cache(tools.caches.stills.clone())
 }
 
 /// How the frame of a PNG or JPEG render is encoded.

@@ -98,6 +98,10 @@ impl<'a> Painter<'a> {
         }
     }
 
+    pub(super) fn into_decoders(self) -> Decoders {
+        self.decoders
+    }
+
     /// What was damaged since this was asked last.
     pub(super) fn take_damage(&mut self) -> Damage {
         std::mem::take(&mut self.damage)
