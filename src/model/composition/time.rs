@@ -1,6 +1,8 @@
 //! Exact time: rational seconds, and the frame types of the whole workspace.
 
+use std::cmp::Ordering;
 use std::fmt;
+use std::ops::Add;
 
 use num_rational::Ratio;
 use serde::{Deserialize, Serialize};
@@ -8,7 +10,7 @@ use serde::{Deserialize, Serialize};
 pub use framelane_types::{FrameIndex, FrameRange, FrameRate};
 
 /// Seconds as an exact fraction; never a binary float.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(into = "(i128, i128)", try_from = "(i128, i128)")]
 pub struct MediaTime(Ratio<i128>);
 
@@ -30,7 +32,7 @@ impl TryFrom<(i128, i128)> for MediaTime {
         if denominator <= 0 {
             return Err(BadFraction);
         }
-        Ok(Self(Ratio::new(numerator, denominator)))
+        Ok(Self::new(numerator, denominator))
     }
 }
 
@@ -41,7 +43,56 @@ impl MediaTime {
     /// `numerator / denominator` seconds; `denominator` must be positive.
     pub fn new(numerator: i128, denominator: i128) -> Self {
         debug_assert!(denominator > 0, "time needs a positive denominator");
-        Self(Ratio::new(numerator, denominator.max(1)))
+        let denominator = denominator.max(1);
+        // `Ratio` is several times slower in 128 bits.
+        let (Ok(top), Ok(bottom)) = (i64::try_from(numerator), i64::try_from(denominator)) else {
+            return Self(Ratio::new(numerator, denominator));
+        };
+        let divisor = if bottom == 1 { 1 } else { gcd(top, bottom) };
+        if divisor == 1 {
+            return Self(Ratio::new_raw(numerator, denominator));
+        }
+        Self(Ratio::new_raw(
+            (top / divisor).into(),
+            (bottom / divisor).into(),
+        ))
+    }
+
+    /// The numerator and the positive denominator, if each fits 63 bits, so that products cannot overflow.
+    #[inline]
+    fn small(self) -> Option<(i128, i128)> {
+        const LIMIT: i128 = 1 << 62;
+        let (numerator, denominator) = self.0.into_raw();
+        (-LIMIT < numerator && numerator < LIMIT && 0 < denominator && denominator < LIMIT)
+            .then_some((numerator, denominator))
+    }
+
+    /// The index of the first frame of `rate` that is not before this time.
+    pub(crate) fn ceil_frames(self, rate: FrameRate) -> i128 {
+        -Self(-self.0).floor_frames(rate)
+    }
+
+    fn floor_frames(self, rate: FrameRate) -> i128 {
+        match self.small() {
+            Some((top, bottom)) => (top * i128::from(rate.numerator()))
+                .div_euclid(bottom * i128::from(rate.denominator())),
+            None => (self.0 * rational(rate)).floor().to_integer(),
+        }
+    }
+
+    fn of_frames(frames: i128, rate: FrameRate) -> Self {
+        Self::new(
+            frames * i128::from(rate.denominator()),
+            rate.numerator().into(),
+        )
+    }
+
+    /// A fraction of the duration of a frame.
+    fn frame_over(divisor: i128, rate: FrameRate) -> Self {
+        Self::new(
+            rate.denominator().into(),
+            divisor * i128::from(rate.numerator()),
+        )
     }
 
     /// Whole nanoseconds.
@@ -98,21 +149,17 @@ impl MediaTime {
 
     /// When output frame `frame` is shown at `rate`.
     pub fn of_frame(frame: FrameIndex, rate: FrameRate) -> Self {
-        Self::new(
-            i128::from(frame.0) * i128::from(rate.denominator()),
-            i128::from(rate.numerator()),
-        )
+        Self::of_frames(frame.0.into(), rate)
     }
 
     /// The time of a frame of `rate` that lies within a microsecond, or this one. Sums of decimals, as clients make them,
     /// miss frames by a little.
     #[must_use]
     pub fn snapped(self, rate: FrameRate) -> Self {
-        let nearest = (self.0 * rational(rate) + Ratio::new_raw(1, 2)).floor();
-        let frame = nearest / rational(rate);
-        let gap = self.0 - frame;
-        if Self(gap).as_f64().abs() <= 1e-6 {
-            Self(frame)
+        let nearest = (self + Self::frame_over(2, rate)).floor_frames(rate);
+        let frame = Self::of_frames(nearest, rate);
+        if (self - frame).as_f64().abs() <= 1e-6 {
+            frame
         } else {
             self
         }
@@ -121,6 +168,9 @@ impl MediaTime {
     /// The nearest multiple of `1 / per_second`, halves up, as a count of them.
     pub fn round_to(self, per_second: u32) -> i128 {
         let per_second = i128::from(per_second);
+        if let Some((top, bottom)) = self.small() {
+            return (2 * top * per_second + bottom).div_euclid(2 * bottom);
+        }
         let (whole, part) = self.split();
         // The part is under one second: scaling it alone cannot overflow, as scaling the
         // whole fraction could.
@@ -143,19 +193,19 @@ impl MediaTime {
 
     /// The frame of `rate` that is shown at this time. A time that was rounded down to milliseconds means its frame.
     pub fn frame_at(self, rate: FrameRate) -> u64 {
-        let frames = ((self.0 + Self::new(501, 1_000_000).0) * rational(rate)).floor();
-        u64::try_from(frames.to_integer()).unwrap_or(0)
+        let margin = Self(Ratio::new_raw(501, 1_000_000));
+        u64::try_from((self + margin).floor_frames(rate)).unwrap_or(0)
     }
 
     /// The largest difference from a frame's time that is taken for a rounding error: that of a start, an in point and
     /// an out point in milliseconds, but at most a quarter of a frame.
     pub(crate) fn rounding(rate: FrameRate) -> Self {
-        Self::new(2, 1000).min(Self(rational(rate).recip() / 4))
+        Self(Ratio::new_raw(1, 500)).min(Self::frame_over(4, rate))
     }
 
     /// The time of the first frame that is not before this time, rounding errors aside.
     pub(crate) fn next_frame(self, rate: FrameRate) -> Self {
-        Self(((self - Self::rounding(rate)).0 * rational(rate)).ceil() / rational(rate))
+        Self::of_frames((self - Self::rounding(rate)).ceil_frames(rate), rate)
     }
 
     /// The time of the frame that this time misses by a rounding error, or this time.
@@ -217,17 +267,37 @@ impl From<Ratio<i128>> for MediaTime {
     }
 }
 
-impl std::ops::Add for MediaTime {
+impl Add for MediaTime {
     type Output = Self;
     fn add(self, other: Self) -> Self {
-        Self(self.0 + other.0)
+        match (self.small(), other.small()) {
+            (Some((a, b)), Some((c, d))) => Self::new(a * d + c * b, b * d),
+            _ => Self(self.0 + other.0),
+        }
     }
 }
 
 impl std::ops::Sub for MediaTime {
     type Output = Self;
     fn sub(self, other: Self) -> Self {
-        Self(self.0 - other.0)
+        self.add(Self(-other.0))
+    }
+}
+
+impl Ord for MediaTime {
+    #[inline]
+    fn cmp(&self, other: &Self) -> Ordering {
+        match (self.small(), other.small()) {
+            (Some((a, b)), Some((c, d))) => (a * d).cmp(&(c * b)),
+            _ => self.0.cmp(&other.0),
+        }
+    }
+}
+
+impl PartialOrd for MediaTime {
+    #[inline]
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
     }
 }
 
@@ -241,6 +311,21 @@ impl fmt::Display for MediaTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:.3}s", self.as_f64())
     }
+}
+
+/// The greatest common divisor, for a positive `denominator`. Stein's algorithm, after a step of Euclid's.
+fn gcd(numerator: i64, denominator: i64) -> i64 {
+    let mut rest = (numerator % denominator).abs();
+    if rest == 0 {
+        return denominator;
+    }
+    let twos = (rest | denominator).trailing_zeros();
+    let mut odd = denominator >> denominator.trailing_zeros();
+    while rest != 0 {
+        rest >>= rest.trailing_zeros();
+        (odd, rest) = (odd.min(rest), (odd - rest).abs());
+    }
+    odd << twos
 }
 
 fn rational(rate: FrameRate) -> Ratio<i128> {
@@ -257,6 +342,51 @@ mod tests {
         for frame in 0..60_u32 {
             let time = MediaTime::from_json_number(f64::from(frame) / 30.0).unwrap();
             assert_eq!(time.frame_at(rate), u64::from(frame));
+        }
+    }
+
+    #[test]
+    fn the_short_arithmetic_equals_that_of_fractions() {
+        let numerators = [
+            i64::MIN.into(),
+            -1001,
+            -1,
+            0,
+            1,
+            15,
+            501,
+            48_048,
+            (1 << 62) - 1,
+            1 << 62,
+        ];
+        let denominators = [1, 2, 60, 1000, 30_000, 10_i128.pow(18)];
+        let pairs = numerators
+            .iter()
+            .flat_map(|top| denominators.map(|bottom| (*top, bottom)));
+        let times: Vec<_> = pairs
+            .map(|(top, bottom)| (MediaTime::new(top, bottom), Ratio::new(top, bottom)))
+            .collect();
+        for &(time, ratio) in &times {
+            assert_eq!(time.0.into_raw(), ratio.into_raw());
+            assert_eq!(
+                time.round_to(1000),
+                (ratio * 1000 + Ratio::new(1, 2)).floor().to_integer()
+            );
+            for rate in [FrameRate::new(30, 1), FrameRate::new(30_000, 1001)].map(Option::unwrap) {
+                assert_eq!(
+                    time.floor_frames(rate),
+                    (ratio * rational(rate)).floor().to_integer()
+                );
+                assert_eq!(
+                    time.ceil_frames(rate),
+                    (ratio * rational(rate)).ceil().to_integer()
+                );
+            }
+            for &(other, fraction) in &times {
+                assert_eq!(time.cmp(&other), ratio.cmp(&fraction));
+                assert_eq!((time + other).0.into_raw(), (ratio + fraction).into_raw());
+                assert_eq!((time - other).0.into_raw(), (ratio - fraction).into_raw());
+            }
         }
     }
 }

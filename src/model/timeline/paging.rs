@@ -258,10 +258,8 @@ impl Timeline {
         let (first, last) = self.frames_of_element(element)?;
         let frames_of = |page: &Caption| {
             let [start, end] = [page.span.0, page.span.1].map(|time| {
-                let frames = (time - cues::rounding()).ratio() / self.time_of(1).ratio();
-                u64::try_from(frames.ceil().to_integer())
-                    .unwrap_or(0)
-                    .max(first)
+                let frames = (time - cues::rounding()).ceil_frames(self.composition.frame_rate);
+                u64::try_from(frames).unwrap_or(0).max(first)
             });
             start..end
         };
