@@ -171,9 +171,10 @@ pub(super) fn resolve(
         render_pixels: limits.1,
         ..Limits::default()
     };
-    let (timeline, resolved) =
+    let (mut timeline, resolved) =
         Timeline::resolve_with_speech(composition, infos, &speech, &Counted(&text, run), &limits)
             .map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))?;
+    timeline.index_spans();
     warnings.extend(resolved);
     warnings.extend(text_warnings(&text, &timeline, run)?);
     warnings.extend(timeline.layout_warnings(|element| {

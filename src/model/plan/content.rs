@@ -40,7 +40,8 @@ pub struct ContentHasher {
 
 impl ContentHasher {
     /// `None`: the plan is inconsistent, and nothing of it is to be cached.
-    pub fn new(plan: Plan) -> Option<Self> {
+    pub fn new(mut plan: Plan) -> Option<Self> {
+        plan.timeline.index_spans();
         let timeline = &plan.timeline;
         if plan.sources.len() != timeline.sources.len() {
             return None;

@@ -63,6 +63,7 @@ mod slide_tests;
 mod slips;
 mod source;
 mod span;
+mod span_index;
 #[cfg(test)]
 mod speech_tests;
 mod stack;

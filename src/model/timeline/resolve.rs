@@ -59,6 +59,9 @@ pub struct Timeline {
     /// The measured outlines of the shapes that elements follow.
     #[serde(skip)]
     pub(super) outlines: super::offset_path::OutlineCache,
+    /// Set by [`Self::index_spans`].
+    #[serde(skip)]
+    pub(super) spans: super::span_index::SpanIndex,
     /// The speed ramps, by element index.
     pub(super) ramps: BTreeMap<usize, Ramp>,
     /// The cuts, by element index.
@@ -276,6 +279,7 @@ impl Timeline {
             crossfades: Vec::new(),
             groups: Groups::default(),
             outlines: Default::default(),
+            spans: Default::default(),
             ramps: BTreeMap::new(),
             cuts: BTreeMap::new(),
             holds: BTreeMap::new(),

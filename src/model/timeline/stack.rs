@@ -105,7 +105,7 @@ impl Timeline {
         let at = MediaTime::of_frame(frame, self.composition.frame_rate);
         let passages: Vec<_> = self.passages_at(frame).collect();
         let mut stack = Vec::new();
-        for element in self.composition.children(parent) {
+        for element in super::span_index::children_at(self, parent, at) {
             let Some((visual, at)) = element
                 .visual()
                 .filter(|_| !element.is_mask() && !self.is_scrolled_out(element, at, view))

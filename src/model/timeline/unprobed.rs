@@ -116,7 +116,10 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
     };
     let resolved = Timeline::resolve(assumed, sources, measure, &limits);
     let mut warnings = resolved
-        .map(|(timeline, _)| timeline.slips(&known, BUDGET))
+        .map(|(mut timeline, _)| {
+            timeline.index_spans();
+            timeline.slips(&known, BUDGET)
+        })
         .unwrap_or_default();
     let reported: BTreeSet<String> = visible().flat_map(late_tracks).collect();
     warnings.retain(|warning| !reported.contains(&warning.path));

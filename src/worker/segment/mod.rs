@@ -46,7 +46,8 @@ const DEFAULT_KEYINT: u32 = 10_000;
 
 /// Renders a run of segments, one output each, until it is ordered to stop or all are made.
 pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> Result<(), Failure> {
-    let plan = read_plan(&order.plan)?;
+    let mut plan = read_plan(&order.plan)?;
+    plan.timeline.index_spans();
     let engine = tools.engine()?;
     let stage = stage(tools, &plan, order)?;
     let has_partial_sources = tools.has_partial_sources;
