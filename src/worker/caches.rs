@@ -7,6 +7,7 @@ use std::{io, thread};
 use crate::child::release_free_memory;
 use crate::render::StillCache;
 use crate::segment::DecoderCache;
+use crate::timeline::LayoutCache;
 
 /// The longest time for which an unused entry stays in memory. A purge relies on it.
 pub(super) const MAX_IDLE: Duration = Duration::from_secs(60);
@@ -16,6 +17,7 @@ pub(super) const MAX_IDLE: Duration = Duration::from_secs(60);
 pub(super) struct WorkspaceCaches {
     pub(super) stills: StillCache,
     pub(super) decoders: DecoderCache,
+    pub(super) layouts: LayoutCache,
     workspace: String,
 }
 
@@ -34,7 +36,9 @@ impl WorkspaceCaches {
 
     /// Evicts what has not been used for `max_idle`. Returns whether there was any.
     fn expire(&self, max_idle: Duration) -> bool {
-        self.stills.expire(max_idle) | self.decoders.expire(max_idle)
+        self.stills.expire(max_idle)
+            | self.decoders.expire(max_idle)
+            | self.layouts.expire(max_idle)
     }
 
     /// Evicts unused entries within `max_idle`, whether the worker is busy or idle, until the result is dropped.

@@ -24,7 +24,7 @@ use crate::render::lut;
 use crate::render::occlusion::is_opaque_source;
 use crate::render::text::TextEngine;
 use crate::timeline::{
-    MixPlan, Source, TextBlock, TextMeasure, Timeline, speech_tracks, subtitles,
+    LayoutCache, MixPlan, Source, TextBlock, TextMeasure, Timeline, speech_tracks, subtitles,
 };
 use framelane_model::speech::{Speech, Timing};
 
@@ -40,6 +40,7 @@ pub(super) struct Probed {
     files: Vec<PathBuf>,
     fonts: Vec<FetchedSource>,
     text: Arc<TextEngine>,
+    layouts: LayoutCache,
 }
 
 /// A composition whose sources are known.
@@ -58,27 +59,38 @@ pub(super) struct Known {
 }
 
 /// Reports each layout as progress, so that fitting many cues is not taken for a stall.
-pub(super) struct Counted<'a>(pub(super) &'a TextEngine, pub(super) &'a Run);
+pub(super) struct Counted<'a> {
+    pub(super) engine: &'a TextEngine,
+    pub(super) cache: LayoutCache,
+    pub(super) run: &'a Run,
+}
 
 impl TextMeasure for Counted<'_> {
     fn measure(&self, style: &TextStyle, width: f64) -> TextBlock {
-        self.1.advance(1);
-        TextMeasure::measure(self.0, style, width)
+        self.run.advance(1);
+        self.cache
+            .get(&(style, width), || self.engine.measure(style, width))
     }
 
     fn baseline(&self, style: &TextStyle, width: f64) -> f64 {
-        self.1.advance(1);
-        self.0.baseline(style, width)
+        self.run.advance(1);
+        self.engine.baseline(style, width)
     }
 
     fn overshoot(&self, style: &TextStyle, width: f64) -> f64 {
-        self.1.advance(1);
-        self.0.overshoot(style, width)
+        self.run.advance(1);
+        self.engine.overshoot(style, width)
     }
 
     fn characters_by_line(&self, style: &TextStyle, width: f64) -> Vec<Vec<usize>> {
-        self.1.advance(1);
-        self.0.characters_by_line(style, width)
+        self.run.advance(1);
+        self.cache.get(&(style, width), || {
+            self.engine.characters_by_line(style, width)
+        })
+    }
+
+    fn cache(&self) -> LayoutCache {
+        self.cache.clone()
     }
 }
 
@@ -94,6 +106,15 @@ pub(super) fn probe_all(
     let (fonts, mut media): (Vec<_>, Vec<_>) = sources
         .into_iter()
         .partition(|source| source.kind == SourceKind::Font);
+    let layouts = if is_preview && !tools.settings().is_one_shot {
+        let fonts: Vec<_> = fonts
+            .iter()
+            .map(|font| (&font.url, font.digest()))
+            .collect();
+        tools.caches.layouts.with_fonts(&fonts)
+    } else {
+        LayoutCache::default()
+    };
     let mut infos = Vec::with_capacity(media.len());
     for source in &mut media {
         if source.kind == SourceKind::Video
@@ -102,10 +123,14 @@ pub(super) fn probe_all(
         {
             source.kind = SourceKind::Image;
         }
+        let info = if source.kind == SourceKind::Captions {
+            layouts.try_get(&source.object.sha256, || probe(tools, source))
+        } else {
+            probe(tools, source)
+        };
         infos.push(Source {
             digest: source.digest(),
-            info: probe(tools, source)
-                .map_err(|failure| super::wrong_kind::explain(failure, source))?,
+            info: info.map_err(|failure| super::wrong_kind::explain(failure, source))?,
         });
         run.advance(1);
     }
@@ -145,6 +170,7 @@ pub(super) fn probe_all(
         files,
         fonts,
         text,
+        layouts,
     })
 }
 
@@ -165,18 +191,24 @@ pub(super) fn resolve(
         files,
         fonts,
         text,
+        layouts,
     } = probed;
+    let measure = Counted {
+        engine: &text,
+        cache: layouts,
+        run,
+    };
     let limits = Limits {
         duration: limits.0,
         render_pixels: limits.1,
         ..Limits::default()
     };
     let (mut timeline, resolved) =
-        Timeline::resolve_with_speech(composition, infos, &speech, &Counted(&text, run), &limits)
+        Timeline::resolve_with_speech(composition, infos, &speech, &measure, &limits)
             .map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))?;
     timeline.index_spans();
     warnings.extend(resolved);
-    warnings.extend(text_warnings(&text, &timeline, run)?);
+    warnings.extend(text_warnings(&text, &measure.cache, &timeline, run)?);
     warnings.extend(timeline.layout_warnings(|element| {
         let source = timeline.source_of(element.index);
         source.is_some_and(|(index, info)| is_opaque_source(info, &files[index]))
@@ -454,7 +486,7 @@ pub(super) fn probe(tools: &mut Tools, source: &FetchedSource) -> Result<MediaIn
         SourceKind::Image => tools.probe_image(&source.file, &source.path)?,
         SourceKind::Table => lut::probe(&source.file)
             .map_err(|error| failure::of_render(&error, Some(&source.path)))?,
-        // Not cached: the cues of many files would fill the worker's memory.
+        // Not among these probes: the cues of many files would fill the worker's memory.
         SourceKind::Captions => return captions(&source.file, &source.path),
         SourceKind::Video | SourceKind::Audio | SourceKind::Font => tools
             .engine()?

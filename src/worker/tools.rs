@@ -7,6 +7,7 @@ use std::fs;
 use std::io::Read as _;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use cluster::model::{Digest, Failure};
 use framelane_model::faces::Analysis;
@@ -23,7 +24,7 @@ use crate::composition::{
 use crate::media::{CodecSelection, MediaEngine, MediaError, MediaInfo};
 use crate::render::text::{FontFiles, LARGEST_FONT, TextEngine, TextNotice};
 use crate::render::{Backend, Compositor, GpuTraffic, RenderError};
-use crate::timeline::Timeline;
+use crate::timeline::{LayoutCache, Timeline};
 
 /// Sources whose probes are remembered.
 const PROBED: usize = 64;
@@ -122,6 +123,10 @@ impl Tools {
             Order::InWorkspace(workspace, order) => {
                 self.caches.switch_to(workspace);
                 let result = self.dispatch(*order, late, run);
+                if result.is_err() {
+                    // A font may have been unreadable.
+                    self.caches.layouts.expire(Duration::ZERO);
+                }
                 // Its caches know neither workspaces nor an expiry.
                 if let Some(compositor) = &mut self.compositor {
                     compositor.clear_caches();
@@ -265,6 +270,7 @@ pub(super) struct Font<'a> {
 /// When a font file of this machine cannot be read any more.
 pub(super) fn text_warnings(
     text: &TextEngine,
+    cache: &LayoutCache,
     timeline: &Timeline,
     run: &Run,
 ) -> Result<Vec<Warning>, Failure> {
@@ -296,9 +302,13 @@ pub(super) fn text_warnings(
     let mut seen = BTreeSet::new();
     for (element, style, written) in texts.chain(captions) {
         run.advance(1);
-        let own = text.notices(style).into_iter().map(|notice| (None, notice));
-        let words = text.word_notices(style).into_iter();
-        for (word, notice) in own.chain(words.map(|(word, notice)| (Some(word), notice))) {
+        let notices: Vec<_> = cache.get(style, || {
+            let own = text.notices(style).into_iter().map(|notice| (None, notice));
+            let words = text.word_notices(style).into_iter();
+            own.chain(words.map(|(word, notice)| (Some(word), notice)))
+                .collect()
+        });
+        for (word, notice) in notices {
             let (field, code, message) = match notice {
                 TextNotice::FontSubstituted { wanted, used } => (
                     "font_family",

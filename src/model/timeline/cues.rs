@@ -6,19 +6,16 @@ use crate::speech::Speech;
 use framelane_types::{FrameIndex, FrameRange};
 use serde::{Deserialize, Serialize};
 
-use super::keywords::{self, Keyword, Keywords};
+use super::cue_track::Track;
 use super::resolve::ResolveError;
 use super::subtitles::Cue;
 use super::words::letters;
-use super::{TextBlock, TextMeasure, Timeline, layout, paging, subtitle_file};
+use super::{TextBlock, TextMeasure, Timeline, layout, subtitle_file};
 use crate::composition::time::MediaTime;
 use crate::composition::{
     CaptionsOutput, Element, ElementKind, Limits, MotionScope, SourceKind, Text, TextStyle,
     Warning, WarningCode, Word,
 };
-
-/// Captions of a file that a text shows at once, one below the other.
-const AT_ONCE: usize = 8;
 
 /// A caption from a file, as one element shows it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -283,24 +280,22 @@ impl Timeline {
             if text.style.captions_output == CaptionsOutput::File {
                 continue;
             }
-            let cues = styled(cues, &text.style);
-            let shown =
-                shown(text, origin, &cues, limits).map_err(|(code, message)| ResolveError {
-                    code: code.to_owned(),
-                    message,
-                    path,
-                })?;
-            let width = layout::text_width(&text.visual, self.canvas_of(element).0);
-            let seen = shown
-                .into_iter()
-                .filter(|one| one.span.0 < end.min(output_end) && one.span.1 > begin);
-            captions.extend(seen.map(|one| Caption {
+            let track = Track {
                 element: element.index,
-                span: (one.span.0, one.span.1.min(end)),
-                whole: (one.whole.0, one.whole.1.min(end)),
-                lines: measure.measure(&one.style, width),
-                style: one.style,
-            }));
+                style: &text.style,
+                cues,
+                origin,
+                span: begin..end,
+                output_end,
+                width: layout::text_width(&text.visual, self.canvas_of(element).0),
+                max_characters: limits.text_chars,
+            };
+            let own = measure.cache().try_get(&track, || track.lay_out(measure));
+            captions.extend(own.map_err(|(code, message)| ResolveError {
+                code: code.to_owned(),
+                message,
+                path,
+            })?);
         }
         self.captions = captions;
         self.exported_cues = exported;
@@ -309,121 +304,6 @@ impl Timeline {
         }
         Ok(warnings)
     }
-}
-
-/// A cue or a page, with the keywords in its text.
-pub(super) struct StyledCue<'a> {
-    pub(super) cue: Cue,
-    pub(super) keywords: Vec<Keyword<'a>>,
-}
-
-/// Finds the keywords of `cues`, and then pages them.
-fn styled(cues: Vec<Cue>, style: &TextStyle) -> Vec<StyledCue<'_>> {
-    let keywords = Keywords::new(&style.words);
-    if style.page_words().is_some() {
-        return paging::of_cues(&cues, style, &keywords);
-    }
-    let whole = |cue: Cue| StyledCue {
-        keywords: keywords.find(&cue.joined_text()),
-        cue,
-    };
-    cues.into_iter().map(whole).collect()
-}
-
-/// What is written for a while: captions that are there together are written together.
-struct Shown {
-    /// As in [`Caption`].
-    span: (MediaTime, MediaTime),
-    whole: (MediaTime, MediaTime),
-    style: TextStyle,
-}
-
-/// What `text` shows of `cues`, which are in the order of their beginnings and count from `begin`, one after the other.
-fn shown(
-    text: &Text,
-    begin: MediaTime,
-    cues: &[StyledCue<'_>],
-    limits: &Limits,
-) -> Result<Vec<Shown>, (&'static str, String)> {
-    let mut blank = text.style.without_origin();
-    blank.words.clear();
-    let mut edges: Vec<i64> = cues
-        .iter()
-        .flat_map(|one| [one.cue.start, one.cue.end])
-        .collect();
-    edges.sort_unstable();
-    edges.dedup();
-    let mut shown: Vec<Shown> = Vec::new();
-    // Where the captions that overlap begin among `shown`.
-    let mut first = 0;
-    let mut later = cues.iter().peekable();
-    let mut there: Vec<&StyledCue<'_>> = Vec::new();
-    for edge in edges.windows(2) {
-        let (from, to) = (edge[0], edge[1]);
-        there.retain(|one| one.cue.end > from);
-        while let Some(cue) = later.next_if(|one| one.cue.start <= from) {
-            there.push(cue);
-        }
-        if there.is_empty() {
-            continue;
-        }
-        if there.len() > AT_ONCE {
-            let message = format!(
-                "{} caption cues overlap at {}; the limit is {AT_ONCE}: correct their end times",
-                there.len(),
-                millis(from)
-            );
-            return Err(("invalid_source", message));
-        }
-        let mut written = String::new();
-        let mut found = Vec::new();
-        for one in &there {
-            let line = one.cue.joined_text();
-            let start = line.len() - line.trim_start().len();
-            let kept = start..start + line.trim().len();
-            found.extend(
-                one.keywords
-                    .iter()
-                    .filter_map(|keyword| keyword.within(&kept, written.len())),
-            );
-            written.extend([line.trim(), "\n"]);
-        }
-        written.pop();
-        let (count, most) = (written.chars().count(), limits.text_chars);
-        if count > most {
-            let message = format!(
-                "the caption at {} has {count} characters; the limit is {most}",
-                millis(from)
-            );
-            return Err(("limit_exceeded", message));
-        }
-        let mut style = TextStyle {
-            text: Some(written),
-            ..blank.clone()
-        };
-        keywords::apply(&found, &mut style);
-        if let Some(animation) = &mut style.word_animation {
-            animation.words = there
-                .iter()
-                .flat_map(|one| words(&one.cue, begin))
-                .collect();
-        }
-        let span = (begin + millis(from), begin + millis(to));
-        if !there.iter().any(|one| one.cue.start < from) {
-            first = shown.len();
-        }
-        let whole = shown
-            .get(first)
-            .map_or(span, |first| (first.span.0, span.1));
-        shown.push(Shown { span, whole, style });
-    }
-    for group in shown.chunk_by_mut(|a, b| a.whole.0 == b.whole.0) {
-        let whole = group[group.len() - 1].whole;
-        for member in group {
-            member.whole = whole;
-        }
-    }
-    Ok(shown)
 }
 
 /// When each word of a caption is spoken: a part's time is spread over its words by their letters.
@@ -477,7 +357,6 @@ mod tests {
 
     use super::super::subtitles;
     use super::*;
-    use crate::composition::example;
 
     fn spoken(file: &str) -> Vec<(String, f64, f64)> {
         let cues = subtitles::read(file.as_bytes()).unwrap();
@@ -529,48 +408,6 @@ mod tests {
             words,
             expected.map(|(text, start, end)| (text.to_owned(), start, end))
         );
-    }
-
-    #[test]
-    fn captions_that_meet_are_written_below_each_other() {
-        let style = json!({"type": "text", "captions_url": "https://a.example/a.srt", "time": 1, "duration": 60});
-        let text: Text = example(&style);
-        let shown = |file: &str| {
-            let cues = subtitles::read(file.as_bytes()).unwrap();
-            let shown = shown(
-                &text,
-                text.common.time,
-                &styled(cues, &text.style),
-                &Limits::default(),
-            )?;
-            let shown = shown.into_iter().map(|one| {
-                let ((from, to), (begin, end)) = (one.span, one.whole);
-                let whole = (begin.as_f64(), end.as_f64());
-                (
-                    from.as_f64(),
-                    to.as_f64(),
-                    one.style.text.unwrap_or_default(),
-                    whole,
-                )
-            });
-            Ok::<Vec<_>, (&str, String)>(shown.collect())
-        };
-        let part = |from, to, text: &str, whole| (from, to, text.to_owned(), whole);
-        assert_eq!(
-            shown(
-                "00:00:00,0 --> 00:00:04,0\na\n\n00:00:01,0 --> 00:00:02,0\nb\n\n00:00:06,0 --> 00:00:07,0\nc\n"
-            ),
-            Ok(vec![
-                part(1.0, 2.0, "a", (1.0, 5.0)),
-                part(2.0, 3.0, "a\nb", (1.0, 5.0)),
-                part(3.0, 5.0, "a", (1.0, 5.0)),
-                part(7.0, 8.0, "c", (7.0, 8.0))
-            ])
-        );
-        let crowd: String = (0..9)
-            .map(|n| format!("00:00:00,0 --> 00:00:04,0\na{n}\n\n"))
-            .collect();
-        assert_eq!(shown(&crowd).unwrap_err().0, "invalid_source");
     }
 
     #[test]

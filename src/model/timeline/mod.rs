@@ -7,6 +7,7 @@ mod boxes;
 mod captions;
 mod contrast;
 mod cropping;
+mod cue_track;
 mod cues;
 #[cfg(test)]
 mod cut_tests;
@@ -30,6 +31,7 @@ mod keywords;
 mod language;
 mod late;
 mod layout;
+mod layout_cache;
 mod looks;
 mod masks;
 mod mix;
@@ -101,6 +103,8 @@ pub use frame_table::FrameTable;
 pub use groups::Groups;
 #[doc(hidden)]
 pub use late::Decision;
+#[doc(hidden)]
+pub use layout_cache::LayoutCache;
 pub use mix::{Course, MixClip, MixDenoise, MixDuck, MixPlan, SAMPLE_RATE};
 pub use resolve::{ResolveError, Resolved, TextBlock, TextMeasure, Timeline};
 pub use source::{AudioInfo, Matrix, MediaInfo, Notice, Source, VideoInfo, YuvColor};

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::cues::StyledCue;
+use super::cue_track::StyledCue;
 use super::keywords::Keywords;
 use super::subtitles::{Cue, Piece};
 use super::{Caption, ResolveError, TextMeasure, Timeline, cues, layout, words};

@@ -111,6 +111,12 @@ pub trait TextMeasure {
     fn characters_by_line(&self, style: &TextStyle, _width: f64) -> Vec<Vec<usize>> {
         text_units::unwrapped_characters(&style.caption().text)
     }
+
+    /// Where layouts with these fonts are cached. The default stores nothing.
+    #[doc(hidden)]
+    fn cache(&self) -> super::LayoutCache {
+        super::LayoutCache::default()
+    }
 }
 
 /// Why a composition and its sources don't fit together; a render failure of API.md §4.
@@ -156,8 +162,10 @@ impl Timeline {
         limits: &Limits,
     ) -> Result<Resolved, ResolveError> {
         let mut timeline = Self::with_checked_sources(composition, sources)?;
+        let cache = measure.cache();
         for element in &mut timeline.composition.elements {
-            element.common_mut().identity = Some(looks::identity(element));
+            element.common_mut().identity =
+                Some(cache.get(&element.kind, || looks::identity(element)));
         }
         let uncut = timeline.resolve_cuts(speech)?;
         timeline.default_caption_durations()?;

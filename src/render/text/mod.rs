@@ -95,7 +95,7 @@ pub struct Drawing<'a> {
 }
 
 /// What a client should know about how its text is drawn.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
 pub enum TextNotice {
     /// The family is not there; another is used. A `font_substituted` warning.
     FontSubstituted {

@@ -125,7 +125,11 @@ fn laying_out_text_counts_as_progress() {
         crate::child::Run::collecting(std::sync::Arc::default()),
         TextEngine::new(),
     );
-    let counted = crate::prepare::Counted(&engine, &run);
+    let counted = crate::prepare::Counted {
+        engine: &engine,
+        cache: crate::timeline::LayoutCache::default(),
+        run: &run,
+    };
     Timeline::resolve(composition("one"), Vec::new(), &counted, &Limits::default()).unwrap();
     assert!(format!("{run:?}").contains("units: 1"), "{run:?}");
 }
