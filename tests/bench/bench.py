@@ -17,6 +17,7 @@ import peers
 import phones
 import points
 import proofs
+import repeats
 import report
 import reuse
 import scale
@@ -73,6 +74,8 @@ def main() -> None:
     media = arguments.media.absolute()
     if only[:1] == ["phones"]:
         raise SystemExit(0 if phones.measure(binary, arguments.former, media, only[1:], arguments.pairs) else 1)
+    if only[:1] == ["repeats"]:
+        raise SystemExit(0 if repeats.measure(binary, arguments.former, media, only[1:], arguments.pairs) else 1)
     if only == ["host"]:
         host.measure(binary, arguments.former, media, arguments.pairs)
         return
@@ -97,7 +100,7 @@ def main() -> None:
         raise SystemExit(0 if all(within_bounds) else 1)
     known = {row.name: row for row in ROWS + EXTRA_ROWS}
     if not arguments.fields and (unknown := set(only) - set(known)):
-        others = ", ".join(["cache", "everyday", "host", "late", "phones", "templates", *groups])
+        others = ", ".join(["cache", "everyday", "host", "late", "phones", "repeats", "templates", *groups])
         parser.error(f"unknown rows: {sorted(unknown)}; known: {', '.join(known)}; or: {others}")
     sources.derive(arguments.media)
     if arguments.fields:

@@ -1,4 +1,4 @@
-"""This build against a previous binary: the fixed cost of the CLI, PNG rows and the footage rows."""
+"""This build against a previous binary: the fixed costs of the CLI and the server, PNG rows and the footage rows."""
 
 import json
 import shutil
@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from statistics import median
 
+import batch
 import process_tree
 import sources
 from rows import ROWS, Json, canvas, photo, text
@@ -18,6 +19,8 @@ MAX_VIDEO_SIZE = 1.005
 MAX_PNG_SIZE = 1.05
 CLI_RUNS = 5
 PNG_ROWS = 10
+TINY_RENDERS = 50
+DRY_RUN_ROWS = 10_000
 FOOTAGE = {row.name: row.composition for row in ROWS if row.has_video}
 COMMANDS = {
     "render": "render frame.json -o out/frame.mp4",
@@ -30,7 +33,7 @@ STILLS = {
         text("Open house", 120), background_gradient="linear-gradient(135deg, #7c3aed, #0f172a)", output_format="png"
     ),
 }
-PARTS = {"cli": list(COMMANDS), "png": list(STILLS), "footage": list(FOOTAGE)}
+PARTS = {"cli": list(COMMANDS), "server": ["tiny", "dry-run"], "png": list(STILLS), "footage": list(FOOTAGE)}
 HEADER = "| Case | CPU, s: this build / previous | Ratio | Size |\n| --- |" + " --: |" * 3
 
 
@@ -70,16 +73,29 @@ def run_renders(samples: list[Sample], compositions: list[Json], media: Path, pa
                 sample.size = file.stat().st_size
 
 
+def run_dry_runs(samples: list[Sample], media: Path, pairs: int) -> None:
+    with ThreadPoolExecutor() as pool:
+        for _ in range(pairs):
+            runs = pool.map(lambda sample: batch.validation(sample.binary, media, DRY_RUN_ROWS), samples)
+            for sample, (cpu, _) in zip(samples, runs, strict=True):
+                sample.cpu.append(cpu)
+
+
 def compare(name: str, current: Sample, previous: Sample, media: Path, pairs: int) -> bool:
     """Prints a table row. Returns whether it is within the bounds."""
     if name in COMMANDS:
         run_command([current, previous], COMMANDS[name], media)
+    elif name == "tiny":
+        tiny = canvas(text("A", 30, duration=0.04), width=64, height=64, frame_rate=25, duration=0.04)
+        run_renders([current, previous], [tiny] * TINY_RENDERS, media, pairs)
+    elif name == "dry-run":
+        run_dry_runs([current, previous], media, pairs)
     elif name in STILLS:
         run_renders([current, previous], [STILLS[name]] * PNG_ROWS, media, pairs)
     else:
         run_renders([current, previous], [FOOTAGE[name]], media, pairs)
     ratio = median(new / old for new, old in zip(current.cpu, previous.cpu, strict=True))
-    size = current.size / previous.size
+    size = current.size / previous.size if previous.size else 1
     is_within = ratio <= MAX_CPU and size <= (MAX_PNG_SIZE if name in STILLS else MAX_VIDEO_SIZE)
     verdict = "" if is_within else " (exceeded)"
     seconds = f"{median(current.cpu):.2f} / {median(previous.cpu):.2f}"
@@ -90,7 +106,7 @@ def compare(name: str, current: Sample, previous: Sample, media: Path, pairs: in
 def measure(binary: Path, former: Path, media: Path, only: list[str], pairs: int) -> bool:
     """`only` names parts or their rows. Returns whether no row is slower or larger."""
     names = [name for word in only or PARTS for name in PARTS.get(word, [word])]
-    known = [*COMMANDS, *STILLS, *FOOTAGE]
+    known = [name for part in PARTS.values() for name in part]
     if unknown := set(names) - set(known):
         raise SystemExit(f"bench: unknown rows: {sorted(unknown)}; known: {', '.join([*PARTS, *known])}")
     sources.copy_originals(media)

@@ -104,9 +104,12 @@ class Server:
         sums = dict(re.findall(r'segment_cpu_seconds_sum\{stage="(\w+)"\} (\S+)', self.request("/metrics").decode()))
         return {stage: float(sums.get(stage, 0)) for stage in STAGES}
 
+    def post(self, route: str, composition: Json) -> bytes:
+        """Its sources are relative to the origin."""
+        return self.request(route, json.dumps(composition).replace('_url": "', f'_url": "{self.origin}/').encode())
+
     def submit(self, composition: Json, route: str = "/v1/renders") -> str:
-        body = json.dumps(composition).replace('_url": "', f'_url": "{self.origin}/')
-        return str(json.loads(self.request(route, body.encode()))["id"])
+        return str(json.loads(self.post(route, composition))["id"])
 
     def download(self, render_id: str, output: Path) -> int:
         """Waits for the render. Returns its segment cache hits."""
