@@ -233,6 +233,55 @@ fn a_decoded_image_serves_later_runs_of_its_workspace_until_it_expires() {
     }
 }
 
+#[cfg(feature = "gst")]
+#[test]
+fn a_decoder_serves_later_previews_of_its_workspace_until_it_expires() {
+    use crate::composition::time::MediaTime;
+
+    let mut bench = Bench::new();
+    let engine = Arc::new(crate::media::gst::GstEngine::new().unwrap());
+    bench.tools = Tools::with_engine(&WorkerSettings::default(), Ok(engine));
+    let file = bench.path().join("clip");
+    let composition = valid(
+        &json!({"width": 64, "height": 64, "elements": [{"type": "video", "source_url": "http://host/a"}]}),
+    );
+    let object = ObjectRef {
+        key: ObjectKey(String::new()),
+        sha256: Digest([0; 32]),
+        size: 1,
+    };
+    let source = FetchedSource::new(
+        composition.source_urls().remove(0),
+        (object, None),
+        file.clone(),
+    );
+    let draws = |bench: &mut Bench, workspace: &str, tenths| {
+        let order = json!({"composition": composition, "sources": [source], "max_duration": MediaTime::new(60, 1),
+            "max_render_pixels": u64::MAX, "at": [MediaTime::new(tenths, 10)], "as_jpeg": true, "out": bench.path()});
+        let order = Order::Preview(serde_json::from_value(order).unwrap());
+        bench
+            .work(&Order::InWorkspace(workspace.to_owned(), Box::new(order)))
+            .is_ok()
+    };
+    // Without the file, only an open decoder gives frames.
+    let cache_and_remove = |bench: &mut Bench| {
+        std::fs::write(&file, include_bytes!("../../tests/media/bigbuckbunny.mp4")).unwrap();
+        assert!(draws(bench, "a", 1));
+        std::fs::remove_file(&file).unwrap();
+        assert!(draws(bench, "a", 1) && draws(bench, "a", 3));
+    };
+    cache_and_remove(&mut bench);
+    assert!(!draws(&mut bench, "b", 3));
+    assert!(!draws(&mut bench, "a", 3));
+
+    cache_and_remove(&mut bench);
+    let _expiry = bench.tools.caches.start_expiry(Duration::ZERO).unwrap();
+    let deadline = Instant::now() + Duration::from_secs(60);
+    while draws(&mut bench, "a", 3) {
+        assert!(Instant::now() < deadline, "the decoder did not expire");
+    }
+}
+
 #[test]
 fn prepare_names_the_element_whose_source_is_not_media() {
     let mut bench = Bench::new();

@@ -59,6 +59,7 @@ mod qualify;
 mod rate_control;
 mod remote_cli;
 mod render_nodes;
+mod repeats;
 mod responses;
 mod scenes;
 mod slow_sources;

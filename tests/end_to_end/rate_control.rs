@@ -48,6 +48,11 @@ async fn footage_photos_graphics_and_skip_frames_decode_as_one_stream() -> Resul
         "graphics: {types}"
     );
 
+    composition["encoding"]["quality"] = "draft".into();
+    let draft = bench.rendered(&api, &composition).await?;
+    assert_eq!(frame_types(&draft.file)?[30..], types[30..]);
+    assert_eq!(frames(&draft.file).await?.len(), 120);
+
     let decoded = frames(&auto.file).await?;
     assert_eq!(decoded.len(), 120);
     assert!(decoded[76..90].iter().all(|frame| *frame == decoded[75]));

@@ -193,6 +193,42 @@ async fn unprocessed_aac_is_copied_to_the_sample() -> Result<()> {
 }
 
 #[tokio::test]
+async fn aac_is_copied_without_any_video() -> Result<()> {
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    let origin = bench.origin().await?;
+    let server = node().start().await?;
+    source(bench, "48000.mp4", "").await?;
+    source(bench, "44100.mp4", "-ar 44100").await?;
+    let original = sound::decode(&bench.file("48000.mp4")).await?;
+    for (name, format, is_copied) in [
+        ("48000.mp4", "mp4", true),
+        ("48000.mp4", "m4a", true),
+        ("48000.mp4", "webm", false),
+        ("44100.mp4", "mp4", false),
+    ] {
+        let composition = json!({"width": 64, "height": 36, "output_format": format, "encoding": {"smart_copy": true},
+            "elements": [{"type": "audio", "source_url": origin.url(name), "in_point": 0.5, "out_point": 2.5}]});
+        let made = bench.rendered(&server.api()?, &composition).await?;
+        let output = sound::decode(&made.file).await?;
+        assert!((96_000..97_024).contains(&output.len()), "{format}");
+        let mut pairs = output.iter().zip(&original[24_000..120_000]);
+        assert_eq!(
+            pairs.all(|(own, source)| (own - source).abs() < 1e-6),
+            is_copied,
+            "{name} as {format}"
+        );
+        let warnings = made.render["warnings"].to_string();
+        assert_eq!(
+            warnings.contains("smart_copy_unused"),
+            !is_copied,
+            "{warnings}"
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn what_does_not_qualify_renders_normally_with_a_warning() -> Result<()> {
     let turn = shared_turn().await?;
     let (bench, origin, server) = (

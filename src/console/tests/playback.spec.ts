@@ -2,6 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { extname } from "node:path";
 import { expect, type Page, test } from "@playwright/test";
 import { BINARY } from "./fixtures";
 
@@ -11,12 +12,13 @@ const NUMBERED = "color=s=320x180:r=30:d=4,geq=lum='40+170*bitand(N/pow(2,floor(
 /** Plays a file to its end, and then seeks to the frames `seeks`. */
 async function playAndSeek(page: Page, file: string, seeks: number[]) {
   // A file URL would taint the canvas.
-  await page.setContent(`<video src="data:video/mp4;base64,${readFileSync(file, "base64")}"></video>`);
+  await page.setContent(`<video src="data:video/${extname(file).slice(1)};base64,${readFileSync(file, "base64")}"></video>`);
   return page.locator("video").evaluate(async (video, targets) => {
     const context = new OffscreenCanvas(8, 1).getContext("2d");
     /** The index of the current frame, and the number that it shows. */
     const current = () => {
       const frame = new VideoFrame(video);
+      context.fillRect(0, 0, 8, 1);
       context.drawImage(frame, 0, 0, 8, 1);
       const index = Math.round(frame.timestamp * 30e-6);
       frame.close();
@@ -93,3 +95,23 @@ test("footage, a photo, skip frames and graphics under rate_control auto", async
   expect(played.length).toBeGreaterThan(9);
   expect([...played, ...sought].filter(([frame, shown]) => shown !== numberOf(frame))).toEqual([]);
 });
+
+for (const alpha of [false, true]) {
+  test(`repeated VP9 frames ${alpha ? "with" : "without"} alpha`, async ({ page }) => {
+    const cwd = mkdtempSync(`${tmpdir()}/framelane-`);
+    // Each number lasts seven frames. Transparent pixels continue the white of the bars, so only alpha hides them.
+    const elements = Array.from({ length: 12 }, (_, index) => ({
+      type: "shape",
+      view_box: [0, 0, 8, 1],
+      path: [0, 1, 2, 3].map((bit) => ((index + 1) & (1 << bit) ? `M${bit} 0h1v1h-1Z` : "")).join(""),
+      time: (index * 7) / 30,
+      duration: 7 / 30,
+    }));
+    const input = JSON.stringify({ width: 320, height: 180, output_format: "webm", alpha, elements });
+    const env = { ...process.env, FRAMELANE__RENDER__SEGMENT_FRAMES: "30" };
+    execFileSync(BINARY, ["render", "-", "-o", `${cwd}/a.webm`], { input, env, stdio: "pipe" });
+    const { played, sought } = await playAndSeek(page, `${cwd}/a.webm`, [59, 3, 83, 35, 34, 1, 29, 31]);
+    rmSync(cwd, { recursive: true });
+    expect([...played, ...sought].filter(([frame, shown]) => shown !== Math.floor(frame / 7) + 1)).toEqual([]);
+  });
+}

@@ -353,6 +353,8 @@ async fn a_cached_render_equals_an_uncached_one_after_any_edit() -> Result<()> {
         ("alpha", json!(false)),
         ("output_format", json!("png")),
         ("encoding", json!({"at": 0.7})),
+        ("output_format", json!("jpg")),
+        ("encoding", json!({"at": 0.7, "quality": "high"})),
     ] {
         edited[field] = value;
         pair.compare(&edited, field).await?;

@@ -179,3 +179,23 @@ fn other_encoder_settings_turn_auto_off() {
         assert_eq!(analyze(&body), SegmentAnalysis::default(), "{fields}");
     }
 }
+
+#[test]
+fn vp9_and_prores_skip_every_repeat() {
+    for (format, encoding, distinct) in [
+        ("webm", json!({}), 28),
+        ("webm", json!({"crf": 20}), 0),
+        ("webm", json!({"video_codec": "av1"}), 0),
+        ("mov", json!({"video_codec": "prores", "crf": 20}), 28),
+    ] {
+        let body =
+            json!({"output_format": format, "encoding": encoding, "elements": [moving_shape(28)]});
+        assert_eq!(analyze(&body).holds.len(), distinct, "{body}");
+    }
+}
+
+#[test]
+fn auto_applies_to_drafts() {
+    let body = json!({"encoding": {"rate_control": "auto", "quality": "draft"}, "elements": [moving_shape(30)]});
+    assert_eq!(analyze(&body).class, Some(Graphics));
+}
