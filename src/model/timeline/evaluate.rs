@@ -262,6 +262,10 @@ impl Timeline {
     /// `at`, or the first or last moment at which a frame shows the element if it is not there then.
     pub(super) fn nearest_moment(&self, element: &Element, at: MediaTime) -> Option<MediaTime> {
         let ((start, end), rate) = (self.span(element)?, self.composition.frame_rate);
+        // Only near the end is the costlier frame arithmetic needed.
+        if at.as_f64() + 0.01 < end.as_f64() {
+            return Some(at.max(start));
+        }
         let after = end.next_frame(rate);
         let last = after - MediaTime::of_frame(FrameIndex(1), rate);
         Some(if at < end.min(after) { at } else { last }.max(start))
