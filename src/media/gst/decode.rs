@@ -264,7 +264,12 @@ impl VideoReader {
             ranks: self.pictured.ranks.clone(),
             from,
             until,
-            is_urgent: self.access != Access::Sequential,
+            is_urgent: match self.access {
+                Access::Sequential => false,
+                // Threads share the work by frame, so a keyframe gains nothing from them.
+                Access::Single => wanted > from,
+                Access::Stepping => true,
+            },
             skip_below,
             part: Part::Picture,
             fixed_crop: None,
