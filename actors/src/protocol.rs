@@ -26,6 +26,7 @@ pub enum ToWorker {
     /// Carry out this order. Only sent to a child that is ready.
     Run {
         /// Opaque to the slot.
+        #[serde(with = "serde_bytes")]
         order: Vec<u8>,
     },
     /// Stop the current run before its output number `output` (a stolen tail). Outputs
@@ -37,6 +38,7 @@ pub enum ToWorker {
     /// Like [`Self::Run`], but each output after the first waits for [`Self::Proceed`] or [`Self::StopBefore`].
     RunGated {
         /// Opaque to the slot.
+        #[serde(with = "serde_bytes")]
         order: Vec<u8>,
     },
     /// A gated run may start this output.
@@ -66,6 +68,7 @@ pub enum FromWorker {
         /// Position in the run, from 0.
         output: u32,
         /// The child's description, for `TaskHost::publish`.
+        #[serde(with = "serde_bytes")]
         body: Vec<u8>,
     },
     /// The output being worked on cannot be made; the run ends.
