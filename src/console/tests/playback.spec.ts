@@ -12,7 +12,9 @@ const NUMBERED = "color=s=320x180:r=30:d=4,geq=lum='40+170*bitand(N/pow(2,floor(
 /** Plays a file to its end, and then seeks to the frames `seeks`. */
 async function playAndSeek(page: Page, file: string, seeks: number[]) {
   // A file URL would taint the canvas.
-  await page.setContent(`<video src="data:video/${extname(file).slice(1)};base64,${readFileSync(file, "base64")}"></video>`);
+  await page.setContent(
+    `<video src="data:video/${extname(file).slice(1)};base64,${readFileSync(file, "base64")}"></video>`,
+  );
   return page.locator("video").evaluate(async (video, targets) => {
     const context = new OffscreenCanvas(8, 1).getContext("2d");
     /** The index of the current frame, and the number that it shows. */
@@ -107,7 +109,7 @@ for (const alpha of [false, true]) {
       time: (index * 7) / 30,
       duration: 7 / 30,
     }));
-    const input = JSON.stringify({ width: 320, height: 180, output_format: "webm", alpha, elements });
+    const input = JSON.stringify({ width: 640, height: 360, output_format: "webm", alpha, elements });
     const env = { ...process.env, FRAMELANE__RENDER__SEGMENT_FRAMES: "30" };
     execFileSync(BINARY, ["render", "-", "-o", `${cwd}/a.webm`], { input, env, stdio: "pipe" });
     const { played, sought } = await playAndSeek(page, `${cwd}/a.webm`, [59, 3, 83, 35, 34, 1, 29, 31]);

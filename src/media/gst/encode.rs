@@ -37,15 +37,20 @@ pub(super) fn begin(
     out: &Path,
     stall: Duration,
 ) -> Result<Box<dyn FrameSink>, MediaError> {
+    let holds = if repeats::are_inserted(settings) {
+        holds
+    } else {
+        &[]
+    };
     let sink: Box<dyn FrameSink> = match settings.coding {
         Coding { codec: None, .. } => Box::new(stored::Writer::create(settings, out)?),
         Coding {
             codec: Some(VideoCodec::Vp9),
             alpha: true,
         } => Box::new(PairWriter::create(settings, holds, out, stall)?),
-        Coding { .. } => {
-            Box::new(SegmentWriter::create(settings, selected, out, stall)?.with_holds(holds))
-        }
+        Coding { .. } => Box::new(SegmentWriter::with_holds(
+            settings, selected, holds, out, stall,
+        )?),
     };
     Ok(Distinct::wrap(sink, holds))
 }
@@ -73,8 +78,8 @@ impl PairWriter {
         };
         let stream = |name: &str| {
             let file = Scratch::beside(&out.with_extension(name));
-            let writer = SegmentWriter::create(&opaque, None, file.path(), stall)?;
-            Ok::<_, MediaError>((Box::new(writer.with_holds(holds)), file))
+            let writer = SegmentWriter::with_holds(&opaque, None, holds, file.path(), stall)?;
+            Ok::<_, MediaError>((Box::new(writer), file))
         };
         Ok(Self {
             settings: settings.clone(),
@@ -197,11 +202,19 @@ impl SegmentWriter {
         })
     }
 
-    /// Makes it take only distinct frames.
-    fn with_holds(mut self, holds: &[u32]) -> Self {
-        repeats::insert(&self.packets, self.encoder.codec, holds, self.settings.rate);
-        self.holds = Vec::from(holds).into_iter();
-        self
+    /// Begins one that takes only the distinct frames.
+    fn with_holds(
+        settings: &EncodeSettings,
+        selected: Option<&SelectedEncoder>,
+        holds: &[u32],
+        out: &Path,
+        stall: Duration,
+    ) -> Result<Self, MediaError> {
+        let configure = |encoder: &_| repeats::configure(encoder, settings, holds);
+        let mut writer = Self::configured(settings, selected, &configure, out, stall)?;
+        repeats::insert(&writer.packets, settings, holds);
+        writer.holds = Vec::from(holds).into_iter();
+        Ok(writer)
     }
 }
 

@@ -17,7 +17,7 @@ pub(super) fn get<T: for<'a> glib::value::FromValue<'a>>(
     element.property_value(name).get().ok()
 }
 
-/// Sets a property, converting `value` to its type. Enum values are given by nickname.
+/// Sets a property, converting `value` to its type. Enum values and flags are given by nickname.
 pub(super) fn set(
     element: &gst::Element,
     name: &str,
@@ -87,6 +87,8 @@ fn parse(spec: &glib::ParamSpec, text: &str) -> Option<glib::Value> {
         Some(text.parse::<bool>().ok()?.to_value())
     } else if kind == gst::Caps::static_type() {
         Some(text.parse::<gst::Caps>().ok()?.to_value())
+    } else if let Some(flags) = glib::FlagsClass::with_type(kind) {
+        flags.to_value_by_nick(text)
     } else {
         glib::EnumClass::with_type(kind)?.to_value_by_nick(text)
     }

@@ -3,16 +3,26 @@
 use std::sync::{Mutex, PoisonError};
 
 use framelane_model::output::VideoCodec;
-use framelane_types::FrameRate;
 use gstreamer as gst;
 use gstreamer::prelude::*;
 
 use super::encode::time_of;
-use crate::{EncodedSegment, Frame, FrameSink, MediaError};
+use super::encoders::vp9_skip;
+use super::property::set;
+use crate::{EncodeSettings, EncodedSegment, Frame, FrameSink, MediaError};
 
-/// A VP9 profile 0 frame with `show_existing_frame` of slot 0. That is `LAST_FRAME`, which every frame refreshes as
-/// long as libvpx has no lag.
-const VP9_REPEAT: [u8; 1] = [0x88];
+/// Below this size, libvpx writes a repeat in fewer bytes than a skip frame has.
+const MIN_VP9_PIXELS: u64 = 640 * 360;
+
+/// Whether [`insert`] applies to a segment.
+pub(super) fn are_inserted(settings: &EncodeSettings) -> bool {
+    match settings.coding.codec {
+        Some(VideoCodec::Vp9) => {
+            u64::from(settings.width) * u64::from(settings.height) >= MIN_VP9_PIXELS
+        }
+        codec => codec == Some(VideoCodec::Prores),
+    }
+}
 
 /// How many frames repeat the distinct frame `index`.
 pub(super) fn count(holds: &[u32], index: usize) -> u32 {
@@ -59,8 +69,27 @@ impl FrameSink for Distinct {
     }
 }
 
+/// Makes the frames of a VP9 encoder independent of the skip frames before them.
+pub(super) fn configure(
+    encoder: &gst::Element,
+    settings: &EncodeSettings,
+    holds: &[u32],
+) -> Result<(), MediaError> {
+    let follows_a_repeat = holds.iter().rev().skip(1).any(|hold| *hold > 1);
+    if settings.coding.codec == Some(VideoCodec::Vp9) && follows_a_repeat {
+        set(encoder, "error-resilient", "default")?;
+    }
+    Ok(())
+}
+
 /// Follows each VP9 or `ProRes` packet that leaves `pad` with those of its repeats.
-pub(super) fn insert(pad: &gst::Pad, codec: VideoCodec, holds: &[u32], rate: FrameRate) {
+pub(super) fn insert(pad: &gst::Pad, settings: &EncodeSettings, holds: &[u32]) {
+    let rate = settings.rate;
+    let skip_frame = (settings.coding.codec == Some(VideoCodec::Vp9)).then(|| {
+        let mut packet = gst::Buffer::from_slice(vp9_skip::frame(settings.width, settings.height));
+        packet.make_mut().set_flags(gst::BufferFlags::DELTA_UNIT);
+        packet
+    });
     let spans = holds.iter().scan(0, |end, hold| {
         let start = *end;
         *end += u64::from(*hold).max(1);
@@ -73,26 +102,22 @@ pub(super) fn insert(pad: &gst::Pad, codec: VideoCodec, holds: &[u32], rate: Fra
         else {
             return gst::PadProbeReturn::Ok;
         };
-        let repeat = repeat_of(&packet, codec);
+        // gst-libav shifts all timestamps.
+        let shift = packet
+            .pts()
+            .unwrap_or_default()
+            .saturating_sub(time_of(span.start, rate));
+        let repeat = skip_frame.as_ref().unwrap_or(&packet).clone();
         let packets = std::iter::once(packet).chain(std::iter::repeat(repeat));
         let sent = span.zip(packets).try_for_each(|(frame, mut packet)| {
             let start = time_of(frame, rate);
             let fields = packet.make_mut();
-            fields.set_pts(start);
-            fields.set_dts(start);
+            fields.set_pts(shift + start);
+            fields.set_dts(shift + start);
             fields.set_duration(time_of(frame + 1, rate).saturating_sub(start));
             muxer.chain(packet).map(drop)
         });
         info.flow_res = sent.map(|()| gst::FlowSuccess::Ok);
         gst::PadProbeReturn::Handled
     });
-}
-
-fn repeat_of(packet: &gst::Buffer, codec: VideoCodec) -> gst::Buffer {
-    if codec != VideoCodec::Vp9 {
-        return packet.clone();
-    }
-    let mut repeat = gst::Buffer::from_slice(VP9_REPEAT);
-    repeat.make_mut().set_flags(gst::BufferFlags::DELTA_UNIT);
-    repeat
 }

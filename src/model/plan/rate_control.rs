@@ -83,7 +83,7 @@ impl Plan {
             let limit = if self.is_h264() {
                 max_distinct_frames(frames, classifier.as_ref().and_then(Classifier::class))
             } else {
-                // These codecs have no B-frames to lose, so every repeat counts.
+                // These codecs have no B-frames to lose, so a single repeat may count.
                 frames - 1
             };
             holds = holds.filter(|holds| holds.len() as u64 <= limit);
@@ -91,12 +91,26 @@ impl Plan {
                 break;
             }
         }
+        if self.timeline.composition.coding().codec == Some(VideoCodec::Vp9) {
+            holds = holds.map(|holds| vp9_holds(holds, frames));
+        }
         SegmentAnalysis {
             class: classifier
                 .filter(|classifier| !classifier.is_scrolling())
                 .and_then(|classifier| classifier.class()),
             holds: holds.unwrap_or_default(),
         }
+    }
+}
+
+/// A VP9 frame after a skip frame must be error-resilient, which costs bits. So a segment that is not static skips
+/// only the repeats at its end.
+fn vp9_holds(holds: Vec<u32>, frames: u64) -> Vec<u32> {
+    match holds.last() {
+        Some(&last) if holds.len() as u64 > frames / MIN_MEAN_HOLD => {
+            (u64::from(last)..frames).map(|_| 1).chain([last]).collect()
+        }
+        _ => holds,
     }
 }
 

@@ -8,6 +8,7 @@ mod openh264;
 mod prores;
 pub(super) mod va;
 mod vp9;
+pub(super) mod vp9_skip;
 
 use gstreamer as gst;
 use gstreamer::prelude::*;

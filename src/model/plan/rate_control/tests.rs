@@ -181,7 +181,7 @@ fn other_encoder_settings_turn_auto_off() {
 }
 
 #[test]
-fn vp9_and_prores_skip_every_repeat() {
+fn vp9_and_prores_skip_even_a_few_final_repeats() {
     for (format, encoding, distinct) in [
         ("webm", json!({}), 28),
         ("webm", json!({"crf": 20}), 0),
@@ -198,4 +198,10 @@ fn vp9_and_prores_skip_every_repeat() {
 fn auto_applies_to_drafts() {
     let body = json!({"encoding": {"rate_control": "auto", "quality": "draft"}, "elements": [moving_shape(30)]});
     assert_eq!(analyze(&body).class, Some(Graphics));
+}
+
+#[test]
+fn only_a_static_vp9_segment_skips_repeats_before_its_end() {
+    assert_eq!(vp9_holds(vec![3, 1, 8], 12), [3, 1, 8]);
+    assert_eq!(vp9_holds(vec![3, 1, 7], 11), [1, 1, 1, 1, 7]);
 }
