@@ -51,7 +51,10 @@ impl Feed {
                 .lock()
                 .unwrap_or_else(PoisonError::into_inner);
             *waiting = waiting.saturating_sub(1);
-            counted.taken.notify_one();
+            // Waking the producer for each small packet would cost more than muxing it.
+            if *waiting == limit / 2 {
+                counted.taken.notify_one();
+            }
             ticking.tick();
             gst::PadProbeReturn::Ok
         });
