@@ -35,7 +35,7 @@ const MAX_BLOCKS: usize = 4096;
 #[derive(Debug)]
 pub struct Stage {
     text: Arc<TextEngine>,
-    styles: BTreeMap<Digest, TextStyle>,
+    styles: BTreeMap<Digest, Box<TextStyle>>,
     /// Measured texts, by digest and a hash of box width and overrides.
     blocks: BTreeMap<(Digest, u64), TextBlock>,
     files: BTreeMap<Digest, PathBuf>,
@@ -77,11 +77,12 @@ impl Stage {
     ) -> Self {
         let elements = timeline.composition.elements.iter().zip(&timeline.texts);
         let styles = elements.filter_map(|(element, text)| match &element.kind {
-            ElementKind::Text(shown) => Some(((*text)?.digest, shown.style.clone())),
+            ElementKind::Text(shown) => Some(((*text)?.digest, Box::new(shown.style.clone()))),
             _ => None,
         });
         let captions = timeline.captions.iter();
-        let captions = captions.map(|caption| (caption.lines.digest, caption.style.clone()));
+        let captions =
+            captions.map(|caption| (caption.lines.digest, Box::new(caption.style.clone())));
         let styles = styles.chain(captions);
         let digests = timeline.sources.iter().map(|source| source.digest);
         let vectors = timeline.sources.iter().filter(|one| one.info.is_vector());

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use cluster::model::{Digest, Failure};
 use framelane_model::faces::Analysis;
+use sha2::{Digest as _, Sha256};
 
 use super::caches::WorkspaceCaches;
 use super::child::Run;
@@ -19,7 +20,7 @@ use super::order::{self, Order};
 use super::settings::WorkerSettings;
 use super::{audio, faces, failure, finish, ingest, prepare, preview, segment};
 use crate::composition::{
-    CaptionsOutput, ElementKind, LateRequest, SourceKind, Warning, WarningCode,
+    CaptionsOutput, ElementKind, LateRequest, SourceKind, TextStyle, Warning, WarningCode,
 };
 use crate::media::{CodecSelection, MediaEngine, MediaError, MediaInfo};
 use crate::render::text::{FontFiles, LARGEST_FONT, TextEngine, TextNotice};
@@ -284,30 +285,50 @@ pub(super) fn text_warnings(
         ElementKind::Text(shown) => Some((element.index, &shown.style, "text")),
         _ => None,
     });
-    let captions = timeline.captions.iter();
-    let captions = captions.map(|caption| {
-        (
-            caption.element,
-            &caption.style,
-            match &timeline.composition.elements[caption.element].kind {
-                ElementKind::Text(text) if text.style.transcript_source.is_some() => {
-                    "transcript_source"
-                }
-                _ => "captions_url",
-            },
-        )
+    let notices = |style: &TextStyle| -> Vec<_> {
+        run.advance(1);
+        let own = text.notices(style).into_iter().map(|notice| (None, notice));
+        let words = text.word_notices(style).into_iter();
+        own.chain(words.map(|(word, notice)| (Some(word), notice)))
+            .collect()
+    };
+    let texts = texts.map(|(element, style, written)| {
+        (element, style, written, cache.get(style, || notices(style)))
+    });
+    let captions = timeline
+        .captions
+        .chunk_by(|one, next| one.element == next.element);
+    let captions = captions.filter_map(|pages| {
+        let element = pages[0].element;
+        let ElementKind::Text(shown) = &timeline.composition.elements[element].kind else {
+            return None;
+        };
+        let style = &shown.style;
+        // A page's digest covers its style, except the names of its fonts.
+        let digests: Vec<_> = pages.iter().map(|page| page.lines.digest.0).collect();
+        let inputs = (style, Sha256::digest(digests.as_flattened()).to_vec());
+        let found: Box<[_]> = cache.get(&inputs, || {
+            let of_pages = pages.iter().flat_map(|page| {
+                let found = notices(&page.style).into_iter();
+                found.map(|(word, notice)| {
+                    (
+                        word.and_then(|word| requested_word(style, &page.style, word)),
+                        notice,
+                    )
+                })
+            });
+            of_pages.collect()
+        });
+        let written = match style.transcript_source {
+            Some(_) => "transcript_source",
+            None => "captions_url",
+        };
+        Some((element, style, written, found.into_vec()))
     });
     let mut incomplete = BTreeSet::new();
     let mut reported = BTreeSet::new();
     let mut seen = BTreeSet::new();
-    for (element, style, written) in texts.chain(captions) {
-        run.advance(1);
-        let notices: Vec<_> = cache.get(style, || {
-            let own = text.notices(style).into_iter().map(|notice| (None, notice));
-            let words = text.word_notices(style).into_iter();
-            own.chain(words.map(|(word, notice)| (Some(word), notice)))
-                .collect()
-        });
+    for (element, style, written, notices) in texts.chain(captions) {
         for (word, notice) in notices {
             let (field, code, message) = match notice {
                 TextNotice::FontSubstituted { wanted, used } => (
@@ -363,6 +384,15 @@ pub(super) fn text_warnings(
     let checked = text.check();
     checked.map_err(|error| failure::of_render(&error, None))?;
     Ok(warnings)
+}
+
+/// The index of the styled word of `element` that gives the word `index` of one of its pages its font.
+fn requested_word(element: &TextStyle, page: &TextStyle, index: usize) -> Option<usize> {
+    let family = &page.words.get(index)?.style.font_family;
+    element
+        .words
+        .iter()
+        .position(|word| word.style.font_family == *family)
 }
 
 /// The media engine of this build.

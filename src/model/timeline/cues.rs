@@ -344,7 +344,7 @@ pub(super) fn located_words(cue: &Cue) -> (String, Vec<Word>, Vec<Range<usize>>)
 
 /// The error of cue times, which are rounded to milliseconds.
 pub(super) fn rounding() -> MediaTime {
-    MediaTime::new(1, 2000)
+    num_rational::Ratio::new_raw(1, 2000).into()
 }
 
 pub(super) fn millis(time: i64) -> MediaTime {

@@ -48,6 +48,9 @@ impl Timeline {
             return Vec::new();
         }
         let coverage = Coverage::new(self, known);
+        if coverage.roles.iter().all(|role| *role == Role::Overlay) {
+            return Vec::new();
+        }
         coverage
             .gaps()
             .into_iter()

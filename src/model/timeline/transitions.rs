@@ -320,6 +320,9 @@ impl Timeline {
             let mut those = elements.iter().filter(seen);
             those.find(|element| element.common().id.as_deref() == Some(id))
         };
+        if self.composition.transitions_in(list).is_empty() {
+            return Vec::new();
+        }
         let row = self.row(list);
         let (mut named, mut between_all) = (Vec::new(), Vec::new());
         for (index, transition) in self.composition.transitions_in(list).iter().enumerate() {
