@@ -162,9 +162,8 @@ CASES = {
         slide(600, **COPY),
         1.5,
     ),
-    # Below 256 kbit/s, the fast coder sounds worse, and is not used.
+    # The fast coder measures worse, and is not used.
     "m4a": transcode("m4a", 192, None, "-aac_coder fast"),
-    "m4a-256": transcode("m4a", 256, 1.1, "-aac_coder fast"),
     "mp3": transcode("mp3", 192, 1.35),
     "growth": Case("A render of 400 texts", text_render(400), "40 texts", text_render(40), 11),
     "draft": Case("A draft with `rate_control: auto`", progress("draft"), "`standard`", progress("standard"), 1),

@@ -24,14 +24,12 @@ const AHEAD: usize = 20;
 const SILENCE: usize = 2_400;
 
 /// Names what besides the job's settings decides the bytes; part of the render fingerprint.
-pub(super) const REVISION: &str = "aac ms=0 is=0 fast=256; opus 20 ms; mp3 cbr; polyphase";
+pub(super) const REVISION: &str = "aac ms=0 is=0; opus 20 ms; mp3 cbr; polyphase";
 
 /// Kilobits a second that MP3 has.
 const MP3_RATES: [u32; 14] = [
     32, 40, 48, 56, 64, 80, 96, 112, 128, 160, 192, 224, 256, 320,
 ];
-/// Kilobits a second from which AAC's `fast` coder measures no worse than `twoloop`, in half the time.
-const MIN_FAST_AAC: u32 = 256;
 /// The most that Opus takes.
 const MOST_OPUS: u32 = 510;
 
@@ -86,11 +84,6 @@ fn coders(codec: SoundCodec, kbps: u32) -> Result<Vec<gst::Element>, MediaError>
         SoundCodec::Aac | SoundCodec::Pcm => {
             let encoder = element("avenc_aac")?;
             set(&encoder, "bitrate", bits(kbps))?;
-            if kbps >= MIN_FAST_AAC
-                && let Err(error) = set(&encoder, "aac-coder", "fast")
-            {
-                tracing::debug!(%error, "using the default AAC coder");
-            }
             // Joint stereo is broken between this element and the library: a sound on one side alone
             // comes out on both, at half its height.
             for tool in ["aac-ms", "aac-is"] {
