@@ -306,6 +306,15 @@ impl SoundStream for AudioReader {
                 if self.clock.nanos(last - self.at) > ENDING {
                     gaps.push((self.at, last));
                 }
+                // Converted from another rate, it may end a sample or two early. Silence before the next would click.
+                let is_continued = self
+                    .pieces
+                    .get(1)
+                    .is_some_and(|next| next.start == piece.end);
+                if is_continued && piece.end - self.at <= 2 {
+                    let held = out[..first].last().copied().unwrap_or(self.joint.last());
+                    out[first..first + wanted].fill(held);
+                }
                 self.at = last;
             }
             let lost = gaps

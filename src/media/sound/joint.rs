@@ -40,7 +40,7 @@ impl Joint {
         self.tail.drain(..self.tail.len().saturating_sub(NEAR));
     }
 
-    pub(super) fn last(&self) -> Stereo {
+    pub(crate) fn last(&self) -> Stereo {
         self.tail.last().copied().unwrap_or_default()
     }
 }
