@@ -1,4 +1,4 @@
-//! Whether a reduced image can be cropped. Its filter has spread what lies just outside the crop over the edge. That
+//! Whether a reduced image can be cropped. Its filter has spread the pixels just outside the crop over the edge. That
 //! does not show within a scene, but it does where the crop removes a border or the next photo of a collage.
 
 use std::ops::Range;
