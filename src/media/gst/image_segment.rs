@@ -38,8 +38,12 @@ impl FrameSink for Writer {
             .settings
             .has_thumbnail
             .then(|| thumbnail::of_frame(frame));
+        let thumbnail = thumbnail.transpose().unwrap_or_else(|error| {
+            tracing::warn!(%error, "failed to make the thumbnail");
+            None
+        });
         let mut bytes = MAGIC.to_vec();
-        for part in [image, thumbnail.transpose()?.unwrap_or_default()] {
+        for part in [image, thumbnail.unwrap_or_default()] {
             bytes.extend((part.len() as u64).to_le_bytes());
             bytes.extend(part);
         }
