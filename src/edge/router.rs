@@ -51,7 +51,11 @@ fn client_routes(edge: &Edge) -> OpenApiRouter<Edge> {
     let offloaded = OpenApiRouter::new()
         .routes(routes!(preview::preview))
         .routes(routes!(projects::store::create, projects::read::list))
-        .routes(routes!(projects::read::read, projects::store::delete))
+        .routes(routes!(
+            projects::read::read,
+            projects::store::rename,
+            projects::store::delete
+        ))
         .routes(routes!(projects::store::edit))
         .routes(routes!(projects::render::render))
         .routes(routes!(projects::render::preview))

@@ -334,3 +334,26 @@ async fn an_unknown_field_s_error_lists_each_known_field_once() {
     let message = error["error"]["details"][0]["message"].as_str().unwrap();
     assert_eq!(message.matches("project_id").count(), 1, "{message}");
 }
+
+#[tokio::test]
+async fn a_renamed_project_keeps_its_composition_and_its_name_through_edits() {
+    let world = World::new();
+    let path = project(&world, &template()).await;
+    let rename = async |body: Value| world.ask_with("PATCH", &path, None, &body).await;
+    for name in [json!(null), json!(""), json!(7), json!("é".repeat(256))] {
+        assert_has(&rename(json!({"name": name})).await, 422, r#""name""#);
+    }
+    let name = "é".repeat(255);
+    assert_has(&rename(json!({"name": name})).await, 200, &name);
+    let renamed = world.get(&format!("{path}?view=full")).await.json();
+    assert_eq!(renamed["version"], 2);
+    assert_eq!(renamed["render_request"], template());
+
+    let edit = set(&json!({"text": "Bye"}));
+    assert_eq!(world.post(&format!("{path}/ops"), &edit).await.status, 200);
+    assert_eq!(world.get(&path).await.json()["name"], name);
+    let stranger = world.key(Some("other"));
+    let body = json!({"name": "Mine"});
+    let response = world.ask_with("PATCH", &path, Some(&stranger), &body).await;
+    assert_eq!(response.status, 404);
+}

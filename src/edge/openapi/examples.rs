@@ -25,6 +25,7 @@ pub(super) fn add(operation: &mut Value) {
         "edit_project" => {
             json!({"resize": {"ops": [{"op": "set_request_fields", "fields": {"width": 1080, "height": 1080}}]}})
         }
+        "rename_project" => json!({"name": {"name": "Spring sale"}}),
         "render_project" => json!({"values": {"values": {"name": "world"}}}),
         "preview_project" => json!({"contact_sheet": {"contact_sheet": true}}),
         "create_batch" => {

@@ -1,4 +1,4 @@
-//! Creates, edits and deletes projects.
+//! Creates, edits, renames and deletes projects.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -45,7 +45,7 @@ pub(crate) struct NewBody {
 }
 
 /// Request to edit a project.
-#[derive(Debug, ToSchema)]
+#[derive(Debug, Default, ToSchema)]
 #[schema(as = EditRequest)]
 pub(crate) struct EditBody {
     /// Up to 100 edits, applied in order, all or none. Each has an `op` and its fields: `set_fields` (`id`, `fields`),
@@ -58,6 +58,15 @@ pub(crate) struct EditBody {
     if_version: Option<u32>,
     /// Returns the result without storing it.
     dry_run: Option<bool>,
+}
+
+/// Request to rename a project.
+#[derive(Debug, ToSchema)]
+#[schema(as = RenameRequest)]
+pub(crate) struct RenameBody {
+    /// The new display name.
+    #[schema(min_length = 1, max_length = 255)]
+    name: String,
 }
 
 /// The result of an edit.
@@ -94,6 +103,16 @@ struct Version<'a> {
     workspace: &'a str,
     name: Option<String>,
     version: u32,
+}
+
+fn check_name(fields: &mut Fields<'_>, name: Option<&str>) {
+    if name.is_some_and(|name| !(1..=255).contains(&name.chars().count())) {
+        fields.reject(
+            "name",
+            ViolationCode::Range,
+            "must have 1 to 255 characters",
+        );
+    }
 }
 
 /// Stores a document and proposes it.
@@ -192,17 +211,7 @@ pub(crate) async fn create(
             source_project_id: fields.optional("source_project_id"),
         };
         fields.raw("author");
-        if new
-            .name
-            .as_ref()
-            .is_some_and(|name| !(1..=255).contains(&name.chars().count()))
-        {
-            fields.reject(
-                "name",
-                ViolationCode::Range,
-                "must have 1 to 255 characters",
-            );
-        }
+        check_name(&mut fields, new.name.as_deref());
         if new.render_request.is_some() && new.source_project_id.is_some() {
             fields.reject(
                 "source_project_id",
@@ -318,16 +327,69 @@ pub(crate) async fn edit(
                 format!("must be an array of 1 to {MAX_OPS} ops"),
             );
         }
-        fields
-            .finish()
-            .map(|()| Arc::new(edit))
-            .map_err(ApiError::validation)
+        fields.finish().map(|()| edit).map_err(ApiError::validation)
     };
     let _memory = edge.reserve_project(&workspace, &id, body.size()).await;
     let edit = body.judge(&edge, &workspace, check).await?;
+    revise(&edge, &workspace, &id, edit, None).await.map(Json)
+}
+
+/// Rename a project.
+///
+/// Stores a new version with the same composition.
+#[utoipa::path(patch, path = "/v1/projects/{id}", tag = "projects", operation_id = "rename_project",
+    params(("id" = String, Path, description = "Project ID")),
+    request_body = RenameBody,
+    responses(
+        (status = 200, body = ProjectBody, description = "The project"),
+        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`"),
+        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
+        (status = 404, body = ErrorBody, description = "`not_found`"),
+        (status = 408, body = ErrorBody, description = "`request_timeout`"),
+        (status = 409, body = ErrorBody, description = "`invalid_state`: too many concurrent edits"),
+        (status = 410, body = ErrorBody, description = "`artifact_expired`: the project's stored version is lost"),
+        (status = 413, body = ErrorBody, description = "`body_too_large`"),
+        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
+        (status = 422, body = ErrorBody, description = "`validation_failed`"),
+        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+    ))]
+pub(crate) async fn rename(
+    State(edge): State<Edge>,
+    Workspace(workspace): Workspace,
+    Path(id): Path<String>,
+    params: Params,
+    body: JsonBody,
+) -> Result<Json<ProjectBody>, ApiError> {
+    params.only(&[])?;
+    edge.project(&workspace, &id)?;
+    let check = |json: composition::Json| {
+        let mut fields = Fields::of(json.value(), "");
+        let name = fields.required("name");
+        check_name(&mut fields, json.value()["name"].as_str());
+        fields
+            .finish()
+            .map(|()| RenameBody { name })
+            .map_err(ApiError::validation)
+    };
+    let _memory = edge.reserve_project(&workspace, &id, body.size()).await;
+    let RenameBody { name } = body.judge(&edge, &workspace, check).await?;
+    revise(&edge, &workspace, &id, EditBody::default(), Some(name)).await?;
+    let project = edge.project(&workspace, &id)?;
+    describe_whole(&edge, project, None, false).await.map(Json)
+}
+
+/// Stores the version that `edit` makes of the newest one. The caller has reserved its memory.
+async fn revise(
+    edge: &Edge,
+    workspace: &str,
+    id: &str,
+    edit: EditBody,
+    new_name: Option<String>,
+) -> Result<ResultBody, ApiError> {
     edge.refuse_if_draining()?;
+    let edit = Arc::new(edit);
     for _ in 0..RETRIES {
-        let project = edge.project(&workspace, &id)?;
+        let project = edge.project(workspace, id)?;
         let (document, version) = match edge.document(&project, None).await {
             // Concurrent edits have expired this version.
             Err(error) if error.code() == Code::NotFound => continue,
@@ -339,14 +401,14 @@ pub(crate) async fn edit(
             );
             return Err(ApiError::new(Code::InvalidState, message));
         }
-        let (shared, owner, request) = (edge.clone(), workspace.clone(), Arc::clone(&edit));
+        let (shared, owner, request) = (edge.clone(), workspace.to_owned(), Arc::clone(&edit));
         let apply = move || {
             let (next, changes) = document.edited(&request.ops)?;
             Ok((findings(&shared, &owner, &next), next, changes))
         };
         let ((ok, violations), next, changes) = edge
             .pool
-            .run(&workspace, apply)
+            .run(workspace, apply)
             .await?
             .map_err(ApiError::validation)?;
         let diff = DiffBody {
@@ -362,15 +424,15 @@ pub(crate) async fn edit(
             violations,
         };
         if edit.dry_run == Some(true) {
-            return Ok(Json(result));
+            return Ok(result);
         }
         let at = Version {
             project: project.id,
-            workspace: &workspace,
-            name: project.name.clone(),
+            workspace,
+            name: new_name.clone().or_else(|| project.name.clone()),
             version: version + 1,
         };
-        let outcome = put(&edge, at, next, None).await?;
+        let outcome = put(edge, at, next, None).await?;
         edge.once(|state| {
             state
                 .library
@@ -381,11 +443,11 @@ pub(crate) async fn edit(
         })
         .await?;
         if outcome == Outcome::Accepted {
-            delete_expired(&edge, &project).await;
-            return Ok(Json(ResultBody {
+            delete_expired(edge, &project).await;
+            return Ok(ResultBody {
                 version: version + 1,
                 ..result
-            }));
+            });
         }
     }
     Err(ApiError::new(
