@@ -15,6 +15,7 @@ async fn an_invalid_window_names_its_field() {
         (json!({"window": {"from": 5}, "duration": 5}), "window.from"),
         (json!({"window": {}, "output_format": "png"}), "window"),
         (json!({"window": {"to": 1}, "duration": 99_999}), "duration"),
+        (json!({"preview_width": 15}), "preview_width"),
         (json!({"max_cells": 4}), "max_cells"),
         (json!({"max_cells": 37, "contact_sheet": true}), "max_cells"),
     ] {

@@ -203,6 +203,11 @@ fn preview_schema(mut schema: Value) -> Value {
         "maximum": 36,
         "description": "A sheet of this many evenly spaced frames, labelled with their times; `true` means 9. Excludes `at`.",
     });
+    schema["properties"]["preview_width"] = json!({
+        "description": "Reduces each frame to this width in pixels, down to a tenth of the canvas.",
+        "type": ["integer", "null"],
+        "minimum": 16,
+    });
     schema["properties"]["max_cells"] = json!({
         "type": ["integer", "null"],
         "minimum": 2,

@@ -28,6 +28,14 @@ fn cells(name: &str, count: Value, expected: &str) -> Result<usize, ApiError> {
         .ok_or_else(|| violation(name, ViolationCode::Range, message))
 }
 
+fn width(pixels: Value) -> Result<u32, ApiError> {
+    let message = "`preview_width` must be an integer of at least 16.";
+    serde_json::from_value::<u32>(pixels)
+        .ok()
+        .filter(|pixels| *pixels >= 16)
+        .ok_or_else(|| violation("preview_width", ViolationCode::Range, message))
+}
+
 impl Options {
     pub(crate) fn take(json: &mut Json) -> Result<Self, ApiError> {
         let mut take = |name| json.take(name).filter(|value| !value.is_null());
@@ -75,6 +83,7 @@ impl Options {
                 "`proof` excludes `at` and `contact_sheet`.",
             ));
         }
+        let width = take("preview_width").map(width).transpose()?;
         let is_dry = is_dry?;
         let with_layout = with_layout? || is_proof;
         let is_image = at.is_some() || sheet.is_some() || with_layout;
@@ -85,7 +94,7 @@ impl Options {
             with_layout,
             is_proof,
             is_render: !is_image && !json.value()["window"].is_null(),
-            width: None,
+            width,
         })
     }
 }

@@ -169,7 +169,7 @@ pub(crate) async fn preview(
         if window.is_some() && options.at.is_some() {
             fields.reject("window", ViolationCode::Conflict, "`window` excludes `at`.");
         }
-        options.width = request.width;
+        options.width = request.width.or(options.width);
         fields
             .finish()
             .map(|()| (request, options, window))
