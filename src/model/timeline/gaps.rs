@@ -10,7 +10,7 @@ use shaders::catalogue::Blend;
 use super::slips::Known;
 use super::{Passage, Timeline};
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, ElementKind, Fill, Warning, WarningCode};
+use crate::composition::{Composition, Element, ElementKind, Fill, Warning, WarningCode};
 use crate::output::Holds;
 
 const MAX_WARNINGS: usize = 20;
@@ -60,6 +60,19 @@ impl Timeline {
     }
 }
 
+/// Whether an element is a transparent scene with nothing but audio and captions.
+fn is_narration(composition: &Composition, element: &Element) -> bool {
+    let children = || composition.children(Some(element.index));
+    matches!(&element.kind, ElementKind::Scene(scene) if scene.background_color.a == 0)
+        && children().next().is_some()
+        && children().all(|child| match &child.kind {
+            ElementKind::Text(text) => {
+                text.style.transcript_source.is_some() || text.style.captions_url.is_some()
+            }
+            _ => child.visual().is_none(),
+        })
+}
+
 impl<'a> Coverage<'a> {
     fn new(timeline: &'a Timeline, known: &[Known]) -> Self {
         let elements = &timeline.composition.elements;
@@ -67,7 +80,8 @@ impl<'a> Coverage<'a> {
             let frames = timeline
                 .frames_of_element(element)
                 .filter(|_| element.is_visible() && element.visual().is_some())
-                .filter(|_| !timeline.composition.is_part_of_mask(element));
+                .filter(|_| !timeline.composition.is_part_of_mask(element))
+                .filter(|_| !is_narration(&timeline.composition, element));
             frames.map_or(0..0, |(first, last)| first..last + 1)
         });
         let mut coverage = Self {

@@ -209,6 +209,10 @@ fn a_span_that_shots_leave_empty_is_reported() {
     let captions = json!({"type": "text", "captions_url": "http://a/captions"});
     let title = |time| json!({"type": "text", "text": "End", "time": time, "duration": 2});
     let card = scene(json!({"duration": 3, "background_color": "navy"}), &[]);
+    let narration = scene(
+        json!({"time": 1, "z_index": 1}),
+        std::slice::from_ref(&captions),
+    );
     let faded = with(
         shot(2.0),
         json!({"motion": [{"type": "fade"}, {"type": "fade", "reversed": true}]}),
@@ -233,6 +237,10 @@ fn a_span_that_shots_leave_empty_is_reported() {
         (
             json!([shot(0.0), title(5.0)]),
             "background_visible [0] 60..150",
+        ),
+        (
+            json!([shot(0.0), narration]),
+            "background_visible [0] 60..480",
         ),
         (json!([shot(0.0), title(2.0), shot(4.0)]), ""),
         (json!([shot(0.0), faded, shot(4.0)]), ""),
