@@ -20,6 +20,7 @@ use super::params::Params;
 use super::request_log::LogFields;
 use super::timestamp::rfc3339;
 use crate::composition::{Violation, ViolationCode};
+use crate::openapi::errors;
 
 /// Maximum length of a key's name in characters.
 const MAX_NAME: usize = 255;
@@ -81,7 +82,7 @@ pub(crate) struct NewKeyBody {
     operation_id = "list_workspace_keys",
     responses(
         (status = 200, body = KeyListBody, description = "The keys"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        errors::BadQuery,
     ))]
 pub(super) async fn list(
     State(edge): State<Edge>,
@@ -106,13 +107,9 @@ pub(super) async fn list(
     request_body = NewKeyBody,
     responses(
         (status = 201, body = KeyBody, description = "The key, with its secret"),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`"),
-        (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the workspace has 100 keys"),
-        (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
-        (status = 422, body = ErrorBody, description = "`validation_failed`"),
         (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`"),
+        errors::JsonBody, errors::BadJson, errors::Invalid,
     ))]
 pub(super) async fn create(
     State(edge): State<Edge>,
@@ -154,10 +151,8 @@ pub(super) async fn create(
     params(("id" = String, Path, description = "Key ID")),
     responses(
         (status = 204, description = "The key is revoked"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the server has neither an admin key nor `auth.required = true`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`"),
+        errors::BadQuery, errors::NotFound, errors::WriteFailed,
     ))]
 pub(super) async fn revoke(
     State(edge): State<Edge>,

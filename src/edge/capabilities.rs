@@ -10,9 +10,10 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::context::Edge;
-use super::error::{ApiError, ErrorBody};
+use super::error::ApiError;
 use super::params::Params;
 use crate::composition::{self, FeatureList};
+use crate::openapi::errors;
 
 /// Supported features and limits.
 #[derive(Debug, Serialize, ToSchema)]
@@ -109,7 +110,7 @@ struct LimitsBody {
     operation_id = "get_capabilities", security(()),
     responses(
         (status = 200, body = CapabilitiesBody, description = "Supported features and limits"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        errors::BadQuery,
     ))]
 pub(crate) async fn capabilities(
     State(edge): State<Edge>,

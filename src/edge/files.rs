@@ -19,6 +19,7 @@ use super::params::Params;
 use super::range::{Wanted, wanted};
 use super::renders::expired;
 use super::signing::{Claim, FileName, FilePart, percent_encoded, signed_query};
+use crate::openapi::errors;
 use crate::store::StoreError;
 use crate::store::{disposition, keys};
 use crate::timeline::subtitle_file;
@@ -61,14 +62,11 @@ struct Served {
         (status = 206, description = "The requested byte range", content_type = "application/octet-stream", body = FileBytes,
             headers(("Content-Range" = String))),
         (status = 304, description = "Not modified"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 403, body = ErrorBody, description = "`forbidden`: the URL has expired or its signature is invalid; `workspace_suspended`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 410, body = ErrorBody, description = "`artifact_expired`"),
         (status = 416, body = ErrorBody, description = "`range_not_satisfiable`"),
         (status = 429, body = ErrorBody, description = "`rate_limited`: too many concurrent requests in the workspace"),
         (status = 503, body = ErrorBody, description = "`storage_full`, `not_ready`; `no_leader`: this server cannot confirm that the file \
          exists"),
+        errors::BadQuery, errors::BadSignature, errors::NotFound, errors::Expired,
     )
 )]
 pub(crate) async fn file(

@@ -31,6 +31,7 @@ use crate::composition::time::MediaTime;
 use crate::composition::{
     Composition, Json, LateRequest, Validated, Violation, ViolationCode, Warning, WarningCode,
 };
+use crate::openapi::errors;
 use crate::output::{Container, Holds};
 use crate::plan::{assets_used, placeholders};
 use crate::template::{Expanded, Missing, Template, Values};
@@ -146,17 +147,13 @@ impl JudgedBody {
                 ("X-Warnings-Omitted" = u32, description = "Number of warnings that did not fit into `X-Warnings`"),
             )),
         (status = 202, body = RenderBody, description = "The render of a `window`, queued"),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`"),
-        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
         (status = 404, body = ErrorBody, description = "`not_found`: the composition uses an unknown upload or import"),
-        (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: an upload or import is not ready"),
-        (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
         (status = 422, body = ErrorBody, description = "`validation_failed`: invalid composition or unusable source"),
         (status = 429, body = ErrorBody, description = "`queue_full`: the preview or render queue is full"),
         (status = 500, body = ErrorBody, description = "`internal`"),
         (status = 503, body = ErrorBody, description = "`not_ready`: no render node is reachable; for a `window` also `no_leader`, `commit_unknown`, `draining`, `storage_full`"),
+        errors::JsonBody, errors::BadJson, errors::OverQuota,
     )
 )]
 pub(crate) async fn preview(

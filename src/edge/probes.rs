@@ -21,6 +21,7 @@ use super::params::Params;
 use super::timestamp::rfc3339;
 use crate::composition::validate_probe;
 use crate::media::Report;
+use crate::openapi::errors;
 use crate::plan::asset_of;
 
 /// Longest that a request waits for its answer, in seconds; it does unless it asks for less.
@@ -71,15 +72,9 @@ pub(crate) struct FileProbeBody {
     responses(
         (status = 200, body = FileProbeBody, description = "The probe, ready or failed"),
         (status = 202, body = FileProbeBody, description = "The probe, still processing"),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`"),
         (status = 404, body = ErrorBody, description = "`not_found`: `source_url` names an unknown upload or import"),
-        (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the upload or import is not ready"),
-        (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
-        (status = 422, body = ErrorBody, description = "`validation_failed`, with every violation"),
-        (status = 429, body = ErrorBody, description = "`queue_full`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::JsonBody, errors::BadJson, errors::Violations, errors::QueueFull, errors::WriteOrStoreFailed,
     )
 )]
 pub(crate) async fn create(
@@ -152,8 +147,7 @@ pub(crate) async fn create(
     params(("id" = String, Path, description = "Probe ID")),
     responses(
         (status = 200, body = FileProbeBody, description = "The probe"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
+        errors::BadQuery, errors::NotFound,
     )
 )]
 pub(crate) async fn read(

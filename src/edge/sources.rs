@@ -11,6 +11,7 @@ use super::context::Edge;
 use super::error::{ApiError, Code, ErrorBody};
 use super::extract::Workspace;
 use super::params::Params;
+use crate::openapi::errors;
 use crate::store::Presign;
 
 /// Download an upload or import.
@@ -22,10 +23,8 @@ use crate::store::Presign;
     params(("id" = String, Path, description = "Upload or import ID")),
     responses(
         (status = 302, description = "Redirect to the file", headers(("Location" = String))),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: not ready"),
-        (status = 503, body = ErrorBody, description = "`storage_full`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::StoreFailed,
     )
 )]
 pub(crate) async fn source(

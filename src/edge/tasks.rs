@@ -18,6 +18,7 @@ use crate::context::Edge;
 use crate::creation::Creation;
 use crate::error::{ApiError, ErrorBody};
 use crate::extract::{Accepts, Caller, Workspace};
+use crate::openapi::errors;
 use crate::pages::Listing;
 use crate::params::Params;
 use crate::template::Template;
@@ -213,7 +214,7 @@ impl RenderBody {
     ),
     responses(
         (status = 200, body = RenderListBody, description = "A page of tasks"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
+        errors::BadPage,
     ))]
 pub(crate) async fn list(
     State(edge): State<Edge>,
@@ -268,9 +269,7 @@ pub(crate) async fn list(
     ),
     responses(
         (status = 200, body = RenderBody, description = "The task"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::ReadFailed,
     ))]
 pub(crate) async fn read(
     State(edge): State<Edge>,
@@ -286,10 +285,7 @@ pub(crate) async fn read(
     params(("id" = String, Path, description = "Task ID")),
     responses(
         (status = 200, body = RenderBody, description = "The task, now (or already) cancelled"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 409, body = ErrorBody, description = "`invalid_state`: completed or failed"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`"),
+        errors::BadQuery, errors::NotFound, errors::Finished, errors::WriteFailed,
     ))]
 pub(crate) async fn cancel(
     State(edge): State<Edge>,
@@ -311,10 +307,8 @@ pub(crate) async fn cancel(
     params(("id" = String, Path, description = "Task ID")),
     responses(
         (status = 200, body = RenderBody, description = "The task, now without an output URL"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: unfinished"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::WriteOrStoreFailed,
     ))]
 pub(crate) async fn purge(
     State(edge): State<Edge>,
@@ -339,11 +333,8 @@ pub(crate) async fn purge(
         (status = 302, description = "Redirect to the output", headers(("Location" = String))),
         (status = 200, description = "The words, or with `redirect=false` the signed URL",
             content((DownloadBody = "application/json"), (Object = "application/vnd.framelane.transcript+json"), (String = "application/x-subrip"), (String = "text/vtt"))),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: not completed"),
-        (status = 410, body = ErrorBody, description = "`artifact_expired`"),
-        (status = 503, body = ErrorBody, description = "`storage_full`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::Expired, errors::StoreFailed,
     ))]
 pub(crate) async fn download(
     State(edge): State<Edge>,

@@ -10,11 +10,12 @@ use utoipa::ToSchema;
 use super::asset_pages::asset_page;
 use super::assets::ProbeBody;
 use super::context::Edge;
-use super::error::{ApiError, ErrorBody};
+use super::error::ApiError;
 use super::extract::{Caller, Workspace};
 use super::pages::Listing;
 use super::params::Params;
 use super::timestamp::rfc3339;
+use crate::openapi::errors;
 
 /// A workspace. It has no account, so the hosted API's account fields are null.
 #[derive(Debug, Default, Serialize, ToSchema)]
@@ -76,7 +77,7 @@ pub(crate) struct AssetListBody {
     operation_id = "get_workspace",
     responses(
         (status = 200, body = WorkspaceBody, description = "The workspace"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        errors::BadQuery,
     ))]
 pub(super) async fn read(
     Workspace(workspace): Workspace,
@@ -99,7 +100,7 @@ pub(super) async fn read(
     ),
     responses(
         (status = 200, body = AssetListBody, description = "A page of uploads"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
+        errors::BadPage,
     ))]
 pub(super) async fn assets(
     State(edge): State<Edge>,

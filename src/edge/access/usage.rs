@@ -10,8 +10,9 @@ use utoipa::ToSchema;
 
 use super::quota::{MILLIS_PER_MINUTE, first_day, stored};
 use crate::context::Edge;
-use crate::error::{ApiError, ErrorBody};
+use crate::error::ApiError;
 use crate::extract::Workspace;
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::timestamp::{calendar_month, rfc3339};
 
@@ -85,7 +86,7 @@ struct QuotaBody {
         description = "1 to 400 days including today, such as `7d`; default `30d`, or the calendar month in the hosted dialect")),
     responses(
         (status = 200, body = UsageBody, description = "Usage of the period"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        errors::BadQuery,
     ))]
 pub(crate) async fn usage(
     State(edge): State<Edge>,

@@ -5,6 +5,7 @@ use axum::extract::State;
 
 use crate::context::Edge;
 use crate::error::{ApiError, ErrorBody};
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::ports::ActorBody;
 
@@ -17,8 +18,8 @@ use crate::ports::ActorBody;
     params(("node" = Option<u64>, Query, description = "Filter by node ID")),
     responses(
         (status = 200, body = ActorBody, description = "The tree of the cluster, or of one node"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
         (status = 404, body = ErrorBody, description = "`not_found`: no such node"),
+        errors::BadQuery,
     ))]
 pub(crate) async fn actors(
     State(edge): State<Edge>,

@@ -7,8 +7,9 @@ use utoipa::ToSchema;
 
 use super::jobs::found;
 use crate::context::Edge;
-use crate::error::{ApiError, ErrorBody};
+use crate::error::ApiError;
 use crate::extract::RenderId;
+use crate::openapi::errors;
 use crate::params::Params;
 
 /// Digests of the frames passed to the encoder.
@@ -28,9 +29,7 @@ pub(crate) struct FramesBody {
     params(("id" = String, Path, description = "Render ID")),
     responses(
         (status = 200, body = FramesBody, description = "The digests"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 503, body = ErrorBody, description = "`not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::NotReady,
     ))]
 pub(crate) async fn frames(
     State(edge): State<Edge>,

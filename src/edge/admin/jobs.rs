@@ -25,6 +25,7 @@ use crate::describe::timing;
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{JsonBody, OPERATORS, RenderId};
 use crate::high_water::Reached;
+use crate::openapi::errors;
 use crate::pages::PageRequest;
 use crate::params::Params;
 use crate::renders::{end, submit_again};
@@ -115,7 +116,7 @@ pub(crate) struct JobChangeBody {
     ),
     responses(
         (status = 200, body = JobListBody, description = "A page of jobs"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
+        errors::BadPage,
     ))]
 pub(crate) async fn jobs(
     State(edge): State<Edge>,
@@ -206,8 +207,7 @@ pub(crate) async fn jobs(
     params(("id" = String, Path, description = "Render ID")),
     responses(
         (status = 200, body = JobBody, description = "The job"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
+        errors::BadQuery, errors::NotFound,
     ))]
 pub(crate) async fn job(
     State(edge): State<Edge>,
@@ -227,10 +227,8 @@ pub(crate) async fn job(
     params(("id" = String, Path, description = "Render ID")),
     responses(
         (status = 200, body = JobBody, description = "The job, now (or already) cancelled"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the job has completed or failed, or is a delivery"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`"),
+        errors::BadQuery, errors::NotFound, errors::WriteFailed,
     ))]
 pub(crate) async fn cancel_job(
     State(edge): State<Edge>,
@@ -269,13 +267,9 @@ pub(crate) async fn cancel_job(
     params(("id" = String, Path, description = "Render ID")),
     responses(
         (status = 200, body = JobBody, description = "The new job"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the job is active or completed, or its request has expired"),
         (status = 422, body = ErrorBody, description = "`validation_failed`: the request is no longer valid on this server"),
-        (status = 429, body = ErrorBody, description = "`queue_full`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::BadQuery, errors::OverQuota, errors::NotFound, errors::QueueFull, errors::WriteOrStoreFailed,
     ))]
 pub(crate) async fn retry_job(
     State(edge): State<Edge>,
@@ -300,14 +294,8 @@ pub(crate) async fn retry_job(
     request_body = JobChangeBody,
     responses(
         (status = 200, body = JobBody, description = "The job"),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the job has finished"),
-        (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
-        (status = 422, body = ErrorBody, description = "`validation_failed`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::JsonBody, errors::BadJson, errors::NotFound, errors::Invalid, errors::WriteOrStoreFailed,
     ))]
 pub(crate) async fn change_job(
     State(edge): State<Edge>,

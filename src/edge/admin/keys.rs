@@ -18,6 +18,7 @@ use crate::composition::{Json, Violation, ViolationCode};
 use crate::context::Edge;
 use crate::error::{ApiError, ErrorBody};
 use crate::extract::{JsonBody, OPERATORS};
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::request_log::LogFields;
 use crate::timestamp::{parse_rfc3339, rfc3339};
@@ -107,7 +108,7 @@ pub(crate) struct RevokedBody {
     operation_id = "list_keys",
     responses(
         (status = 200, body = KeyListBody, description = "Every key"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        errors::BadQuery,
     ))]
 pub(crate) async fn keys(
     State(edge): State<Edge>,
@@ -137,13 +138,8 @@ pub(crate) async fn keys(
     request_body = NewKeyBody,
     responses(
         (status = 201, body = KeyBody, description = "The key, shown this once"),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`"),
-        (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the workspace is erasing or erased"),
-        (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
-        (status = 422, body = ErrorBody, description = "`validation_failed`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `not_ready`"),
+        errors::JsonBody, errors::BadJson, errors::Invalid, errors::WriteOrReadFailed,
     ))]
 pub(crate) async fn create_key(
     State(edge): State<Edge>,
@@ -184,9 +180,7 @@ pub(crate) async fn create_key(
     params(("id" = String, Path, description = "Key ID")),
     responses(
         (status = 200, body = RevokedBody, description = "The key is revoked"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`"),
+        errors::BadQuery, errors::NotFound, errors::WriteFailed,
     ))]
 pub(crate) async fn revoke_key(
     State(edge): State<Edge>,

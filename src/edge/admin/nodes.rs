@@ -10,6 +10,7 @@ use utoipa::ToSchema;
 
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::ports::{NodeDetails, NodeHealth, NodeSight};
 
@@ -73,7 +74,7 @@ struct SlotsBody {
     operation_id = "list_nodes",
     responses(
         (status = 200, body = NodeListBody, description = "Every registered node"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        errors::BadQuery,
     ))]
 pub(crate) async fn nodes(
     State(edge): State<Edge>,
@@ -103,9 +104,7 @@ pub(crate) async fn nodes(
     params(("id" = u64, Path, description = "Node ID")),
     responses(
         (status = 200, body = NodeBody, description = "The node"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`"),
+        errors::BadQuery, errors::NotFound, errors::WriteFailed,
     ))]
 pub(crate) async fn drain(
     State(edge): State<Edge>,
@@ -130,10 +129,8 @@ pub(crate) async fn drain(
     params(("id" = u64, Path, description = "Node ID")),
     responses(
         (status = 200, body = NodeBody, description = "The node"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the node is quarantined"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`"),
+        errors::BadQuery, errors::NotFound, errors::WriteFailed,
     ))]
 pub(crate) async fn undrain(
     State(edge): State<Edge>,
@@ -151,10 +148,8 @@ pub(crate) async fn undrain(
     params(("id" = u64, Path, description = "Node ID")),
     responses(
         (status = 200, body = NodeBody, description = "The node"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the node is draining"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`"),
+        errors::BadQuery, errors::NotFound, errors::WriteFailed,
     ))]
 pub(crate) async fn readmit(
     State(edge): State<Edge>,

@@ -7,8 +7,9 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::context::Edge;
-use crate::error::{ApiError, ErrorBody};
+use crate::error::ApiError;
 use crate::extract::OPERATORS;
+use crate::openapi::errors;
 use crate::ops::longest_wait;
 use crate::params::Params;
 use crate::timestamp::rfc3339;
@@ -48,7 +49,7 @@ struct MinuteBody {
     operation_id = "get_overview",
     responses(
         (status = 200, body = OverviewBody, description = "Figures of all workspaces"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        errors::BadQuery,
     ))]
 pub(crate) async fn overview(
     State(edge): State<Edge>,

@@ -10,6 +10,7 @@ use cluster::model::NodeId;
 use super::group_body::GroupBody;
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::ports::{FormerSecretBody, RaftBody};
 use crate::timestamp::rfc3339;
@@ -21,7 +22,7 @@ use crate::webhook::{SEALING_KEY_FILE, stored_secrets};
     operation_id = "get_raft",
     responses(
         (status = 200, body = GroupBody, description = "The group as this node sees it"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        errors::BadQuery,
     ))]
 pub(crate) async fn raft(
     State(edge): State<Edge>,
@@ -41,9 +42,8 @@ pub(crate) async fn raft(
     params(("address" = String, Query, description = "The coordinator's `cluster.advertise`, as host:port")),
     responses(
         (status = 200, body = GroupBody, description = "The updated Raft group"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the membership change was rejected"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`"),
+        errors::BadQuery, errors::CommitFailed,
     ))]
 pub(crate) async fn add_member(
     State(edge): State<Edge>,
@@ -70,10 +70,8 @@ pub(crate) async fn add_member(
     params(("id" = u64, Path, description = "Node ID")),
     responses(
         (status = 200, body = GroupBody, description = "The updated Raft group"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the membership change was rejected"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`"),
+        errors::BadQuery, errors::NotFound, errors::CommitFailed,
     ))]
 pub(crate) async fn remove_member(
     State(edge): State<Edge>,

@@ -11,8 +11,9 @@ use cluster::state::Job;
 use super::jobs::found;
 use crate::body::RenderBody;
 use crate::context::Edge;
-use crate::error::{ApiError, ErrorBody};
+use crate::error::ApiError;
 use crate::extract::{OPERATORS, RenderId};
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::plan::RequestObject;
 use crate::store::StoreError;
@@ -23,9 +24,7 @@ use crate::store::StoreError;
     params(("id" = String, Path, description = "Render ID")),
     responses(
         (status = 200, body = RenderBody, description = "The render, with warnings and output URLs"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 503, body = ErrorBody, description = "`not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::NotReady,
     ))]
 pub(crate) async fn render(
     State(edge): State<Edge>,
@@ -42,9 +41,7 @@ pub(crate) async fn render(
     params(("id" = String, Path, description = "Render ID")),
     responses(
         (status = 200, body = Object, description = "The request body in canonical form"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 503, body = ErrorBody, description = "`not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::NotReady,
     ))]
 pub(crate) async fn composition(
     State(edge): State<Edge>,

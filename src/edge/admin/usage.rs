@@ -15,8 +15,9 @@ use utoipa::ToSchema;
 use super::workspaces::INVALID_NAME;
 use crate::access::{DEFAULT_DAYS, MAX_DAYS, first_day};
 use crate::context::Edge;
-use crate::error::{ApiError, ErrorBody};
+use crate::error::ApiError;
 use crate::extract::OPERATORS;
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::store::disposition;
 use crate::timestamp::{date, parse_date};
@@ -87,7 +88,7 @@ impl From<UsageRow> for DayBody {
     ),
     responses(
         (status = 200, description = "The daily usage", content((UsageBody = "application/json"), (String = "text/csv"))),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        errors::BadQuery,
     ))]
 pub(crate) async fn daily(State(edge): State<Edge>, params: Params) -> Result<Response, ApiError> {
     let params = params.only(&["from", "to", "workspace", "format"])?;

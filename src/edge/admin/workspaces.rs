@@ -18,6 +18,7 @@ use crate::composition::ViolationCode;
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{JsonBody, OPERATORS};
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::request_log::LogFields;
 
@@ -81,7 +82,7 @@ pub(crate) struct ListBody {
 #[utoipa::path(get, path = "/admin/v1/workspaces", tag = "admin", operation_id = "list_workspaces",
     responses(
         (status = 200, body = ListBody, description = "Every workspace"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        errors::BadQuery,
     ))]
 pub(crate) async fn list(
     State(edge): State<Edge>,
@@ -105,8 +106,7 @@ pub(crate) async fn list(
     params(("name" = String, Path, description = "Workspace name")),
     responses(
         (status = 200, body = WorkspaceBody, description = "The workspace"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
+        errors::BadQuery, errors::NotFound,
     ))]
 pub(crate) async fn read(
     State(edge): State<Edge>,
@@ -130,13 +130,8 @@ pub(crate) async fn read(
     request_body = ChangeBody,
     responses(
         (status = 200, body = WorkspaceBody, description = "The updated workspace"),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`"),
-        (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the workspace is being erased"),
-        (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
-        (status = 422, body = ErrorBody, description = "`validation_failed`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::JsonBody, errors::BadJson, errors::Invalid, errors::WriteOrStoreFailed,
     ))]
 pub(crate) async fn update(
     State(edge): State<Edge>,
@@ -172,10 +167,8 @@ pub(crate) async fn update(
     params(("name" = String, Path, description = "Workspace name")),
     responses(
         (status = 202, body = WorkspaceBody, description = "The workspace, erasing or erased"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the workspace is active"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::WriteOrStoreFailed,
     ))]
 pub(crate) async fn erase(
     State(edge): State<Edge>,

@@ -27,6 +27,7 @@ use crate::creation::{Creation, Prologue, conflict, created, replayed};
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{Accepts, parse};
 use crate::memory::{parsed_size, until_sent};
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::preview::JudgedBody;
 use crate::projects::{LEVEL, encode, named_assets};
@@ -257,17 +258,11 @@ async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, 
     responses(
         (status = 202, body = BatchBody, description = "A new batch"),
         (status = 200, body = ResultBody, description = "An idempotent replay, or the result of a dry run"),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`, `invalid_idempotency_key`"),
-        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
         (status = 404, body = ErrorBody, description = "`not_found`: unknown project or version"),
-        (status = 408, body = ErrorBody, description = "`request_timeout`"),
-        (status = 409, body = ErrorBody, description = "`idempotency_conflict`"),
-        (status = 410, body = ErrorBody, description = "`artifact_expired`: the project's stored version is lost"),
-        (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
         (status = 422, body = ErrorBody, description = "`validation_failed`, with paths such as `rows[11].price`"),
         (status = 429, body = ErrorBody, description = "`queue_full`: the workspace has 100 unfinished batches"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::JsonBody, errors::BadCreation, errors::OverQuota, errors::KeyReused, errors::VersionLost,
+        errors::WriteOrStoreFailed,
     ))]
 pub(crate) async fn create(
     State(edge): State<Edge>,

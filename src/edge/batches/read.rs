@@ -17,8 +17,9 @@ use super::inputs::Reader;
 use crate::access::{Cost, Standing, would_admit};
 use crate::body::{ProjectRefBody, RenderErrorBody, WarningBody, status_schema};
 use crate::context::Edge;
-use crate::error::{ApiError, Code, ErrorBody};
+use crate::error::{ApiError, Code};
 use crate::extract::Caller;
+use crate::openapi::errors;
 use crate::pages::Listing;
 use crate::params::Params;
 use crate::pool::detached;
@@ -244,9 +245,7 @@ impl Edge {
     ),
     responses(
         (status = 200, body = BatchBody, description = "The batch"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::ReadFailed,
     ))]
 pub(crate) async fn read(
     State(edge): State<Edge>,
@@ -291,8 +290,7 @@ pub(crate) async fn read(
     ),
     responses(
         (status = 200, body = ListBody, description = "A page of batches"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `not_ready`"),
+        errors::BadPage, errors::ReadFailed,
     ))]
 pub(crate) async fn list(
     State(edge): State<Edge>,
@@ -311,8 +309,7 @@ pub(crate) async fn list(
     ),
     responses(
         (status = 200, body = ListBody, description = "A page of batches"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
-        (status = 503, body = ErrorBody, description = "`not_ready`"),
+        errors::BadPage, errors::NotReady,
     ))]
 pub(crate) async fn list_all(
     State(edge): State<Edge>,

@@ -19,6 +19,7 @@ use crate::context::Edge;
 use crate::creation::{Creation, Prologue};
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::Accepts;
+use crate::openapi::errors;
 use crate::projects::{lost, size_of_object};
 use crate::template::Fields;
 
@@ -34,13 +35,10 @@ use crate::template::Fields;
     responses(
         (status = 202, body = BatchBody, description = "A new batch"),
         (status = 200, body = BatchBody, description = "Idempotent replay: the existing batch"),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`, `invalid_idempotency_key`"),
-        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the batch is unfinished"),
         (status = 410, body = ErrorBody, description = "`artifact_expired`: the batch was purged, or its input is lost"),
         (status = 429, body = ErrorBody, description = "`queue_full`: the workspace has 100 unfinished batches"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::BadCreation, errors::OverQuota, errors::NotFound, errors::WriteOrStoreFailed,
     ))]
 pub(crate) async fn retry(
     State(edge): State<Edge>,

@@ -22,6 +22,7 @@ use crate::context::Edge;
 use crate::error::{ApiError, ErrorBody};
 use crate::extract::Caller;
 use crate::memory::until_sent;
+use crate::openapi::errors;
 use crate::pages::PageRequest;
 use crate::params::Params;
 use crate::shares::Share;
@@ -72,9 +73,7 @@ struct ListBody {
     ),
     responses(
         (status = 200, body = ListBody, description = "A page of rows"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `not_ready`"),
+        errors::BadPage, errors::NotFound, errors::ReadFailed,
     ))]
 pub(crate) async fn rows(
     State(edge): State<Edge>,
@@ -169,10 +168,8 @@ async fn values_of(
     responses(
         (status = 200, description = "One line or object for each row, in input order",
             content((String = "text/csv"), (Vec<Object> = "application/json"))),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 410, body = ErrorBody, description = "`artifact_expired`: the batch was purged, or its input is lost"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::ReadFailed,
     ))]
 pub(crate) async fn manifest(
     State(edge): State<Edge>,

@@ -10,6 +10,7 @@ use super::read::BatchBody;
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::Workspace;
+use crate::openapi::errors;
 use crate::params::Params;
 
 async fn commit(edge: &Edge, operation: &str, command: Command) -> Result<(), ApiError> {
@@ -37,10 +38,7 @@ async fn commit(edge: &Edge, operation: &str, command: Command) -> Result<(), Ap
     params(("id" = String, Path, description = "Batch ID")),
     responses(
         (status = 200, body = BatchBody, description = "The batch, now (or already) cancelled"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 409, body = ErrorBody, description = "`invalid_state`: completed or failed"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::Finished, errors::WriteOrReadFailed,
     ))]
 pub(crate) async fn cancel(
     State(edge): State<Edge>,
@@ -60,10 +58,7 @@ pub(crate) async fn cancel(
     params(("id" = String, Path, description = "Batch ID")),
     responses(
         (status = 200, body = BatchBody, description = "The batch, now (or already) cancelled"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 409, body = ErrorBody, description = "`invalid_state`: completed or failed"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::Finished, errors::WriteOrReadFailed,
     ))]
 pub(crate) async fn cancel_any(
     State(edge): State<Edge>,
@@ -96,10 +91,8 @@ async fn cancel_batch(edge: &Edge, batch: &NewBatch) -> Result<Json<BatchBody>, 
     params(("id" = String, Path, description = "Batch ID")),
     responses(
         (status = 200, body = BatchBody, description = "The batch, now purged"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the batch or a delivery to `destination` is unfinished"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::WriteOrReadFailed,
     ))]
 pub(crate) async fn purge(
     State(edge): State<Edge>,

@@ -10,8 +10,9 @@ use crate::assets::Created;
 use crate::composition::{Json, validate_import};
 use crate::context::Edge;
 use crate::creation::{Creation, Prologue};
-use crate::error::{ApiError, ErrorBody};
+use crate::error::ApiError;
 use crate::extract::Accepts;
+use crate::openapi::errors;
 
 /// Import a file from a URL.
 ///
@@ -31,15 +32,8 @@ use crate::extract::Accepts;
         (status = 202, body = ImportBody, description = "A new import, processing"),
         (status = 200, body = ImportBody, description = "Idempotent replay: the existing import",
             headers(("Idempotent-Replayed" = String, description = "`true`"))),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`, `invalid_idempotency_key`"),
-        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
-        (status = 408, body = ErrorBody, description = "`request_timeout`"),
-        (status = 409, body = ErrorBody, description = "`idempotency_conflict`"),
-        (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
-        (status = 422, body = ErrorBody, description = "`validation_failed`, with every violation"),
-        (status = 429, body = ErrorBody, description = "`queue_full`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::JsonBody, errors::BadCreation, errors::OverQuota, errors::KeyReused, errors::Violations,
+        errors::QueueFull, errors::WriteOrStoreFailed,
     )
 )]
 pub(crate) async fn create(

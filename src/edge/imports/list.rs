@@ -8,8 +8,9 @@ use cluster::state::AssetGroup;
 use super::body::ImportListBody;
 use crate::asset_pages::asset_page;
 use crate::context::Edge;
-use crate::error::{ApiError, ErrorBody};
+use crate::error::ApiError;
 use crate::extract::Caller;
+use crate::openapi::errors;
 use crate::pages::Listing;
 use crate::params::Params;
 
@@ -34,7 +35,7 @@ const STATUSES: [(&str, AssetStatus); 3] = [
     ),
     responses(
         (status = 200, body = ImportListBody, description = "A page of imports"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
+        errors::BadPage,
     )
 )]
 pub(crate) async fn list(

@@ -8,6 +8,7 @@ use crate::assets::ImportId;
 use crate::context::Edge;
 use crate::error::{ApiError, ErrorBody};
 use crate::extract::Workspace;
+use crate::openapi::errors;
 use crate::params::Params;
 
 /// Get an import.
@@ -19,8 +20,7 @@ use crate::params::Params;
     params(("id" = String, Path, description = "Import ID")),
     responses(
         (status = 200, body = ImportBody, description = "The import"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
+        errors::BadQuery, errors::NotFound,
     )
 )]
 pub(crate) async fn read(
@@ -45,10 +45,8 @@ pub(crate) async fn read(
     params(("id" = String, Path, description = "Import ID")),
     responses(
         (status = 200, body = ImportBody, description = "The import, now failed"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: ready or failed already"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`"),
+        errors::BadQuery, errors::NotFound, errors::WriteFailed,
     )
 )]
 pub(crate) async fn remove(

@@ -1,6 +1,7 @@
 //! The `OpenAPI` document, made from the handlers themselves, with what holds for every
 //! operation added once and the composition's schema put in its place.
 
+pub(super) mod errors;
 mod examples;
 mod responses;
 mod schemas;
@@ -19,7 +20,7 @@ use utoipa::ToSchema;
 
 use super::config::EdgeConfig;
 use super::context::Edge;
-use super::error::{ApiError, ErrorBody};
+use super::error::ApiError;
 use super::params::Params;
 use crate::composition::json_schema;
 
@@ -149,7 +150,7 @@ fn composition_schema() -> Value {
     operation_id = "get_openapi",
     responses(
         (status = 200, body = Object, description = "OpenAPI 3.1 document"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        errors::BadQuery,
     ))]
 pub(crate) async fn openapi(
     Extension(document): Extension<Document>,
@@ -164,7 +165,7 @@ pub(crate) async fn openapi(
     operation_id = "get_composition_schema",
     responses(
         (status = 200, body = Object, content_type = "application/schema+json", description = "The schema"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        errors::BadQuery,
     ))]
 pub(crate) async fn schema(
     State(_edge): State<Edge>,

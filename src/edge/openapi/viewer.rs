@@ -10,7 +10,8 @@ use axum::response::{Html, IntoResponse, Response};
 use utoipa_swagger_ui::Config;
 
 use super::Document;
-use crate::error::{ApiError, ErrorBody};
+use crate::error::ApiError;
+use crate::openapi::errors;
 
 /// Users type API keys into the viewer, so it may neither load from nor send to another origin.
 /// Swagger UI needs inline styles, `data:` icons and `blob:` URLs for image responses.
@@ -76,8 +77,7 @@ pub(crate) async fn docs() -> Response {
     params(("file" = String, Path, description = "Filename", example = "swagger-ui.css")),
     responses(
         (status = 200, description = "The file", content((String = "text/css"), (String = "text/javascript"))),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
+        errors::BadQuery, errors::NotFound,
     ))]
 pub(crate) async fn asset(Path(file): Path<String>) -> Result<Response, ApiError> {
     let content_type = match file.as_str() {

@@ -12,8 +12,9 @@ use serde_json::value::{RawValue, to_raw_value};
 use utoipa::ToSchema;
 
 use crate::context::Edge;
-use crate::error::{ApiError, ErrorBody};
+use crate::error::ApiError;
 use crate::extract::{Caller, Workspace};
+use crate::openapi::errors;
 use crate::pages::Listing;
 use crate::params::Params;
 use crate::pool::detached;
@@ -250,10 +251,7 @@ pub(super) async fn describe_whole(
     ),
     responses(
         (status = 200, body = ProjectBody, description = "The project"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 410, body = ErrorBody, description = "`artifact_expired`: the project's stored version is lost"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::VersionLost, errors::ReadFailed,
     ))]
 pub(crate) async fn read(
     State(edge): State<Edge>,
@@ -280,8 +278,7 @@ pub(crate) async fn read(
     ),
     responses(
         (status = 200, body = ListBody, description = "A page of projects"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `not_ready`"),
+        errors::BadPage, errors::ReadFailed,
     ))]
 pub(crate) async fn list(
     State(edge): State<Edge>,

@@ -12,6 +12,7 @@ use crate::creation::{Creation, Prologue};
 use crate::error::{ApiError, ErrorBody};
 use crate::extract::Accepts;
 use crate::openapi::FileBytes;
+use crate::openapi::errors;
 use crate::preview::{self as previews, JsonResult, Options};
 use crate::renders::respond;
 use crate::template::{Fields, Values};
@@ -54,17 +55,9 @@ pub(crate) struct PreviewRequest {
     responses(
         (status = 202, body = RenderBody, description = "A new render, queued"),
         (status = 200, body = RenderBody, description = "Idempotent replay: the existing render"),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`, `invalid_idempotency_key`"),
-        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 408, body = ErrorBody, description = "`request_timeout`"),
-        (status = 409, body = ErrorBody, description = "`idempotency_conflict`"),
-        (status = 410, body = ErrorBody, description = "`artifact_expired`: the project's stored version is lost"),
-        (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
         (status = 422, body = ErrorBody, description = "`validation_failed`: invalid project or values"),
-        (status = 429, body = ErrorBody, description = "`queue_full`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::JsonBody, errors::BadCreation, errors::OverQuota, errors::NotFound, errors::KeyReused,
+        errors::VersionLost, errors::QueueFull, errors::WriteOrStoreFailed,
     ))]
 pub(crate) async fn render(
     State(edge): State<Edge>,
@@ -130,17 +123,11 @@ pub(crate) async fn render(
         (status = 200, description = "An image, or JSON",
             content((FileBytes = "image/png"), (FileBytes = "image/jpeg"), (JsonResult = "application/json"))),
         (status = 202, body = RenderBody, description = "The render of a `window`, queued"),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`"),
-        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: an upload or import is not ready"),
-        (status = 410, body = ErrorBody, description = "`artifact_expired`: the project's stored version is lost"),
-        (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
         (status = 422, body = ErrorBody, description = "`validation_failed`: invalid project, values or source"),
         (status = 429, body = ErrorBody, description = "`queue_full`: the preview or render queue is full"),
         (status = 503, body = ErrorBody, description = "`not_ready`: no render node is reachable; for a `window` also `no_leader`, `commit_unknown`, `draining`, `storage_full`"),
+        errors::JsonBody, errors::BadJson, errors::OverQuota, errors::NotFound, errors::VersionLost,
     ))]
 pub(crate) async fn preview(
     State(edge): State<Edge>,

@@ -22,6 +22,7 @@ use crate::creation::{Creation, Prologue, conflict, created, replayed};
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{Accepts, JsonBody, Workspace};
 use crate::memory::parsed_size;
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::preview::{JudgedBody, violation};
 use crate::store::keys;
@@ -185,16 +186,10 @@ async fn delete_expired(edge: &Edge, before: &Project) {
     responses(
         (status = 201, body = ProjectBody, description = "The project at version 1, with its violations"),
         (status = 200, body = ProjectBody, description = "Idempotent replay: the existing project"),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`, `invalid_idempotency_key`"),
-        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
         (status = 404, body = ErrorBody, description = "`not_found`: unknown `source_project_id`"),
-        (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`idempotency_conflict`; `invalid_state`: too many projects"),
-        (status = 410, body = ErrorBody, description = "`artifact_expired`: the project's stored version is lost"),
-        (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
-        (status = 422, body = ErrorBody, description = "`validation_failed`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::JsonBody, errors::BadCreation, errors::OverQuota, errors::VersionLost, errors::Invalid,
+        errors::WriteOrStoreFailed,
     ))]
 pub(crate) async fn create(
     State(edge): State<Edge>,
@@ -292,16 +287,10 @@ pub(crate) async fn create(
     request_body = EditBody,
     responses(
         (status = 200, body = ResultBody, description = "The result"),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`"),
-        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: `if_version` is not the newest version"),
-        (status = 410, body = ErrorBody, description = "`artifact_expired`: the project's stored version is lost"),
-        (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
         (status = 422, body = ErrorBody, description = "`validation_failed`: an op cannot be applied"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::JsonBody, errors::BadJson, errors::OverQuota, errors::NotFound, errors::VersionLost,
+        errors::WriteOrStoreFailed,
     ))]
 pub(crate) async fn edit(
     State(edge): State<Edge>,
@@ -342,16 +331,9 @@ pub(crate) async fn edit(
     request_body = RenameBody,
     responses(
         (status = 200, body = ProjectBody, description = "The project"),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`"),
-        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: too many concurrent edits"),
-        (status = 410, body = ErrorBody, description = "`artifact_expired`: the project's stored version is lost"),
-        (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
-        (status = 422, body = ErrorBody, description = "`validation_failed`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::JsonBody, errors::BadJson, errors::OverQuota, errors::NotFound, errors::VersionLost, errors::Invalid,
+        errors::WriteOrStoreFailed,
     ))]
 pub(crate) async fn rename(
     State(edge): State<Edge>,
@@ -463,9 +445,7 @@ async fn revise(
     params(("id" = String, Path, description = "Project ID")),
     responses(
         (status = 204, description = "Deleted"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`"),
+        errors::BadQuery, errors::NotFound, errors::WriteFailed,
     ))]
 pub(crate) async fn delete(
     State(edge): State<Edge>,

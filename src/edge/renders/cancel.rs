@@ -7,8 +7,9 @@ use cluster::model::JobId;
 
 use crate::body::RenderBody;
 use crate::context::Edge;
-use crate::error::{ApiError, Code, ErrorBody};
+use crate::error::{ApiError, Code};
 use crate::extract::{RenderId, Workspace};
+use crate::openapi::errors;
 use crate::params::Params;
 
 /// Cancel a render.
@@ -22,10 +23,7 @@ use crate::params::Params;
     params(("id" = String, Path, description = "Render ID")),
     responses(
         (status = 200, body = RenderBody, description = "The render, now (or already) cancelled"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 409, body = ErrorBody, description = "`invalid_state`: completed or failed"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`"),
+        errors::BadQuery, errors::NotFound, errors::Finished, errors::WriteFailed,
     )
 )]
 pub(crate) async fn cancel(

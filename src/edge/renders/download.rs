@@ -13,6 +13,7 @@ use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{RenderId, Workspace};
 use crate::memory::until_sent;
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::projects::size_of_object;
 use crate::signing::{FilePart, SignedLink};
@@ -41,11 +42,9 @@ const CONVERSION_FACTOR: usize = 4;
         (status = 302, description = "Redirect to the file", headers(("Location" = String))),
         (status = 200, description = "The captions, or with `redirect=false` the signed URL",
             content((DownloadBody = "application/json"), (String = "application/x-subrip"), (String = "text/vtt"))),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
         (status = 404, body = ErrorBody, description = "`not_found`: no such render, or it has no subtitle file"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: not completed"),
-        (status = 410, body = ErrorBody, description = "`artifact_expired`"),
-        (status = 503, body = ErrorBody, description = "`storage_full`, `not_ready`"),
+        errors::BadQuery, errors::Expired, errors::StoreFailed,
     )
 )]
 pub(crate) async fn download(

@@ -24,6 +24,7 @@ use crate::context::{Edge, Shared};
 use crate::error::{ApiError, ErrorBody};
 use crate::event_body::{RenderEventBody, SegmentEventBody, StatusEventBody};
 use crate::extract::{Caller, RenderId};
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::places::Place;
 use crate::telemetry::metrics::Waiting;
@@ -60,9 +61,8 @@ const RETRY_MILLIS: std::ops::Range<u64> = 1000..3000;
         (status = 200, body = RenderEventBody, content_type = "text/event-stream",
             description = "Event stream; each event's `data` is a `RenderEvent` as JSON"),
         (status = 204, description = "The render has ended and `Last-Event-ID` is its last event"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 429, body = ErrorBody, description = "`rate_limited`: too many requests, or too many open event streams and long polls"),
+        errors::BadQuery, errors::NotFound,
     )
 )]
 pub(crate) async fn events(

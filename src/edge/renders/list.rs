@@ -7,8 +7,9 @@ use cluster::state::JobClass;
 
 use crate::body::RenderListBody;
 use crate::context::Edge;
-use crate::error::{ApiError, ErrorBody};
+use crate::error::ApiError;
 use crate::extract::Caller;
+use crate::openapi::errors;
 use crate::pages::Listing;
 use crate::params::Params;
 use crate::status;
@@ -33,7 +34,7 @@ use crate::status;
     ),
     responses(
         (status = 200, body = RenderListBody, description = "A page of renders"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
+        errors::BadPage,
     )
 )]
 pub(crate) async fn list(

@@ -11,6 +11,7 @@ use crate::body::RenderBody;
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{RenderId, Workspace};
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::plan::RequestObject;
 use crate::store::{self, ObjectStore, StoreError, keys};
@@ -30,11 +31,9 @@ use crate::store::{self, ObjectStore, StoreError, keys};
     ),
     responses(
         (status = 200, body = RenderBody, description = "The render, now without output URLs"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the render or its delivery to `destination` is unfinished; with `erase_row`, it has no finished batch"),
         (status = 410, body = ErrorBody, description = "`artifact_expired`: with `erase_row`, the batch's input is lost"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::WriteOrStoreFailed,
     )
 )]
 pub(crate) async fn purge(

@@ -11,8 +11,9 @@ use cluster::state::Job;
 use crate::access::Client;
 use crate::body::RenderBody;
 use crate::context::Edge;
-use crate::error::{ApiError, ErrorBody};
+use crate::error::ApiError;
 use crate::extract::{Caller, RenderId};
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::telemetry::metrics::Waiting;
 
@@ -35,9 +36,7 @@ const MAX_WAIT: u64 = 60;
     ),
     responses(
         (status = 200, body = RenderBody, description = "The render"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::ReadFailed,
     )
 )]
 pub(crate) async fn read(

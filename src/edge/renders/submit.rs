@@ -13,8 +13,9 @@ use crate::body::RenderBody;
 use crate::composition::{Dialect, Json};
 use crate::context::Edge;
 use crate::creation::{Creation, Prologue, created, replayed};
-use crate::error::{ApiError, Code, ErrorBody};
+use crate::error::{ApiError, Code};
 use crate::extract::Accepts;
+use crate::openapi::errors;
 use crate::plan::RequestObject;
 use crate::renders::as_of;
 use crate::store::StoreError;
@@ -39,15 +40,8 @@ use crate::template::Template;
         (status = 202, body = RenderBody, description = "A new render, queued"),
         (status = 200, body = RenderBody, description = "Idempotent replay: the existing render",
             headers(("Idempotent-Replayed" = String, description = "`true`"))),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`, `invalid_idempotency_key`"),
-        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
-        (status = 408, body = ErrorBody, description = "`request_timeout`"),
-        (status = 409, body = ErrorBody, description = "`idempotency_conflict`"),
-        (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
-        (status = 422, body = ErrorBody, description = "`validation_failed`, with every violation"),
-        (status = 429, body = ErrorBody, description = "`queue_full`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::JsonBody, errors::BadCreation, errors::OverQuota, errors::KeyReused, errors::Violations,
+        errors::QueueFull, errors::WriteOrStoreFailed,
     )
 )]
 pub(crate) async fn submit(

@@ -20,6 +20,7 @@ use crate::access::{ensure_active, reserve_body};
 use crate::composition::ContentType;
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::signing::Claim;
 use crate::store::keys;
@@ -49,15 +50,13 @@ const NO_PLACE: &str =
         (status = 200, body = UploadBody, description = "The upload, now processing"),
         (status = 400, body = ErrorBody, description = "`invalid_parameter`: invalid query or truncated body"),
         (status = 402, body = ErrorBody, description = "`quota_exceeded`: an upload without a declared size exceeds the storage quota"),
-        (status = 403, body = ErrorBody, description = "`forbidden`: the URL has expired or its signature is invalid; `workspace_suspended`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 408, body = ErrorBody, description = "`request_timeout`: the transfer rate was too low for 30 seconds"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the file was already received, or the upload failed"),
         (status = 413, body = ErrorBody, description = "`body_too_large`: longer than declared or allowed"),
         (status = 415, body = ErrorBody, description = "`unsupported_media_type`: not the declared Content-Type"),
         (status = 422, body = ErrorBody, description = "`validation_failed`: shorter than declared, or empty"),
         (status = 429, body = ErrorBody, description = "`rate_limited`: too many concurrent uploads in the workspace"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::BadSignature, errors::NotFound, errors::WriteOrStoreFailed,
     )
 )]
 pub(crate) async fn content(
@@ -149,14 +148,13 @@ pub(crate) async fn content(
     responses(
         (status = 204, description = "The part is stored"),
         (status = 400, body = ErrorBody, description = "`invalid_parameter`: invalid query or truncated body"),
-        (status = 403, body = ErrorBody, description = "`forbidden`: the URL has expired or its signature is invalid; `workspace_suspended`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 408, body = ErrorBody, description = "`request_timeout`: the transfer rate was too low for 30 seconds"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the upload is complete or failed"),
         (status = 413, body = ErrorBody, description = "`body_too_large`: longer than the part"),
         (status = 422, body = ErrorBody, description = "`validation_failed`: shorter than the part"),
         (status = 429, body = ErrorBody, description = "`rate_limited`: too many concurrent uploads in the workspace"),
         (status = 503, body = ErrorBody, description = "`no_leader`, `draining`, `storage_full`, `not_ready`"),
+        errors::BadSignature, errors::NotFound,
     )
 )]
 pub(crate) async fn part(

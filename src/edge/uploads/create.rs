@@ -14,6 +14,7 @@ use crate::context::Edge;
 use crate::creation::{Creation, Prologue};
 use crate::error::{ApiError, ErrorBody};
 use crate::extract::Accepts;
+use crate::openapi::errors;
 
 /// How long the links of an upload work (API.md §2).
 pub(crate) const UPLOAD_TTL: Duration = Duration::from_secs(3600);
@@ -46,15 +47,9 @@ const MOST_PARTS: u64 = 1000;
         (status = 201, body = UploadBody, description = "A new upload, pending"),
         (status = 200, body = UploadBody, description = "Idempotent replay: the existing upload",
             headers(("Idempotent-Replayed" = String, description = "`true`"))),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`, `invalid_idempotency_key`"),
-        (status = 402, body = ErrorBody, description = "`quota_exceeded`"),
-        (status = 408, body = ErrorBody, description = "`request_timeout`"),
-        (status = 409, body = ErrorBody, description = "`idempotency_conflict`"),
-        (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
         (status = 422, body = ErrorBody, description = "`unsupported_content_type`; `validation_failed`, with every violation"),
-        (status = 429, body = ErrorBody, description = "`queue_full`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::JsonBody, errors::BadCreation, errors::OverQuota, errors::KeyReused, errors::QueueFull,
+        errors::WriteOrStoreFailed,
     )
 )]
 pub(crate) async fn create(

@@ -8,6 +8,7 @@ use crate::assets::UploadId;
 use crate::context::Edge;
 use crate::error::{ApiError, ErrorBody};
 use crate::extract::Workspace;
+use crate::openapi::errors;
 use crate::params::Params;
 
 /// Delete a ready or failed upload, with its file.
@@ -19,10 +20,8 @@ use crate::params::Params;
     params(("id" = String, Path, description = "Upload ID")),
     responses(
         (status = 200, body = UploadBody, description = "Its last state"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: it is unfinished, or a project or an unfinished render or batch uses it"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::WriteOrStoreFailed,
     )
 )]
 pub(crate) async fn purge(

@@ -11,6 +11,7 @@ use crate::assets::{UploadId, status_name};
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{Caller, Workspace};
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::store::keys;
 
@@ -26,9 +27,7 @@ use crate::store::keys;
     params(("id" = String, Path, description = "Upload ID")),
     responses(
         (status = 200, body = UploadBody, description = "The upload"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 503, body = ErrorBody, description = "`storage_full`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::StoreFailed,
     )
 )]
 pub(crate) async fn read(
@@ -61,10 +60,8 @@ pub(crate) async fn read(
     params(("id" = String, Path, description = "Upload ID")),
     responses(
         (status = 200, body = UploadBody, description = "The upload, processing or ready"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: parts are missing (listed in `details`), or the upload failed"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::WriteOrStoreFailed,
     )
 )]
 pub(crate) async fn complete(
@@ -140,10 +137,8 @@ async fn whole_of_parts(edge: &Edge, asset: &Asset) -> Result<Arrival, ApiError>
     params(("id" = String, Path, description = "Upload ID")),
     responses(
         (status = 200, body = UploadBody, description = "The upload, now failed"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: ready or failed already"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::WriteOrStoreFailed,
     )
 )]
 pub(crate) async fn remove(

@@ -12,8 +12,9 @@ use utoipa::ToSchema;
 use super::body::{STATUSES, next_attempt, status_name};
 use super::{WebhookId, endpoint};
 use crate::context::Edge;
-use crate::error::{ApiError, ErrorBody};
+use crate::error::ApiError;
 use crate::extract::Caller;
+use crate::openapi::errors;
 use crate::pages::PageRequest;
 use crate::params::Params;
 use crate::timestamp::rfc3339;
@@ -82,8 +83,7 @@ pub(crate) struct RowListBody {
     ),
     responses(
         (status = 200, body = RowListBody, description = "A page of attempts"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
+        errors::BadPage, errors::NotFound,
     )
 )]
 pub(crate) async fn attempts(

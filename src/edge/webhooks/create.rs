@@ -11,6 +11,7 @@ use crate::composition::{Chosen, Named, validate_webhook};
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{JsonBody, Workspace};
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::webhook::{fresh_secret, text_of};
 
@@ -26,13 +27,8 @@ use crate::webhook::{fresh_secret, text_of};
     request_body(content = crate::openapi::WebhookRequestBody, content_type = "application/json"),
     responses(
         (status = 201, body = WebhookBody, description = "The endpoint, with its secret"),
-        (status = 400, body = ErrorBody, description = "`invalid_json`, `invalid_parameter`"),
-        (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the workspace has 50 endpoints"),
-        (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        (status = 415, body = ErrorBody, description = "`unsupported_media_type`"),
-        (status = 422, body = ErrorBody, description = "`validation_failed`, with every violation"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `draining`, `storage_full`, `not_ready`"),
+        errors::JsonBody, errors::BadJson, errors::Violations, errors::WriteOrStoreFailed,
     )
 )]
 pub(crate) async fn create(

@@ -15,6 +15,7 @@ use crate::access::Standing;
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{Caller, OPERATORS, Workspace};
+use crate::openapi::errors;
 use crate::pages::PageRequest;
 use crate::params::Params;
 
@@ -33,8 +34,7 @@ use crate::params::Params;
     ),
     responses(
         (status = 200, body = DeliveryListBody, description = "A page of deliveries"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
+        errors::BadPage, errors::NotFound,
     )
 )]
 pub(crate) async fn deliveries(
@@ -72,7 +72,7 @@ pub(crate) async fn deliveries(
     ),
     responses(
         (status = 200, body = DeliveryListBody, description = "A page of deliveries"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
+        errors::BadPage,
     )
 )]
 pub(crate) async fn all_deliveries(
@@ -93,7 +93,7 @@ pub(crate) async fn all_deliveries(
     ),
     responses(
         (status = 200, body = DeliveryListBody, description = "A page of deliveries"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`, `invalid_cursor`"),
+        errors::BadPage,
     ))]
 pub(crate) async fn admin_deliveries(
     State(edge): State<Edge>,
@@ -151,10 +151,8 @@ async fn page(
     ),
     responses(
         (status = 202, body = DeliveryBody, description = "The delivery, pending again"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the delivery is pending, or its endpoint is disabled"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `storage_full`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::CommitOrStoreFailed,
     )
 )]
 pub(crate) async fn retry(
@@ -187,10 +185,8 @@ pub(crate) async fn retry(
     ),
     responses(
         (status = 202, body = DeliveryBody, description = "The delivery, pending again"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the delivery is pending, or its endpoint is disabled or deleted"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`"),
+        errors::BadQuery, errors::NotFound, errors::CommitFailed,
     )
 )]
 pub(crate) async fn retry_any(

@@ -13,6 +13,7 @@ use super::{WebhookId, endpoint};
 use crate::context::Edge;
 use crate::error::{ApiError, ErrorBody};
 use crate::extract::Workspace;
+use crate::openapi::errors;
 use crate::params::Params;
 
 /// List the workspace's webhook endpoints.
@@ -23,7 +24,7 @@ use crate::params::Params;
     operation_id = "list_webhooks",
     responses(
         (status = 200, body = WebhookListBody, description = "The endpoints"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
+        errors::BadQuery,
     )
 )]
 pub(crate) async fn list(
@@ -57,8 +58,7 @@ pub(crate) async fn list(
     params(("id" = String, Path, description = "Endpoint ID")),
     responses(
         (status = 200, body = WebhookBody, description = "The endpoint"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
+        errors::BadQuery, errors::NotFound,
     )
 )]
 pub(crate) async fn read(
@@ -88,9 +88,7 @@ pub(super) fn describe(edge: &Edge, endpoint: &Endpoint) -> WebhookBody {
     params(("id" = String, Path, description = "Endpoint ID")),
     responses(
         (status = 204, description = "The endpoint is deleted"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`"),
+        errors::BadQuery, errors::NotFound, errors::CommitFailed,
     )
 )]
 pub(crate) async fn delete(
@@ -131,10 +129,9 @@ pub(crate) async fn delete(
     params(("id" = String, Path, description = "Endpoint ID")),
     responses(
         (status = 200, body = TestBody, description = "The test result"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 429, body = ErrorBody, description = "`rate_limited`: too many requests or concurrent tests"),
         (status = 503, body = ErrorBody, description = "`draining`"),
+        errors::BadQuery, errors::NotFound,
     )
 )]
 pub(crate) async fn test(

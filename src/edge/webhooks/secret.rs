@@ -11,6 +11,7 @@ use super::{WebhookId, endpoint};
 use crate::context::{Edge, Shared};
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::Workspace;
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::webhook::{fresh_secret, text_of};
 
@@ -29,10 +30,8 @@ const OVERLAP_MILLIS: u64 = 24 * 3600 * 1000;
     params(("id" = String, Path, description = "Endpoint ID")),
     responses(
         (status = 200, body = WebhookBody, description = "The endpoint, with its new secret"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the workspace's secret was changed concurrently"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `storage_full`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::CommitOrStoreFailed,
     )
 )]
 pub(crate) async fn rotate(
@@ -86,9 +85,8 @@ pub(crate) async fn rotate(
     operation_id = "rotate_workspace_secret",
     responses(
         (status = 200, body = SecretBody, description = "The new secret"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the secret was changed concurrently"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `storage_full`, `not_ready`"),
+        errors::BadQuery, errors::CommitOrStoreFailed,
     )
 )]
 pub(crate) async fn rotate_workspace(
@@ -160,9 +158,8 @@ async fn replace_workspace_secret(
     operation_id = "get_webhook_secret",
     responses(
         (status = 200, body = SecretBody, description = "The secret"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
         (status = 500, body = ErrorBody, description = "`internal`: the secret was encrypted with a different `cluster.secret`"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `commit_unknown`, `storage_full`, `not_ready`"),
+        errors::BadQuery, errors::CommitOrStoreFailed,
     )
 )]
 pub(crate) async fn secret(

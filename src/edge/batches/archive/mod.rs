@@ -19,6 +19,7 @@ use crate::body::DownloadBody;
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::Workspace;
+use crate::openapi::errors;
 use crate::params::Params;
 use crate::renders::LinkForm;
 use crate::signing::{Claim, SignedLink, signed_query};
@@ -87,11 +88,9 @@ fn link(
     responses(
         (status = 302, description = "Redirect to the archive", headers(("Location" = String))),
         (status = 200, body = DownloadBody, description = "The signed URL, with `redirect=false`"),
-        (status = 400, body = ErrorBody, description = "`invalid_parameter`"),
-        (status = 404, body = ErrorBody, description = "`not_found`"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the batch is unfinished"),
         (status = 410, body = ErrorBody, description = "`artifact_expired`: the batch was purged, or its input or an output is gone"),
-        (status = 503, body = ErrorBody, description = "`no_leader`, `not_ready`"),
+        errors::BadQuery, errors::NotFound, errors::ReadFailed,
     ))]
 pub(crate) async fn download(
     State(edge): State<Edge>,
