@@ -1,32 +1,29 @@
 //! Log time as clients read it: RFC 3339, UTC, milliseconds.
 
+use chrono::{DateTime, Datelike as _, Timelike as _, Utc};
 use cluster::model::{Day, LogTime};
 
 const MILLIS_PER_DAY: u64 = 86_400_000;
 
 /// `time` like `2026-02-28T09:30:00.125Z`.
 pub(crate) fn rfc3339(time: LogTime) -> String {
-    let (year, month, day) = civil(time.0 / MILLIS_PER_DAY);
-    let in_day = time.0 % MILLIS_PER_DAY;
-    let (seconds, millis) = (in_day / 1000, in_day % 1000);
-    format!(
-        "{year:04}-{month:02}-{day:02}T{:02}:{:02}:{:02}.{millis:03}Z",
-        seconds / 3600,
-        seconds / 60 % 60,
-        seconds % 60,
-    )
+    let instant = instant(time.0);
+    let millis = time.0 % 1000;
+    let second = instant.with_nanosecond(0).unwrap_or(instant);
+    format!("{}T{}.{millis:03}Z", second.date_naive(), second.time())
 }
 
 /// `None` unless `text` is an RFC 3339 time from 1970 on.
 pub(crate) fn parse_rfc3339(text: &str) -> Option<LogTime> {
-    let time = chrono::DateTime::parse_from_rfc3339(text).ok()?;
+    let time = DateTime::parse_from_rfc3339(text).ok()?;
     u64::try_from(time.timestamp_millis()).ok().map(LogTime)
 }
 
 /// `day` like `2026-02-28`.
 pub(crate) fn date(day: Day) -> String {
-    let (year, month, day) = civil(u64::from(day.0));
-    format!("{year:04}-{month:02}-{day:02}")
+    instant(u64::from(day.0) * MILLIS_PER_DAY)
+        .date_naive()
+        .to_string()
 }
 
 /// The inverse of [`date`].
@@ -36,7 +33,7 @@ pub(crate) fn parse_date(text: &str) -> Option<Day> {
 
 /// Start and exclusive end of the calendar month (UTC) that contains `time`.
 pub(super) fn calendar_month(time: LogTime) -> (LogTime, LogTime) {
-    let first_of_month = |day: u64| day + 1 - civil(day).2;
+    let first_of_month = |day: u64| day - u64::from(instant(day * MILLIS_PER_DAY).day0());
     let start = first_of_month(time.0 / MILLIS_PER_DAY);
     let end = first_of_month(start + 31);
     (
@@ -45,25 +42,12 @@ pub(super) fn calendar_month(time: LogTime) -> (LogTime, LogTime) {
     )
 }
 
-/// Year, month and day of a day counted from 1970-01-01, in the proleptic Gregorian calendar.
-///
-/// Years are counted from 1 March, so that the leap day is the last of its year and month
-/// lengths repeat every five months; 400 years are one period of 146,097 days.
-fn civil(days: u64) -> (u64, u64, u64) {
-    let days = days + 719_468;
-    let era = days / 146_097;
-    let of_era = days % 146_097;
-    let year_of_era = (of_era - of_era / 1460 + of_era / 36_524 - of_era / 146_096) / 365;
-    let of_year = of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    let shifted_month = (5 * of_year + 2) / 153;
-    let day = of_year - (153 * shifted_month + 2) / 5 + 1;
-    let month = if shifted_month < 10 {
-        shifted_month + 3
-    } else {
-        shifted_month - 9
-    };
-    let year = year_of_era + era * 400 + u64::from(month <= 2);
-    (year, month, day)
+/// Saturates at the end of chrono's range.
+fn instant(millis: u64) -> DateTime<Utc> {
+    i64::try_from(millis)
+        .ok()
+        .and_then(DateTime::from_timestamp_millis)
+        .unwrap_or(DateTime::<Utc>::MAX_UTC)
 }
 
 #[cfg(test)]
