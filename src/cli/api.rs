@@ -7,13 +7,14 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use framelane_model::capability::SpeechUse;
-use reqwest::header::{CONTENT_TYPE, RETRY_AFTER};
+use reqwest::header::CONTENT_TYPE;
 use reqwest::{Client, Method, RequestBuilder, Response};
 use serde_json::Value;
 use tokio::sync::Mutex;
 
 use super::ConfigFlags;
 use super::private::Private;
+use crate::store::fetch::retry_after;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(90);
@@ -262,7 +263,7 @@ impl Api {
         loop {
             let retry = request.try_clone();
             let mut is_expected = false;
-            let (error, seconds) = match request.send().await {
+            let (error, delay) = match request.send().await {
                 Ok(response) => {
                     self.has_responded.store(true, Ordering::Relaxed);
                     if response.status().is_success() {
@@ -270,11 +271,10 @@ impl Api {
                     }
                     is_expected = response.status() == 429 && !wait_on_429.is_zero();
                     let is_transient = matches!(response.status().as_u16(), 429 | 502..=504);
-                    let header = response.headers().get(RETRY_AFTER);
-                    let seconds = header.and_then(|value| value.to_str().ok()?.parse().ok());
+                    let delay = retry_after(response.headers()).unwrap_or_default();
                     (
                         response_error(response).await,
-                        is_transient.then_some(seconds.unwrap_or(1)),
+                        is_transient.then_some(delay),
                     )
                 }
                 Err(error) => {
@@ -287,18 +287,20 @@ impl Api {
                     let error = anyhow::anyhow!("request to {host} failed: {}", cause.root_cause());
                     (
                         error,
-                        self.has_responded.load(Ordering::Relaxed).then_some(1),
+                        self.has_responded
+                            .load(Ordering::Relaxed)
+                            .then_some(Duration::ZERO),
                     )
                 }
             };
-            let delay = seconds.map(|seconds: u32| Duration::from_secs(seconds.max(1).into()));
+            let delay = delay.map(|delay| delay.max(Duration::from_secs(1)));
             let limit = if is_expected {
                 wait_on_429
             } else {
                 self.retry_for
             };
             let Some((retry, delay)) =
-                retry.zip(delay.filter(|delay| start.elapsed() + *delay < limit))
+                retry.zip(delay.filter(|delay| start.elapsed().saturating_add(*delay) < limit))
             else {
                 return Err(error);
             };

@@ -1,13 +1,15 @@
 //! Requests to a model hub, with its token and with retries.
 
 use std::cmp::Reverse;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
 use reqwest::header::HeaderMap;
 use reqwest::{Client, Response, StatusCode, header, redirect};
 use serde_json::Value;
 use url::Url;
+
+use crate::store::fetch::retry_after;
 
 /// Of one request, in a row without progress.
 const ATTEMPTS: u32 = 6;
@@ -129,17 +131,6 @@ fn rate_limit_reset(headers: &HeaderMap) -> Option<Duration> {
             (remaining, Reverse(parameter(limit, "t=")))
         })?;
     parameter(tightest, "t=").map(Duration::from_secs)
-}
-
-fn retry_after(headers: &HeaderMap) -> Option<Duration> {
-    let text = headers.get(header::RETRY_AFTER)?.to_str().ok()?;
-    match text.parse() {
-        Ok(seconds) => Some(Duration::from_secs(seconds)),
-        Err(_) => httpdate::parse_http_date(text)
-            .ok()?
-            .duration_since(SystemTime::now())
-            .ok(),
-    }
 }
 
 /// Counts failures in a row.

@@ -19,6 +19,7 @@ mod pages;
 mod partial;
 mod progress;
 mod relay;
+mod retry_after;
 pub mod share;
 mod sniff;
 mod storing;
@@ -48,6 +49,8 @@ pub use import::Imported;
 pub use limits::FetchLimits;
 pub use pages::YtDlp;
 pub use progress::Progress;
+#[doc(hidden)]
+pub use retry_after::retry_after;
 pub use sniff::{LOOK, Sniffed, sniff};
 pub use trim::Needs;
 #[doc(hidden)]

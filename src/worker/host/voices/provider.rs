@@ -1,7 +1,7 @@
 //! Calls of a text-to-speech service. Errors never quote a response or a URL, which may hold the key or the text.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 
 use actors::Service;
 use bytes::Bytes;
@@ -17,6 +17,7 @@ use super::settings::{ProviderFormat, ProviderSettings};
 use super::throttle::{MAX_BACKOFF, Refusal, Throttle, Totals};
 use crate::failure;
 use crate::host::auxiliary::Attempt;
+use crate::store::fetch::retry_after;
 use crate::store::{ObjectStore, digest, keys};
 
 const CODE: &str = "speech_provider_failed";
@@ -381,17 +382,6 @@ async fn bounded(mut response: Response) -> Result<Bytes, CallError> {
         body.extend_from_slice(&chunk);
     }
     Ok(body.into())
-}
-
-fn retry_after(headers: &HeaderMap) -> Option<Duration> {
-    let text = headers.get(header::RETRY_AFTER)?.to_str().ok()?;
-    match text.parse() {
-        Ok(seconds) => Duration::try_from_secs_f64(seconds).ok(),
-        Err(_) => httpdate::parse_http_date(text)
-            .ok()?
-            .duration_since(SystemTime::now())
-            .ok(),
-    }
 }
 
 #[cfg(test)]
