@@ -37,6 +37,8 @@ mod leader;
 mod live;
 mod mailbox;
 mod node;
+#[doc(hidden)]
+pub mod offload;
 pub mod poll;
 pub mod ports;
 mod progress;

@@ -1,15 +1,14 @@
 //! Threads for the work whose cost a client determines. None of it runs on an async thread, however small the request: a
 //! template of 4 kB can expand to seconds of validation. A workspace has one job at a time in each pool.
 
-use std::ops::ControlFlow;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll, Wake, Waker};
 
+use actors::offload::{Job, Wakeup, drive};
 use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
-use tokio::sync::{Notify, oneshot};
+use tokio::sync::oneshot;
 use tokio_util::task::AbortOnDropHandle;
 use tracing::{Instrument as _, Span};
 
@@ -55,28 +54,11 @@ impl Pool {
     pub(super) async fn drive<T: Send + 'static, F: Future<Output = T> + Send + 'static>(
         &self,
         workspace: &str,
-        mut future: Pin<Box<F>>,
+        future: Pin<Box<F>>,
     ) -> Result<T, ApiError> {
-        let wakeup = Arc::new(Wakeup(Notify::new()));
-        wakeup.0.notify_one();
-        loop {
-            let waker = Waker::from(Arc::clone(&wakeup));
-            let poll = move || {
-                let polled = future.as_mut().poll(&mut Context::from_waker(&waker));
-                match polled {
-                    Poll::Ready(output) => ControlFlow::Break(output),
-                    Poll::Pending => ControlFlow::Continue(future),
-                }
-            };
-            match self
-                .submit(workspace, Some(Arc::clone(&wakeup)), poll)
-                .await
-            {
-                Ok(ControlFlow::Break(output)) => return Ok(output),
-                Ok(ControlFlow::Continue(pending)) => future = pending,
-                Err(error) => return Err(ApiError::unexpected("process a request", error)),
-            }
-        }
+        let run = |wakeup, job: Job<T>| self.submit(workspace, Some(wakeup), move || job.poll());
+        let result = drive(future, run).await;
+        result.map_err(|error| ApiError::unexpected("process a request", error))
     }
 
     /// A task of its own waits for the thread: the caller may be part of a response that its client has stopped reading.
@@ -89,7 +71,7 @@ impl Pool {
         let thread = self.threads.take(workspace, 1);
         let turn = async move {
             if let Some(wakeup) = after {
-                wakeup.0.notified().await;
+                wakeup.wait().await;
             }
             thread.await
         };
@@ -109,14 +91,6 @@ impl Pool {
             });
         });
         receiver
-    }
-}
-
-struct Wakeup(Notify);
-
-impl Wake for Wakeup {
-    fn wake(self: Arc<Self>) {
-        self.0.notify_one();
     }
 }
 

@@ -2,46 +2,30 @@
 //! parses, validates and walks compositions and plans, at a cost that the client determines.
 
 use std::sync::Arc;
-use std::task::{Context, Poll, Wake, Waker};
 
+use actors::offload::{Job, Wakeup, drive};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use tokio::sync::Notify;
 use tracing::Span;
 
 /// Polls `work` on blocking threads, and holds none while it waits. It does not see the caller's task-local values.
 pub fn offload<T: Send + 'static>(
     work: impl Future<Output = T> + Send + 'static,
 ) -> BoxFuture<'static, T> {
-    drive(work.boxed()).boxed()
+    on_blocking_threads(work.boxed()).boxed()
 }
 
-async fn drive<T: Send + 'static>(mut work: BoxFuture<'static, T>) -> T {
-    let wakeup = Arc::new(Wakeup(Notify::new()));
-    loop {
-        let waker = Waker::from(Arc::clone(&wakeup));
+async fn on_blocking_threads<T: Send + 'static>(work: BoxFuture<'static, T>) -> T {
+    let run = |wakeup: Arc<Wakeup>, job: Job<T>| async move {
+        wakeup.wait().await;
         let span = Span::current();
-        let poll = tokio::task::spawn_blocking(move || {
-            let _entered = span.enter();
-            let polled = work.poll_unpin(&mut Context::from_waker(&waker));
-            (polled, work)
-        });
-        work = match poll.await {
-            Ok((Poll::Ready(output), _)) => return output,
-            Ok((Poll::Pending, pending)) => pending,
-            Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
-            // The runtime is shutting down, and drops the caller too.
-            Err(_) => return std::future::pending().await,
-        };
-        wakeup.0.notified().await;
-    }
-}
-
-struct Wakeup(Notify);
-
-impl Wake for Wakeup {
-    fn wake(self: Arc<Self>) {
-        self.0.notify_one();
+        tokio::task::spawn_blocking(move || span.in_scope(|| job.poll())).await
+    };
+    match drive(work, run).await {
+        Ok(output) => output,
+        Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
+        // The runtime is shutting down, and drops the caller too.
+        Err(_) => std::future::pending().await,
     }
 }
 
