@@ -118,7 +118,7 @@ pub(super) async fn remove_cells(
     let (input, row_names) = edge.reads.run(&batch.workspace, rewrite).await??;
     for row_name in row_names {
         // Only the warnings of an expansion quote values.
-        let start = format!("first in {row_name}: ");
+        let start = super::row_prefix(&row_name);
         for warning in &mut details.warnings {
             if warning.message.starts_with(&start) {
                 warning.message = format!("{start}the message was erased with its row");

@@ -52,6 +52,11 @@ struct Details {
     calls_providers: bool,
 }
 
+/// What a warning that may quote a row starts with. It is part of the stored format: erasure finds the warning by it.
+fn row_prefix(row_name: &str) -> String {
+    format!("first in {row_name}: ")
+}
+
 impl Details {
     fn unreadable() -> Self {
         Self {

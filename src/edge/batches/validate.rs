@@ -153,7 +153,9 @@ impl Totals {
                 if warning.code == WarningCode::UnusedData.as_str() {
                     self.unused_data_rows.insert(warning.path.clone(), index);
                 }
-                warning.message = format!("first in {}: {}", row.name(index), warning.message);
+                warning
+                    .message
+                    .insert_str(0, &super::row_prefix(&row.name(index)));
                 self.warnings.push(warning);
             }
         }
