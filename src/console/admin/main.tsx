@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import "../shared/base.css";
 import { Empty } from "../shared/components";
 import { usePoll } from "../shared/hooks";
-import { Brand, KeyGate, SessionButtons } from "../shared/session";
+import { Brand, KeyGate, OTHER_PAGE, SessionButtons } from "../shared/session";
 import { ReadOnly, useHasReadOnlyKey } from "./access";
 import { Actors } from "./actors";
 import { Batches } from "./batches";
@@ -70,6 +70,9 @@ function Console(): JSX.Element {
             {link.title} <kbd aria-hidden="true">g {link.shortcut}</kbd>
           </a>
         ))}
+        <a href={OTHER_PAGE} target="_blank" rel="noopener">
+          Playground
+        </a>
         <SessionButtons />
       </nav>
       <main class="stack">
