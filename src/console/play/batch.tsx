@@ -1,23 +1,28 @@
 /** Validates a CSV file, shows its proofs and starts its batch. */
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { type ApiError, type Batch, type BatchDryRun, type BatchDryRunRow, asApiError } from "../shared/api";
+import {
+  type ApiError,
+  type Batch,
+  type BatchDryRun,
+  type BatchDryRunRow,
+  type Problem,
+  asApiError,
+} from "../shared/api";
 import { Alert, Dialog, Problems } from "../shared/components";
 import { plural } from "../shared/format";
 import { useAction } from "../shared/hooks";
 import "./batch.css";
+import { Columns } from "./columns";
+import { type Composition, isAudio, steps, valueAt } from "./composition";
 import { Grid } from "./grid";
 import { Warnings } from "./groups";
 import { Matches } from "./matches";
-import { isAudio } from "./preview";
 import { useProofs } from "./proofs";
 import { type Proof, severityOf } from "./ranking";
-import { type BatchInput, type Rows, postBatch } from "./rows";
+import { type BatchInput, type Mapping, type Rows, postBatch } from "./rows";
 import { Running } from "./running";
 import { NamedValue } from "./value";
-
-/** The server's advice for a local path is meant for API clients. */
-const UPLOAD_ADVICE = /; to use a local file.*/;
 
 interface Validation {
   checked?: BatchDryRun;
@@ -41,6 +46,14 @@ function useDryRun(input: BatchInput, options: string): Validation {
   return state.key === key && state.rows === input.rows ? state : {};
 }
 
+/** Whether a path such as `rows[0].shots[1].photo` is that of a `url` variable or field. */
+function isMediaCell({ variables }: Composition, path: string): boolean {
+  const location = steps(path)
+    .slice(2)
+    .map((step) => (typeof step === "number" ? "fields" : step));
+  return valueAt(variables, [...location, "type"]) === "url";
+}
+
 function statusOf(checked: BatchDryRun | undefined, proofs: Proof[]): string {
   if (!checked) return "Validating…";
   if (!checked.valid) return "Nothing was queued.";
@@ -55,13 +68,22 @@ interface BatchProps {
   onOpen: (proof: Proof) => void;
   /** Adds media that the cells name. */
   onFiles: (files: File[]) => void;
+  onMap: (mapping: Mapping) => void;
   onClose: () => void;
   /** The progress or failure of `onFiles`. */
   children: ComponentChildren;
 }
 
 /** For one file: another needs another `key`. */
-export function BatchDialog({ input, isHidden, onOpen, onFiles, onClose, children }: BatchProps): JSX.Element | null {
+export function BatchDialog({
+  input,
+  isHidden,
+  onOpen,
+  onFiles,
+  onMap,
+  onClose,
+  children,
+}: BatchProps): JSX.Element | null {
   const { template, rows } = input;
   const [id, setId] = useState("");
   const [numbersDuplicates, setNumbersDuplicates] = useState(false);
@@ -75,13 +97,17 @@ export function BatchDialog({ input, isHidden, onOpen, onFiles, onClose, childre
   const proofs = useProofs(input, checked, hasProofs && !isHidden && !action.isBusy && !id);
   if (isHidden) return null;
   const failures = checked?.violations.filter(({ severity }) => severity === "error") ?? [];
-  const errors = failures.filter(({ message }) => !UPLOAD_ADVICE.test(message));
+  // The server's advice for a local path is meant for API clients.
+  const lacksFile = ({ path }: Problem): boolean => rows.missing.length > 0 && isMediaCell(template, path ?? "");
+  const errors = failures.filter((problem) => !lacksFile(problem));
   const unmatched = failures
-    .filter(({ message }) => UPLOAD_ADVICE.test(message))
-    .map((problem) => ({ ...problem, message: problem.message.replace(UPLOAD_ADVICE, "") }));
+    .filter(lacksFile)
+    .map((problem) => ({ ...problem, message: "needs a URL or an added file" }));
   const hasList = Object.values(template.variables ?? {}).some((variable) => variable?.type === "list");
   const metadata = new URLSearchParams({ metadata: JSON.stringify({ file: rows.file.name }) }).toString();
-  const warnings = checked?.violations.filter(({ severity }) => severity !== "error") ?? [];
+  // The proofs list their warnings with the rows, and a running batch has its own.
+  const proved = new Set(proofs.all.flatMap(({ findings = [] }) => findings.map(({ code }) => code)));
+  const warnings = checked?.violations.filter(({ severity, code }) => severity !== "error" && !proved.has(code)) ?? [];
   const start = (): void => action.run(async () => setId((await postBatch<Batch>(input, `${options}&${metadata}`)).id));
   function open(proof: Proof): void {
     if (action.isBusy) return;
@@ -103,7 +129,6 @@ export function BatchDialog({ input, isHidden, onOpen, onFiles, onClose, childre
     >
       {children}
       <Alert error={error ?? action.error} />
-      <Warnings warnings={warnings} />
       {id ? (
         <Running id={id} template={template} />
       ) : (
@@ -120,9 +145,11 @@ export function BatchDialog({ input, isHidden, onOpen, onFiles, onClose, childre
               </select>
             </label>
           )}
+          <Columns input={input} onMap={onMap} />
+          <Warnings warnings={warnings} />
           <Matches rows={rows} onFiles={onFiles} />
           {unmatched.length > 0 && (
-            <details class="group" open={!rows.missing.length}>
+            <details class="group">
               <summary>Cells without a file</summary>
               <Problems problems={unmatched} />
             </details>
@@ -132,7 +159,7 @@ export function BatchDialog({ input, isHidden, onOpen, onFiles, onClose, childre
               <Problems problems={errors} />
             </div>
           )}
-          {errors.some(({ message }) => message.includes("number_duplicates")) && (
+          {!!template.output_filename && !numbersDuplicates && errors.some(({ code }) => code === "conflict") && (
             <button onClick={() => setNumbersDuplicates(true)}>Number duplicate file names</button>
           )}
           <SharedValues input={input} rows={checked?.rows ?? []} />

@@ -1,73 +1,125 @@
 /**
- * The elements' boxes over the preview: a click selects one, a drag moves or reorders it, handles resize it, and a
- * double click edits its text.
+ * The elements' boxes over the preview: a click or a marquee selects, a drag moves, handles resize, and a double click
+ * edits a text.
  */
-import type { EditorView } from "@codemirror/view";
 import type { JSX } from "preact";
-import { useMemo, useRef, useState } from "preact/hooks";
-import type { FrameLayout } from "../shared/api";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { percent } from "../shared/format";
-import { reordered } from "./arrange";
-import { type Composition, asText, labelOf } from "./composition";
-import { drag } from "./drag";
-import { commit, select, set } from "./edits";
-import { type Draggable, draggablesOf, reorder } from "./flow";
-import { type Vector, cornersOf, pointAt } from "./geometry";
+import { nudge } from "./align";
+import { asText, isContainer, isWithin, labelOf } from "./composition";
+import { type Drag, type Pointer, useDrag } from "./drag";
+import { dropTarget } from "./drops";
+import { isAdding, run, select, toggle } from "./editing";
+import { grabbed, moverOf, moversOf, obstacleOf, selectable, withPlace } from "./flow";
+import {
+  AXES,
+  type Quad,
+  type Vector,
+  add,
+  boundsOf,
+  cornersOf,
+  linesOf,
+  mapping,
+  pointAt,
+  pointsOf,
+  times,
+} from "./geometry";
 import { type Handle, type Outcome, type Snapping, handlesOf, isPannable, move, pan, resize } from "./gestures";
-import { type Placement, placementsOf } from "./placement";
-import { sourceOf } from "./sources";
+import type { Layout } from "./layout";
+import { type Placement, isSolid } from "./placement";
+import * as preview from "./preview";
+import { probeOf, sourceOf } from "./sources";
+import { type Motion, Sprites } from "./sprites";
+import * as store from "./store";
+import * as ui from "./ui";
+import { editWords } from "./words";
 
 /** In CSS pixels. */
 const SNAP_DISTANCE = 6;
+const FILLS_ITS_FRAME =
+  "This picture fills its frame, so a drag reframes it. Raise its Zoom for more room, or hold Alt to move it.";
 
-interface BoxesProps {
-  view: EditorView;
-  composition: Composition;
-  layout: FrameLayout;
-  selected: string;
-  /** Whether the layout is that of the editor's text. */
-  isCurrent: boolean;
-  onEdit: (path: string) => void;
+function urlOf({ box, element }: Placement): string {
+  return asText(box.span?.copy?.source_url ?? element.source_url);
 }
 
-export function Boxes({ view, composition, layout, selected, isCurrent, onEdit }: BoxesProps): JSX.Element {
-  const svg = useRef<SVGSVGElement>(null);
-  const [dragged, setDragged] = useState<Outcome & { placement: Placement; isDone: boolean }>();
-  /** The index of the last pressed box, which tells the copies of a repeated element apart. */
-  const [pressed, setPressed] = useState(0);
-  const placements = useMemo(() => placementsOf(composition, layout), [composition, layout]);
-  const draggables = useMemo(() => draggablesOf(placements), [placements]);
-  const chosen = [placements[pressed], ...placements].find((placement) => placement?.box.path === selected);
-  // A finished drag stays in view until its frame arrives.
-  const shown = dragged?.placement.layout === layout && !(dragged.isDone && isCurrent) ? dragged : undefined;
+function overlap(one: Quad, other: Quad): boolean {
+  const isBefore = (first: number[], second: number[]): boolean => Math.max(...first) < Math.min(...second);
+  return !AXES.some(
+    (axis) => isBefore(linesOf(one, axis), linesOf(other, axis)) || isBefore(linesOf(other, axis), linesOf(one, axis)),
+  );
+}
 
-  function follow(down: PointerEvent, { placement, siblings }: Draggable, handle?: Handle): void {
-    const toScreen = svg.current?.getScreenCTM();
-    if (!isCurrent || !toScreen?.a) return;
-    const zoom = toScreen.a;
-    const start: Vector = [(down.clientX - toScreen.e) / zoom, (down.clientY - toScreen.f) / zoom];
-    const { doc } = view.state;
-    const { path } = placement.box;
-    const others = placements.filter(({ box }) => !`${box.path}.`.startsWith(`${path}.`)).map(({ outline }) => outline);
-    let ratio = 0;
-    if (isPannable(placement))
-      void sourceOf(asText(placement.element.source_url)).then(
-        ({ probe }) => (ratio = Number(probe?.width) / Number(probe?.height)),
-      );
-    drag(down, (x, y, isDone, { altKey, type }) => {
-      // A shortcut during the drag may have given the path to another element.
-      if (type === "pointercancel" || view.state.doc !== doc) return setDragged(undefined);
-      const pointer: Vector = [x / zoom, y / zoom];
-      const snapping: Snapping = { others, distance: altKey ? 0 : SNAP_DISTANCE / zoom };
+export function Boxes({ layout }: { layout: Layout }): JSX.Element {
+  const surface = useRef<HTMLDivElement>(null);
+  const drag = useDrag(surface);
+  const [gesture, setGesture] = useState<Outcome & Motion>();
+  const [marquee, setMarquee] = useState<Quad>();
+  /** No estimate has a finished pan, so it stays in view until its frame arrives. */
+  const [panned, setPanned] = useState<Motion & { frame?: preview.Frame; step: number }>();
+  const frame = preview.frame.value;
+  const placements = preview.placements.value;
+  const selection = store.selection.value;
+  const copiesOf = (path: string): Placement[] => placements.filter(({ box }) => box.path === path);
+  const copies = selection.length === 1 ? copiesOf(store.selected.value) : [];
+  const chosen = copies[ui.copyIndex.value] ?? copies[0];
+  useEffect(() => placements.filter(isPannable).forEach((one) => void sourceOf(urlOf(one))), [frame]);
+
+  function zoom(): number {
+    return (surface.current?.getBoundingClientRect().width ?? 1) / layout.width;
+  }
+  /** The drag of a handle, or of the elements at `paths` by one of them. */
+  function dragOf(placement: Placement, paths: string[], handle?: Handle): Drag {
+    const held = handle ? paths : moversOf(placements, paths).map(({ box }) => box.path);
+    const others = placements
+      .filter((one) => isSolid(one) && !held.some((path) => isWithin(one.box.path, path)))
+      .map(({ outline }) => outline);
+    const scale = zoom();
+    function outcomeOf({ by, altKey }: Pointer): Outcome & Motion {
+      const pointer = times(by, 1 / scale);
+      const snapping: Snapping = { others, distance: altKey ? 0 : SNAP_DISTANCE / scale };
+      const probe = probeOf(urlOf(placement));
+      const ratio = Number(probe?.width) / Number(probe?.height);
+      const isPan = !handle && held.length === 1 && isPannable(placement) && ratio > 0 && !altKey;
       let outcome: Outcome;
       if (handle) outcome = resize(placement, handle, pointer, snapping);
-      else if (siblings) outcome = reorder(placement, siblings, start, pointer);
-      else if (ratio && !altKey) outcome = pan(placement, pointer, ratio);
-      else outcome = move(placement, pointer, snapping);
-      setDragged({ ...outcome, placement, isDone });
-      if (isDone && Object.keys(outcome.fields).length) set(view, path, outcome.fields);
-      if (isDone && outcome.index !== undefined) commit(view, reordered(doc.toString(), path, outcome.index));
-    });
+      else outcome = isPan ? pan(placement, pointer, ratio) : move(placement, pointer, snapping);
+      // The side of a text changes where it wraps, which only the server can show.
+      const rewraps = handle && !handle.scales && (placement.element.type === "text" || isContainer(placement.element));
+      return { ...outcome, isPan, paths: rewraps ? [] : held, move: mapping(outcome.from, outcome.quad) };
+    }
+    function onEnd(pointer: Pointer): void {
+      const outcome = outcomeOf(pointer);
+      if (held.length > 1) run(nudge(placements, paths, outcome.move([0, 0])));
+      else run(({ text, selected }) => ({ text: withPlace(text, placement, outcome.fields), selected }));
+      if (outcome.isPan && outcome.fields.focus)
+        setPanned({ ...outcome, frame: preview.frame.value, step: store.present.value.id });
+      const note = outcome.isPan ? FILLS_ITS_FRAME : !handle && obstacleOf(placement);
+      if (note) ui.tell(note);
+    }
+    return { onMove: (pointer) => setGesture(pointer && outcomeOf(pointer)), onEnd };
+  }
+  function startMarquee(down: PointerEvent, onClick: () => void): void {
+    const { left = 0, top = 0 } = surface.current?.getBoundingClientRect() ?? {};
+    const onCanvas = (point: Vector): Vector => times(add(point, [-left, -top]), 1 / zoom());
+    const areaOf = ({ at }: Pointer): Quad => boundsOf([onCanvas([down.clientX, down.clientY]), onCanvas(at)]);
+    function onEnd(pointer: Pointer): void {
+      const touched = selectable(placements).filter(({ outline }) => overlap(outline, areaOf(pointer)));
+      select([...new Set([...(isAdding(down) ? selection : []), ...touched.map(({ box }) => box.path)])]);
+    }
+    drag(down, { onMove: (pointer) => setMarquee(pointer && areaOf(pointer)), onEnd, onClick });
+  }
+  function press(down: PointerEvent, pressed: Placement): void {
+    const target = grabbed(placements, pressed, selection);
+    const { path } = target.box;
+    const wasSelected = selection.includes(path);
+    ui.copyIndex.value = copiesOf(pressed.box.path).indexOf(pressed);
+    if (isAdding(down)) return startMarquee(down, () => toggle(path));
+    if (target.fillsCanvas && !urlOf(target) && !down.altKey) return startMarquee(down, () => select([path]));
+    select(wasSelected ? selection : [path]);
+    // A second click goes into a group, or picks one of several.
+    const onClick = (): void => select([wasSelected && selection.length === 1 ? pressed.box.path : path]);
+    drag(down, { ...dragOf(moverOf(placements, target), store.selection.value), onClick });
   }
   /** Handles are offset outwards, so that they do not cover the element, and are clamped to the canvas. */
   function handleStyle({ quad, at }: Handle): JSX.CSSProperties {
@@ -77,48 +129,59 @@ export function Boxes({ view, composition, layout, selected, isCurrent, onEdit }
     const translate = `${outwards(x - quad.centre[0])} ${outwards(y - quad.centre[1])}`;
     return { left: within(x / layout.width), top: within(y / layout.height), translate };
   }
+  const extent = marquee ?? (gesture ?? chosen)?.quad;
+  const isPanPending = panned && panned.frame === frame && panned.step === store.present.value.id;
   return (
-    <>
-      <svg ref={svg} viewBox={`0 0 ${layout.width} ${layout.height}`} aria-hidden="true" data-current={isCurrent}>
+    <div class="boxes" ref={surface}>
+      {frame && (
+        <Sprites
+          key={frame.url}
+          frame={frame}
+          boxes={layout.boxes}
+          motion={gesture ?? (isPanPending ? panned : undefined)}
+        />
+      )}
+      <svg
+        viewBox={`0 0 ${layout.width} ${layout.height}`}
+        aria-hidden="true"
+        data-current={preview.isCurrent.value}
+        onPointerDown={(event) => event.target === event.currentTarget && startMarquee(event, () => select([]))}
+      >
         {placements.map((placement, index) => {
-          const { path, corners, in_flow } = placement.box;
-          const target = draggables[index];
-          const obstacle = in_flow ? "is placed by its box" : "has a relative, keyframed or placeholder position";
-          function press(event: PointerEvent): void {
-            select(view, path);
-            setPressed(index);
-            if (target) follow(event, target);
-          }
+          const { path, corners } = placement.box;
+          const isSelected = selection.includes(path);
           return (
             <polygon
-              points={corners.join(" ")}
+              points={pointsOf(corners).join(" ")}
+              data-index={index}
               data-path={path}
-              data-selected={path === selected && !shown}
-              data-draggable={target !== undefined}
-              onPointerDown={press}
-              onDblClick={() => onEdit(path)}
+              data-selected={isSelected && !gesture}
+              data-solid={isSolid(placement) || (isSelected && !placement.fillsCanvas)}
+              data-drop={dropTarget.value?.path === path}
+              data-draggable={placement.isFree.includes(true)}
+              onPointerDown={(event) => press(event, placement)}
+              onDblClick={() => editWords(path)}
             >
-              <title>{`${labelOf(placement.element)} ${target ? "" : obstacle}`}</title>
+              <title>{labelOf(placement.element)}</title>
             </polygon>
           );
         })}
-        {chosen && <path class="extent" d={`M${cornersOf((shown ?? chosen).quad).join(" ")}Z`} />}
-        {!shown?.isDone &&
-          shown?.guides.map(({ axis, line }) => (
-            <path class="guide" d={axis ? `M0 ${line}H${layout.width}` : `M${line} 0V${layout.height}`} />
-          ))}
+        {extent && <path class="extent" d={`M${cornersOf(extent).join(" ")}Z`} />}
+        {gesture?.guides.map(({ axis, line }) => (
+          <path class="guide" d={axis ? `M0 ${line}H${layout.width}` : `M${line} 0V${layout.height}`} />
+        ))}
       </svg>
-      {chosen && isCurrent && (
-        <div class="handles" hidden={shown !== undefined}>
+      {chosen && (
+        <div class="handles" hidden={gesture !== undefined}>
           {handlesOf(chosen).map((handle) => (
             <i
               data-handle={handle.name}
               style={{ ...handleStyle(handle), cursor: `${handle.name}-resize` }}
-              onPointerDown={(event) => follow(event, { placement: chosen }, handle)}
+              onPointerDown={(event) => drag(event, dragOf(chosen, selection, handle))}
             />
           ))}
         </div>
       )}
-    </>
+    </div>
   );
 }

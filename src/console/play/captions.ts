@@ -123,7 +123,7 @@ export function withCaptionsCopied(original: string, path: string, copy: string)
 }
 
 /** Changes the voice of the selected speech, or adds a captioned narration after the previous one. */
-export function withVoice(context: Context, voice: { voice: string } | { provider: string }): Edit | Promise<Edit> {
+export function withVoice(context: Context, voice: { voice: string } | { provider: string }): Edit {
   const { text, selected } = context;
   const composition = parse(text);
   if (isObject(elementsOf(composition).get(selected)?.speech)) {
@@ -141,5 +141,6 @@ export function withVoice(context: Context, voice: { voice: string } | { provide
       { type: "text", name: "Captions", transcript_source: id, max_words: 3, text_color: "#ffffff" },
     ],
   });
-  return withRoom(context, { ...edit, selected: childPath(edit.selected, 0) });
+  const speech = childPath(edit.selected, 0);
+  return withRoom(context, { ...edit, selected: speech, typing: speech });
 }

@@ -4,22 +4,22 @@ import { type Context, spanOf, validated } from "./commands";
 import { type Values, asText, elementsOf, inline, isObject, parse, steps } from "./composition";
 import type { Edit } from "./edits";
 import { withItem, withValue } from "./json";
+import { wordsOf } from "./labels";
 
 export const ROLES = ["entrance", "exit", "continuous"] as const;
 export type Role = (typeof ROLES)[number];
 /** The roles that each type of motion can have. */
 export type MotionRoles = Record<string, Role[]>;
 
+/** Longer than the default duration of a motion. */
+const MOTION_SECONDS = 1.5;
 const VISUAL = [...FOOTAGE, "text", "shape", "waveform", "scene", "box"];
 
 /** The selected element if it has one of `types`, otherwise one at the playhead, otherwise the first. */
-export async function targetOf(
-  { text, selected, time, inspect }: Context,
-  types: string[],
-): Promise<string | undefined> {
+export function targetOf({ text, selected, time, inspect }: Context, types: string[]): string | undefined {
   const paths = [...elementsOf(parse(text))].filter(([, { type }]) => types.includes(type)).map(([path]) => path);
   if (paths.includes(selected)) return selected;
-  const spans = (paths.length > 1 && (await inspect(text)).layout?.elements) || [];
+  const spans = (paths.length > 1 && inspect(text).layout.elements) || [];
   return spans.find(({ path, start, end }) => paths.includes(path) && start <= time && time < end)?.path ?? paths[0];
 }
 
@@ -39,10 +39,10 @@ function listAt(text: string, path: string, name: string): Values[] {
 }
 
 /** Effects add up. */
-export async function withEffect(context: Context, type: string): Promise<Edit> {
+export function withEffect(context: Context, type: string): Edit {
   const { text, selected } = context;
   const isContainer = elementsOf(parse(text)).get(selected)?.elements;
-  const path = isContainer ? selected : await targetOf(context, FOOTAGE);
+  const path = isContainer ? selected : targetOf(context, FOOTAGE);
   if (!path) throw new Error("An effect needs a video, an image, a box or a scene.");
   const effects = listAt(text, path, "effects");
   if (effects.some((effect) => effect.type === type))
@@ -52,8 +52,8 @@ export async function withEffect(context: Context, type: string): Promise<Edit> 
 }
 
 /** A motion replaces only the one that has its role. */
-export async function withMotion(context: Context, type: string, role: Role, roles: MotionRoles): Promise<Edit> {
-  const path = await targetOf(context, VISUAL);
+export function withMotion(context: Context, type: string, role: Role, roles: MotionRoles): Edit {
+  const path = targetOf(context, VISUAL);
   if (!path) throw new Error("A motion needs a visual element. Add one first.");
   const motions = listAt(context.text, path, "motion");
   const index = motions.findIndex((motion) => roleOf(motion, roles) === role);
@@ -64,8 +64,14 @@ export async function withMotion(context: Context, type: string, role: Role, rol
     index < 0
       ? withItem(context.text, list, motions.length, inline(motion))
       : withValue(context.text, [...list, index], motion);
-  const span = spanOf((await context.inspect(context.text)).layout, path, context.time);
-  if (!span) return { text, selected: path };
-  const margin = Math.min(0.5, (span.end - span.start) / 2);
-  return { text, selected: path, time: role === "exit" ? span.end - margin : span.start + margin };
+  const span = spanOf(context.inspect(context.text).layout, path, context.time);
+  const note = `${wordsOf(type)} is now its ${role} motion. Press Space to see it, and adjust it under Animation.`;
+  // A frame within an entrance or an exit would look like a misplaced element.
+  const isAtRest = !span || Math.min(context.time - span.start, span.end - context.time) >= MOTION_SECONDS;
+  return {
+    text,
+    selected: path,
+    note,
+    time: isAtRest ? undefined : span.start + Math.min(MOTION_SECONDS, (span.end - span.start) / 2),
+  };
 }

@@ -1,32 +1,59 @@
 /** What a command of the editor gets, and the repairs that several of them share. */
 import type { ElementSpan, FrameLayout, Problem } from "../shared/api";
 import { chainOf, clipsOf, isSingle, named } from "./clips";
-import { elementsOf, parentOf, parse, steps } from "./composition";
+import { elementsOf, isWithin, parentOf, parse, steps } from "./composition";
 import type { Edit } from "./edits";
 import { nodeAt, withValue, without } from "./json";
+import type { Layout } from "./layout";
+import { successorsOf } from "./matching";
 
 export interface Inspection {
-  /** Absent if the composition is invalid, or the request has failed. */
-  layout?: FrameLayout;
+  /** An estimate until the server has responded, and if it has rejected the composition. */
+  layout: Layout;
+  /** False only once the server has said so. */
+  isValid: boolean;
   problems: Problem[];
 }
 
 export interface Context {
   text: string;
+  selection: string[];
+  /** The last of `selection`, or "". */
   selected: string;
   /** The playhead, in seconds. */
   time: number;
-  /** Asks the server, unless the preview shows that text. */
-  inspect: (text: string) => Promise<Inspection>;
+  /** The layout of a text at the playhead. */
+  inspect: (text: string) => Inspection;
 }
 
-/** Throws to tell the user why it does not apply. */
-export type Command = (context: Context) => Edit | Promise<Edit>;
+/** It may run several times, so it has no side effects. It throws to tell the user why it does not apply. */
+export type Command = (context: Context) => Edit;
 
-export async function layoutOf({ text, inspect }: Context): Promise<FrameLayout> {
-  const { layout, problems } = await inspect(text);
-  if (!layout) throw new Error(`This edit needs a preview, which has failed: ${problems[0]?.message}`);
-  return layout;
+export function layoutOf({ text, inspect }: Context): Layout {
+  return inspect(text).layout;
+}
+
+/** The paths that are not within another of them. */
+export function outermost(paths: string[]): string[] {
+  return paths.filter((path) => !paths.some((other) => other !== path && isWithin(path, other)));
+}
+
+/** Applies a command to each selected element. */
+export function forEach(command: Command): Command {
+  return (context) => {
+    let remaining = outermost(context.selection);
+    let edit: Edit = { text: context.text, selected: "" };
+    const notes = [];
+    for (let selected = remaining.pop(); selected; selected = remaining.pop()) {
+      const next = command({ ...context, text: edit.text, selected });
+      const successors = successorsOf(parse(edit.text), parse(next.text));
+      const followed = (paths: string[] = []): string[] => paths.flatMap((path) => successors.get(path) ?? []);
+      remaining = followed(remaining);
+      notes.push(next.note);
+      edit = { ...next, selection: [...new Set([...followed(edit.selection), next.selected])] };
+    }
+    return { ...edit, note: notes.filter(Boolean).join(" ") || undefined };
+  };
 }
 
 /** Of a repeated element, the copy at `time`, or else the first. */
@@ -52,21 +79,21 @@ export function rippled(original: string, layout: FrameLayout, clip: ElementSpan
 }
 
 /** For combinations that only the server knows: throws its error if the edit makes the composition invalid. */
-export async function validated({ text, inspect }: Context, edit: Edit): Promise<Edit> {
-  const { layout, problems } = await inspect(edit.text);
-  if (!layout && (await inspect(text)).layout) throw new Error(`Not applied: ${problems[0]?.message}.`);
+export function validated({ text, inspect }: Context, edit: Edit): Edit {
+  const { isValid, problems } = inspect(edit.text);
+  if (!isValid && inspect(text).isValid) throw new Error(`Not applied: ${problems[0]?.message}.`);
   return edit;
 }
 
 /** Extends a `duration` that would cut off the selected element, or the clips that follow it. */
-export async function withRoom({ inspect }: Context, edit: Edit): Promise<Edit> {
+export function withRoom({ inspect }: Context, edit: Edit): Edit {
   const composition = parse(edit.text);
   if (!composition.duration) return edit;
-  const [outermost = ""] = edit.selected.split(".");
-  const last = chainOf(composition, outermost).at(-1) ?? outermost;
-  const { layout } = await inspect(edit.text);
-  const end = layout?.elements.findLast(({ path }) => path === last)?.end ?? 0;
-  if (!layout || end < layout.duration + 1 / layout.frame_rate) return edit;
+  const [root = ""] = edit.selected.split(".");
+  const last = chainOf(composition, root).at(-1) ?? root;
+  const { layout } = inspect(edit.text);
+  const end = layout.elements.findLast(({ path }) => path === last)?.end ?? 0;
+  if (end < layout.duration + 1 / layout.frame_rate) return edit;
   const { text, id } = named(edit.text, last);
   const duration = isSingle(elementsOf(composition).get(last)) ? { until: id } : rounded(end);
   if (typeof duration === "number" && typeof composition.duration === "string")
@@ -75,9 +102,9 @@ export async function withRoom({ inspect }: Context, edit: Edit): Promise<Edit> 
 }
 
 /** Removes the transitions whose elements no longer touch. */
-export async function withoutBrokenTransitions(context: Context, edit: Edit): Promise<Edit> {
+export function withoutBrokenTransitions(context: Context, edit: Edit): Edit {
   if (!edit.text.includes('"from_id"')) return edit;
-  const { problems } = await context.inspect(edit.text);
+  const { problems } = context.inspect(edit.text);
   const broken = problems
     .filter(({ code }) => code === "conflict" || code === "transition_ignored")
     .flatMap(({ path }) => /^.*transitions\[\d+\]/.exec(path ?? "") ?? [])

@@ -131,7 +131,7 @@ export function pathOf(location: JSONPath): string {
 /** Equal for compositions, or lists of elements, with the same structure, times and transitions. */
 export function timingOf(value: Composition | Element[]): string {
   const fields = "elements transitions type id from_id to_id time duration after with offset in_point out_point speed";
-  return JSON.stringify(value, [...fields.split(" "), "phrase", "occurrence", "fit_speed"]);
+  return JSON.stringify(value, [...fields.split(" "), "until", "of", "factor", "phrase", "occurrence", "fit_speed"]);
 }
 
 /** JSON on one line, with spaces. */
@@ -161,9 +161,15 @@ export function withValues(text: string, values?: Values): string {
   return values ? JSON.stringify({ ...(JSON.parse(text) as Composition), values }) : text;
 }
 
-export function asCurl(text: string, needsKey: boolean): string {
-  const quote = (word: string): string => `'${word.replaceAll("'", String.raw`'\''`)}'`;
-  const authorization = needsKey ? ` -H "Authorization: Bearer $FRAMELANE_API_KEY"` : "";
-  const url = new URL("v1/renders", location.href).href;
-  return `curl ${quote(url)}${authorization} -H 'Content-Type: application/json' --data-raw ${quote(text.trim())}`;
+export function isAudio({ output_format }: Composition): boolean {
+  return ["mp3", "m4a", "wav"].includes(output_format ?? "");
+}
+
+/** An audio format has no frames, but its timeline is that of a video. */
+export function asVideo(composition: Composition): Composition {
+  return isAudio(composition) ? { ...composition, output_format: null, encoding: null } : composition;
+}
+
+export function valueAt(value: unknown, location: JSONPath): unknown {
+  return location.reduce((inner: unknown, step) => (inner as Record<string | number, unknown> | null)?.[step], value);
 }

@@ -49,3 +49,10 @@ export async function withoutColumns(
   const kept = lines.map((line) => line.filter((_, index) => isKept[index]));
   return csvFile(kept, example.name);
 }
+
+/** The declarations without the values that saving changes. */
+export function shapeOf(variables: unknown): string {
+  return JSON.stringify(variables, (name, value: unknown) =>
+    ["example", "default"].includes(name) ? undefined : value,
+  );
+}

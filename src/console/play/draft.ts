@@ -19,7 +19,7 @@ function draftOf(composition: Composition, longerSide: number): Composition {
     ...{ output_format: "mp4", alpha: null, destination: null, webhook_url: null, metadata: { playground: "draft" } },
     window: null,
     render_scale: Math.max(0.1, Math.min(1, MAX_SIDE / longerSide)),
-    encoding: { quality: "draft", loudness },
+    encoding: { quality: "draft", rate_control: "auto", loudness },
   };
 }
 

@@ -1,23 +1,51 @@
 /** Pointer drags. */
+import { DragGesture } from "@use-gesture/vanilla";
+import type { RefObject } from "preact";
+import { useLayoutEffect, useRef } from "preact/hooks";
+import type { Vector } from "./geometry";
+import * as store from "./store";
 
 /** Smaller movements, in CSS pixels, are clicks. */
-const THRESHOLD = 3;
+const THRESHOLD = 4;
 
-/** Follows the pointer that `down` pressed. `onMove` gets the distance so far, and whether the drag has ended. */
-export function drag(
-  down: PointerEvent,
-  onMove: (x: number, y: number, isDone: boolean, event: PointerEvent) => void,
-): void {
-  if (down.button !== 0) return;
-  const end = new AbortController();
-  let hasMoved = false;
-  function follow(event: PointerEvent): void {
-    const [x, y] = [event.clientX - down.clientX, event.clientY - down.clientY];
-    hasMoved ||= Math.hypot(x, y) > THRESHOLD;
-    if (event.type !== "pointermove") end.abort();
-    if (event.type === "pointercancel") onMove(0, 0, true, event);
-    else if (hasMoved) onMove(x, y, event.type === "pointerup", event);
-  }
-  for (const type of ["pointermove", "pointerup", "pointercancel"] as const)
-    addEventListener(type, follow, { signal: end.signal });
+/** In CSS pixels. */
+export interface Pointer {
+  at: Vector;
+  by: Vector;
+  altKey: boolean;
+}
+
+export interface Drag {
+  /** It gets nothing once the drag has ended or is cancelled. */
+  onMove?: (pointer?: Pointer) => void;
+  onEnd?: (pointer: Pointer) => void;
+  onClick?: () => void;
+}
+
+/** Returns the function with which a `pointerdown` handler within `surface` says what its drag does. */
+export function useDrag(surface: RefObject<Element>): (down: PointerEvent, drag: Drag) => void {
+  const current = useRef<Drag & { step: number }>();
+  useLayoutEffect(() => {
+    if (!surface.current) return undefined;
+    const gesture = new DragGesture(
+      surface.current,
+      ({ xy, initial, intentional, altKey, type }) => {
+        const drag = current.current;
+        const pointer: Pointer = { at: xy, by: [xy[0] - initial[0], xy[1] - initial[1]], altKey };
+        // An edit during the drag may have given its path to another element.
+        const isCancelled = type === "pointercancel" || drag?.step !== store.present.value.id;
+        if (!isCancelled && type !== "pointerup") return void (intentional && drag.onMove?.(pointer));
+        current.current = undefined;
+        drag?.onMove?.();
+        if (isCancelled) return;
+        if (intentional) drag.onEnd?.(pointer);
+        else drag.onClick?.();
+      },
+      { threshold: THRESHOLD, triggerAllEvents: true, delay: false, pointer: { capture: false, keys: false } },
+    );
+    return () => gesture.destroy();
+  }, []);
+  return (down, drag) => {
+    current.current = down.button === 0 ? { ...drag, step: store.present.value.id } : undefined;
+  };
 }

@@ -2,13 +2,6 @@
 import { type Schema, variantsOf } from "./completion";
 import { type Composition, type Element, type Values, asText, elementsOf, isObject, parentOf } from "./composition";
 
-/** These come first, and show even if they are not set. `TYPE.FIELD` applies to one element type. */
-const COMMON = `text source_url speech text.font_family text.font_size text.font_weight text.text_color text_align
-  shape fill color fit video.zoom image.zoom flex_direction gap justify_content align_items padding box.background_color
-  scene.background_color audio.volume video.volume video.speed video.muted audio.loop audio.fade_in_duration
-  audio.fade_out_duration motion effects x y width height time duration video.in_point video.out_point opacity
-  z_rotation border_radius visible`.split(/\s+/);
-const COMMON_ON_CANVAS = "width height duration background_color output_format frame_rate output_filename".split(" ");
 const COMMON_IN_GROUP = ["type", "duration", "reversed", "quality"];
 /** An object with no more fields shows them all. */
 const SMALL_GROUP = 6;
@@ -20,12 +13,14 @@ const ANY: Schema = {
   anyOf: [{ type: "string" }, { type: "object" }, { type: "array" }],
 };
 const FONT = ["font_family", "font_url"];
-const INHERITED = [...FONT, "font_size", "font_weight", "text_color"];
+export const INHERITED = [...FONT, "font_size", "font_weight", "text_color"];
 /** The defaults of an element that a box lays out, which the schema cannot express. */
 const IN_FLOW: Values = { x: "", y: "", width: "auto", height: "auto", text_align: "start" };
 
 export interface Field {
   name: string;
+  /** Replaces the words of its name. */
+  label?: string;
   /** A `number` may also take units or keywords. A `group` takes only objects or arrays. */
   kind: "text" | "number" | "color" | "url" | "enum" | "boolean" | "group";
   description?: string;
@@ -115,13 +110,8 @@ export function fieldsIn(root: Schema, group: Field, value: Values): Field[] {
   });
 }
 
-function ranked(fields: Field[], rank: (name: string) => number): Field[] {
-  const common = fields.filter(({ name }) => rank(name) >= 0).sort((one, other) => rank(one.name) - rank(other.name));
-  return [...common.map((field) => ({ ...field, isCommon: true })), ...fields.filter(({ name }) => rank(name) < 0)];
-}
-
 export function canvasFieldsOf(root: Schema): Field[] {
-  return ranked(declaredFields(root, root), (name) => COMMON_ON_CANVAS.indexOf(name));
+  return declaredFields(root, root);
 }
 
 /** The value that the element at `path` takes from the nearest box, scene or composition. */
@@ -133,23 +123,12 @@ export function inheritedValue(composition: Composition, path: string, name: str
   return isSet ? (container[name] ?? undefined) : inheritedValue(composition, parentOf(path), name);
 }
 
-/** The supported fields of the element at `path`, the common ones first. */
+/** The supported fields of the element at `path`. */
 export function fieldsOf(root: Schema, composition: Composition, path: string, element: Element): Field[] {
   const schema = variantsOf(root, root.$defs?.element).find((one) =>
     one.properties?.type?.enum?.includes(element.type),
   );
   const isInFlow = elementsOf(composition).get(parentOf(path))?.type === "box" && element.position !== "absolute";
-  // These exclude what the element has.
-  const replaced = [
-    isInFlow && ["x", "y"],
-    (element.captions_url ?? element.transcript_source) && "text",
-    element.speech ? "source_url" : "speech",
-  ].flat();
-  function rank(name: string): number {
-    return replaced.includes(name)
-      ? -1
-      : COMMON.findIndex((common) => [name, `${element.type}.${name}`].includes(common));
-  }
   function defaultOf({ name, fallback }: Field): unknown {
     // A scene follows the previous one, and a transcript has a style of its own.
     if (element.type === "scene" && name === "time") return undefined;
@@ -161,10 +140,7 @@ export function fieldsOf(root: Schema, composition: Composition, path: string, e
     const inherited = hasOwnFont ? undefined : inheritedValue(composition, path, field.name);
     return { ...field, fallback: inherited ?? defaultOf(field), isInherited: inherited !== undefined };
   });
-  return ranked(
-    fields.filter(({ name }) => name !== "type"),
-    rank,
-  );
+  return fields.filter(({ name }) => name !== "type");
 }
 
 /** Whether a value has a placeholder. Without variables, all text is literal. */

@@ -1,76 +1,76 @@
-/** Drags of a box's children: they move the outermost box, or change places if that fills the canvas. */
-import { indexOf, parentOf } from "./composition";
-import { AXES, type Axis, type Vector, add, linesOf } from "./geometry";
-import type { Outcome } from "./gestures";
-import { type Placement, SIZE } from "./placement";
+/** Which element a press in the preview means, and how its new place is written. */
+import { type Values, elementsOf, isWithin, labelOf, parentOf, parse, scenesAbove, steps } from "./composition";
+import { withBranch } from "./formulas";
+import { withFields } from "./json";
+import { type Placement, isGroup, isSolid } from "./placement";
+import { withTwinsRestyled } from "./twins";
 
-/** In canvas pixels. */
-const TOLERANCE = 1;
+/** With one of these, a box cuts off what leaves it. */
+const ISOLATING =
+  "motion keyframes opacity z_rotation x_rotation y_rotation scale blend_mode effects shadow_color".split(" ");
 
-export interface Draggable {
-  placement: Placement;
-  /** If a drag reorders it: the children of its box, itself included. */
-  siblings?: Placement[];
+/** The boxes and scenes around a placement, the innermost first. Copies share a path, and each precedes its children. */
+export function ancestorsOf(placements: Placement[], placement: Placement): Placement[] {
+  const parent = placements
+    .slice(0, placements.indexOf(placement))
+    .findLast(({ box }) => box.path === parentOf(placement.box.path));
+  return parent ? [parent, ...ancestorsOf(placements, parent)] : [];
 }
 
-function fillsCanvas({ quad, layout }: Placement): boolean {
-  return AXES.every((axis) => {
-    const lines = linesOf(quad, axis);
-    return Math.min(...lines) <= TOLERANCE && Math.max(...lines) >= layout[SIZE[axis]] - TOLERANCE;
-  });
+/** What moves when an element is dragged: the element, or the box whose only content it is. */
+export function moverOf(placements: Placement[], placement: Placement): Placement {
+  const [parent] = ancestorsOf(placements, placement);
+  if (!placement.box.in_flow || !parent || parent.fillsCanvas || !parent.isFree.includes(true)) return placement;
+  // No margin takes a child off the baseline that it shares.
+  const isOnBaseline = (placement.element.align_self ?? parent.element.align_items) === "baseline";
+  return isOnBaseline || parent.element.elements?.length === 1 ? moverOf(placements, parent) : placement;
 }
 
-/** For each placement, what a drag on it acts on. An only child stands for its box. */
-export function draggablesOf(placements: Placement[]): (Draggable | undefined)[] {
-  // Copies share a path, and each precedes its children.
-  const latest = new Map<string, Placement>();
-  const parents = new Map<Placement, Placement>();
-  const children = new Map<Placement, Placement[]>();
-  for (const placement of placements) {
-    latest.set(placement.box.path, placement);
-    children.set(placement, []);
-    const parent = latest.get(parentOf(placement.box.path));
-    if (!parent || !placement.box.in_flow) continue;
-    parents.set(placement, parent);
-    children.get(parent)?.push(placement);
-  }
-  return placements.map((pressed) => {
-    let placement = pressed;
-    let reorderable: Draggable | undefined;
-    for (let parent = parents.get(placement); parent; parent = parents.get(placement)) {
-      const siblings = children.get(parent);
-      if (siblings?.some(({ box }) => box.path !== placement.box.path)) reorderable ??= { placement, siblings };
-      placement = parent;
-    }
-    if (placement !== pressed && fillsCanvas(placement)) return reorderable;
-    return placement.isFree.includes(true) ? { placement } : undefined;
-  });
+/** A selected box or an unopened group around the pressed element, or else that element. */
+export function grabbed(placements: Placement[], pressed: Placement, selection: string[]): Placement {
+  const holds = ({ box: { path }, element, fillsCanvas }: Placement): boolean =>
+    !fillsCanvas &&
+    (selection.includes(path) || (isGroup(element) && !selection.some((other) => isWithin(other, path))));
+  return ancestorsOf(placements, pressed).findLast(holds) ?? pressed;
 }
 
-function distance({ outline }: Placement, point: Vector, axis: Axis): number {
-  const lines = linesOf(outline, axis);
-  return Math.max(0, Math.min(...lines) - point[axis], point[axis] - Math.max(...lines));
+/** What a marquee or "select all" takes: one copy of each visible thing, without the backgrounds. */
+export function selectable(placements: Placement[]): Placement[] {
+  const solid = new Map(placements.filter((one) => isSolid(one) && !one.fillsCanvas).map((one) => [one.box.path, one]));
+  return [...solid.values()].filter(({ box }) => !scenesAbove(box.path).some((path) => solid.has(path)));
 }
 
-/** A child that is dragged from the point `start` takes the place of the nearest sibling. */
-export function reorder(placement: Placement, siblings: Placement[], start: Vector, pointer: Vector): Outcome {
-  // The direction may be an expression, so the layout decides. Wrapped lines have no single axis.
-  const separating = AXES.filter((axis) =>
-    siblings.every((one) => siblings.every((other) => one === other || distance(one, other.outline.centre, axis) > 0)),
+/** The movers of selected elements, without those that move with another. */
+export function moversOf(placements: Placement[], selection: string[]): Placement[] {
+  const chosen = selection.flatMap((path) => placements.find(({ box }) => box.path === path) ?? []);
+  const movers = [...new Set(chosen.map((one) => moverOf(placements, one)))];
+  return movers.filter((one) => !movers.some((other) => other !== one && isWithin(one.box.path, other.box.path)));
+}
+
+/** Why it does not move in every direction. */
+export function obstacleOf({ box, element, isFree }: Placement): string | undefined {
+  if (!isFree.includes(false)) return undefined;
+  let cause = "a stack in Groups places it";
+  if ([element.x, element.y].some((value) => typeof value === "string" && value.includes("{{")))
+    cause = "the template computes its position from the data";
+  if (element.keyframes?.x ?? element.keyframes?.y) cause = "its Keyframes set its position";
+  if (element.offset_path) cause = "it follows its Offset path";
+  if (box.in_flow) cause = "its Margin is automatic or computed";
+  const direction = isFree[0] ? " up or down" : isFree[1] ? " sideways" : "";
+  return `“${labelOf(element)}” cannot move${direction}, because ${cause}.`;
+}
+
+/** Writes the fields of a gesture. */
+export function withPlace(original: string, { box }: Placement, fields: Values): string {
+  const elements = elementsOf(parse(original));
+  const written = Object.entries(fields).map(
+    ([name, value]) => [name, withBranch(elements.get(box.path)?.[name], box.span?.branches?.[name], value)] as const,
   );
-  const axes = separating.length ? separating : AXES;
-  const remoteness = (one: Placement): number =>
-    Math.hypot(...axes.map((axis) => distance(one, add(start, pointer), axis)));
-  const target = siblings.reduce((nearest, one) => (remoteness(one) < remoteness(nearest) ? one : nearest), placement);
-  const { outline } = placement;
-  const outcome = { quad: { ...outline, centre: add(outline.centre, pointer) }, guides: [], fields: {} };
-  if (target.box.path === placement.box.path) return outcome;
-  const towards = (axis: Axis): number => target.outline.centre[axis] - outline.centre[axis];
-  const axis = axes.reduce((one, other) => (Math.abs(towards(other)) > Math.abs(towards(one)) ? other : one));
-  // The copies of a repeated element stay together.
-  const lines = siblings
-    .filter(({ box }) => box.path === target.box.path)
-    .flatMap((copy) => linesOf(copy.outline, axis));
-  const line = towards(axis) > 0 ? Math.max(...lines) : Math.min(...lines);
-  return { ...outcome, guides: [{ axis, line, offset: 0 }], index: indexOf(target.box.path) };
+  let text = withFields(original, steps(box.path), Object.fromEntries(written));
+  for (const path of (fields.margin ?? fields.x ?? fields.y) === undefined ? [] : scenesAbove(box.path)) {
+    const outer = elements.get(path);
+    if (outer?.type === "box" && !outer.clip && ISOLATING.some((field) => outer[field]))
+      text = withFields(text, steps(path), { overflow: "visible" });
+  }
+  return withTwinsRestyled(original, text, box.path);
 }

@@ -1,46 +1,56 @@
 /** The section of a template's variables: the form, its CSV file, and the cells of an opened row. */
 import type { JSX } from "preact";
-import type { BatchDryRunRow } from "../shared/api";
-import type { Values, Variable } from "./composition";
+import { download } from "../shared/api";
+import type { Composition } from "./composition";
+import { asCsv, shapeOf, withoutColumns } from "./csv";
+import { addFiles } from "./drops";
+import { enter } from "./editing";
 import { wordsOf } from "./labels";
-import { without } from "./values";
-import { Fields } from "./variables";
+import { browse } from "./media";
+import * as store from "./store";
+import * as ui from "./ui";
+import { sampleFile } from "./upload";
+import { sharedValues, without } from "./values";
+import { Fields, withFontOptions } from "./variables";
 
-interface FormProps {
-  variables: Record<string, Variable>;
-  values: Values;
-  /** The entered values that apply to every row of a batch. */
-  shared: Values;
-  row?: BatchDryRunRow;
-  onEnter: (update: (entered: Values) => Values) => void;
-  onDownload: () => void;
+async function downloadRows(template: Composition, omitted: string[]): Promise<void> {
+  const variables = template.variables ?? {};
+  const { sample } = store.origin.value;
+  const path = sample?.variables === shapeOf(variables) && sample.rows;
+  const rows = path && (await withoutColumns(await sampleFile(path), variables, omitted));
+  const file = rows || asCsv(variables, store.values.value ?? {}, omitted);
+  download(file, file.name);
 }
 
-export function Form({ variables, values, shared, row, onEnter, onDownload }: FormProps): JSX.Element {
+export function Form({ template, fonts }: { template: Composition; fonts: string[] }): JSX.Element {
+  const variables = withFontOptions(template.variables ?? {}, store.text.value, fonts);
+  const row = store.row.value;
   const editable = without(variables, Object.keys(row?.values ?? {}));
-  const names = Object.keys(shared);
-  const enter = (name: string, value: unknown): void => onEnter((entered) => ({ ...entered, [name]: value }));
+  const names = Object.keys(sharedValues(template, store.entered.value));
   return (
-    <section class="variables" aria-label="Variables">
+    <section class="form variables" aria-label="Variables" data-tab="Variables">
       <p class="row">
-        <button onClick={onDownload}>Download CSV</button>
-        <span class="muted">Drop a CSV file and its media to render each row.</span>
+        <button title="Choose a CSV file and its media" onClick={() => browse({ multiple: true }, addFiles)}>
+          Try rows…
+        </button>
+        <button onClick={() => ui.task(() => downloadRows(template, names))}>Download CSV</button>
+        <small class="muted">Each row of a CSV file becomes a video.</small>
       </p>
       {row && (
         <fieldset class="cells" disabled>
           <legend>Row {row.row}: edit these cells in the file</legend>
-          <Fields variables={without(variables, Object.keys(editable))} values={values} onChange={enter} />
+          <Fields variables={without(variables, Object.keys(editable))} location={[]} />
         </fieldset>
       )}
-      <Fields variables={editable} values={values} onChange={enter} />
+      <Fields variables={editable} location={[]} />
       {names.length > 0 && (
         <div class="row entered" role="group" aria-label="Entered values">
-          <span class="muted">For every row:</span>
+          <span class="muted">Changed:</span>
           {names.map((name) => (
             <button
               key={name}
               title={`Reset ${wordsOf(name)}`}
-              onClick={() => onEnter((entered) => without(entered, [name]))}
+              onClick={() => enter((entered) => without(entered, [name]))}
             >
               {wordsOf(name)} <span aria-hidden="true">×</span>
             </button>

@@ -58,3 +58,28 @@ export function linesOf({ centre, sides }: Quad, axis: Axis): number[] {
   const half = (Math.abs(sides[0][axis]) + Math.abs(sides[1][axis])) / 2;
   return [centre[axis], centre[axis] - half, centre[axis] + half];
 }
+
+export function pointsOf(coordinates: number[]): Vector[] {
+  return coordinates.flatMap((x, index): Vector[] => (index % 2 ? [] : [[x, coordinates[index + 1] ?? 0]]));
+}
+
+/** From the coordinates of four corners, clockwise from the top left. */
+export function quadOf(corners: number[]): Quad {
+  const corner = (index: number): Vector => perAxis((axis) => corners[2 * index + axis] ?? 0);
+  return {
+    centre: times(add(corner(0), corner(2)), 0.5),
+    sides: perAxis((axis) => add(corner(axis ? 3 : 1), times(corner(0), -1))),
+  };
+}
+
+/** The affine map that takes one parallelogram to another. */
+export function mapping(from: Quad, to: Quad): (point: Vector) => Vector {
+  return (point) => add(to.centre, fromBasis(to.sides, toBasis(from.sides, add(point, times(from.centre, -1)))));
+}
+
+/** The upright rectangle around points. */
+export function boundsOf(points: Vector[]): Quad {
+  const near = perAxis((axis) => Math.min(...points.map((point) => point[axis])));
+  const far = perAxis((axis) => Math.max(...points.map((point) => point[axis])));
+  return quadOf([...near, far[0], near[1], ...far, near[0], far[1]]);
+}

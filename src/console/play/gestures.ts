@@ -4,13 +4,12 @@ import { type Values, isObject } from "./composition";
 import { isDraggable } from "./edits";
 import type { Axis, Quad, Vector } from "./geometry";
 import { AXES, add, dot, fromBasis, linesOf, perAxis, pointAt, scaled, toBasis } from "./geometry";
-import { inUnitOf, quantity, toPixels } from "./lengths";
-import { POSITION, type Placement, SIZE } from "./placement";
+import { DEFAULT_FONT_SIZE, inUnitOf, quantity, toPixels } from "./lengths";
+import { MARGINS, POSITION, type Placement, SIZE, isGroup, marginsOf } from "./placement";
 
 /** A drag with a smaller slope stays on its axis. */
 const AXIS_SLOPE = 0.1;
 const MIN_SIZE = 4;
-const DEFAULT_FONT_SIZE = 16;
 
 const HANDLES: Record<string, Vector> = {
   n: [0.5, 0],
@@ -37,11 +36,11 @@ export interface Guide {
 }
 
 export interface Outcome {
+  /** The gesture takes `from` to `quad`. */
+  from: Quad;
   quad: Quad;
   guides: Guide[];
   fields: Values;
-  /** The element's new index in its list, if that changes. */
-  index?: number;
 }
 
 export interface Handle {
@@ -51,7 +50,8 @@ export interface Handle {
   at: Vector;
   pivot: Vector;
   axes: Axis[];
-  scalesFont: boolean;
+  /** The field that it multiplies, instead of setting the size. */
+  scales?: "font_size" | "scale";
 }
 
 /** The line nearest to one of `moving`. Those of the canvas take precedence. */
@@ -65,8 +65,30 @@ function snap({ layout }: Placement, moving: number[], axis: Axis, { others, dis
   return nearest([side / 2, 0, side]) ?? nearest(others.flatMap((quad) => linesOf(quad, axis)));
 }
 
-/** The new `x` and `y`, where they change. */
-function positionFields({ box, element, layout, isFree }: Placement, by: Vector): Values {
+/** Opposite margins change by opposite amounts, so the element moves and its siblings stay. */
+function marginFields({ box, element, layout, isFree }: Placement, by: Vector): Values {
+  const margins = marginsOf(element);
+  const axes = AXES.filter((axis) => isFree[axis] && Math.abs(by[axis]) >= 0.5);
+  for (const axis of axes) {
+    for (const [index, side] of MARGINS[axis].entries()) {
+      const pixels = toPixels(margins[side], box.container[0] ?? 0, layout);
+      if (pixels === undefined) continue;
+      const length = inUnitOf(
+        pixels ? margins[side] : "0vmin",
+        pixels + (index ? -by[axis] : by[axis]),
+        box.container[0] ?? 0,
+        layout,
+      );
+      margins[side] = String(length);
+    }
+  }
+  return axes.length ? { margin: margins.join(" ") } : {};
+}
+
+/** The fields that move an element by a distance in its container. */
+export function positionFields(placement: Placement, by: Vector): Values {
+  const { box, element, layout, isFree } = placement;
+  if (box.in_flow) return marginFields(placement, by);
   const fields: Values = {};
   for (const axis of AXES.filter((axis) => isFree[axis] && Math.abs(by[axis]) >= 0.5)) {
     const pixels = (box.position[axis] ?? 0) + by[axis];
@@ -96,11 +118,12 @@ export function move(placement: Placement, pointer: Vector, snapping: Snapping):
     if (!isFree[axis]) return 0;
     // Letters are not quite centred in their box, but a centred text should say 50%.
     const toMiddle = (box.container[axis] ?? 0) / 2 - (box.position[axis] ?? 0);
-    const isCentredText = element.type === "text" && guides[axis]?.line === layout[SIZE[axis]] / 2;
+    const isCentredText = !box.in_flow && element.type === "text" && guides[axis]?.line === layout[SIZE[axis]] / 2;
     const isNear = Math.abs(toMiddle - local[axis]) < Math.hypot(...outline.sides[1]) / 4;
     return isCentredText && isNear ? toMiddle : local[axis];
   });
   return {
+    from: outline,
     quad: { ...outline, centre: add(outline.centre, fromBasis(axes, by)) },
     guides: guides.filter((guide) => guide !== undefined),
     fields: positionFields(placement, by),
@@ -120,27 +143,34 @@ export function isPannable({ box, element }: Placement): boolean {
 export function pan({ element, quad, size }: Placement, pointer: Vector, ratio: number): Outcome {
   const height = (Math.max(size[1], size[0] / ratio) * (quantity(element.zoom)?.amount ?? 100)) / 100;
   const whole: Vector = [height * ratio, height];
-  const focus = perAxis((axis) => {
-    const margin = size[axis] / whole[axis] / 2;
-    const within = (fraction: number): number => Math.max(margin, Math.min(1 - margin, fraction));
-    const previous = isObject(element.focus) && element.focus[POSITION[axis]];
-    const direction = element[axis ? "flip_vertical" : "flip_horizontal"] ? -1 : 1;
-    return Number(
-      within(within(typeof previous === "number" ? previous : 0.5) - (direction * pointer[axis]) / whole[axis]).toFixed(
-        3,
-      ),
-    );
-  });
+  const focusAfter = (pointer: Vector): Vector =>
+    perAxis((axis) => {
+      const margin = size[axis] / whole[axis] / 2;
+      const within = (fraction: number): number => Math.max(margin, Math.min(1 - margin, fraction));
+      const previous = isObject(element.focus) && element.focus[POSITION[axis]];
+      const direction = element[axis ? "flip_vertical" : "flip_horizontal"] ? -1 : 1;
+      return Number(
+        within(
+          within(typeof previous === "number" ? previous : 0.5) - (direction * pointer[axis]) / whole[axis],
+        ).toFixed(3),
+      );
+    });
   const { sides } = scaled(
     quad,
     perAxis((axis) => whole[axis] / size[axis]),
     [0.5, 0.5],
   );
-  const centre = add(
-    quad.centre,
-    perAxis((axis) => (0.5 - focus[axis]) * whole[axis]),
-  );
-  return { quad: { centre, sides }, guides: [], fields: { focus: { x: focus[0], y: focus[1] } } };
+  const quadAt = (focus: Vector): Quad => ({
+    sides,
+    centre: add(
+      quad.centre,
+      perAxis((axis) => (0.5 - focus[axis]) * whole[axis]),
+    ),
+  });
+  const previous = focusAfter([0, 0]);
+  const focus = focusAfter(pointer);
+  const fields = focus.join() === previous.join() ? {} : { focus: { x: focus[0], y: focus[1] } };
+  return { from: quadAt(previous), quad: quadAt(focus), guides: [], fields };
 }
 
 /** The handles whose fields are plain values. */
@@ -154,11 +184,15 @@ export function handlesOf({ box, element, quad, outline, stated, anchor, isFree 
   const hasFontSize = isDraggable(element, "font_size") && (element.font_size ?? !element.transcript_source);
   return Object.entries(HANDLES).flatMap(([name, at]): Handle[] => {
     const axes = AXES.filter((axis) => at[axis] !== 0.5);
+    if (isGroup(element))
+      return axes.length === 2 && isDraggable(element, "scale")
+        ? [{ name, at, axes, quad, pivot: [0.5, 0.5], scales: "scale" }]
+        : [];
     if (isText && axes.length === 2)
-      return hasFontSize ? [{ name, at, axes, quad: outline, pivot: [0.5, 0.5], scalesFont: true }] : [];
+      return hasFontSize ? [{ name, at, axes, quad: outline, pivot: [0.5, 0.5], scales: "font_size" }] : [];
     const pivot = perAxis((axis) => (isFree[axis] || box.in_flow ? 1 - at[axis] : anchor[axis]));
     const isUsable = axes.every((axis) => isResizable(axis) && at[axis] !== pivot[axis]);
-    return isUsable ? [{ name, at, axes, quad, pivot, scalesFont: false }] : [];
+    return isUsable ? [{ name, at, axes, quad, pivot }] : [];
   });
 }
 
@@ -179,26 +213,39 @@ function sizeFields({ box, element, layout, stated, size }: Placement, axes: Axi
 
 /** A handle moves along the line from its pivot, so a corner keeps the aspect ratio. */
 export function resize(placement: Placement, handle: Handle, pointer: Vector, snapping: Snapping): Outcome {
-  const { element, layout, size, anchor } = placement;
-  const { at, pivot, axes, scalesFont } = handle;
+  const { box, element, layout, size, anchor } = placement;
+  const { at, pivot, axes, scales } = handle;
   const fractions = perAxis((axis) => (axes.includes(axis) ? at[axis] - pivot[axis] : 0));
   const lever = fromBasis(handle.quad.sides, fractions);
   const growth = dot(pointer, lever) / dot(lever, lever) || 0;
   const start = pointAt(handle.quad, at);
   // A line at a shallow angle to the handle's path would make it jump.
-  const guide = AXES.filter((axis) => !scalesFont && Math.abs(lever[axis]) > Math.hypot(...lever) / 3)
+  const guide = AXES.filter((axis) => !scales && Math.abs(lever[axis]) > Math.hypot(...lever) / 3)
     .flatMap((axis) => snap(placement, [start[axis] + lever[axis] * growth], axis, snapping) ?? [])
     .sort((one, other) => Math.abs(one.offset) - Math.abs(other.offset))[0];
-  const fontSize = element.font_size ?? DEFAULT_FONT_SIZE;
+  const fontSize = element.font_size ?? box.span?.copy?.font_size ?? DEFAULT_FONT_SIZE;
   const fontPixels = toPixels(fontSize, 0, layout) ?? 0;
-  const shortest = scalesFont ? fontPixels : Math.min(...axes.map((axis) => size[axis]));
+  const shortest = scales === "font_size" ? fontPixels : Math.min(...axes.map((axis) => size[axis]));
   const wanted = 1 + growth + (guide ? guide.offset / lever[guide.axis] : 0);
   const factor = Math.max(wanted, Math.min(1, MIN_SIZE / shortest));
   const factors = perAxis((axis) => (axes.includes(axis) ? factor : 1));
-  const outcome = { quad: scaled(handle.quad, factors, pivot), guides: guide && factor === wanted ? [guide] : [] };
+  const outcome = {
+    from: handle.quad,
+    quad: scaled(handle.quad, factors, pivot),
+    guides: guide && factor === wanted ? [guide] : [],
+  };
   if (Math.abs(factor - 1) * Math.hypot(...lever) < 0.5) return { ...outcome, fields: {} };
-  if (scalesFont) return { ...outcome, fields: { font_size: inUnitOf(fontSize, fontPixels * factor, 0, layout) } };
+  if (scales === "scale")
+    return { ...outcome, fields: { scale: Math.round((quantity(element.scale)?.amount ?? 100) * factor) } };
+  if (scales) {
+    // A text that shrinks to fit would not grow without its box.
+    const height = element.text_fit === "shrink" && quantity(element.height) ? sizeFields(placement, [1], factor) : {};
+    return { ...outcome, fields: { font_size: inUnitOf(fontSize, fontPixels * factor, 0, layout), ...height } };
+  }
   const shift = perAxis((axis) => (anchor[axis] - pivot[axis]) * (factors[axis] - 1));
   const by = toBasis(placement.axes, fromBasis(handle.quad.sides, shift));
-  return { ...outcome, fields: { ...sizeFields(placement, axes, factor), ...positionFields(placement, by) } };
+  return {
+    ...outcome,
+    fields: { ...sizeFields(placement, axes, factor), ...(!box.in_flow && positionFields(placement, by)) },
+  };
 }

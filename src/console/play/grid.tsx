@@ -30,6 +30,10 @@ export function Grid({ template, proofs, extremes, visited, onOpen }: GridProps)
   const failed = all.filter((proof) => severityOf(proof) === "failure").length;
   const warned = all.filter((proof) => severityOf(proof) === "warning").length;
   const shown = ranked(all, extremes).slice(0, MAX_CARDS);
+  const drawn = all.filter(({ image }) => image);
+  const general = (drawn[1]?.findings ?? [])
+    .map(({ code }) => code)
+    .filter((code) => drawn.every(({ findings }) => findings?.some((finding) => finding.code === code)));
   const cards = useRef<HTMLDivElement>(null);
   useEffect(() => cards.current?.querySelector<HTMLElement>(`[data-row="${visited}"]`)?.focus(), []);
   return (
@@ -50,6 +54,7 @@ export function Grid({ template, proofs, extremes, visited, onOpen }: GridProps)
           <Card
             key={proof.row}
             proof={proof}
+            general={general}
             label={firstText(template, proof.values)}
             extremes={extremes.filter(({ row }) => row === proof.row)}
             onOpen={() => onOpen(proof)}
@@ -103,16 +108,18 @@ function Summary({ proofs }: { proofs: Proof[] }): JSX.Element | null {
 
 interface CardProps {
   proof: Proof;
+  /** The warnings that every row has. Only the summary shows them. */
+  general: string[];
   label: string;
   extremes: BatchExtreme[];
   onOpen: () => void;
 }
 
-function Card({ proof, label, extremes, onOpen }: CardProps): JSX.Element {
+function Card({ proof, general, label, extremes, onOpen }: CardProps): JSX.Element {
   const { row, image, video, findings = [] } = proof;
   const url = useMemo(() => image && URL.createObjectURL(image), [image]);
   useEffect(() => () => URL.revokeObjectURL(url ?? ""), [url]);
-  const problems = findings.filter(({ severity }) => severity !== "note");
+  const problems = findings.filter(({ severity, code }) => severity !== "note" && !general.includes(code));
   const reasons = extremes.map(({ kind, column, size }) => `${kind} ${column}: ${size}`);
   return (
     <button class="proof" data-row={row} data-severity={severityOf(proof)} onClick={onOpen}>
@@ -130,7 +137,8 @@ function Card({ proof, label, extremes, onOpen }: CardProps): JSX.Element {
       {groupBy(problems, ({ code }) => code).map(([first, ...others]) => (
         <span class={`finding ${TONES[first.severity]}`} title={first.message}>
           <code>{first.code}</code>
-          {others.length > 0 && ` and ${others.length} more`}: {first.message}
+          {others.length > 0 && ` and ${others.length} more`}
+          {first.severity === "failure" && `: ${first.message}`}
         </span>
       ))}
       {reasons.length > 0 && (

@@ -24,11 +24,24 @@ const SYNONYMS = new Map([
   ["z_rotation", "rotate angle"],
   ["stroke_color", "outline"],
   ["saturation", "black and white grayscale greyscale"],
+  ["words", "highlight keyword"],
+  ["font_weight", "bold"],
+  ["font_style", "italic"],
+  ["tracking", "letter spacing"],
+  ["leading", "line height line spacing"],
+  ["if", "condition hide when empty"],
   ["opacity", "transparency"],
   ["render_scale", "resolution"],
 ]);
 
 /** Whether a search finds a field or a choice. */
-export function matches(search: string, name: string, label = wordsOf(name)): boolean {
-  return [name, label, SYNONYMS.get(name)].join("\n").toLowerCase().includes(search.trim().toLowerCase());
+export function matches(search: string, name: string, label = ""): boolean {
+  return [name, wordsOf(name), label, SYNONYMS.get(name)]
+    .join("\n")
+    .toLowerCase()
+    .includes(search.trim().toLowerCase());
+}
+
+export function listOf(items: string[]): string {
+  return new Intl.ListFormat("en-GB").format(items);
 }

@@ -2,7 +2,10 @@
 import type { ElementSpan, FrameLayout } from "../shared/api";
 import { chainOf, chainsOf } from "./clips";
 import { type Composition, type Element, elementsOf, isContainer, isObject, isWithin, parentOf } from "./composition";
+import { isExpression } from "./fields";
+import type { Layout } from "./layout";
 import { type Grip, headroom, staysInPlace } from "./retime";
+import { stackOf } from "./stacking";
 import { captionStyleOf } from "./twins";
 
 export interface Bar {
@@ -11,32 +14,23 @@ export interface Bar {
   element: Element;
   /** The footage that its thumbnail shows, after the template's expansion. */
   footage?: Element;
+  /** Likewise for its waveform. */
+  audio?: Element;
 }
 
-/** The elements that have a span, in the layout's order. */
-function enabledOf(container?: Composition | Element): Element[] {
-  return (container?.elements ?? [])
-    .filter(({ visible }) => visible !== false)
-    .flatMap((one) => [one, ...enabledOf(one)]);
-}
-
-/** The footage of a chain shares a row, and so do its captions. */
-export function lanesOf(
-  composition: Composition,
-  expanded: Composition | undefined,
-  layout: FrameLayout,
-): [Bar, ...Bar[]][] {
+/** In stacking order. The footage of a chain shares a row, and so do its captions. */
+export function lanesOf(composition: Composition, layout: Layout): [Bar, ...Bar[]][] {
   const elements = elementsOf(composition);
   const parents = new Set(layout.elements.map(({ path }) => parentOf(path)));
   const chains = [...parents].flatMap((parent) => chainsOf(composition, parent));
-  const copies = enabledOf(expanded);
   const lanes = new Map<unknown, [Bar, ...Bar[]]>();
-  for (const [index, span] of layout.elements.entries()) {
+  for (const span of layout.elements) {
     const element = elements.get(span.path) ?? { type: "" };
-    const copy = (copies.length === layout.elements.length && copies[index]) || element;
-    const candidates = copy.type === "scene" ? enabledOf(copy) : [copy];
+    const isComputed = isContainer(element) || isExpression(composition, element.source_url);
+    const copy = (isComputed && span.copy) || element;
+    const candidates = copy.type === "scene" ? [...elementsOf(copy).values()] : [copy];
     const footage = candidates.findLast(({ type, source_url }) => type !== "audio" && source_url);
-    const bar = { span, element, footage };
+    const bar = { span, element, footage, audio: copy.type === "audio" ? copy : undefined };
     const chain = chains.find((chain) => chain.length > 1 && chain.includes(span.path) && !isContainer(element));
     const style = isObject(element.time) && captionStyleOf(element);
     const key = chain ?? (style ? parentOf(span.path) + style : span);
@@ -44,7 +38,9 @@ export function lanesOf(
     if (lane) lane.push(bar);
     else lanes.set(key, [bar]);
   }
-  return [...lanes.values()];
+  const stack = stackOf(composition, "");
+  const rank = ([{ span }]: [Bar, ...Bar[]]): number => stack.indexOf(span.path.replace(/\..*/, ""));
+  return [...lanes.values()].sort((one, other) => rank(one) - rank(other));
 }
 
 export interface Pull {

@@ -1,5 +1,7 @@
 /** Positions and sizes in the composition's units. */
 
+export const DEFAULT_FONT_SIZE = 16;
+
 const QUANTITY = /^\s*([-+]?[\d.]+)\s*(px|%|vw|vh|vmin|vmax)?\s*$/;
 /** The error, in pixels, up to which a relative length has one decimal instead of two. */
 const MAX_ROUNDING = 0.25;

@@ -1,23 +1,35 @@
 /** Shows media as a thumbnail and a file name. */
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { Alert } from "../shared/components";
-import { useAction } from "../shared/hooks";
+import type { Upload } from "../shared/api";
 import { Icon, type IconName } from "./icons";
+import { useImage } from "./images";
 import "./media.css";
 import { type Kind, type Source, guessSource, sourceOf, thumbnailOf } from "./sources";
+import * as store from "./store";
+import * as ui from "./ui";
 import { upload } from "./upload";
 
 const ICONS: Record<Kind, IconName> = { video: "video", image: "image", audio: "audio", font: "text", file: "page" };
 
 /** Opens the browser's file picker. */
-export function browse(options: { multiple?: boolean }, onPick: (files: [File, ...File[]]) => void): void {
+export function browse(
+  options: { multiple?: boolean; accept?: string },
+  onPick: (files: [File, ...File[]]) => void,
+): void {
   const input = Object.assign(document.createElement("input"), { type: "file", ...options });
   input.onchange = () => {
     const [first, ...others] = input.files ?? [];
     if (first) onPick([first, ...others]);
   };
   input.click();
+}
+
+/** Fails if another document is open by the time that the file is ready. */
+export async function uploadForDocument(file: File, serial = store.serial.value): Promise<Upload> {
+  const uploaded = await upload(file, ui.onProgress);
+  if (store.serial.value !== serial) throw new Error(`${file.name} was not used, because you opened another design.`);
+  return uploaded;
 }
 
 export function useSource(url: string): Source {
@@ -33,20 +45,9 @@ export function useSource(url: string): Source {
 /** `at` is a time in the source, in seconds. */
 export function Thumb({ url, at = 0 }: { url: string; at?: number }): JSX.Element {
   const { kind } = useSource(url);
-  const [drawn, setDrawn] = useState<{ url: string; image?: string }>();
-  useEffect(() => {
-    const request = new AbortController();
-    void thumbnailOf(url, at, request.signal).then((image) => request.signal.aborted || setDrawn({ url, image }));
-    return () => request.abort();
-  }, [url, at]);
+  const image = useImage(`${at.toFixed(2)} ${url}`, () => thumbnailOf(url, at));
   return (
-    <span class="thumb">
-      {drawn?.url === url && drawn.image ? (
-        <img src={drawn.image} alt="" draggable={false} />
-      ) : (
-        <Icon name={ICONS[kind]} />
-      )}
-    </span>
+    <span class="thumb">{image ? <img src={image} alt="" draggable={false} /> : <Icon name={ICONS[kind]} />}</span>
   );
 }
 
@@ -56,17 +57,13 @@ interface MediaInputProps {
   value: string;
   placeholder?: string;
   onInput: (text: string) => void;
-  onUpload: (url: string) => void;
+  /** The field may be gone by then. */
+  onUpload: (upload: Upload) => void;
 }
 
 export function MediaInput({ id, label, value, placeholder = "", onInput, onUpload }: MediaInputProps): JSX.Element {
   const [isEditing, setEditing] = useState(false);
-  const [fraction, setFraction] = useState(0);
   const input = useRef<HTMLInputElement>(null);
-  // Other fields may change during an upload.
-  const latest = useRef(onUpload);
-  latest.current = onUpload;
-  const action = useAction();
   // A half-typed URL is not fetched.
   const url = isEditing ? "" : value || placeholder;
   const { name } = useSource(url);
@@ -75,12 +72,18 @@ export function MediaInput({ id, label, value, placeholder = "", onInput, onUplo
     input.current?.focus();
     input.current?.select();
   }, [isEditing]);
-  async function send(file: File): Promise<void> {
-    const { source_url } = await upload(file, (_, fraction) => setFraction(fraction));
-    latest.current(source_url);
+  function send(file: File): void {
+    ui.task(async () => onUpload(await uploadForDocument(file)));
+  }
+  function onDrop(event: DragEvent): void {
+    const [file, ...others] = event.dataTransfer?.files ?? [];
+    if (!file || others.length || /\.(json|[ct]sv)$/i.test(file.name) || (event.target as Element).closest(":disabled"))
+      return;
+    event.preventDefault();
+    send(file);
   }
   return (
-    <div class="media-input">
+    <div class="media-input" onDrop={onDrop}>
       <Thumb url={url} />
       {isEditing || !value ? (
         <input
@@ -102,13 +105,11 @@ export function MediaInput({ id, label, value, placeholder = "", onInput, onUplo
       <button
         class="upload"
         aria-label={`Upload ${label}`}
-        title="Upload a file"
-        disabled={action.isBusy}
-        onClick={() => browse({}, ([file]) => action.run(() => send(file)))}
+        title="Choose a file, or drop one here"
+        onClick={() => browse({}, ([file]) => send(file))}
       >
-        {action.isBusy ? `${Math.floor(fraction * 100)}%` : <Icon name="file" />}
+        <Icon name="file" />
       </button>
-      <Alert error={action.error} />
     </div>
   );
 }

@@ -1,69 +1,94 @@
 /** The preview and the timeline. It shows exact frames while paused, and a draft render while playing. */
-import type { EditorView } from "@codemirror/view";
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { ApiError } from "../shared/api";
 import { Alert, Empty, Progress } from "../shared/components";
 import { Boxes } from "./boxes";
-import type { MotionRoles } from "./catalogue";
 import type { Composition } from "./composition";
-import type { Cut } from "./cuts";
 import { useDraft } from "./draft";
-import type { Editing } from "./editing";
+import { dropTarget } from "./drops";
+import { run, select } from "./editing";
 import { IconButton } from "./icons";
-import type { Preview } from "./preview";
+import { listOf } from "./labels";
+import * as preview from "./preview";
+import { isShortcut } from "./shortcuts";
+import { fitClipsTo, overhangOf } from "./slideshow";
+import * as store from "./store";
 import { Timeline } from "./timeline";
-import { TextEditor, type TextVariables } from "./typing";
+import { type Capabilities, showTransitions } from "./toolbar";
+import { TextEditor } from "./typing";
+import * as ui from "./ui";
 
 /** The work that previews leave to a render, by warning. */
 const PENDING = { speech_pending: "voice", transcript_pending: "captions", faces_pending: "face tracking" };
 
+/** A smaller change of the view, in pixels, mostly needs no new frame. */
+const SIZE_STEP = 32;
+
 interface MonitorProps {
-  view: EditorView;
-  preview: Preview;
-  text: string;
-  editing: Editing;
-  variables: TextVariables;
-  roles: MotionRoles;
-  selected: string;
-  time: number;
-  onSeek: (time: number) => void;
-  onCut: (cut: Cut) => void;
-  /** A double click on an element. */
-  onEdit: (path: string) => void;
+  capabilities: Capabilities;
   /** Notices, above the preview. */
   children: ComponentChildren;
 }
 
-export function Monitor(props: MonitorProps): JSX.Element {
-  const { view, preview, text, editing, variables, roles, selected, time, onSeek, onCut, onEdit, children } = props;
-  const { frame, expanded, diagnostics } = preview;
+/** Offers to close the black that a narration leaves after the last clip. */
+function Overhang(): JSX.Element | null {
+  const overhang = preview.layout.value && overhangOf(store.composition.value ?? {}, preview.layout.value);
+  if (!overhang || ui.typing.value) return null;
+  return (
+    <div class="notice warn row">
+      <span class="grow">The voice goes on for {overhang.seconds.toFixed(1)} s after the last picture.</span>
+      <button onClick={() => run(fitClipsTo(overhang.path))}>Fit the pictures to the voice</button>
+    </div>
+  );
+}
+
+function measure({ clientWidth, clientHeight }: Element): void {
+  const pixels = (length: number): number => Math.ceil((length * devicePixelRatio) / SIZE_STEP) * SIZE_STEP;
+  preview.viewSize.value = { width: pixels(clientWidth), height: pixels(clientHeight) };
+}
+
+export function Monitor({ capabilities, children }: MonitorProps): JSX.Element {
+  const frame = preview.frame.value;
+  const expanded = preview.expanded.value;
+  const layout = preview.layout.value;
+  const composition = store.composition.value;
+  const time = ui.time.value;
+  const { note, offers } = ui.message.value;
+  const view = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    const observer = new ResizeObserver(([entry]) => entry && measure(entry.target));
+    if (view.current) observer.observe(view.current);
+    return () => observer.disconnect();
+  }, []);
   /** The playhead while playing. */
   const [played, setPlayed] = useState<number>();
   const [failure, setFailure] = useState<ApiError>();
   const isPlaying = played !== undefined;
-  const { layout, composition, url } = frame ?? {};
-  const hasErrors = diagnostics.some(({ severity }) => severity === "error");
+  const canvas = layout ?? frame?.layout;
+  const hasErrors = !!preview.checked.value?.diagnostics.some(({ severity }) => severity === "error");
   // The size may be that of an earlier frame, unless the composition states it.
-  const sides = [expanded?.width ?? layout?.width, expanded?.height ?? layout?.height];
+  const sides = [expanded?.width ?? frame?.layout.width, expanded?.height ?? frame?.layout.height];
   // A voice may cost money, so a click holds for one composition, and not for the edits after it.
   const [approved, setApproved] = useState<Composition>();
   const isApproved = approved !== undefined && approved === expanded;
   const draft = useDraft(expanded, Math.max(...sides.map(Number)), isPlaying || isApproved);
-  const pending = Object.entries(PENDING).flatMap(([code, work]) => (frame?.warnings?.includes(code) ? [work] : []));
+  const pending = Object.entries(PENDING).flatMap(([code, work]) =>
+    frame?.warnings.some((warning) => warning.code === code) ? [work] : [],
+  );
   useEffect(() => {
     if (draft.url) preview.redraw();
   }, [draft.url]);
   function pause(at = played): void {
     setPlayed(undefined);
-    if (at !== undefined) onSeek(at);
+    if (at !== undefined) ui.time.value = at;
   }
   function toggle(): void {
     setFailure(undefined);
     if (isPlaying) pause();
     else if (!hasErrors) setPlayed(layout && time < layout.duration - 0.1 ? time : 0);
   }
-  useLayoutEffect(() => pause(), [text, variables.values, hasErrors]);
+  useLayoutEffect(() => pause(), [store.present.value.id, store.row.value, hasErrors]);
   useEffect(() => {
     if (!draft.error) return;
     pause();
@@ -72,8 +97,8 @@ export function Monitor(props: MonitorProps): JSX.Element {
   useLayoutEffect(() => {
     function onKeyDown(event: KeyboardEvent): void {
       const target = event.target as HTMLElement;
-      if (target !== document.body && !target.closest(".stage, .timeline")) return;
-      if (target.closest(".notice, textarea") || (event.key === " " && target.closest("button"))) return;
+      if (!isShortcut(event) || event.altKey) return;
+      if (target.closest(".notice") || (event.key === " " && target.closest("button"))) return;
       const frames = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
       if (frames && layout) pause(Math.max(0, Math.min(time, layout.duration) + frames / layout.frame_rate));
       else if (event.key !== " ") return;
@@ -83,21 +108,21 @@ export function Monitor(props: MonitorProps): JSX.Element {
     addEventListener("keydown", onKeyDown);
     return () => removeEventListener("keydown", onKeyDown);
   });
-  const drawn = layout && composition && { composition, layout, selected, isCurrent: frame?.text === text };
   return (
     <>
       <div class="stack stage">
         {children}
         <Alert error={failure ?? draft.error} />
         <div
+          ref={view}
           class="frame"
           data-stale={hasErrors}
           tabIndex={-1}
-          onPointerDown={({ target }) => (target as Element).matches(".frame, .frame > svg") && editing.select("")}
-          style={{ "--ratio": layout && layout.width / layout.height }}
+          onPointerDown={({ target }) => (target as Element).matches(".frame") && select([])}
+          style={{ "--ratio": canvas && canvas.width / canvas.height }}
         >
-          {url ? (
-            <img src={url} alt="Preview" />
+          {frame ? (
+            <img src={frame.url} alt="Preview" />
           ) : (
             <Empty>{hasErrors ? "Fix the errors to see a preview." : "Drawing…"}</Empty>
           )}
@@ -112,17 +137,9 @@ export function Monitor(props: MonitorProps): JSX.Element {
               }}
             />
           ) : (
-            drawn && <Boxes {...drawn} view={view} onEdit={onEdit} />
+            layout && <Boxes layout={layout} />
           )}
-          {editing.typing && (
-            <TextEditor
-              key={editing.typing}
-              {...{ view, variables }}
-              path={editing.typing}
-              layout={drawn?.isCurrent ? layout : undefined}
-              onEnd={() => editing.setTyping()}
-            />
-          )}
+          {ui.typing.value && <TextEditor key={ui.typing.value} path={ui.typing.value} />}
           {layout?.elements.length === 0 && (
             <p class="hint">Drop your clips, photos and music here, or use Add file.</p>
           )}
@@ -138,15 +155,19 @@ export function Monitor(props: MonitorProps): JSX.Element {
           {isPlaying && !draft.url ? (
             <Progress fraction={draft.progress} />
           ) : (
-            <small class={editing.note ? "grow" : "muted grow"} aria-live="polite">
-              {editing.note ?? "Playing renders a small draft, which counts as a render."}
+            <small class={note ? "grow" : "muted grow"} aria-live="polite">
+              {dropTarget.value?.hint ?? note ?? "Playing renders a small draft, which counts as a render."}
             </small>
           )}
+          {offers?.map(({ label, accept }) => (
+            <button onClick={accept}>{label}</button>
+          ))}
         </div>
+        <Overhang />
         {pending.length > 0 && !draft.url && !hasErrors && (
           <div class="notice row">
             <button disabled={!expanded || isApproved || isPlaying} onClick={() => setApproved(expanded)}>
-              Generate {new Intl.ListFormat("en-GB").format(pending)}
+              Generate {listOf(pending)}
             </button>
             {isApproved ? (
               <Progress fraction={draft.progress} />
@@ -159,13 +180,12 @@ export function Monitor(props: MonitorProps): JSX.Element {
           </div>
         )}
       </div>
-      <section class="timeline" aria-label="Timeline" data-tab="Timeline">
-        {drawn && (
+      <section class="timeline" aria-label="Timeline" data-tab="Timeline" tabIndex={-1}>
+        {layout && composition && (
           <Timeline
-            {...drawn}
-            {...{ view, editing, roles, onCut }}
-            text={frame?.text ?? ""}
-            expanded={frame?.expanded}
+            {...{ layout, composition }}
+            roles={capabilities.motion_roles}
+            onCut={(cut) => showTransitions(capabilities, cut)}
             time={played ?? time}
             onSeek={pause}
           />

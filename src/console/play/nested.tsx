@@ -31,8 +31,8 @@ export function Fields({ panel, location, fields, values, query }: FieldsProps):
   const [touched, setTouched] = useState<string[]>([]);
   const isInUse = (name: string): boolean =>
     Object.hasOwn(values, name) || touched.includes(name) || errorsAt(panel, [...location, name]).length > 0;
-  const shown = fields.filter(({ name, isCommon }) =>
-    query ? matches(query, name) : showsAll || isCommon || isInUse(name),
+  const shown = fields.filter(({ name, label, isCommon }) =>
+    query ? matches(query, name, label) : showsAll || isCommon || isInUse(name),
   );
   return (
     <div class="fields">
@@ -41,7 +41,7 @@ export function Fields({ panel, location, fields, values, query }: FieldsProps):
           key={field.name}
           {...{ panel, field }}
           location={[...location, field.name]}
-          label={wordsOf(field.name)}
+          label={field.label ?? wordsOf(field.name)}
           value={values[field.name] ?? undefined}
           onFocus={() => setTouched((touched) => [...new Set([...touched, field.name])])}
         />

@@ -1,16 +1,14 @@
-/** The tree of elements as they are written, including those that are hidden or dropped by a condition. */
+/** The tree of elements from front to back, including those that are hidden or dropped by a condition. */
 import type { JSX } from "preact";
-import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { type Element, asText, childPath, indexOf, isWithin, labelOf, parentOf } from "./composition";
-import { drag } from "./drag";
+import { useId, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { type Composition, type Element, asText, isWithin, labelOf, parentOf } from "./composition";
+import { type Pointer, useDrag } from "./drag";
+import { dropTarget } from "./drops";
+import { focus, isAdding, run, select, toggle } from "./editing";
 import { Icon, iconOf } from "./icons";
-
-interface OutlineProps {
-  elements: Map<string, Element>;
-  selected: string;
-  onSelect: (path: string) => void;
-  onReorder: (path: string, index: number) => void;
-}
+import { peersOf, restacked, rowsOf } from "./stacking";
+import * as store from "./store";
+import { editWords, renameElement } from "./words";
 
 function tagsOf(element: Element): string {
   const tags = ["repeat", "if", "unless"].filter((field) => element[field]);
@@ -18,11 +16,14 @@ function tagsOf(element: Element): string {
   return tags.join(" · ");
 }
 
-export function Outline({ elements, selected, onSelect, onReorder }: OutlineProps): JSX.Element {
+export function Outline({ composition }: { composition: Composition }): JSX.Element {
+  const elements = store.elements.value;
+  const selected = store.selected.value;
   const id = useId();
   const tree = useRef<HTMLDivElement>(null);
   const [drop, setDrop] = useState<{ row?: string; side: "before" | "after" }>();
-  const paths = [...elements.keys()];
+  const drag = useDrag(tree);
+  const paths = useMemo(() => rowsOf(composition), [composition]);
   const rowOf = (path: string): HTMLElement | null => document.getElementById(id + path);
   // `scrollIntoView` would scroll the page too.
   useLayoutEffect(() => {
@@ -38,47 +39,65 @@ export function Outline({ elements, selected, onSelect, onReorder }: OutlineProp
       ArrowUp: paths[index - 1],
       ArrowDown: paths[index + 1],
       ArrowLeft: parentOf(selected),
-      ArrowRight: childPath(selected, 0),
+      ArrowRight: paths.find((path) => parentOf(path) === selected),
       Home: paths[0],
       End: paths.at(-1),
     };
     if (event.altKey || !(event.key in targets)) return;
     event.preventDefault();
     const target = targets[event.key];
-    if (target && elements.has(target)) onSelect(target);
+    if (target) (event.shiftKey ? extendTo : focus)(target);
+  }
+  /** Selects the siblings from the first selected one to `path`. */
+  function extendTo(path: string): void {
+    const peers = peersOf(composition, path);
+    const from = peers.indexOf(store.selection.value[0] ?? "");
+    const to = peers.indexOf(path);
+    if (from < 0) toggle(path);
+    else select(from <= to ? peers.slice(from, to + 1) : peers.slice(to, from + 1).reverse());
   }
   /** A dragged row takes the place of the sibling under the pointer. */
   function press(down: PointerEvent, path: string): void {
-    const siblings = paths.filter((other) => parentOf(other) === parentOf(path));
-    drag(down, (_x, _y, isDone, { clientY, type }) => {
-      const reached = siblings.findLast((sibling) => (rowOf(sibling)?.getBoundingClientRect().top ?? 0) <= clientY);
-      const target = reached ?? siblings[0] ?? path;
-      if (isDone || target === path) setDrop(undefined);
-      else if (indexOf(target) < indexOf(path)) setDrop({ row: target, side: "before" });
-      else setDrop({ row: paths.findLast((row) => isWithin(row, target)), side: "after" });
-      if (type === "pointerup" && target !== path) onReorder(path, indexOf(target));
+    const peers = peersOf(composition, path);
+    const targetAt = ({ at }: Pointer): string =>
+      peers.findLast((peer) => (rowOf(peer)?.getBoundingClientRect().top ?? 0) <= at[1]) ?? peers[0] ?? path;
+    drag(down, {
+      onMove(pointer) {
+        const target = pointer ? targetAt(pointer) : path;
+        if (target === path) setDrop(undefined);
+        else if (peers.indexOf(target) < peers.indexOf(path)) setDrop({ row: target, side: "before" });
+        else setDrop({ row: paths.findLast((row) => isWithin(row, target)), side: "after" });
+      },
+      onEnd(pointer) {
+        const target = targetAt(pointer);
+        if (target !== path) run(({ text }) => restacked(text, path, target));
+      },
     });
   }
+  const rows = paths.map((path) => [path, elements.get(path) ?? { type: "" }] as const);
   return (
     <div
       ref={tree}
       class="outline"
       role="tree"
+      aria-multiselectable
       aria-label="Elements"
       aria-activedescendant={elements.has(selected) ? id + selected : undefined}
       tabIndex={0}
       onKeyDown={onKeyDown}
     >
-      {[...elements].map(([path, element]) => (
+      {rows.map(([path, element]) => (
         <div
           id={id + path}
           role="treeitem"
           aria-level={path.split(".").length}
-          aria-selected={path === selected}
-          data-drop={drop?.row === path ? drop.side : undefined}
+          aria-selected={store.selection.value.includes(path)}
+          data-path={path}
+          data-drop={drop?.row === path ? drop.side : dropTarget.value?.path === path}
           style={{ "--level": path.split(".").length }}
           onPointerDown={(event) => press(event, path)}
-          onClick={() => onSelect(path)}
+          onClick={(event) => (event.shiftKey ? extendTo : isAdding(event) ? toggle : focus)(path)}
+          onDblClick={() => (element.type === "text" || element.speech ? editWords : renameElement)(path)}
         >
           <Icon name={iconOf(asText(element.type))} />
           <span class="grow clipped">{labelOf(element)}</span>

@@ -64,17 +64,17 @@ function followed(time: number, before: Shot[], after: Shot[]): number {
 }
 
 /** The step after every command: if it has moved clips, their overlays follow, and transitions across a new gap go. */
-export async function repaired(context: Context, edit: Edit): Promise<Edit> {
+export function repaired(context: Context, edit: Edit): Edit {
   const [before, after] = [context, edit].map(({ text }) =>
     timingOf([...clipsOf(compositionOf(text) ?? {}, "").values()]),
   );
   if (before === after) return edit;
   // The overlays need the layout of a valid composition, and may have transitions of their own.
-  const valid = await withoutBrokenTransitions(context, edit);
-  return withoutBrokenTransitions(context, await withOverlaysKept(context, valid));
+  const valid = withoutBrokenTransitions(context, edit);
+  return withoutBrokenTransitions(context, withOverlaysKept(context, valid));
 }
 
-async function withOverlaysKept({ text: original, inspect }: Context, edit: Edit): Promise<Edit> {
+function withOverlaysKept({ text: original, inspect }: Context, edit: Edit): Edit {
   const composition = compositionOf(edit.text) ?? {};
   const previous = clipsOf(compositionOf(original) ?? {}, "");
   const clips = clipsOf(composition, "");
@@ -84,8 +84,8 @@ async function withOverlaysKept({ text: original, inspect }: Context, edit: Edit
     ([path, { id, time }]) => !clips.has(path) && !anchors.includes(id ?? "") && typeof time === "number",
   );
   if (!overlays.length) return edit;
-  const before = shotsOf(previous, (await inspect(original)).layout);
-  const after = shotsOf(clips, (await inspect(edit.text)).layout);
+  const before = shotsOf(previous, inspect(original).layout);
+  const after = shotsOf(clips, inspect(edit.text).layout);
   if (!before.length || !after.length) return edit;
   const previousEnd = rounded(Math.max(...before.map(({ end }) => end)));
   const end = Math.max(...after.map(({ end }) => end));

@@ -1,4 +1,4 @@
-/** The tabs that show one pane at a time on a narrow screen. */
+/** Controls that choose one of a few: tabs and segments. */
 import type { JSX } from "preact";
 import { Icon } from "./icons";
 
@@ -30,6 +30,26 @@ export function Tabs({ tabs, tab, onChange }: { tabs: Tab[]; tab: Tab; onChange:
         >
           <Icon name={ICONS[one]} />
           {one}
+        </button>
+      ))}
+    </div>
+  );
+}
+
+interface SegmentsProps<T> {
+  label: string;
+  options: readonly T[];
+  value?: T;
+  nameOf?: (option: T) => string;
+  onChange: (option: T) => void;
+}
+
+export function Segments<T extends string>({ label, options, value, nameOf, onChange }: SegmentsProps<T>): JSX.Element {
+  return (
+    <div class="segments" role="group" aria-label={label}>
+      {options.map((option) => (
+        <button aria-pressed={option === value} onClick={() => onChange(option)}>
+          {nameOf?.(option) ?? option}
         </button>
       ))}
     </div>

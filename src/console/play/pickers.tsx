@@ -8,8 +8,11 @@ import { type Composition, asText, elementsOf, labelOf, parentOf } from "./compo
 import { type Cut, withTransition } from "./cuts";
 import { without } from "./json";
 import { matches, wordsOf } from "./labels";
+import { Segments } from "./panes";
 import { type OnProgress, sampleFile, sampleUrl } from "./upload";
 
+/** A path in an expression has single quotes. */
+const SAMPLE_PATH = /(?<=["'])media\/[\w.-]+(?=["'])/g;
 const FEW_CHOICES = 6;
 const TRANSITION_SECONDS = 0.8;
 
@@ -70,13 +73,10 @@ export function useExamples(): Choice[] {
 
 /** An example's text, with uploads in place of its paths. */
 export async function loadExample(name: string, onProgress: OnProgress): Promise<string> {
-  let text = await (await sampleFile(name)).text();
-  // A path in an expression has single quotes.
-  for (const quoted of new Set(text.match(/(["'])media\/[\w.-]+\1/g))) {
-    const path = quoted.slice(1, -1);
-    text = text.replaceAll(quoted, quoted.replace(path, await sampleUrl(path, onProgress)));
-  }
-  return text;
+  const text = await (await sampleFile(name)).text();
+  const paths = [...new Set(text.match(SAMPLE_PATH))];
+  const urls = await Promise.all(paths.map((path) => sampleUrl(path, onProgress)));
+  return text.replace(SAMPLE_PATH, (path) => urls[paths.indexOf(path)] ?? path);
 }
 
 /** In the server's order, which starts with the most common. */
@@ -105,13 +105,7 @@ export function MotionPicker({ names, roles, onPick, onClose }: MotionPickerProp
       onPick={(type) => onPick(type, role)}
       onClose={onClose}
     >
-      <div class="segments">
-        {ROLES.map((one) => (
-          <button aria-pressed={one === role} onClick={() => setRole(one)}>
-            {wordsOf(one)}
-          </button>
-        ))}
-      </div>
+      <Segments label="Role" options={ROLES} value={role} nameOf={wordsOf} onChange={setRole} />
     </Picker>
   );
 }

@@ -1,19 +1,41 @@
 /** An element's box, from its fields and the server's layout, which bounds only what the element draws. */
-import type { ElementBox, FrameLayout } from "../shared/api";
-import { type Composition, type Element, elementsOf } from "./composition";
+import { type Composition, type Element, asText, elementsOf, isContainer, isObject } from "./composition";
 import { isDraggable } from "./edits";
-import { type Axis, type Basis, type Quad, type Vector, add, perAxis, scaled, times, toBasis } from "./geometry";
+import { resolved } from "./formulas";
+import {
+  AXES,
+  type Axis,
+  type Basis,
+  type Quad,
+  type Vector,
+  linesOf,
+  perAxis,
+  quadOf,
+  scaled,
+  toBasis,
+} from "./geometry";
+import type { Box, Layout } from "./layout";
 import { quantity, toPixels } from "./lengths";
+import { groupsOf } from "./references";
 
 export const POSITION = ["x", "y"] as const;
 export const SIZE = ["width", "height"] as const;
 
+/** For each axis, the indices of the margins before and after an element. */
+export const MARGINS = [
+  [3, 1],
+  [0, 2],
+] as const;
+
+/** In canvas pixels. */
+const TOLERANCE = 1;
 const ALIGNMENTS: Record<string, number> = { left: 0, start: 0, top: 0, right: 1, bottom: 1 };
 
 export interface Placement {
-  box: ElementBox;
+  box: Box;
+  /** As it is written, with the literals that its conditions choose. */
   element: Element;
-  layout: FrameLayout;
+  layout: Layout;
   /** The movement on the canvas for one pixel of `x`, and of `y`. */
   axes: Basis;
   /** The box that `width` and `height` describe. */
@@ -26,11 +48,42 @@ export interface Placement {
   size: Vector;
   /** The share of a change of size that falls before the anchor. */
   anchor: Vector;
-  /** Whether a drag may set `x`, and `y`. */
+  /** Whether a drag may move it horizontally, and vertically. */
   isFree: [boolean, boolean];
+  fillsCanvas: boolean;
 }
 
-function defaultSize(element: Element, box: ElementBox, axis: Axis): string {
+/** Top, right, bottom and left. Nothing if a formula sets them. */
+export function marginsOf({ margin }: Element): string[] {
+  const [top = "0", right = top, bottom = top, left = right] = asText(margin).match(/\S+/g) ?? [];
+  return asText(margin).includes("{{") ? [] : [top, right, bottom, left];
+}
+
+/** The pixels that a drag changes: `x` or `y`, or in a layout a margin. */
+export function offsetOf(element: Element, box: Box, layout: Layout, axis: Axis): number | undefined {
+  if (!box.in_flow) return toPixels(element[POSITION[axis]] ?? "50%", box.container[axis] ?? 0, layout);
+  const [before, after] = MARGINS[axis].map((side) =>
+    toPixels(marginsOf(element)[side], box.container[0] ?? 0, layout),
+  );
+  return before ?? (after && -after);
+}
+
+/** A box that lays nothing out, and only holds elements together. */
+export function isGroup(element?: Element): boolean {
+  const children = element?.type === "box" && Array.isArray(element.elements) ? element.elements : [];
+  return children.length > 0 && children.every((child) => isObject(child) && child.position === "absolute");
+}
+
+/** Whether a click on it means it. One on a transparent layout or scene means what is behind that. */
+export function isSolid({ element, fillsCanvas }: Placement): boolean {
+  return (
+    !isContainer(element) ||
+    Boolean(element.background_color ?? element.border_width ?? element.backdrop_blur) ||
+    (isGroup(element) && !fillsCanvas)
+  );
+}
+
+function defaultSize(element: Element, box: Box, axis: Axis): string {
   if (box.in_flow || element.type === "box") return "auto";
   if (element.type === "waveform") return axis ? "25%" : "80%";
   if (element.type === "text" && (axis || element.max_width)) return "auto";
@@ -41,13 +94,9 @@ function pair(numbers: number[], index: number): Vector {
   return perAxis((axis) => numbers[2 * index + axis] ?? 0);
 }
 
-function place(box: ElementBox, element: Element, composition: Composition, layout: FrameLayout): Placement {
+function place(box: Box, element: Element, composition: Composition, layout: Layout): Placement {
   const axes = perAxis((axis) => pair(box.axes, axis));
-  const origin = pair(box.corners, 0);
-  const drawn: Quad = {
-    centre: times(add(origin, pair(box.corners, 2)), 0.5),
-    sides: perAxis((axis) => add(pair(box.corners, axis ? 3 : 1), times(origin, -1))),
-  };
+  const drawn = quadOf(box.corners);
   const scale = (field: string): number => Math.abs(quantity(element[field])?.amount ?? 100) / 100;
   const drawnSize = perAxis(
     (axis) => Math.hypot(...toBasis(axes, drawn.sides[axis])) / scale("scale") / scale(`${POSITION[axis]}_scale`) || 1,
@@ -68,17 +117,27 @@ function place(box: ElementBox, element: Element, composition: Composition, layo
     const length = quantity(element[`${POSITION[axis]}_anchor`]) ?? { amount: 50, unit: "%" };
     return length.unit === "%" ? length.amount / 100 : 0;
   });
-  const isStacked = composition.groups?.some((group) => group.layout && group.member_ids?.includes(element.id));
-  const isFree = perAxis((axis) => !box.in_flow && !isStacked && isDraggable(element, POSITION[axis]));
+  const isStacked = groupsOf(composition).some(
+    (group) => group.layout && [group.member_ids].flat().includes(element.id),
+  );
+  const isFree = perAxis((axis) =>
+    box.in_flow
+      ? offsetOf(element, box, layout, axis) !== undefined
+      : !isStacked && isDraggable(element, POSITION[axis]),
+  );
   const outline = element.type === "text" ? drawn : quad;
-  return { box, element, layout, axes, quad, outline, stated, size, anchor, isFree };
+  const fillsCanvas = AXES.every((axis) => {
+    const lines = linesOf(outline, axis);
+    return Math.min(...lines) <= TOLERANCE && Math.max(...lines) >= layout[SIZE[axis]] - TOLERANCE;
+  });
+  return { box, element, layout, axes, quad, outline, stated, size, anchor, isFree, fillsCanvas };
 }
 
 /** From bottom to top. */
-export function placementsOf(composition: Composition, layout: FrameLayout): Placement[] {
+export function placementsOf(composition: Composition, layout: Layout): Placement[] {
   const elements = elementsOf(composition);
   return layout.boxes.flatMap((box) => {
     const element = elements.get(box.path);
-    return element ? [place(box, element, composition, layout)] : [];
+    return element ? [place(box, resolved(element, box.span?.branches), composition, layout)] : [];
   });
 }

@@ -6,9 +6,15 @@ import { type Composition, type Element, type Values, childPath, childrenOf, ele
 import { indexOf, inline, isContainer, parentOf, parse, steps } from "./composition";
 import type { Edit } from "./edits";
 import { inheritedValue } from "./fields";
+import { linesOf } from "./geometry";
 import { withFields } from "./json";
+import type { Layout } from "./layout";
+import { placementsOf } from "./placement";
 
 const SECONDS = 3;
+/** In percent of the canvas's height. */
+const ROWS = [50, 62, 74, 38, 26, 86, 14];
+const HALF_ROW = 5;
 const TEXT = { type: "text", text: "Your text", font_size: "6vmin", max_width: "88vw" };
 /** Readable on any background. */
 const LABEL = {
@@ -30,7 +36,7 @@ export const SHAPES: Element[] = [
 
 export const PRESETS = {
   text: TEXT,
-  image: { type: "image", fit: "cover", width: "30vmin", height: "20vmin" },
+  image: { type: "image", width: "40vmin", height: "auto" },
   box: {
     type: "box",
     flex_direction: "column",
@@ -63,17 +69,35 @@ export function topLevel(elements: Element[]): number {
   return Math.max(0, ...elements.map(levelOf));
 }
 
+/** The `y` of the first row that no text covers; nothing for the middle. */
+function freeRow(composition: Composition, layout: Layout): string | undefined {
+  const texts = placementsOf(composition, layout).filter(({ element }) => element.type === "text");
+  const row = ROWS.find((row) =>
+    texts.every(({ outline }) => {
+      const [, top = 0, bottom = 0] = linesOf(outline, 1).map((line) => (100 * line) / layout.height);
+      return row < top - HALF_ROW || row > bottom + HALF_ROW;
+    }),
+  );
+  return row && row !== 50 ? `${row}%` : undefined;
+}
+
 /** Over clips, an element starts at the playhead. It is not added to a container that is hidden. */
-export async function withPreset(context: Context, preset: Element): Promise<Edit> {
+export function withPreset(context: Context, preset: Element): Edit {
   const { text } = context;
-  const { layout } = await context.inspect(text);
+  const { layout } = context.inspect(text);
   let { selected } = context;
-  while (layout && selected && (spanOf(layout, selected)?.start ?? Infinity) >= layout.duration)
-    selected = parentOf(selected);
+  while (selected && (spanOf(layout, selected)?.start ?? Infinity) >= layout.duration) selected = parentOf(selected);
   const edit = added(text, selected, preset);
+  if (!parentOf(edit.selected) && preset.type === "text")
+    edit.text = withFields(edit.text, steps(edit.selected), { y: freeRow(parse(text), layout) });
   if (preset.type === "text") edit.typing = edit.selected;
-  if (!layout || parentOf(edit.selected) || !clipsOf(parse(text), "").size) return edit;
-  const time = rounded(Math.max(0, Math.min(context.time, layout.duration - 1)));
+  if (parentOf(edit.selected) || !clipsOf(parse(text), "").size) return edit;
+  // On a single photo, it is part of one design.
+  const [clip, ...others] = clipsOf(parse(text), "").values();
+  if (clip?.type === "image" && !others.length) return edit;
+  // It must not start after the frame that the preview shows.
+  const frame = Math.floor(rounded(Math.max(0, Math.min(context.time, layout.duration - 1)) * layout.frame_rate));
+  const time = Math.floor((1000 * frame) / layout.frame_rate) / 1000;
   const duration = time + SECONDS < layout.duration ? SECONDS : "end";
   return { ...edit, text: withFields(edit.text, steps(edit.selected), { duration, time }) };
 }

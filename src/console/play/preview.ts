@@ -1,175 +1,203 @@
-/** Validation and previews that follow the editor and the playhead. */
-import { useEffect, useRef, useState } from "preact/hooks";
-import { type ApiError, type DryRun, type FrameLayout, type PreviewImage, type SendOptions } from "../shared/api";
-import { asApiError, request } from "../shared/api";
+/** Validation and frames that follow the store and the playhead. */
+import { computed, effect, signal } from "@preact/signals";
+import { type ApiError, type DryRun, type PreviewImage, type Problem, asApiError, request } from "../shared/api";
 import { sleep } from "../shared/hooks";
-import type { Inspection } from "./commands";
-import { type Composition, type Values, parse } from "./composition";
+import { type Composition, type Values, asVideo, parse } from "./composition";
 import { type Diagnostic, type Violation, locate, syntaxError } from "./diagnostics";
+import { estimate } from "./estimate";
+import { AS_JPEG, RETRY, imageOf } from "./images";
+import { type Known, type Layout, joined } from "./layout";
+import { placementsOf } from "./placement";
+import { lengthOf } from "./sources";
+import * as store from "./store";
+import { time } from "./ui";
 
-const TYPING_PAUSE_MS = 200;
+const TYPING_PAUSE_MS = 150;
 const RETRY_MS = 3000;
-const NONE: Diagnostic[] = [];
+const MIN_WIDTH = 16;
 
 interface Validation {
+  /** The document's. */
+  serial: number;
   text: string;
   values?: Values;
   diagnostics: Diagnostic[];
-  /** Only if it is valid: the composition as written, and what it expands to. */
-  composition?: Composition;
+  /** What the composition expands to, if it is valid. */
   expanded?: Composition;
 }
 
 /** A valid composition at one time. */
-export interface Frame extends Validation {
-  url?: string;
-  layout?: FrameLayout;
-  /** The codes of its warnings. */
-  warnings?: string[];
+export interface Frame extends Validation, Known {
+  time: number;
+  url: string;
+  /** The `preview_width` of its request. */
+  width: number;
+  warnings: PreviewImage["warnings"];
 }
 
-export interface Preview {
-  checked?: string;
-  diagnostics: Diagnostic[];
-  /** The last one that was drawn. */
-  frame?: Frame;
-  /** What the text and values expand to, once they are known to be valid. */
-  expanded?: Composition;
-  error?: ApiError;
-  /** Draws the frame again, with what a render has cached since. */
-  redraw: () => void;
+/** What the server says about a text. An invalid one has no layout. */
+export interface Answer {
+  layout?: Layout;
+  problems: Problem[];
 }
 
-/** Runs `work` for the latest `inputs`, one request at a time, and retries transient failures. */
-function useLatest<T>(
-  work: () => Promise<T | undefined>,
-  inputs: unknown[],
-  delayMs: number,
-): { value?: T; error?: ApiError } {
-  const [state, setState] = useState<{ value?: T; error?: ApiError }>({});
-  const queue = useRef(Promise.resolve());
-  useEffect(() => {
+const validation = signal<Validation>();
+const lastFrame = signal<Frame>();
+/** The problems that drawing has found, which include those of validation. */
+const findings = signal<Validation>();
+const redraws = signal(0);
+
+/** The space for the preview, in device pixels. */
+export const viewSize = signal({ width: 640, height: 360 });
+export const error = signal<ApiError>();
+/** The last one that was drawn of this document. */
+export const frame = computed(() => (lastFrame.value?.serial === store.serial.value ? lastFrame.value : undefined));
+export const isCurrent = computed(() => isOfPresent(frame.value));
+export const checked = computed(() => {
+  const latest =
+    findings.value && findings.value.expanded === validation.value?.expanded ? findings.value : validation.value;
+  return latest?.serial === store.serial.value ? latest : undefined;
+});
+/** What the text and values expand to, once they are known to be valid. */
+export const expanded = computed(() => (isOfPresent(validation.value) ? validation.value?.expanded : undefined));
+/** The layout of the store's text: the server's, or until that arrives an estimate. */
+export const layout = computed(() => {
+  const composition = store.composition.value;
+  if (frame.value?.text === store.text.value) return frame.value.layout;
+  return composition && estimate(composition, frame.value, time.value, lengthOf);
+});
+export const placements = computed(() =>
+  layout.value ? placementsOf(store.composition.value ?? {}, layout.value) : [],
+);
+
+function isOfPresent(result?: Validation): boolean {
+  return result?.text === store.text.value && result.values === store.values.value;
+}
+
+/** Draws the frame again, with what a render has cached since. */
+export function redraw(): void {
+  redraws.value++;
+}
+
+/** Runs `work` for the latest inputs, one request at a time, and retries transient failures. Returns how to stop. */
+function follow<T>(inputs: () => T, work: (inputs: T) => Promise<void>, delayMs: number): () => void {
+  let queue = Promise.resolve();
+  return effect(() => {
+    const latest = inputs();
     let isStale = false;
     async function run(): Promise<void> {
       while (!isStale) {
         try {
-          const value = await work();
-          return setState((last) => ({ value: value ?? last.value }));
+          await work(latest);
+          error.value = undefined;
+          return;
         } catch (cause) {
-          const error = asApiError(cause);
-          setState((last) => ({ ...last, error }));
-          if (![0, 409, 429, 502, 503].includes(error.status)) return;
+          error.value = asApiError(cause);
+          if (![0, 409, 429, 502, 503].includes(error.value.status)) return;
           await sleep(RETRY_MS);
         }
       }
     }
     setTimeout(() => {
-      queue.current = queue.current.then(run);
+      queue = queue.then(run);
     }, delayMs);
     return () => {
       isStale = true;
     };
-  }, inputs);
-  return state;
+  });
 }
 
-async function validate(text: string, values?: Values): Promise<Validation> {
+async function validate(input: Omit<Validation, "diagnostics">): Promise<void> {
+  const { text, values } = input;
   const syntax = syntaxError(text);
-  if (syntax) return { text, values, diagnostics: [syntax] };
-  const composition = JSON.parse(text) as Composition;
-  const { valid, violations, expanded } = await request<DryRun>("POST", "v1/preview", {
-    ...composition,
-    ...(values && { values }),
-    dry_run: true,
-  });
-  return {
-    text,
-    values,
+  if (syntax) return void (validation.value = { ...input, diagnostics: [syntax] });
+  const body = { ...parse(text), ...(values && { values }), dry_run: true };
+  const { valid, violations, expanded } = await request<DryRun>("POST", "v1/preview", body);
+  validation.value = {
+    ...input,
     diagnostics: locate(text, violations),
-    ...(valid && { composition, expanded: expanded ?? composition }),
+    ...(valid && { expanded: expanded ?? parse(text) }),
   };
 }
 
-export function isAudio({ output_format }: Composition): boolean {
-  return ["mp3", "m4a", "wav"].includes(output_format ?? "");
+export function frameRequest(text: string, values: Values | undefined, at: number, width: number): Composition {
+  return { ...asVideo(parse(text)), ...(values && { values }), at, layout: true, preview_width: width };
 }
 
-/** An audio format has no frames, but its timeline is that of a video. */
-export function asVideo(composition: Composition): Composition {
-  return isAudio(composition) ? { ...composition, output_format: null, encoding: null } : composition;
+/** The details of an error that is about the composition. Others are thrown again. */
+function violationsOf(error: unknown): Violation[] {
+  const { status, details } = asApiError(error);
+  if (status !== 422 && status !== 404) throw error;
+  return details.map((detail) => ({ ...detail, severity: "error" }));
 }
 
-export function imageOf({ image, content_type }: PreviewImage): Blob {
-  return new Blob([Uint8Array.from(atob(image), (character) => character.charCodeAt(0))], { type: content_type });
-}
+/** The width at which the view shows the canvas. The size may be that of an earlier frame, unless it is stated. */
+const displayWidth = computed(() => {
+  const { width, height } = { ...frame.value?.layout, ...validation.value?.expanded };
+  const ratio = Number(width) / Number(height) || 16 / 9;
+  return Math.max(MIN_WIDTH, Math.ceil(Math.min(viewSize.value.width, viewSize.value.height * ratio)));
+});
 
-async function draw(validation: Validation | undefined, at: number): Promise<Frame | undefined> {
-  if (!validation?.composition) return undefined;
-  const { text, values, composition } = validation;
+async function draw({ valid, time, width }: { valid?: Validation; time: number; width: number }): Promise<void> {
+  if (!valid?.expanded) return;
+  const { text, values, expanded } = valid;
   try {
-    const drawn = await request<PreviewImage>("POST", "v1/preview", {
-      ...asVideo(composition),
-      ...(values && { values }),
-      at,
-      layout: true,
-    });
-    const warnings = drawn.warnings.map((warning): Violation => ({ ...warning, severity: "warning" }));
+    const drawn = await request<PreviewImage>("POST", "v1/preview", frameRequest(text, values, time, width), AS_JPEG);
+    if (!drawn.layout) throw new Error("The preview has no layout.");
+    const { warnings } = drawn;
+    const composition = parse(text);
+    const layout = joined(drawn.layout, composition, expanded, time);
     const url = URL.createObjectURL(imageOf(drawn));
-    return {
-      ...validation,
-      diagnostics: locate(text, warnings),
-      warnings: warnings.map(({ code }) => code),
-      url,
-      layout: drawn.layout ?? undefined,
-    };
-  } catch (error) {
-    const { status, details } = asApiError(error);
-    if (status !== 422 && status !== 404) throw error;
-    return {
-      ...validation,
+    const previous = lastFrame.value?.url ?? "";
+    // An image element may still be loading it.
+    setTimeout(() => URL.revokeObjectURL(previous), RETRY_MS);
+    lastFrame.value = { ...valid, composition, layout, time, width, warnings, url };
+    findings.value = {
+      ...valid,
       diagnostics: locate(
         text,
-        details.map((detail) => ({ ...detail, severity: "error" })),
+        warnings.map((one) => ({ ...one, severity: "warning" })),
       ),
     };
+  } catch (error) {
+    findings.value = { ...valid, diagnostics: locate(text, violationsOf(error)) };
   }
 }
 
-/** The layout and the problems of a text. `known` saves the requests if it shows that text. */
-export async function inspect(text: string, values: Values | undefined, known?: Frame): Promise<Inspection> {
-  if (known?.text === text && known.values === values)
-    return {
-      layout: known.layout,
-      problems: known.diagnostics.map(({ code = "", source, message }) => ({ code, path: source, message })),
-    };
-  const body = { ...asVideo(parse(text)), ...(values && { values }) };
-  const options: SendOptions = { retryOn: ["rate_limited", "queue_full"] };
-  const { valid, violations } = await request<DryRun>("POST", "v1/preview", { ...body, dry_run: true }, options);
+export function answerOf({ layout, warnings }: Frame): Answer {
+  return { layout, problems: warnings };
+}
+
+export async function inspect(text: string, values: Values | undefined, time: number): Promise<Answer> {
+  const body = frameRequest(text, values, time, MIN_WIDTH);
+  const { valid, violations, expanded } = await request<DryRun>(
+    "POST",
+    "v1/preview",
+    { ...body, dry_run: true },
+    RETRY,
+  );
   if (!valid) return { problems: violations.filter(({ severity }) => severity === "error") };
   try {
-    const { layout, warnings } = await request<PreviewImage>("POST", "v1/preview", { ...body, proof: true }, options);
-    return { layout: layout ?? undefined, problems: warnings };
+    const { layout, warnings } = await request<PreviewImage>("POST", "v1/preview", body, { ...RETRY, ...AS_JPEG });
+    return { layout: layout ? joined(layout, body, expanded ?? body, time) : undefined, problems: warnings };
   } catch (error) {
-    const { status, details } = asApiError(error);
-    if (status !== 422 && status !== 404) throw error;
-    return { problems: details };
+    return { problems: violationsOf(error) };
   }
 }
 
-export function usePreview(text: string, values: Values | undefined, time: number): Preview {
-  const [redraws, setRedraws] = useState(0);
-  const { value: validation, error } = useLatest(() => validate(text, values), [text, values], TYPING_PAUSE_MS);
-  const { value: frame, error: frameError } = useLatest(() => draw(validation, time), [validation, time, redraws], 0);
-  useEffect(() => () => URL.revokeObjectURL(frame?.url ?? ""), [frame]);
-  // A frame's warnings include those of validation.
-  const latest = frame && frame.composition === validation?.composition ? frame : validation;
-  const isCurrent = validation?.text === text && validation.values === values;
-  return {
-    checked: latest?.text,
-    diagnostics: latest?.diagnostics ?? NONE,
-    frame,
-    expanded: isCurrent ? validation.expanded : undefined,
-    error: error ?? frameError,
-    redraw: () => setRedraws((count) => count + 1),
-  };
+/** Returns how to stop. */
+export function startPreviews(): () => void {
+  const stops = [
+    follow(
+      () => ({ serial: store.serial.value, text: store.text.value, values: store.values.value }),
+      validate,
+      TYPING_PAUSE_MS,
+    ),
+    follow(
+      () => ({ valid: validation.value, time: time.value, width: displayWidth.value, redraws: redraws.value }),
+      draw,
+      0,
+    ),
+  ];
+  return () => stops.forEach((stop) => stop());
 }

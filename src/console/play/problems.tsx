@@ -1,29 +1,35 @@
 /** The composition's errors and warnings. A click selects the element, and its place in the JSON. */
-import type { EditorView } from "@codemirror/view";
 import type { JSX } from "preact";
 import { plural } from "../shared/format";
-import { type Element, labelOf } from "./composition";
+import { labelOf } from "./composition";
 import type { Diagnostic } from "./diagnostics";
+import { focus } from "./editing";
+import { cursorRequest } from "./editor";
+import { elementAt } from "./edits";
 import { Group, groupBy } from "./groups";
-import type { Preview } from "./preview";
+import { checked } from "./preview";
+import * as store from "./store";
+import * as ui from "./ui";
 
 const ELEMENT_PATH = /elements\[\d+\](\.elements\[\d+\])*/g;
 
-interface ProblemsProps {
-  view: EditorView;
-  preview: Preview;
-  elements: Map<string, Element>;
-}
-
-export function ProblemList({ view, preview: { checked, diagnostics }, elements }: ProblemsProps): JSX.Element {
-  function jump(offset: number): void {
-    view.dispatch({ selection: { anchor: Math.min(offset, view.state.doc.length) }, scrollIntoView: true });
-    view.focus();
+export function ProblemList(): JSX.Element {
+  const { text, diagnostics = [] } = checked.value ?? {};
+  const elements = store.elements.value;
+  function jump(offset: number, source: string): void {
+    focus(elementAt(text ?? "", offset));
+    ui.showPane(source.startsWith("values") ? "Variables" : "Properties");
+    // No panel can correct the syntax.
+    if (!store.composition.value) {
+      ui.showsJson.value = true;
+      ui.showPane("JSON");
+    }
+    if (ui.showsJson.value) cursorRequest.value = offset;
   }
   const withLabels = (text: string): string =>
     text.replace(ELEMENT_PATH, (path) => (elements.has(path) ? `“${labelOf(elements.get(path)).slice(0, 30)}”` : path));
   const entry = ({ from, severity, source = "", message }: Diagnostic): JSX.Element => (
-    <button class={severity === "error" ? "bad" : "warn"} title={source} onClick={() => jump(from)}>
+    <button class={severity === "error" ? "bad" : "warn"} title={source} onClick={() => jump(from, source)}>
       <b>{withLabels(source).replace("”.", "”, ")}</b> {withLabels(message)}
     </button>
   );
@@ -32,7 +38,7 @@ export function ProblemList({ view, preview: { checked, diagnostics }, elements 
   return (
     <div class="problems" role="log" aria-label="Problems">
       {diagnostics.length === 0 && (
-        <span class="muted">{checked === undefined ? "Not checked yet." : "No problems."}</span>
+        <span class="muted">{text === undefined ? "Not checked yet." : "No problems."}</span>
       )}
       {groups.map((group) =>
         group.length === 1 ? (

@@ -1,95 +1,185 @@
-/** Saves and opens projects. */
-import type { EditorView } from "@codemirror/view";
+/** The dialogs of projects: the list, names, versions and conflicts. */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
-import { type EditResult, type Project, type ProjectList, request } from "../shared/api";
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { ProjectList } from "../shared/api";
 import { Alert, Dialog, Empty } from "../shared/components";
 import { dateTime } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
-import { type Composition, type Values, parse } from "./composition";
-import { commit, elementAt } from "./edits";
-import { type Change, checkChanges, withEntered } from "./saving";
+import { openProject, openUnsaved } from "./documents";
+import { IconButton } from "./icons";
+import { fetchImage, useImage } from "./images";
+import { conflict, fetchProject, remove, rename, replaceText, save, takeVersion } from "./project";
+import type { Change } from "./saving";
+import * as store from "./store";
+import * as ui from "./ui";
+import * as unsaved from "./unsaved";
 import { NamedValue } from "./value";
 
-export type Opened = Pick<Project, "id" | "name" | "version">;
+/** The server retains this many. */
+const VERSIONS = 20;
 
-interface ProjectsProps {
-  view: EditorView;
-  project?: Opened;
-  /** The form's values. They stay entered, and so still apply to every row of a batch. */
-  entered: Values;
-  /** Replaces the composition. */
-  onLoad: (text: string) => void;
-  onOpen: (project: Opened) => void;
-  onClose: () => void;
+interface NameProps {
+  initial?: string;
+  label: string;
+  onSubmit: (name: string) => Promise<void>;
+  onDone?: () => void;
 }
 
-export function Projects({ view, project, entered, onLoad, onOpen, onClose }: ProjectsProps): JSX.Element {
-  const [name, setName] = useState("");
-  const [cursor, setCursor] = useState("");
-  const list = usePoll<ProjectList>(`v1/projects?limit=50${cursor && `&cursor=${cursor}`}`, () => true);
-  const action = useAction(onClose);
-  async function save(store: (composition: Composition) => Promise<Opened>): Promise<void> {
-    const before = view.state.sliceDoc();
-    const { text, changes } = withEntered(before, entered);
-    await checkChanges(text, changes);
-    const saved = await store(parse(text));
-    // The dialog may have been closed, and the text edited, during the request.
-    if (changes.length && view.state.sliceDoc() === before)
-      commit(view, { text, selected: elementAt(before, view.state.selection.main.from) });
-    onOpen(saved);
-  }
-  function update(opened: Opened): Promise<void> {
-    return save(async (render_request) => {
-      const edit = { if_version: opened.version, ops: [{ op: "replace_request", render_request }] };
-      const { version } = await request<EditResult>("POST", `v1/projects/${opened.id}/ops`, edit);
-      return { ...opened, version };
-    });
-  }
-  function create(event: Event): void {
+export function NameForm({ initial = "", label, onSubmit, onDone }: NameProps): JSX.Element {
+  const [name, setName] = useState(initial);
+  const input = useRef<HTMLInputElement>(null);
+  const isMounted = useRef(true);
+  const action = useAction(() => isMounted.current && onDone?.());
+  useEffect(() => () => void (isMounted.current = false), []);
+  function submit(event: Event): void {
     event.preventDefault();
-    action.run(() => save((render_request) => request<Project>("POST", "v1/projects", { name, render_request })));
+    action.run(() =>
+      onSubmit(name.trim() || "Untitled").catch((error: unknown) => {
+        if (isMounted.current) throw error;
+        ui.report(error);
+      }),
+    );
   }
-  async function open(id: string): Promise<void> {
-    const opened = await request<Project>("GET", `v1/projects/${id}?view=full`);
-    onLoad(JSON.stringify(opened.render_request, null, 2));
-    onOpen(opened);
-  }
-  const saveButton = project && (
-    <button class="primary" disabled={action.isBusy} onClick={() => action.run(() => update(project))}>
-      Save as version {project.version + 1}
-    </button>
-  );
   return (
-    <Dialog title="Projects" actions={saveButton} onClose={onClose}>
-      <form class="row" onSubmit={create}>
+    <>
+      <form class="row" onSubmit={submit}>
         <input
+          ref={input}
           class="grow"
           aria-label="Project name"
-          placeholder="Name"
-          required
+          placeholder="Untitled"
+          autofocus
           maxLength={255}
+          value={name}
+          onFocus={() => input.current?.select()}
           onInput={(event) => setName(event.currentTarget.value)}
         />
-        <button disabled={action.isBusy}>Save as new project</button>
+        <button class="primary" disabled={action.isBusy}>
+          {label}
+        </button>
       </form>
+      <Alert error={action.error} />
+    </>
+  );
+}
+
+export function showSaveAs(): void {
+  const isCopy = store.origin.value.project !== undefined;
+  const initial = isCopy ? `${store.title.value} (copy)` : store.title.value;
+  ui.dialog.value = (
+    <Dialog title={isCopy ? "Save a copy" : "Save as a project"} onClose={ui.closeDialog}>
+      <NameForm initial={initial} label="Save" onSubmit={save} onDone={ui.closeDialog} />
+      <Changes changes={store.toSave.value.changes} />
+    </Dialog>
+  );
+}
+
+export function saveOrAsk(): void {
+  if (store.origin.value.project) ui.task(save);
+  else showSaveAs();
+}
+
+export function showRename({ id, name }: store.Opened): void {
+  ui.dialog.value = (
+    <Dialog title="Rename" onClose={ui.closeDialog}>
+      <NameForm initial={name ?? ""} label="Rename" onSubmit={(name) => rename(id, name)} onDone={ui.closeDialog} />
+    </Dialog>
+  );
+}
+
+export async function confirmRemoval({ id, name }: store.Opened): Promise<void> {
+  if (confirm(`Delete “${name ?? id}” with all its versions? Calls that use its ID will fail.`)) await remove(id);
+}
+
+export function Projects({ onBrowse }: { onBrowse: () => void }): JSX.Element {
+  const [cursor, setCursor] = useState("");
+  const list = usePoll<ProjectList>(`v1/projects?limit=50${cursor && `&cursor=${cursor}`}`, () => true);
+  const action = useAction(list.reload);
+  const others = unsaved.list().filter(({ id }) => !unsaved.isOpen(id));
+  return (
+    <Dialog title="Projects" actions={<button onClick={onBrowse}>Open a JSON file…</button>} onClose={ui.closeDialog}>
       <Alert error={action.error ?? list.error} />
-      <Changes changes={withEntered(view.state.sliceDoc(), entered).changes} />
-      {list.data?.data.length === 0 && <Empty>No projects yet.</Empty>}
-      <ul>
-        {list.data?.data.map(({ id, name, version, updated_at }) => (
-          <li class="row">
-            <button class="quiet grow" onClick={() => action.run(() => open(id))}>
-              {name ?? id}
-            </button>
-            <span class="muted">
-              Version {version}, {dateTime(updated_at)}
-            </span>
-          </li>
-        ))}
+      {list.data?.data.length === 0 && <Empty>No projects yet. Save makes one of the open design.</Empty>}
+      <ul class="projects" aria-label="Saved projects">
+        {list.data?.data.map((project) => {
+          const { id, name, version, updated_at } = project;
+          return (
+            <li class="row" key={id}>
+              <button class="quiet grow clipped" onClick={() => action.run(() => openProject(id))}>
+                {name ?? id}
+              </button>
+              <span class="muted">
+                Version {version}, {dateTime(updated_at)}
+              </span>
+              <IconButton icon="pencil" label={`Rename ${name ?? id}`} onClick={() => showRename(project)} />
+              <IconButton
+                icon="bin"
+                label={`Delete ${name ?? id}`}
+                onClick={() => action.run(() => confirmRemoval(project))}
+              />
+            </li>
+          );
+        })}
       </ul>
       {list.data?.next_cursor && <button onClick={() => setCursor(list.data?.next_cursor ?? "")}>Older</button>}
+      {others.length > 0 && <h3>Unsaved work in this browser</h3>}
+      <ul class="projects" aria-label="Unsaved work">
+        {others.map((stored) => {
+          const { project, title = "Untitled" } = stored.work.origin;
+          const name = `${project?.name ?? title} (unsaved)`;
+          const discard = (): unknown => confirm(`Discard “${name}”?`) && unsaved.discard(stored.id);
+          return (
+            <li class="row" key={stored.id}>
+              <button class="quiet grow clipped" onClick={() => action.run(() => openUnsaved(stored))}>
+                {name}
+              </button>
+              <span class="muted">{dateTime(stored.changedAt)}</span>
+              <IconButton icon="bin" label={`Discard ${name}`} onClick={() => action.run(discard)} />
+            </li>
+          );
+        })}
+      </ul>
     </Dialog>
+  );
+}
+
+function VersionImage({ id, version }: { id: string; version: number }): JSX.Element {
+  const body = { version, at: ui.time.value, width: 256 };
+  const image = useImage(JSON.stringify([id, body]), () => fetchImage(`v1/projects/${id}/preview`, body));
+  return image ? <img src={image} alt="" /> : <i />;
+}
+
+export function Versions({ project: { id, version: newest } }: { project: store.Opened }): JSX.Element {
+  const action = useAction(ui.closeDialog);
+  async function open(version: number): Promise<void> {
+    const { base } = await fetchProject(id, version);
+    if (store.origin.value.project?.id === id)
+      replaceText(base, `This is version ${version}. Save makes it the newest, and Undo brings back what you had.`);
+  }
+  return (
+    <Dialog title="Versions" onClose={ui.closeDialog}>
+      <Alert error={action.error} />
+      <div class="choices" data-kind="Versions">
+        {Array.from({ length: Math.min(VERSIONS, newest) }, (_, age) => newest - age).map((version) => (
+          <button onClick={() => action.run(() => open(version))}>
+            <VersionImage id={id} version={version} />
+            Version {version}
+          </button>
+        ))}
+      </div>
+    </Dialog>
+  );
+}
+
+export function Conflict(): JSX.Element | null {
+  const newer = conflict.value;
+  if (!newer) return null;
+  return (
+    <div class="notice warn row" role="alert">
+      <span class="grow">Version {newer.project.version} was saved in another tab, or by someone else.</span>
+      <button onClick={() => takeVersion(newer)}>Open that version</button>
+      <button onClick={showSaveAs}>Save mine as a copy</button>
+    </div>
   );
 }
 

@@ -1,9 +1,9 @@
 /** Requests a proof of each row of a batch. */
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { type BatchDryRun, type DryRun, type PreviewImage, type SendOptions, asApiError, request } from "../shared/api";
+import { type BatchDryRun, type DryRun, type PreviewImage, asApiError, request } from "../shared/api";
 import { WARNING_SEVERITIES } from "../shared/warnings";
 import type { Composition } from "./composition";
-import { imageOf } from "./preview";
+import { AS_JPEG, RETRY, imageOf } from "./images";
 import { type Finding, type Proof, ranked } from "./ranking";
 import type { BatchInput } from "./rows";
 import { rowValues } from "./values";
@@ -16,8 +16,6 @@ const REQUEST_FAILED = "request_failed";
 const ROW_ERRORS = ["validation_failed", "not_found", "invalid_state"];
 /** Every update ranks all rows. */
 const UPDATE_MS = 300;
-const RETRY: SendOptions = { retryOn: ["rate_limited", "queue_full"] };
-const ACCEPT = "application/json, image/jpeg;matte=checkerboard;q=0.5";
 
 export interface Proofs {
   /** In row order. */
@@ -39,7 +37,7 @@ function isSettled({ findings }: Proof): boolean {
 async function draw(input: BatchInput, row: Proof, signal: AbortSignal): Promise<Proof> {
   const body = { ...requestOf(input, row), proof: true };
   try {
-    const preview = await request<PreviewImage>("POST", "v1/preview", body, { ...RETRY, accept: ACCEPT, signal });
+    const preview = await request<PreviewImage>("POST", "v1/preview", body, { ...RETRY, ...AS_JPEG, signal });
     const findings = preview.warnings.map((warning): Finding => ({
       ...warning,
       severity: WARNING_SEVERITIES.get(warning.code) ?? "warning",

@@ -1,30 +1,41 @@
 /** A field of the property panel whose value is no object or array. */
-import type { EditorView } from "@codemirror/view";
 import type { JSONPath } from "jsonc-parser";
 import type { JSX } from "preact";
-import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { Alert } from "../shared/components";
-import { useAction } from "../shared/hooks";
+import { useId, useState } from "preact/hooks";
+import type { Upload } from "../shared/api";
+import { variablesIn } from "./bindings";
+import { Swatches, gradientFrom } from "./colors";
 import type { Schema } from "./completion";
-import { type Composition, asText, elementsOf, labelOf, pathOf, unusedName } from "./composition";
-import { type Declaration, declarationOf, declared, takenNames } from "./declare";
-import { commit } from "./edits";
+import { type Composition, asText, containerAt, elementsOf, labelOf, parse, pathOf, steps } from "./composition";
+import { showDeclaration } from "./declaration";
+import { declarationOf } from "./declare";
+import { addFiles, replacing, slotAt } from "./drops";
+import { input, run } from "./editing";
 import { type Field, amountOf, isExpression, typedValue } from "./fields";
+import { FontInput } from "./fonts";
+import { withBranch } from "./formulas";
 import { IconButton } from "./icons";
-import { nodeAt, sourceAt } from "./json";
-import { wordsOf } from "./labels";
-import { MediaInput } from "./media";
+import { nodeAt, withFields } from "./json";
+import { listOf, wordsOf } from "./labels";
+import { successorsOf } from "./matching";
+import { MediaInput, browse, useSource } from "./media";
+import { Naming, declareTyped } from "./naming";
 import { withField, withSeed } from "./seeds";
+import { shownAt } from "./shown";
+import * as store from "./store";
 import { withTwinsRestyled } from "./twins";
-import { Swatch } from "./variables";
+import * as ui from "./ui";
+import { ValueControl, enteredAt } from "./variables";
+import { withoutLostWords } from "./word-styles";
+import { isComputed } from "./words";
 
+const WEIGHTS = ["Thin", "Extra light", "Light", "Regular", "Medium", "Semibold", "Bold", "Extra bold", "Black"];
 /** A longer value gets a row of its own. */
 const SHORT_VALUE = 16;
 const NO_PLACEHOLDERS: JSONPath = ["variables", "values", "let", "repeat"];
 
 /** What all fields of the panel share. */
 export interface Panel {
-  view: EditorView;
   schema: Schema;
   composition: Composition;
   /** The element's path, or "" for the canvas. */
@@ -47,73 +58,77 @@ export function errorsAt({ errors }: Panel, location: JSONPath): Panel["errors"]
   return errors.filter((error) => location.every((step, index) => error.location[index] === step));
 }
 
-/** Applies a change of the text as one undo step. */
-export function change({ view, selected }: Panel, edit: (text: string) => string): void {
-  const before = view.state.sliceDoc();
-  commit(view, { text: withTwinsRestyled(before, edit(before), selected), selected });
+/** Applies a change of the text to the whole selection, as one undo step or as part of `group`. */
+export function change({ selected }: Panel, edit: (text: string) => string, group?: string): void {
+  input(({ text, selection }) => ({ text: withTwinsRestyled(text, edit(text), selected, selection), selected }), group);
 }
 
 /** The values that a field offers, with their labels. */
-function choicesOf({ composition, fonts, selected }: Panel, { name, options, isReference }: Field): [string, string][] {
-  if (name === "font_family") return fonts.map((font) => [font, font]);
+function choicesOf({ composition, selected }: Panel, { name, options, isReference }: Field): [string, string][] {
+  if (name === "font_weight") return WEIGHTS.map((label, index) => [`${index + 1}00`, label]);
   if (!isReference) return options.map((option) => [option, wordsOf(option)]);
   return [...elementsOf(composition)].flatMap(([path, one]) =>
     one.id && path !== selected ? [[one.id, labelOf(one)]] : [],
   );
 }
 
-/** Input since the field got the focus. It is one undo step, and a field that is emptied and refilled keeps its place. */
+/** Input since the field got the focus. Each keystroke replaces the previous one's edit, so a refilled field keeps its place. */
 interface Typing {
   typed: string;
-  /** The composition's text. */
-  before: string;
-  after: string;
-  hasUndoStep: boolean;
-  /** An expression's text input stays until the typing ends. */
-  wasExpression: boolean;
+  /** The undo step that has it. */
+  step: number;
+  /** The field as it was before. Its control stays until the typing ends. */
+  written: unknown;
+  branch?: number;
 }
 
-export function Property({ panel, location, label, field, value, onFocus }: PropertyProps): JSX.Element {
-  const { view, composition, selected } = panel;
-  const { name, kind, range, fallback } = field;
+export function Property({ panel, location, label, field, value: current, onFocus }: PropertyProps): JSX.Element {
+  const { composition, selected } = panel;
+  const { name, kind, range } = field;
   const id = useId();
   const error = errorsAt(panel, location)[0]?.message;
   const choices = choicesOf(panel, field);
   const owner = location.slice(0, -1);
-  /** The object as it was when the user last clicked in this field, as to upload a file. */
-  const visited = useRef("");
+  const inner = location.slice(steps(selected).length);
   const [lastTyping, setTyping] = useState<Typing>();
   const [isNaming, setNaming] = useState(false);
+  const [showsFormula, setShowsFormula] = useState(false);
+  const typing = lastTyping?.step === store.present.value.id ? lastTyping : undefined;
+  const written = typing ? typing.written : current;
+  const isSet = current !== undefined;
+  const isFormula = isExpression(composition, written);
+  const shown = isFormula || isExpression(composition, field.fallback) ? shownAt(selected, inner) : undefined;
+  const fallback = isExpression(composition, field.fallback) ? shown?.value : field.fallback;
+  const binding = isFormula && !showsFormula && !typing ? shown?.binding : undefined;
+  // A text with words of its own is edited with its placeholders.
+  const asExpression = showsFormula || (isFormula && !binding && kind === "text" && !isComputed(written));
+  const value = isFormula && !asExpression && !typing ? (shown?.value ?? undefined) : current;
+  const branch = asExpression ? undefined : (typing ?? shown)?.branch;
   // It is fixed, so that fields do not move under the pointer.
-  const [isLong] = useState(asText(value).length > SHORT_VALUE);
-  const typing = lastTyping && lastTyping.after === view.state.sliceDoc() ? lastTyping : undefined;
-  const isSet = value !== undefined;
-  const holdsExpression = isExpression(composition, value);
-  const asExpression = holdsExpression || Boolean(typing?.wasExpression);
+  const [isLong] = useState(!isFormula && asText(value).length > SHORT_VALUE);
   const canDeclare = typeof location.at(-1) === "string" && !location.some((step) => NO_PLACEHOLDERS.includes(step));
-  const declaration = canDeclare ? declarationOf(composition, field, value) : undefined;
+  const declaration = canDeclare && !isFormula ? declarationOf(composition, field, value ?? fallback) : undefined;
+  const ownFont = useSource(inner.join() === "font_family" ? asText(containerAt(composition, selected)?.font_url) : "");
 
   function write(value: unknown): void {
-    change(panel, (text) => withField(text, location, value));
+    change(panel, (text) => withField(text, location, withBranch(written, branch, value)));
   }
   function type(typed: string): void {
-    const before = typing?.before ?? view.state.sliceDoc();
-    // An empty field means its default, if it has one.
-    const isKept = typed !== "" || ((name === "text" || field.isRequired) && nodeAt(before, location));
-    const changed = withField(before, location, isKept ? typedValue(field, typed) : undefined);
-    const after = withTwinsRestyled(before, changed, selected);
-    commit(view, { text: after, selected }, typing?.hasUndoStep ? "join" : "isolate");
-    setTyping({
-      typed,
-      before,
-      after,
-      hasUndoStep: typing?.hasUndoStep || after !== before,
-      wasExpression: asExpression,
-    });
+    function edit(text: string): string {
+      // An empty field means its default, if it has one.
+      const isKept = typed !== "" || ((name === "text" || field.isRequired) && nodeAt(text, location));
+      return withField(text, location, isKept ? withBranch(written, branch, typedValue(field, typed)) : undefined);
+    }
+    change(panel, name === "text" ? (text) => withoutLostWords(edit(text), selected) : edit, id);
+    setTyping({ typed, step: store.present.value.id, written, branch });
+  }
+  function endTyping(): void {
+    if (typing && name === "text") declareTyped(selected, inner);
+    setTyping(undefined);
   }
   function step(event: KeyboardEvent): void {
     const direction = { ArrowUp: 1, ArrowDown: -1 }[event.key];
-    const number = amountOf(value ?? fallback);
+    const number = amountOf(typing?.typed ?? value ?? fallback);
     if (!range || !direction || !number) return;
     event.preventDefault();
     const { minimum = -Infinity, maximum = Infinity } = range;
@@ -127,29 +142,64 @@ export function Property({ panel, location, label, field, value, onFocus }: Prop
     requestAnimationFrame(() => document.activeElement === document.body && document.getElementById(id)?.focus());
   }
   function reset(): void {
-    write(undefined);
+    // A variable leaves its value behind, with its unit or as its filters have formatted it.
+    const own = binding && (enteredAt(binding.location) ?? binding.variable.default);
+    const left = asText(written).includes("|")
+      ? asText(shown?.value ?? own)
+      : asText(written).replace(/^\{\{.*\}\}/, () => asText(own));
+    change(panel, (text) =>
+      withField(text, location, binding && (left || name === "text") ? typedValue(field, left) : undefined),
+    );
     refocus();
   }
   function endNaming(): void {
     setNaming(false);
     refocus();
   }
-  function replaceMedia(url: string): void {
-    if (sourceAt(view.state.sliceDoc(), owner) !== visited.current)
-      throw new Error(`The element changed during the upload. The file is at ${url}`);
-    write(url);
+  /** The selection and the paths may change during an upload. */
+  function uploadHandler(): (upload: Upload) => void {
+    const slot = name === "source_url" ? slotAt(selected) : undefined;
+    return (upload) =>
+      run((context) => {
+        if (slot) return { ...replacing(slot, upload)(context), selected: context.selected };
+        const path = successorsOf(composition, parse(context.text)).get(selected);
+        if (path === undefined) throw new Error("The element was deleted during the upload.");
+        return {
+          text: withField(context.text, [...steps(path), ...inner], upload.source_url),
+          selected: context.selected,
+        };
+      });
   }
 
   function control(): JSX.Element {
     const shared = { id, "aria-invalid": Boolean(error), "aria-describedby": error && `${id}-error` };
-    if (kind === "url" && (typing ? !typing.wasExpression : !holdsExpression))
+    if (binding) {
+      const variable =
+        name === "font_family"
+          ? { ...binding.variable, options: binding.variable.options ?? panel.fonts }
+          : binding.variable;
+      return <ValueControl {...{ id, label, variable }} location={binding.location} />;
+    }
+    if (name === "font_family" && !asExpression)
+      return (
+        <FontInput
+          id={id}
+          fonts={panel.fonts}
+          value={ownFont.name || asText(value ?? fallback)}
+          onPick={(font_family) =>
+            change(panel, (text) => withFields(text, owner, { font_family, font_url: undefined }))
+          }
+          onBrowse={() => browse({ accept: ".ttf,.otf,.woff,.woff2" }, addFiles)}
+        />
+      );
+    if (kind === "url" && !asExpression)
       return (
         <MediaInput
           {...{ id, label }}
           value={asText(value)}
           placeholder={asText(fallback)}
           onInput={type}
-          onUpload={replaceMedia}
+          onUpload={uploadHandler()}
         />
       );
     if (kind === "boolean" && !asExpression)
@@ -161,19 +211,28 @@ export function Property({ panel, location, label, field, value, onFocus }: Prop
           onChange={(event) => write(event.currentTarget.checked)}
         />
       );
-    if (kind === "enum" && !asExpression)
+    if ((kind === "enum" || name === "font_weight") && !asExpression) {
+      const labels = new Map(choices);
+      const nameOf = (option: string): string => labels.get(option) ?? wordsOf(option);
       return (
-        <select {...shared} value={asText(value)} onChange={(event) => write(event.currentTarget.value || undefined)}>
-          <option value="">{asText(fallback) && `${wordsOf(asText(fallback))} (default)`}</option>
-          {[...new Set([...field.options, asText(value)])].filter(Boolean).map((option) => (
-            <option value={option}>{wordsOf(option)}</option>
+        <select
+          {...shared}
+          value={asText(value)}
+          onChange={(event) => write(typedValue(field, event.currentTarget.value) || undefined)}
+        >
+          <option value="">{asText(fallback) && `${nameOf(asText(fallback))} (default)`}</option>
+          {[...new Set([...labels.keys(), asText(value)])].filter(Boolean).map((option) => (
+            <option value={option}>{nameOf(option)}</option>
           ))}
         </select>
       );
+    }
     const props = {
       ...shared,
       value: typing?.typed ?? asText(value),
       placeholder: asText(fallback),
+      // Typing would cut a text off from its data.
+      readOnly: isFormula && !asExpression && kind === "text" && branch === undefined,
       onInput: (event: { currentTarget: { value: string } }) => type(event.currentTarget.value),
     };
     if (field.isMultiline) return <textarea {...props} rows={1} dir="auto" />;
@@ -195,22 +254,34 @@ export function Property({ panel, location, label, field, value, onFocus }: Prop
       </>
     );
   }
+  const color = typing?.typed ?? asText(value ?? fallback);
+  const takesGradient = kind === "color" && field.groups.length > 0;
+  const isOnlyGradient = name.endsWith("_gradient");
+  const isContent = name === "text" || name === "source_url";
+  const sources = isFormula ? variablesIn(composition, selected, asText(written)) : [];
   return (
     <div
       class="property"
-      data-long={isLong || isNaming || field.isMultiline || kind === "url" || name === "font_family"}
+      data-long={
+        isLong ||
+        takesGradient ||
+        isNaming ||
+        asExpression ||
+        field.isMultiline ||
+        kind === "url" ||
+        name === "font_family"
+      }
       data-set={isSet}
-      data-expression={holdsExpression}
+      data-expression={showsFormula}
       onFocusIn={onFocus}
-      onClickCapture={() => (visited.current = sourceAt(view.state.sliceDoc(), owner))}
-      onFocusOut={() => setTyping(undefined)}
+      onFocusOut={endTyping}
     >
       <div class="caption">
         <label for={id} class="clipped" title={`${name}: ${field.description ?? ""}`}>
           {label}
         </label>
         {field.isInherited && !isSet && <small>inherited</small>}
-        <span class="actions">
+        <span class="actions" data-prominent={isContent}>
           {field.groups.some(({ properties, items }) => properties ?? items) && (
             <IconButton
               icon="sliders"
@@ -219,67 +290,55 @@ export function Property({ panel, location, label, field, value, onFocus }: Prop
             />
           )}
           {declaration && (
-            <IconButton icon="braces" label={`Make variable from ${label}`} onClick={() => setNaming(true)} />
+            <IconButton
+              icon="braces"
+              label={`Make variable from ${label}`}
+              caption={isContent ? "Variable" : undefined}
+              onClick={() => setNaming(true)}
+            />
           )}
-          {isSet && <IconButton icon="reset" label={`Reset ${label}`} onClick={reset} />}
+          {(isFormula || showsFormula) && (
+            <IconButton
+              icon="braces"
+              label={`Formula of ${label}`}
+              isPressed={showsFormula}
+              onClick={() => setShowsFormula(!showsFormula)}
+            />
+          )}
+          {isSet && (binding || !isContent) && (
+            <IconButton icon="reset" label={`${binding ? "Detach" : "Reset"} ${label}`} onClick={reset} />
+          )}
         </span>{" "}
       </div>
-      <div class="control">
-        {!holdsExpression && kind === "color" && (
-          <Swatch
+      <fieldset class="control" disabled={binding && shown?.isCell}>
+        {!asExpression && !binding && kind === "color" && (
+          <Swatches
             name={label}
-            variable={{ type: kind, default: fallback }}
-            value={value}
-            onChange={(color) => type(asText(color))}
+            color={isOnlyGradient && !color.includes("gradient") ? gradientFrom(color) : color}
+            onChange={type}
           />
         )}
         {control()}
-      </div>
+        {takesGradient && !isFormula && !color.includes("gradient") && (
+          <button onClick={() => write(gradientFrom(color))}>Gradient</button>
+        )}
+      </fieldset>
+      {sources.length > 0 && (
+        <button
+          class="binding clipped"
+          onClick={() => (binding ? showDeclaration(String(binding.location[0])) : ui.showPane("Variables"))}
+        >
+          {binding
+            ? `Variable ${binding.location.map((step) => (typeof step === "number" ? step + 1 : step)).join(".")}`
+            : `Depends on ${listOf(sources)}`}
+        </button>
+      )}
       {error && (
         <small id={`${id}-error`} class="bad">
           {error}
         </small>
       )}
-      {isNaming && declaration && (
-        <Naming panel={panel} path={pathOf(owner)} declaration={declaration} onEnd={endNaming} />
-      )}
+      {isNaming && declaration && <Naming path={pathOf(owner)} declaration={declaration} onEnd={endNaming} />}
     </div>
-  );
-}
-
-interface NamingProps {
-  panel: Panel;
-  path: string;
-  declaration: Declaration;
-  onEnd: () => void;
-}
-
-/** Asks for a new variable's name. */
-function Naming({ panel, path, declaration, onEnd }: NamingProps): JSX.Element {
-  const input = useRef<HTMLInputElement>(null);
-  const [name, setName] = useState(() => unusedName(declaration.field, "_", takenNames(panel.view.state.sliceDoc())));
-  const action = useAction(onEnd);
-  useLayoutEffect(() => {
-    input.current?.focus();
-    input.current?.select();
-  }, []);
-  function submit(event: Event): void {
-    event.preventDefault();
-    action.run(() => change(panel, (text) => declared(text, path, name.trim(), declaration).text));
-  }
-  return (
-    <form class="naming" onSubmit={submit} onKeyDown={({ key }) => key === "Escape" && onEnd()}>
-      <label class="field">
-        Variable name
-        <input ref={input} value={name} autocapitalize="off" onInput={(event) => setName(event.currentTarget.value)} />
-      </label>
-      <Alert error={action.error} />
-      <div class="row">
-        <button class="primary">Make variable</button>
-        <button type="button" onClick={onEnd}>
-          Cancel
-        </button>
-      </div>
-    </form>
   );
 }

@@ -47,7 +47,7 @@ function isLinear(element: Element): boolean {
   return isPlain && !element.keyframes?.speed && !NONLINEAR.some((field) => element[field]);
 }
 
-function sourceTime({ in_point, speed }: Element, elapsed: number): number {
+export function sourceTime({ in_point, speed }: Element, elapsed: number): number {
   return Math.max(0, rounded(Number(in_point ?? 0) + elapsed * Number(speed ?? 1)));
 }
 
@@ -59,6 +59,12 @@ export function canDrag(element: Element, grip: Grip): boolean {
   const restarts = element.type === "media" || (element.captions_url && !element.follow);
   if (grip === "start") return canMove && canResize && !restarts && (!playsSource(element) || isLinear(element));
   return grip === "body" ? canMove : canResize;
+}
+
+export function obstacleToDrag(element: Element): string {
+  if (element.type === "scene" && (element.time ?? null) === null)
+    return "A scene starts when the previous one ends. Drag its end, or its row under Elements.";
+  return `That time of “${labelOf(element)}” depends on a formula or on its source. Change it under Timing.`;
 }
 
 /** Whether trimming its start leaves no gap: it is the first clip, or follows one. */
@@ -93,7 +99,7 @@ function endTrimmed(element: Element, { start, end }: ElementSpan, time: number)
 }
 
 /** Moves a grip to `time`. That of the body is the element's start. */
-export async function retimed(context: Context, span: ElementSpan, grip: Grip, time: number): Promise<Edit> {
+export function retimed(context: Context, span: ElementSpan, grip: Grip, time: number): Edit {
   const { path } = span;
   const composition = parse(context.text);
   const element = elementsOf(composition).get(path) ?? { type: "" };
@@ -109,23 +115,23 @@ export async function retimed(context: Context, span: ElementSpan, grip: Grip, t
   let growth = grip === "end" ? time - span.end : -by;
   if (grip === "end" && growth > 0 && playsSource(element) && !element.hold && isLinear(element)) {
     const whole = withFields(context.text, steps(path), { duration: undefined, out_point: undefined });
-    const limit = spanOf((await context.inspect(whole)).layout, path, span.start)?.end ?? Infinity;
+    const limit = spanOf(context.inspect(whole).layout, path, span.start)?.end ?? Infinity;
     if (time > limit) Object.assign(edit, { text: whole, note: "Its source ends there." });
     growth = Math.min(growth, limit - span.end);
   }
   if (!moves && staysInPlace(composition, path) && isSingle(element))
-    edit.text = rippled(edit.text, await layoutOf(context), span, growth);
+    edit.text = rippled(edit.text, layoutOf(context), span, growth);
   if (grip === "body" && chainOf(composition, path).length > 1)
-    edit.text = rippled(edit.text, await layoutOf(context), { ...span, end: span.start }, by);
+    edit.text = rippled(edit.text, layoutOf(context), { ...span, end: span.start }, by);
   return withoutBrokenTransitions(context, edit);
 }
 
 /** Moves up the clip after a gap, and everything that starts later. */
-export async function withoutGap(context: Context, { start, next }: Gap): Promise<Edit> {
+export function withoutGap(context: Context, { start, next }: Gap): Edit {
   const by = start - next.start;
   const time = shifted(elementsOf(parse(context.text)).get(next.path)?.time, by);
   const moved = withValue(context.text, [...steps(next.path), "time"], time);
-  const text = rippled(moved, await layoutOf(context), { ...next, end: next.start }, by);
+  const text = rippled(moved, layoutOf(context), { ...next, end: next.start }, by);
   return withoutBrokenTransitions(context, { text, selected: next.path });
 }
 
@@ -140,8 +146,8 @@ function obstacleToSplit(element: Element, parent?: Element): string | undefined
 }
 
 /** Splits the selected element at the playhead, or else the clip there. Selects the second part. */
-export async function split(context: Context, roles: MotionRoles): Promise<Edit> {
-  const layout = await layoutOf(context);
+export function split(context: Context, roles: MotionRoles): Edit {
+  const layout = layoutOf(context);
   const time = Math.round(context.time * layout.frame_rate) / layout.frame_rate;
   const composition = parse(context.text);
   const elements = elementsOf(composition);
@@ -184,8 +190,8 @@ export async function split(context: Context, roles: MotionRoles): Promise<Edit>
 }
 
 /** Pauses the video at the playhead: it plays, holds that frame, and resumes. */
-export async function freeze(context: Context, roles: MotionRoles): Promise<Edit> {
-  const { text, selected } = await split({ ...context, selected: "" }, roles);
+export function freeze(context: Context, roles: MotionRoles): Edit {
+  const { text, selected } = split({ ...context, selected: "" }, roles);
   const rest = elementsOf(parse(text)).get(selected);
   if (rest?.type !== "video") throw new Error("Move the playhead into the video that you want to freeze.");
   const look = Object.fromEntries(Object.entries(rest).filter(([name]) => !PLAYBACK.includes(name)));

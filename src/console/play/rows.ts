@@ -24,6 +24,17 @@ const MAX_QUERY_VALUES = 6000;
 const RETRY: SendOptions = { retryOn: ["rate_limited"] };
 const GROUP_COLUMN = "__playground";
 
+/** Variables by column index. "" leaves a column unused. */
+export type Mapping = Record<number, string>;
+
+export interface Header {
+  text: string;
+  /** Its cell in the first row. */
+  sample: string;
+  /** Whether its text names a variable or a list's field. */
+  isMatched: boolean;
+}
+
 export interface Rows {
   /** `original` with the URLs of its media. */
   file: File;
@@ -31,6 +42,9 @@ export interface Rows {
   /** The files that came with it. */
   media: File[];
   columns: string[];
+  /** The columns of `original`, and the variables that the user has chosen for them. */
+  headers: Header[];
+  mapping: Mapping;
   /** The paths that stand for the examples' media. */
   samples: string[];
   /** The paths that match no file. */
@@ -74,13 +88,13 @@ function folded(name: string): string {
     .trim();
 }
 
-function splitPath(path: string): { folder: string; name: string } {
+export function splitPath(path: string): { folder: string; name: string } {
   const segments = path.replace(/^["'“‘](.*)["'”’]$/, "$1").split(/[\\/]/);
   return { name: segments.pop() ?? "", folder: folded(segments.filter((segment) => segment !== ".").join("/")) };
 }
 
 /** Prefers the exact name, and of equal names the last. The extension may be omitted if that leaves one file. */
-function finderOf(files: File[]): (name: string) => File | undefined {
+export function finderOf(files: File[]): (name: string) => File | undefined {
   const stemOf = (file: File): string => folded(file.name.replace(/\.\w+$/, ""));
   const exact = new Map(files.map((file) => [file.name, file]));
   const loose = new Map(files.map((file) => [folded(file.name), file]));
@@ -95,8 +109,15 @@ export async function withMedia(
   files: File[],
   template: Composition,
   onProgress: OnProgress,
+  mapping: Mapping = {},
 ): Promise<Rows> {
-  const sheet = await readSheet(csv, template.variables ?? {});
+  const original = await readSheet(csv, template.variables ?? {});
+  const renamed = original.header.flatMap(({ start, end, isQuoted }, column) =>
+    column in mapping
+      ? [{ at: start, to: end + Number(isQuoted), text: mapping[column] || `unused_${column + 1}` }]
+      : [],
+  );
+  const sheet = renamed.length ? await readSheet(original.withInserted(renamed), template.variables ?? {}) : original;
   const cells = sheet.rows
     .flatMap((row) => row.filter((_, column) => sheet.types[column] === "url"))
     .filter(({ text }) => text && !/https?:\/\//i.test(text));
@@ -129,6 +150,12 @@ export async function withMedia(
     original: csv,
     media: files,
     columns: sheet.header.map(({ text }) => text).filter(Boolean),
+    headers: original.header.map(({ text }, column) => ({
+      text,
+      sample: original.rows[0]?.[column]?.text ?? "",
+      isMatched: original.types[column] !== undefined,
+    })),
+    mapping,
     samples,
     missing,
     unused: [...new Set(files.map(({ name }) => name))].filter((name) => !used.has(name)),

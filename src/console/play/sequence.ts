@@ -30,31 +30,29 @@ function isSequenced(text: string, path: string): boolean {
   return element?.type === "scene" && (element.time ?? null) === null && chainOf(composition, path).length < 2;
 }
 
+/** Whether an element would hide a clip beneath it. */
+export function covers(composition: Composition, element: Element): boolean {
+  return fillsCanvas(composition, element) && (element.type !== "scene" || !!element.background_color);
+}
+
 /** The first clip goes beneath the titles. After a design that would hide it, it plays at the end and on top. */
-async function withFirstClip(context: Context, clip: Element): Promise<Edit> {
+function withFirstClip(context: Context, clip: Element): Edit {
   const composition = parse(context.text);
   const siblings = [...childrenOf(composition, "").values()];
   const path = childPath("", siblings.length);
   const wouldHide = (one: Element): boolean =>
-    clip.type === "scene"
-      ? one.type !== "audio"
-      : fillsCanvas(composition, one) && (one.type !== "scene" || !!one.background_color);
+    clip.type === "scene" ? one.type !== "audio" : covers(composition, one);
   if (!siblings.some(wouldHide)) return inserted(context.text, path, inline(clip));
-  const time = timeAfter(composition.duration) ?? rounded((await layoutOf(context)).duration);
+  const time = timeAfter(composition.duration) ?? rounded(layoutOf(context).duration);
   return withRoom(context, inserted(context.text, path, inline({ ...clip, time, z_index: topLevel(siblings) + 1 })));
 }
 
 /** Adds footage after the last clip, and a scene after the selected one. */
-export async function withClip(context: Context, element: Element): Promise<Edit> {
+export function withClip(context: Context, element: Element): Edit {
   const { text, selected } = context;
   const composition = parse(text);
   const clips = clipsOf(composition, "");
-  const count = childrenOf(composition, "").size;
-  if (count && !(await context.inspect(text)).layout) {
-    const note = "It was added without a start time, because the preview has failed.";
-    return { ...inserted(text, childPath("", count), inline(element)), note };
-  }
-  const spans = clips.size ? (await layoutOf(context)).elements.filter(({ path }) => clips.has(path)) : [];
+  const spans = clips.size ? layoutOf(context).elements.filter(({ path }) => clips.has(path)) : [];
   const isScene = element.type === "scene";
   const chosen = spans.findLast(({ path }) => isScene && path === selected.split(".")[0]);
   const last = spans.toSorted((one, other) => one.end - other.end).at(-1);
@@ -90,14 +88,14 @@ function raised(composition: Composition, path: string): Values {
 }
 
 /** The copy of a clip plays after it. */
-export async function duplicate(context: Context): Promise<Edit> {
+export function duplicate(context: Context): Edit {
   const { text, selected } = context;
   const clip = clipsOf(parse(text), parentOf(selected)).get(selected);
   const edit = duplicated(text, selected);
   if (!clip) return { ...edit, text: withFields(edit.text, steps(edit.selected), raised(parse(text), selected)) };
   if (isSingle(clip) && !isSequenced(text, selected))
     edit.text = withCaptionsCopied(chainedAfter(edit.text, edit.selected, selected), selected, edit.selected);
-  return withRoom(context, await withoutBrokenTransitions(context, edit));
+  return withRoom(context, withoutBrokenTransitions(context, edit));
 }
 
 /** Moves an element in its list. A chain that played in the order of the list continues to. */
@@ -117,41 +115,41 @@ export function displace(original: string, path: string, other: string): Edit {
   return reordered(rechained(original, before, after), path, indexOf(other));
 }
 
-async function withoutElement({ text: original, selected, inspect }: Context): Promise<Edit> {
-  const layout = chainOf(parse(original), selected).length > 1 ? (await inspect(original)).layout : undefined;
+function withoutElement({ text: original, selected, inspect }: Context): Edit {
+  const layout = chainOf(parse(original), selected).length > 1 ? inspect(original).layout : undefined;
   const span = spanOf(layout, selected);
   const text = unchained(layout && span ? rippled(original, layout, span, span.start - span.end) : original, selected);
   try {
     return removed(text, selected);
   } catch {
     // Times that refer to it need the layout.
-    return removed(text, selected, (await inspect(original)).layout);
+    return removed(text, selected, inspect(original).layout);
   }
 }
 
 /** What follows a deleted clip of a chain moves up. A scene that took its length from it keeps that, or goes if it is empty. */
-export async function remove(context: Context): Promise<Edit> {
-  const edit = await withoutElement(context);
+export function remove(context: Context): Edit {
+  const edit = withoutElement(context);
   const elements = elementsOf(parse(edit.text));
   const scene = scenesAbove(context.selected).findLast((path) => elements.get(path)?.type === "scene");
   if (!scene || elements.get(scene)?.duration) return edit;
   if (!elements.get(scene)?.elements?.length) return remove({ ...context, selected: scene });
-  if ((await context.inspect(edit.text)).layout) return edit;
-  const span = spanOf((await context.inspect(context.text)).layout, scene);
+  if (context.inspect(edit.text).isValid) return edit;
+  const span = spanOf(context.inspect(context.text).layout, scene);
   return span
     ? { ...edit, text: withFields(edit.text, steps(scene), { duration: rounded(span.end - span.start) }) }
     : edit;
 }
 
 /** Makes the selected clip a picture in picture over its neighbour. */
-export async function overlay(context: Context): Promise<Edit> {
+export function overlay(context: Context): Edit {
   const { selected } = context;
   const composition = parse(context.text);
   const chain = chainOf(composition, selected);
   const siblings = childrenOf(composition, parentOf(selected));
   const clip = siblings.get(selected);
   if (chain.length < 2 || isContainer(clip)) throw new Error("Select one of several clips to put it over the others.");
-  const layout = await layoutOf(context);
+  const layout = layoutOf(context);
   const lengthOf = (path: string): number => (spanOf(layout, path)?.end ?? 0) - (spanOf(layout, path)?.start ?? 0);
   const below = chain.filter((path) => path !== selected).slice(Math.max(0, chain.indexOf(selected) - 1));
   const room = below.reduce((sum, path) => sum + lengthOf(path), 0);

@@ -9,6 +9,7 @@ export interface Cell {
   start: number;
   /** The offset of its closing quote or delimiter. */
   end: number;
+  isQuoted: boolean;
 }
 
 export interface Sheet {
@@ -17,12 +18,12 @@ export interface Sheet {
   /** The type of each column's variable or list field. */
   types: (string | undefined)[];
   rows: Cell[][];
-  /** A copy of the file with ASCII text inserted at ascending offsets. */
-  withInserted: (insertions: { at: number; text: string }[]) => File;
+  /** A copy of the file with ASCII text inserted at ascending offsets, in place of what is there up to `to`. */
+  withInserted: (insertions: { at: number; to?: number; text: string }[]) => File;
 }
 
 /** Returns nothing for a legacy code page. */
-function decodeUnicode(bytes: Uint8Array): string | undefined {
+export function decodeUnicode(bytes: Uint8Array): string | undefined {
   let encoding = "utf-8";
   if ((bytes[0] === 0xff && bytes[1] === 0xfe) || bytes[1] === 0) encoding = "utf-16le";
   if ((bytes[0] === 0xfe && bytes[1] === 0xff) || bytes[0] === 0) encoding = "utf-16be";
@@ -42,7 +43,12 @@ function recordsOf(text: string, delimiter: string, limit = Infinity): Cell[][] 
     const [whole, quoted, plain = "", terminator = ""] = match;
     const closingQuotes = quoted !== undefined && !plain ? 1 : 0;
     const end = match.index + whole.length - terminator.length - closingQuotes;
-    cells.push({ text: ((quoted ?? "").replaceAll('""', '"') + plain).trim(), start: match.index, end });
+    cells.push({
+      text: ((quoted ?? "").replaceAll('""', '"') + plain).trim(),
+      start: match.index,
+      end,
+      isQuoted: closingQuotes > 0,
+    });
     if (terminator === delimiter) continue;
     if (cells.some(({ text }) => text)) records.push(cells);
     if (records.length >= limit) break;
@@ -52,7 +58,7 @@ function recordsOf(text: string, delimiter: string, limit = Infinity): Cell[][] 
 }
 
 /** A header without its item number and the differences in spelling that the server ignores. */
-function canonical(header: string): string {
+export function canonical(header: string): string {
   return header
     .replace(/^[\s*:?]+|[\s*:?]+$/g, "")
     .replace(/\s*\.\s*\d+\s*\.\s*|[\s./-]/g, "_")
@@ -87,7 +93,11 @@ export async function readSheet(file: File, variables: Record<string, Variable>)
       return { delimiter, header, types, index, matches: types.filter(Boolean).length };
     }),
   );
-  const [best] = candidates.sort((one, other) => other.matches - one.matches);
+  const [best] = candidates.sort(
+    (one, other) =>
+      other.matches - one.matches ||
+      (one.matches ? 0 : one.index - other.index || other.header.length - one.header.length),
+  );
   const { delimiter = ",", header = [], types = [], index = 0 } = best ?? {};
   return {
     delimiter,
@@ -97,8 +107,9 @@ export async function readSheet(file: File, variables: Record<string, Variable>)
     withInserted(insertions) {
       if (!insertions.length) return file;
       const content = unicode ?? bytes;
-      const parts = insertions.flatMap(({ at, text }, index) => [content.slice(insertions[index - 1]?.at, at), text]);
-      return new File([...parts, content.slice(insertions.at(-1)?.at)], file.name);
+      const ends = insertions.map(({ at, to = at }) => to);
+      const parts = insertions.flatMap(({ at, text }, index) => [content.slice(ends[index - 1], at), text]);
+      return new File([...parts, content.slice(ends.at(-1))], file.name);
     },
   };
 }

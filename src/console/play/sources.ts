@@ -1,6 +1,6 @@
 /** The name, kind and thumbnail of a media URL. */
-import { type DryRun, type PreviewImage, type SendOptions, type Upload, request } from "../shared/api";
-import { imageOf } from "./preview";
+import { type DryRun, type Upload, request, send } from "../shared/api";
+import { RETRY, fetchImage } from "./images";
 
 export type Kind = "video" | "image" | "audio" | "font" | "file";
 
@@ -18,13 +18,10 @@ const EXTENSIONS: [Kind, RegExp][] = [
   ["audio", /\.(mp3|m4a|aac|wav|flac|og[ga]|opus)$/i],
   ["font", /\.([ot]tf|woff2?)$/i],
 ];
-const THUMBNAIL = { width: 128, height: 96, background_color: "#8b909c" };
-const RETRY: SendOptions = { retryOn: ["rate_limited", "queue_full"] };
+const THUMBNAIL = { width: 192, height: 144, background_color: "#8b909c" };
 
 const sources = new Map<string, Promise<Source>>();
-/** Object URLs by time and source. A failure is not retried. */
-const thumbnails = new Map<string, string | undefined>();
-let queue: Promise<unknown> = Promise.resolve();
+const probes = new Map<string, Upload["probe"]>();
 
 /** What the URL's last segment tells. */
 export function guessSource(url: string): Source {
@@ -40,10 +37,30 @@ export function guessSource(url: string): Source {
 async function inspect(url: string): Promise<Source> {
   const [, id, object] = STORED.exec(url) ?? [];
   if (!id) return guessSource(url);
-  const { filename, content_type, probe } = await request<Upload>("GET", `v1/${object}s/${id}`, undefined, RETRY);
+  const source = described(await request<Upload>("GET", `v1/${object}s/${id}`, undefined, RETRY));
+  probes.set(url, source.probe);
+  return source;
+}
+
+export function described({ id, filename, content_type, probe }: Upload): Source {
   const kind = EXTENSIONS.find(([kind]) => content_type?.startsWith(kind))?.[0] ?? "file";
   // A video container may hold only audio.
   return { name: filename ?? id, kind: kind === "video" && !probe?.width ? "audio" : kind, probe };
+}
+
+/** Saves the request for a file that this page has uploaded. */
+export function remember(upload: Upload): void {
+  sources.set(upload.source_url, Promise.resolve(described(upload)));
+  probes.set(upload.source_url, upload.probe);
+}
+
+/** Nothing until `sourceOf` has resolved. */
+export function probeOf(url: string): Upload["probe"] {
+  return probes.get(url);
+}
+
+export function lengthOf(url: string): number | undefined {
+  return probeOf(url)?.duration ?? undefined;
 }
 
 export function sourceOf(url: string): Promise<Source> {
@@ -52,26 +69,21 @@ export function sourceOf(url: string): Promise<Source> {
   return source;
 }
 
-async function draw(url: string, { kind, probe }: Source, at: number): Promise<string | undefined> {
+/** The server draws it, as browsers lack codecs. */
+export async function thumbnailOf(url: string, seconds: number): Promise<Blob | undefined> {
+  const { kind, probe } = await sourceOf(url);
+  if (!["video", "image"].includes(kind) || !/^https?:\/\/[^{]+$/.test(url)) return undefined;
+  const at = kind === "video" ? Math.max(0, seconds) : 0;
   const element = { type: "media", source_url: url, duration: at + 1, ...(kind === "video" && { hold: true }) };
   const body = { ...THUMBNAIL, elements: [element], at };
   if (!probe && !(await request<DryRun>("POST", "v1/preview", { ...body, dry_run: true }, RETRY)).valid)
     return undefined;
-  return URL.createObjectURL(imageOf(await request<PreviewImage>("POST", "v1/preview", body, RETRY)));
+  return fetchImage("v1/preview", body);
 }
 
-/** The server draws it, as browsers lack codecs. Requests run one at a time, and only if `signal` is not aborted by then. */
-export async function thumbnailOf(url: string, seconds: number, signal: AbortSignal): Promise<string | undefined> {
-  const source = await sourceOf(url);
-  if (!["video", "image"].includes(source.kind) || !/^https?:\/\/[^{]+$/.test(url)) return undefined;
-  const at = source.kind === "video" && seconds > 0 ? Number(seconds.toFixed(1)) : 0;
-  const key = `${at} ${url}`;
-  if (!thumbnails.has(key)) {
-    queue = queue.then(async () => {
-      if (!signal.aborted && !thumbnails.has(key))
-        thumbnails.set(key, await draw(url, source, at).catch(() => undefined));
-    });
-    await queue;
-  }
-  return thumbnails.get(key);
+/** The page may connect only to its own server and that server's bucket. */
+export async function contentOf(url: string): Promise<ArrayBuffer> {
+  const id = STORED.exec(url)?.[1];
+  if (!id) throw new Error("The playground can read only uploaded files. Download this one, and add it.");
+  return (await send("GET", `v1/sources/${id}`, undefined, { accept: "*/*" })).arrayBuffer();
 }

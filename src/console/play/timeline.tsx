@@ -1,60 +1,91 @@
 /** The bars of the elements, their cuts and gaps, and the playhead. */
-import type { EditorView } from "@codemirror/view";
+import { PinchGesture } from "@use-gesture/vanilla";
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { FrameLayout } from "../shared/api";
 import { Ruler } from "../shared/components";
 import { percent } from "../shared/format";
-import type { MotionRoles } from "./catalogue";
+import { type MotionRoles, itemsOf } from "./catalogue";
 import { chainOf } from "./clips";
+import { forEach } from "./commands";
 import { type Composition, asText, isContainer, labelOf, scenesAbove } from "./composition";
 import { type Cut, cutsOf, gapsOf } from "./cuts";
-import { drag } from "./drag";
-import { type Editing, onlyFor } from "./editing";
-import { select } from "./edits";
+import { type Pointer, useDrag } from "./drag";
+import * as editing from "./editing";
 import { Icon, IconButton, iconOf } from "./icons";
-import { isShortcut } from "./inspector";
 import { wordsOf } from "./labels";
 import { type Bar, type Landing, landingOf, lanesOf } from "./lanes";
+import type { Layout } from "./layout";
 import { Thumb } from "./media";
-import { type Grip, canDrag, freeze, retimed, split, withoutGap } from "./retime";
+import { isCurrent } from "./preview";
+import { type Grip, canDrag, freeze, obstacleToDrag, retimed, sourceTime, split, withoutGap } from "./retime";
 import { displace, overlay, remove } from "./sequence";
+import { isShortcut } from "./shortcuts";
+import * as store from "./store";
 import "./timeline.css";
+import { tell } from "./ui";
+import { Waveform } from "./waveform";
+import { editWords } from "./words";
 
 /** In CSS pixels. */
 const SNAP_DISTANCE = 7;
 const MAX_ZOOM = 256;
 const TICKS = 12;
+const EDGES = ["start", "end"] as const;
 
 interface TimelineProps {
-  view: EditorView;
-  editing: Editing;
   roles: MotionRoles;
-  /** The text of `composition`. */
-  text: string;
   composition: Composition;
-  expanded?: Composition;
-  layout: FrameLayout;
-  selected: string;
-  isCurrent: boolean;
+  layout: Layout;
   time: number;
   onSeek: (time: number) => void;
   onCut: (cut: Cut) => void;
 }
 
-export function Timeline(props: TimelineProps): JSX.Element {
-  const { view, editing, roles, text, composition, expanded, layout, selected, isCurrent, time, onSeek, onCut } = props;
+interface Dragged extends Landing {
+  bar: Bar;
+  grip: Grip;
+  /** The bar's place in the layout. */
+  index: number;
+  /** In CSS pixels of the viewport. */
+  pointer: { left: number; top: number };
+}
+
+/** The time of a trimmed edge, and a video's frame there. */
+function TrimTip({
+  dragged: { bar, grip, start, end, pointer },
+  frameRate,
+}: {
+  dragged: Dragged;
+  frameRate: number;
+}): JSX.Element {
+  const time = grip === "end" ? end : start;
+  const video = bar.element.type === "video" ? bar.footage : undefined;
+  const at = video && sourceTime(video, time - bar.span.start);
+  return (
+    <div class="trim-tip card" role="tooltip" style={{ "--left": `${pointer.left}px`, top: pointer.top }}>
+      {video && (
+        <Thumb
+          url={asText(video.source_url)}
+          at={Number(video.freeze_at ?? Number(at) - (grip === "end" ? 1 / frameRate : 0))}
+        />
+      )}
+      {grip === "end" ? "Ends" : "Starts"} at {(at ?? time).toFixed(2)} s{video && " of its source"}
+    </div>
+  );
+}
+
+export function Timeline({ roles, composition, layout, time, onSeek, onCut }: TimelineProps): JSX.Element {
+  const selected = store.selected.value;
   const { duration, frame_rate } = layout;
   const scroller = useRef<HTMLDivElement>(null);
   const tracks = useRef<HTMLDivElement>(null);
-  /** The point of the tracks that stays under the pointer while the wheel zooms. */
-  const pivot = useRef<{ x: number; fraction: number; time: number }>();
+  /** The point of the tracks that stays under the pointer during a pinch. */
+  const pivot = useRef<{ x: number; fraction: number }>();
   const [open, setOpen] = useState<Record<string, boolean>>({});
   const [zoom, setZoom] = useState(1);
-  const [dragged, setDragged] = useState<Landing & { bar: Bar; isDone: boolean }>();
-  // A finished drag stays in view until its layout arrives.
-  const moved = dragged?.isDone && isCurrent && !editing.isBusy ? undefined : dragged;
-  const allLanes = useMemo(() => lanesOf(composition, expanded, layout), [layout]);
+  const [moved, setDragged] = useState<Dragged>();
+  const drag = useDrag(tracks);
+  const allLanes = useMemo(() => lanesOf(composition, layout), [layout]);
   const cuts = useMemo(() => cutsOf(composition, layout), [layout]);
   const gaps = useMemo(() => gapsOf(composition, layout), [layout]);
   const isChained = useMemo(() => chainOf(composition, selected).length > 1, [composition, selected]);
@@ -64,7 +95,7 @@ export function Timeline(props: TimelineProps): JSX.Element {
     left: percent(position(start)),
     right: percent(1 - position(end)),
   });
-  const zoomBy = (factor: number): void => setZoom(Math.max(1, Math.min(MAX_ZOOM, zoom * factor)));
+  const zoomBy = (factor: number): void => setZoom((zoom) => Math.max(1, Math.min(MAX_ZOOM, zoom * factor)));
   const splitHere = (): void => editing.run((context) => split({ ...context, time }, roles));
 
   useEffect(
@@ -80,47 +111,71 @@ export function Timeline(props: TimelineProps): JSX.Element {
       Math.max(least, scroller.current.scrollTop),
     );
   }, [selected, lanes.length]);
-  // The playhead stays in view, unless the wheel zooms.
+  // The playhead stays in view, except during a pinch.
   useLayoutEffect(() => {
     if (!scroller.current || !tracks.current) return;
     const visible = scroller.current.clientWidth - tracks.current.offsetLeft;
     const x = position(time) * tracks.current.clientWidth - scroller.current.scrollLeft;
     const { left, width } = tracks.current.getBoundingClientRect();
-    if (pivot.current?.time === time)
-      scroller.current.scrollLeft += left + pivot.current.fraction * width - pivot.current.x;
+    if (pivot.current) scroller.current.scrollLeft += left + pivot.current.fraction * width - pivot.current.x;
     else if (x < 0 || x > visible) scroller.current.scrollLeft += x - visible / 2;
     pivot.current = undefined;
   }, [zoom, time]);
   useLayoutEffect(() => {
     function onKeyDown(event: KeyboardEvent): void {
-      if (event.key === "s" && !event.ctrlKey && !event.metaKey && isShortcut(event)) splitHere();
+      if (event.key === "s" && !event.ctrlKey && !event.metaKey && !event.repeat && isShortcut(event)) splitHere();
     }
     addEventListener("keydown", onKeyDown);
     return () => removeEventListener("keydown", onKeyDown);
   });
 
-  function onWheel(event: WheelEvent): void {
-    if (!event.ctrlKey && !event.metaKey) return;
-    event.preventDefault();
-    const { left = 0, width = 1 } = tracks.current?.getBoundingClientRect() ?? {};
-    pivot.current = { x: event.clientX, fraction: (event.clientX - left) / width, time };
-    zoomBy(Math.exp(-event.deltaY / 200));
-  }
-  function press(event: PointerEvent, bar: Bar, grip: Grip): void {
+  useEffect(() => {
+    if (!scroller.current) return undefined;
+    // The wheel with Ctrl is a pinch too.
+    const pinch = new PinchGesture(
+      scroller.current,
+      ({ origin: [x], offset: [scale], delta: [growth], last }) => {
+        const { left = 0, width = 1 } = tracks.current?.getBoundingClientRect() ?? {};
+        pivot.current = last ? undefined : { x, fraction: (x - left) / width };
+        if (!last) zoomBy(Math.max(0.5, Math.min(2, scale / (scale - growth) || 1)));
+      },
+      {
+        eventOptions: { passive: false },
+        modifierKey: ["ctrlKey", "metaKey"],
+        scaleBounds: { min: 1 / MAX_ZOOM },
+        from: [1, 0],
+      },
+    );
+    return () => pinch.destroy();
+  }, []);
+
+  function press(event: PointerEvent, bar: Bar): void {
     const { span, element } = bar;
-    event.stopPropagation();
-    select(view, span.path);
-    if (!isCurrent || !canDrag(element, grip)) return;
+    const grip = EDGES.find((edge) => (event.target as Element).classList.contains(edge)) ?? "body";
+    if (editing.isAdding(event)) return editing.toggle(span.path);
+    editing.select([span.path]);
+    if (!canDrag(element, grip)) return drag(event, { onEnd: () => tell(obstacleToDrag(element)) });
     const perPixel = duration / (tracks.current?.clientWidth ?? 1);
-    drag(event, (right, _, isDone, { altKey, type }) => {
-      if (type === "pointercancel") return setDragged(undefined);
-      const reach = altKey ? 0 : SNAP_DISTANCE * perPixel;
-      const landing = landingOf(composition, layout, { bar, grip, by: right * perPixel, playhead: time, reach });
-      const { start, end, displaced } = landing;
-      setDragged({ ...landing, bar, isDone });
-      if (!isDone || !right || Math.abs(start - span.start) + Math.abs(end - span.end) < 0.001) return;
-      if (displaced) editing.run(onlyFor(text, ({ text }) => displace(text, span.path, displaced)));
-      else editing.run(onlyFor(text, (context) => retimed(context, span, grip, grip === "end" ? end : start)));
+    const index = layout.elements.indexOf(span);
+    const { top } = (event.currentTarget as Element).getBoundingClientRect();
+    const landingAt = ({ by, altKey }: Pointer): Landing =>
+      landingOf(composition, layout, {
+        bar,
+        grip,
+        by: by[0] * perPixel,
+        playhead: time,
+        reach: altKey ? 0 : SNAP_DISTANCE * perPixel,
+      });
+    drag(event, {
+      onMove: (pointer) =>
+        setDragged(pointer && { ...landingAt(pointer), bar, grip, index, pointer: { left: pointer.at[0], top } }),
+      onEnd(pointer) {
+        const { start, end, displaced } = landingAt(pointer);
+        if (!pointer.by[0] || Math.abs(start - span.start) + Math.abs(end - span.end) < 0.001) return;
+        if (displaced) editing.run(({ text }) => displace(text, span.path, displaced));
+        else editing.run((context) => retimed(context, span, grip, grip === "end" ? end : start));
+      },
+      onClick: () => editing.focus(span.path),
     });
   }
 
@@ -138,33 +193,43 @@ export function Timeline(props: TimelineProps): JSX.Element {
         ) : (
           <Icon name={iconOf(element.type)} />
         )}
-        <button aria-current={path === selected && !others.length} onClick={() => editing.select(path)}>
+        <button aria-current={path === selected && !others.length} onClick={() => editing.focus(path)}>
           {others.length && element.type !== "text" ? "Clips" : labelOf(element)}
         </button>
       </div>
     );
   }
   function barOf(bar: Bar): JSX.Element {
-    const { span, element, footage } = bar;
-    const { start, end } = moved?.bar === bar ? moved : span;
+    const { span, element, footage, audio } = bar;
+    const isMoved = moved && layout.elements[moved.index] === span;
+    const { start, end } = isMoved ? moved : span;
     return (
       <span
         class="bar"
         title={`${labelOf(element)}: ${start.toFixed(2)} to ${end.toFixed(2)} s`}
         data-type={element.type}
         data-path={span.path}
-        data-selected={span.path === selected}
+        data-selected={store.selection.value.includes(span.path)}
         data-draggable={canDrag(element, "body")}
         style={{
           ...between(start, end),
-          ...(moved?.bar === bar && end > span.end && { right: percent(1 - end / duration) }),
+          ...(isMoved && end > span.end && { right: percent(1 - end / duration) }),
         }}
-        onPointerDown={(event) => press(event, bar, "body")}
+        onPointerDown={(event) => press(event, bar)}
+        onDblClick={() => editWords(span.path)}
       >
         {footage && <Thumb url={asText(footage.source_url)} at={Number(footage.in_point) || 0} />}
-        <span class="clipped">{moved?.bar === bar ? `${(end - start).toFixed(2)} s` : labelOf(element)}</span>
-        {(["start", "end"] as const).map((grip) => (
-          <i class={grip} data-draggable={canDrag(element, grip)} onPointerDown={(event) => press(event, bar, grip)} />
+        <span class="clipped">{isMoved ? `${(end - start).toFixed(2)} s` : labelOf(element)}</span>
+        {itemsOf(element.motion).length > 0 && <Icon name="motion" />}
+        {audio && (
+          <Waveform
+            audio={audio}
+            from={isMoved && moved.grip === "start" ? start - span.start : 0}
+            seconds={Math.min(end, duration) - start}
+          />
+        )}
+        {EDGES.map((grip) => (
+          <i class={grip} data-draggable={canDrag(element, grip)} />
         ))}
       </span>
     );
@@ -178,17 +243,17 @@ export function Timeline(props: TimelineProps): JSX.Element {
     const label = `${transition ? wordsOf(asText(transition.type)) : "Add a transition"} at ${to.start.toFixed(1)} s`;
     return (
       <span class="cut" data-set={!!transition} style={between(start, end)}>
-        <IconButton
-          icon={transition ? "transition" : "plus"}
-          label={label}
-          isDisabled={!isCurrent}
-          onClick={() => onCut(cut)}
-        />
+        <IconButton icon={transition ? "transition" : "plus"} label={label} onClick={() => onCut(cut)} />
       </span>
     );
   }
   const holds = (lane: Bar[], span: unknown): boolean => lane.some((bar) => bar.span === span);
-  const rows = { gridTemplateRows: ["24px", ...lanes.map(([{ footage }]) => (footage ? "48px" : "28px"))].join(" ") };
+  const rows = {
+    gridTemplateRows: [
+      "24px",
+      ...lanes.map(([{ footage, audio }]) => (footage ? "48px" : audio ? "36px" : "28px")),
+    ].join(" "),
+  };
   return (
     <>
       <div class="row heading">
@@ -213,7 +278,7 @@ export function Timeline(props: TimelineProps): JSX.Element {
           icon="bin"
           label="Delete selection"
           isDisabled={!selected}
-          onClick={() => editing.run(onlyFor(view.state.sliceDoc(), remove, selected))}
+          onClick={() => editing.run(forEach(remove))}
         />
         <IconButton icon="minus" label="Zoom out" isDisabled={zoom === 1} onClick={() => zoomBy(0.5)} />
         <IconButton icon="plus" label="Zoom in" isDisabled={zoom === MAX_ZOOM} onClick={() => zoomBy(2)} />
@@ -222,14 +287,13 @@ export function Timeline(props: TimelineProps): JSX.Element {
         class="lanes"
         ref={scroller}
         style={{ "--zoom": zoom }}
-        onWheel={onWheel}
-        onClick={({ target, currentTarget }) => target === currentTarget && editing.select("")}
+        onClick={({ target, currentTarget }) => target === currentTarget && editing.select([])}
       >
         <div class="names" style={rows}>
           <span />
           {lanes.map(nameOf)}
         </div>
-        <div class="tracks" ref={tracks} data-current={isCurrent} style={rows}>
+        <div class="tracks" ref={tracks} data-current={isCurrent.value} style={rows}>
           <div class="scrubber">
             <Ruler milliseconds={duration * 1000} maxTicks={Math.min(TICKS * zoom, duration * 10)} />
             <input
@@ -257,8 +321,7 @@ export function Timeline(props: TimelineProps): JSX.Element {
                     <button
                       class="clipped"
                       title="Close gap"
-                      disabled={!isCurrent}
-                      onClick={() => editing.run(onlyFor(text, (context) => withoutGap(context, gap)))}
+                      onClick={() => editing.run((context) => withoutGap(context, gap))}
                     >
                       Close gap
                     </button>
@@ -267,11 +330,10 @@ export function Timeline(props: TimelineProps): JSX.Element {
             </div>
           ))}
           <i class="playhead" style={{ left: percent(position(time)) }} />
-          {moved?.guide !== undefined && !moved.isDone && (
-            <i class="snap" style={{ left: percent(position(moved.guide)) }} />
-          )}
+          {moved?.guide !== undefined && <i class="snap" style={{ left: percent(position(moved.guide)) }} />}
         </div>
       </div>
+      {moved && moved.grip !== "body" && <TrimTip dragged={moved} frameRate={frame_rate} />}
     </>
   );
 }

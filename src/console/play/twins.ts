@@ -1,5 +1,5 @@
 /** Each part of a split clip has captions of its own. While they look alike, they are restyled as one. */
-import { type Element, childrenOf, compositionOf, elementsOf, parentOf, steps } from "./composition";
+import { type Element, compositionOf, elementsOf, parentOf, steps } from "./composition";
 import { withFields } from "./json";
 
 /** These belong to one clip's captions. */
@@ -11,17 +11,19 @@ export function captionStyleOf(element?: Element): string | undefined {
   return JSON.stringify(Object.entries(element).filter(([name]) => !OWN.includes(name)));
 }
 
-/** Repeats a change of the captions at `path` in the siblings that looked like them. */
-export function withTwinsRestyled(before: string, after: string, path: string): string {
-  const siblings = childrenOf(compositionOf(before) ?? {}, parentOf(path));
-  const previous = siblings.get(path);
+/** Repeats a change of the element at `path` in the others of `selection`, and in the captions that looked like it. */
+export function withTwinsRestyled(before: string, after: string, path: string, selection: string[] = []): string {
+  const elements = elementsOf(compositionOf(before));
+  const previous = elements.get(path);
   const style = captionStyleOf(previous);
-  if (!style) return after;
+  if (!style && selection.length < 2) return after;
   const current = elementsOf(compositionOf(after)).get(path);
   const changes = Object.keys({ ...previous, ...current })
     .filter((name) => !OWN.includes(name) && JSON.stringify(previous?.[name]) !== JSON.stringify(current?.[name]))
     .map((name) => [name, current?.[name]] as const);
-  return [...siblings]
-    .filter(([other, element]) => other !== path && captionStyleOf(element) === style)
+  const isTwin = (other: string, element: Element): boolean =>
+    selection.includes(other) || (!!style && parentOf(other) === parentOf(path) && captionStyleOf(element) === style);
+  return [...elements]
+    .filter(([other, element]) => other !== path && isTwin(other, element))
     .reduce((text, [twin]) => withFields(text, steps(twin), Object.fromEntries(changes)), after);
 }

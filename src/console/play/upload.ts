@@ -1,6 +1,7 @@
 /** Uploads the user's files and those of the examples. */
 import { type Upload, reachableUrl, request, send } from "../shared/api";
 import { sleep } from "../shared/hooks";
+import { remember } from "./sources";
 
 export type OnProgress = (name: string, fraction: number) => void;
 
@@ -35,6 +36,7 @@ export async function upload(file: File, onProgress: OnProgress): Promise<Upload
     await sleep(150);
     state = await request<Upload>("GET", `v1/uploads/${state.id}`);
   }
+  remember(state);
   return state;
 }
 

@@ -1,9 +1,17 @@
 /** The form for a template's variables. */
+import type { JSONPath } from "jsonc-parser";
 import type { JSX } from "preact";
-import { useId, useMemo, useState } from "preact/hooks";
-import { type Values, type Variable, asText } from "./composition";
+import { useId, useState } from "preact/hooks";
+import { entering } from "./bindings";
+import { Swatch } from "./colors";
+import { type Values, type Variable, asText, pathOf, valueAt } from "./composition";
+import { showDeclaration } from "./declaration";
+import { enter } from "./editing";
+import { FontInput } from "./fonts";
+import { IconButton } from "./icons";
 import { wordsOf } from "./labels";
 import { MediaInput } from "./media";
+import * as store from "./store";
 import { TableImport } from "./table";
 
 /** A text with a longer example or default gets a row of its own. */
@@ -29,20 +37,32 @@ export function withFontOptions(variables: Variables, text: string, fonts: strin
   return fonts.length ? offer(variables, "") : variables;
 }
 
-interface FieldsProps {
-  variables: Variables;
-  values: Values;
-  onChange: (name: string, value: unknown) => void;
+/** The value of a variable, or of a field of a list's item. */
+export function enteredAt([name = "", ...rest]: JSONPath): unknown {
+  const value = store.values.value?.[name];
+  return rest.length ? valueAt(value ?? store.template.value?.variables?.[name]?.default, rest) : value;
 }
 
-export function Fields({ variables, values, onChange }: FieldsProps): JSX.Element {
+/** Typed input is one undo step until its field loses the focus. */
+export function setValue(location: JSONPath, value: unknown, kind?: "typed"): void {
+  enter(entering(store.template.value ?? {}, location, value), kind && pathOf(location));
+}
+
+/** The value of typed text. An empty field means the default. */
+export function parsedAs({ type }: Variable, text: string): unknown {
+  if (text && type === "number") return Number.isFinite(Number(text)) ? Number(text) : text;
+  return text && type === "boolean" ? text === "true" : text || null;
+}
+
+/** `location` is that of the object that has the values. */
+export function Fields({ variables, location }: { variables: Variables; location: JSONPath }): JSX.Element {
   // Lists come last, as they would push the other fields out of view.
   const rank = ([, variable]: [string, Variable | null]): number => Number(variable?.type === "list");
   const ordered = Object.entries(variables).sort((one, other) => rank(one) - rank(other));
   return (
     <div class="fields">
       {ordered.map(([name, variable]) => {
-        const props = { name, variable, value: values[name], onChange: (value: unknown) => onChange(name, value) };
+        const props = { name, variable, location: [...location, name] };
         return (
           variable && (variable.type === "list" ? <Items key={name} {...props} /> : <Field key={name} {...props} />)
         );
@@ -54,32 +74,7 @@ export function Fields({ variables, values, onChange }: FieldsProps): JSX.Elemen
 interface FieldProps {
   name: string;
   variable: Variable;
-  value: unknown;
-  onChange: (value: unknown) => void;
-}
-
-/** A CSS colour as `#rrggbb`, the only form that a colour input takes, and its alpha as `aa` unless it is opaque. */
-function asHex(color: string): { rgb: string; alpha: string } {
-  const context = new OffscreenCanvas(1, 1).getContext("2d");
-  if (!context) return { rgb: "#000000", alpha: "" };
-  context.fillStyle = color;
-  context.fillRect(0, 0, 1, 1);
-  const hex = [...context.getImageData(0, 0, 1, 1).data].map((byte) => byte.toString(16).padStart(2, "0")).join("");
-  // A colour picked in place of `transparent` should show.
-  return { rgb: `#${hex.slice(0, 6)}`, alpha: hex.slice(6).replace(/ff|00/, "") };
-}
-
-export function Swatch({ name, variable, value, onChange }: FieldProps): JSX.Element {
-  const color = asText(value ?? variable.default);
-  const { rgb, alpha } = useMemo(() => asHex(color), [color]);
-  return (
-    <input
-      type="color"
-      aria-label={`Pick ${name}`}
-      value={rgb}
-      onInput={(event) => onChange(event.currentTarget.value + alpha)}
-    />
-  );
+  location: JSONPath;
 }
 
 /** The placeholders of required fields that have no example. A date picker would not take months or offsets. */
@@ -88,20 +83,24 @@ const NOTATIONS = new Map([
   ["duration", "mm:ss"],
 ]);
 
-/** An empty field means the default. */
-function Field({ name, variable, value, onChange }: FieldProps): JSX.Element {
-  const { type, options, description, example, default: fallback } = variable;
-  const id = useId();
+export function ValueControl({
+  id,
+  label,
+  variable,
+  location,
+}: Omit<FieldProps, "name"> & { id: string; label: string }): JSX.Element {
+  const { type, options, example, default: fallback } = variable;
+  const value = enteredAt(location);
   // A number's text, such as `1.0`, stays as it is typed.
   const [typed, setTyped] = useState("");
-  const label = wordsOf(name);
-  function onInput({ currentTarget: { value: text } }: { currentTarget: { value: string } }): void {
+  function onText(text: string): void {
     setTyped(text);
-    if (text && type === "number") onChange(Number.isFinite(Number(text)) ? Number(text) : text);
-    else onChange(text && type === "boolean" ? text === "true" : text || null);
+    setValue(location, parsedAs(variable, text), "typed");
   }
+  const onInput = (event: { currentTarget: { value: string } }): void => onText(event.currentTarget.value);
+  const shown = asText(value === undefined ? fallback : value);
   const choices = type === "boolean" ? ["true", "false"] : Array.isArray(options) && options;
-  const props = { id, value: typed && Number(typed) === value ? typed : asText(value), onInput };
+  const props = { id, value: typed && Number(typed) === value ? typed : shown, onInput };
   const required = fallback === undefined;
   const hints = { required, placeholder: asText(required ? (example ?? NOTATIONS.get(type)) : fallback) };
   let control = <input {...props} {...hints} inputMode={type === "number" ? "decimal" : "text"} />;
@@ -114,14 +113,23 @@ function Field({ name, variable, value, onChange }: FieldProps): JSX.Element {
         label={label}
         value={props.value}
         placeholder={asText(fallback)}
-        onInput={(text) => onChange(text || null)}
-        onUpload={onChange}
+        onInput={onText}
+        onUpload={({ source_url }) => setValue(location, source_url)}
       />
     );
-  const isLong = type === "url" || (type === "text" && hints.placeholder.length > LONG_TEXT);
+  // Only `withFontOptions` gives a text options.
+  if (type === "text" && choices)
+    return (
+      <FontInput
+        id={id}
+        fonts={choices}
+        value={asText(value ?? fallback)}
+        onPick={(font) => setValue(location, font)}
+      />
+    );
   if (choices)
     control = (
-      <select {...props}>
+      <select {...props} value={asText(value)}>
         <option value="">{fallback === undefined ? "" : `Default: ${asText(fallback)}`}</option>
         {[...new Set([...choices.map(asText), props.value])].filter(Boolean).map((choice) => (
           <option>{choice}</option>
@@ -129,18 +137,43 @@ function Field({ name, variable, value, onChange }: FieldProps): JSX.Element {
       </select>
     );
   return (
+    <>
+      {type === "color" && <Swatch name={label} color={asText(value ?? fallback)} onChange={onText} />}
+      {control}
+    </>
+  );
+}
+
+function Field({ name, variable, location }: FieldProps): JSX.Element {
+  const { type, description, example } = variable;
+  const id = useId();
+  const label = wordsOf(name);
+  const isLong = type === "url" || (type === "text" && asText(example ?? variable.default).length > LONG_TEXT);
+  return (
     <div class="field" title={description ? `${name}: ${description}` : name} data-long={isLong}>
-      <label for={id}>{label}</label>
+      <div class="caption">
+        <label for={id} class="grow clipped">
+          {label}
+        </label>
+        {location.length === 1 && (
+          <IconButton
+            icon="pencil"
+            label="Edit variable"
+            shortcut={`rename ${name}`}
+            onClick={() => showDeclaration(name)}
+          />
+        )}
+      </div>
       <div class="control">
-        {type === "color" && <Swatch name={label} variable={variable} value={value} onChange={onChange} />}
-        {control}
+        <ValueControl {...{ id, label, variable, location }} />
       </div>
     </div>
   );
 }
 
-function Items({ name, variable, value, onChange }: FieldProps): JSX.Element {
-  const items = [value, variable.default, []].find(Array.isArray) as Values[];
+function Items({ name, variable, location }: FieldProps): JSX.Element {
+  const items = [enteredAt(location), variable.default, []].find(Array.isArray) as Values[];
+  const onChange = (items: unknown): void => setValue(location, items);
   const [shown, setShown] = useState(ITEMS_PER_PAGE);
   const label = wordsOf(name);
   function add(): void {
@@ -151,13 +184,9 @@ function Items({ name, variable, value, onChange }: FieldProps): JSX.Element {
     <fieldset>
       <legend title={name}>{label}</legend>
       <TableImport name={name} variable={variable} onChange={onChange} />
-      {items.slice(0, shown).map((item, index) => (
+      {items.slice(0, shown).map((_, index) => (
         <div class="row" role="group" aria-label={`${label} ${index + 1}`}>
-          <Fields
-            variables={variable.fields ?? {}}
-            values={item ?? {}}
-            onChange={(field, value) => onChange(items.with(index, { ...item, [field]: value }))}
-          />
+          <Fields variables={variable.fields ?? {}} location={[...location, index]} />
           <button class="quiet" onClick={() => onChange(items.toSpliced(index, 1))}>
             Remove
           </button>

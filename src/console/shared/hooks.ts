@@ -1,4 +1,4 @@
-import { type Dispatch, type StateUpdater, useEffect, useLayoutEffect, useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { type ApiError, asApiError, request } from "./api";
 
 export interface Resource<T> {
@@ -56,13 +56,6 @@ export function useAction(onDone?: () => void): Action {
     }
   }
   return { ...state, run: (work) => void run(work) };
-}
-
-/** State that survives a reload, until the tab is closed. */
-export function useSessionState<T extends object>(key: string, initial: T): [T, Dispatch<StateUpdater<T>>] {
-  const [state, setState] = useState(() => (JSON.parse(sessionStorage.getItem(key) ?? "null") as T | null) ?? initial);
-  useLayoutEffect(() => sessionStorage.setItem(key, JSON.stringify(state)), [state]);
-  return [state, setState];
 }
 
 export function sleep(milliseconds: number): Promise<void> {

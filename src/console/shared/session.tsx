@@ -19,14 +19,15 @@ function signOut(): void {
   location.reload();
 }
 
-export function SessionButtons(): JSX.Element {
+/** `beforeSignOut` returns whether to go ahead. */
+export function SessionButtons({ beforeSignOut }: { beforeSignOut?: () => boolean }): JSX.Element {
   return (
     <div class="row session">
       <button class="quiet" onClick={toggleTheme}>
         Switch theme
       </button>
       {apiKey() && (
-        <button class="quiet" onClick={signOut}>
+        <button class="quiet" onClick={() => (beforeSignOut?.() ?? true) && signOut()}>
           Sign out
         </button>
       )}

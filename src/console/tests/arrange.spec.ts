@@ -9,7 +9,8 @@ import { withItem, withItemMoved, without } from "../play/json";
 import { PRESETS, added } from "../play/presets";
 import { REFERRING_FIELDS } from "../play/references";
 import { removed } from "../play/removal";
-import { post, test } from "./fixtures";
+import { withVariableRenamed } from "../play/renaming";
+import { post, test, title } from "./fixtures";
 
 const EXAMPLES = "../../docs/examples";
 const FIRST = "elements[0]";
@@ -175,4 +176,18 @@ test("making variables of the templates' values does not change what they expand
     expect(after.expanded, name).toEqual((await dryRun(request, text)).expanded);
   }
   expect(seen.size).toBeGreaterThan(40);
+});
+
+test("renaming every variable does not change what a template expands to", async ({ request }) => {
+  const variables = { upper: { type: "text", default: "a" } };
+  const tricky = { variables, ...title({ if: { upper: "a" }, text: "upper {{ upper|upper ~ 'upper' }}" }) };
+  for (const { name, text } of [...templates(), { name: "tricky", text: JSON.stringify(tricky) }]) {
+    const names = Object.keys(JSON.parse(text).variables);
+    const after = await dryRun(
+      request,
+      names.reduce((text, name) => withVariableRenamed(text, name, `é_${name}`), text),
+    );
+    expect(after.valid, JSON.stringify(after.violations)).toBe(true);
+    expect(after.expanded, name).toEqual((await dryRun(request, text)).expanded);
+  }
 });

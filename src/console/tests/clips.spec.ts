@@ -7,6 +7,7 @@ import {
   draft,
   dragBy,
   dragSeconds,
+  dropOn,
   expectDraft,
   replace,
   seek,
@@ -196,6 +197,7 @@ test("own audio drops the audiogram's sample captions, and a transcript takes th
   await chooser.setFiles(browserCopy("../../docs/examples/media/voice-over.mp3"));
   await expect(page.getByLabel("Entered values")).toContainText("Captions");
   await button(page, "Add captions").click();
+  await button(page, "More").click();
   await expect(page.getByLabel("Unless", { exact: true })).toHaveValue("captions");
   await expect(button(page, "Generate captions")).toBeEnabled();
   await expect(page.getByRole("log").getByRole("button")).toHaveCount(1);
@@ -223,7 +225,7 @@ test.describe(() => {
     await page.goto("/play");
     await replace(page, CANVAS);
     await page.locator("[type=file]").setInputFiles(["red", "blue"].map(clip).map(browserCopy));
-    await expect(page.getByText("added without a start time")).toBeVisible();
+    await expect(bar(page, "blue")).toHaveAttribute("title", "blue.mp4: 2.00 to 4.00 s");
     await button(page, "Add text").click();
     await expectDraft(page).toMatchObject({ elements: [{ type: "text" }, { name: "red.mp4" }, { name: "blue.mp4" }] });
   });
@@ -249,4 +251,26 @@ test("a drag keeps a phrase, and a deleted source leaves its format", async ({ p
   await bar(page, "red").click();
   await button(page, "Delete").click();
   await expectDraft(page).toEqual({ ...CANVAS, elements: [{ ...elements[0], time: 1 }] });
+});
+
+test("a clip that is dropped on another replaces it, or on request covers or follows it", async ({
+  page,
+  browserCopy,
+}) => {
+  const [red, blue] = ["red", "blue"].map(clip).map(browserCopy);
+  await page.goto("/play");
+  await replace(page, CANVAS);
+  await dropOn(page.locator(".frame"), red);
+  await seek(page, 0);
+  for (const [offer, expected] of [
+    ["Put it on top", "blue 0-2, red 0-2"],
+    ["Play it afterwards", "red 0-2, blue 2-4"],
+  ]) {
+    await expectClips(page).toBe("red 0-2");
+    await dropOn(page.locator(".frame"), blue);
+    await expectClips(page).toBe("blue 0-2");
+    await button(page, offer).click();
+    await expectClips(page).toBe(expected);
+    await button(page, "Undo").click();
+  }
 });

@@ -107,8 +107,17 @@ export function title(fields = {}) {
 }
 
 export const editor = (page) => page.getByRole("textbox", { name: "Composition" });
-export const draftText = (page) => page.evaluate(() => sessionStorage.draft);
-export const draft = (page) => page.evaluate(() => JSON.parse(sessionStorage.draft));
+export const button = (scope, name) => scope.getByRole("button", { name, exact: true });
+
+/** The text that a reload would show. */
+export async function draftText(page) {
+  await page.locator(".playground").waitFor();
+  return page.evaluate(
+    () => JSON.parse(localStorage.getItem(history.state.id))?.work.text ?? history.state.origin.base,
+  );
+}
+
+export const draft = async (page) => JSON.parse(await draftText(page));
 
 /** Polls the editor's composition, which may be absent or invalid JSON until an edit arrives. */
 export function expectDraft(page, message = "the draft") {
@@ -122,6 +131,7 @@ export function expectDraftText(page) {
 
 export async function replace(page, composition) {
   const text = typeof composition === "string" ? composition : JSON.stringify(composition);
+  if ((await button(page, "JSON").getAttribute("aria-pressed")) === "false") await button(page, "JSON").click();
   await editor(page).press("Control+a");
   await page.keyboard.insertText(text);
   await expectDraftText(page).toBe(text);
@@ -132,6 +142,7 @@ export async function choose(page, dialog, name) {
   await page.getByRole("button", { name: dialog, exact: true }).click();
   await page.getByRole("dialog").getByRole("button", { name, exact: true }).click();
   await expect(page.getByRole("dialog")).toHaveCount(0);
+  if (dialog === "Examples") await expect(page.getByRole("heading", { level: 1 })).toHaveText(name);
 }
 
 export async function downloadRows(page) {
@@ -155,9 +166,10 @@ export function corner(page) {
   );
 }
 
-/** On a phone, shows a pane of the playground. */
+/** Shows a pane of the playground, if it is in a tab. */
 export async function showTab(page, name) {
-  if (page.viewportSize().width < 900) await page.getByRole("tab", { name }).click();
+  await page.locator(".playground").waitFor();
+  for (const tab of await page.getByRole("tab", { name }).all()) await tab.click();
 }
 
 /** Waits until the playground has applied and drawn every edit. */
@@ -196,10 +208,26 @@ export async function seek(page, seconds) {
 }
 
 export async function saveAs(page, name) {
-  await page.getByRole("button", { name: "Projects" }).click();
+  await button(page, "Save").click();
   await page.getByLabel("Project name").fill(name);
-  await page.getByRole("button", { name: "Save as new" }).click();
-  await expect(page.getByRole("heading", { level: 1 })).toHaveText(`${name}, version 1`);
+  await page.keyboard.press("Enter");
+  await expect(page.locator(".title")).toHaveText(`${name}Version 1`);
+}
+
+export async function pick(page, name, files) {
+  const [chooser] = await Promise.all([page.waitForEvent("filechooser"), button(page, name).click()]);
+  await chooser.setFiles(files);
+}
+
+/** Drops files on the middle of an element, as a file manager does. */
+export async function dropOn(locator, ...files) {
+  await locator.scrollIntoViewIfNeeded();
+  const { x, y, width, height } = await locator.boundingBox();
+  const session = await locator.page().context().newCDPSession(locator.page());
+  const data = { items: [], files, dragOperationsMask: 1 };
+  for (const type of ["dragEnter", "dragOver", "drop"])
+    await session.send("Input.dispatchDragEvent", { type, x: x + width / 2, y: y + height / 2, data });
+  await session.detach();
 }
 
 export function seededRandom(seed) {

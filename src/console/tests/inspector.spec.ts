@@ -6,8 +6,10 @@ import {
   corner,
   draft,
   draftText,
+  dragBy,
   expectDraft,
   expectDraftText,
+  pick,
   replace,
   settled,
   showTab,
@@ -37,7 +39,7 @@ test("fields come from the schema, keep the formatting, and undo", async ({ page
   await page.goto("/play");
   await replace(page, original);
   await row(page, "Hi").click();
-  await expect(field(page, "Font family")).toHaveAttribute("placeholder", "Poppins");
+  await expect(field(page, "Font family")).toHaveText("Poppins");
   await field(page, "Font size").press("ArrowUp");
   await expectDraftText(page).toBe(original.replace("9vmin", "10vmin"));
   await field(page, "Font size").clear();
@@ -51,14 +53,18 @@ test("fields come from the schema, keep the formatting, and undo", async ({ page
   await field(page, "Text align").selectOption("left");
   await button(page, "Reset Font size").click();
   await expectDraftText(page).toBe(text(`"duration": 1.0, "text_color": "#ff0000", "text_align": "left"`));
+  await expect(field(page, "Visible")).toBeChecked();
+  await button(page, "Formula of Visible").click();
   await field(page, "Visible").clear();
   await page.keyboard.type("false");
+  await button(page, "Formula of Visible").click();
   await field(page, "Opacity").fill("200");
   await expectDraft(page).toHaveProperty("elements.0.visible", false);
   await field(page, "Visible").check();
   await expect(field(page, "Opacity")).toHaveAccessibleDescription(/100/);
   await field(page, "Opacity").clear();
 
+  await button(page, "More").click();
   await page.getByRole("button", { name: /Show all/ }).click();
   await expect(field(page, "Novelty").locator("option")).toHaveText(["", "New"]);
   await field(page, "Find a field").fill("motion");
@@ -101,6 +107,7 @@ test("objects and lists are edited to any depth, also those of a new field", asy
   await field(page, "Width").fill("400");
   await field(page, "Background color").fill("red");
   await field(page, "Output format").selectOption("gif");
+  await button(page, "More").click();
   await page.getByRole("button", { name: /Show all/ }).click();
   await button(page, "Add Metadata").click();
   await field(page, "New key of Metadata").fill('a "b"');
@@ -128,16 +135,20 @@ test("a value becomes a variable, and literal braces stay literal", async ({ pag
   const original = await draftText(page);
   await row(page, "shape").click();
   await button(page, "Make variable from Fill").click();
-  await field(page, "Variable name").fill("my paint");
+  await field(page, "Variable name").fill("?");
   await page.keyboard.press("Enter");
   await expect(page.getByRole("alert")).toContainText("letters, digits and underscores");
   await audit(page);
   await field(page, "Variable name").fill("paint");
   await button(page, "Make variable").click();
-  await expect(field(page, "Fill")).toHaveValue("{{paint}}");
+  await expect(field(page, "Fill")).toHaveValue("red");
   await expectDraft(page).toHaveProperty("variables", { paint: { type: "color", default: "red" } });
-  await page.getByLabel("Pick Paint").fill("#0000ff");
+  await page.getByLabel("Pick Fill").fill("#0000ff");
   await corner(page).toBe("0011");
+  await expect(page.getByLabel("Paint", { exact: true })).toHaveValue("#0000ff");
+  await button(page, "Undo").click();
+  await corner(page).toBe("1001");
+  await expectDraft(page).toHaveProperty("elements.1.fill", "{{paint}}");
   await button(page, "Undo").click();
   await expectDraftText(page).toBe(original);
 });
@@ -149,9 +160,9 @@ test("elements are added, duplicated, reordered and deleted by mouse and keyboar
   await expect(rows).toHaveText(["tagline", "hint", "hello"]);
   const original = await draftText(page);
   for (const name of ["Move up", "Duplicate", "Move down"]) await button(page, name).click();
-  await expect(rows).toHaveText(["tagline", "hello", "hint", "hello-2"]);
+  await expect(rows).toHaveText(["tagline", "hello-2", "hello", "hint"]);
   await button(page, "Delete").click();
-  for (const key of ["Home", "Control+d", "Alt+ArrowDown", "ArrowUp", "Delete"])
+  for (const key of ["Home", "Control+d", "Alt+ArrowDown", "ArrowDown", "Delete"])
     await page.getByRole("tree").press(key);
   await expect(rows).toHaveText(["tagline", "tagline-2", "hint"]);
   await expect(page.getByText("Deleted “hello”. Removed it from the transitions")).toBeVisible();
@@ -161,20 +172,20 @@ test("elements are added, duplicated, reordered and deleted by mouse and keyboar
 
   await replace(page, { width: 320, height: 180 });
   await choose(page, "Add shape", "Arrow");
-  for (const type of ["scene", "scene", "box", "text", "image"]) {
+  for (const type of ["scene", "scene", "box", "text"]) {
     await settled(page);
     await button(page, `Add ${type}`).press("Enter");
   }
+  await pick(page, "Add image", browserCopy("../../docs/examples/media/photo-1.jpg"));
   // The playhead has moved to the second scene.
   await expect(box(page, "elements[2].elements[0].elements[2]")).toHaveAttribute("data-selected", "true");
   await expect(field(page, "Source")).toHaveText("photo-1.jpg");
-  const [chooser] = await Promise.all([page.waitForEvent("filechooser"), button(page, "Upload Source").click()]);
-  await chooser.setFiles(browserCopy("../../docs/examples/media/logo.svg"));
+  await pick(page, "Upload Source", browserCopy("../../docs/examples/media/logo.svg"));
   await expect(field(page, "Source")).toHaveText("logo.svg");
   await expectValid(page);
 });
 
-test("a drag reorders within its copy of a box that fills the canvas", async ({ page }) => {
+test("a drag in a layout moves a box by its only content, and leaves its siblings", async ({ page }) => {
   const shape = (id) => ({ type: "shape", shape: "rectangle", id, width: 40, height: 40 });
   const card = { type: "box", elements: [shape("only")] };
   const bars = { ...shape("bar"), repeat: { over: "[1, 2]", as: "column" } };
@@ -186,8 +197,15 @@ test("a drag reorders within its copy of a box that fills the canvas", async ({ 
   const child = (path) => box(page, `elements[0].elements[0].${path}`).first();
   await page.goto("/play");
   await replace(page, composition([card, bars, shape("last")]));
-  await child("elements[0].elements[0]").dragTo(child("elements[1]"));
-  await expectDraft(page).toEqual(composition([bars, card, shape("last")]));
+  const others = await child("elements[1]").getAttribute("points");
+  const before = await child("elements[0]").boundingBox();
+  await page.keyboard.down("Alt");
+  await dragBy(page, child("elements[0].elements[0]"), -before.width / 2, before.width / 4);
+  await expectDraft(page).toEqual(
+    composition([{ ...card, margin: "10vmin 20vmin -10vmin -20vmin" }, bars, shape("last")]),
+  );
+  expect((await child("elements[0]").boundingBox()).x).toBeCloseTo(before.x - before.width / 2, 0);
+  await expect(child("elements[1]")).toHaveAttribute("points", others);
 });
 
 test("on a phone, the ad's headline is reordered and edited with the preview in view", async ({ page }) => {
@@ -199,9 +217,8 @@ test("on a phone, the ad's headline is reordered and edited with the preview in 
   await row(page, /^Product$/).click();
   const expected = await draft(page);
   const column = expected.elements[0].elements[0].elements;
-  column.push(...column.splice(1, 1));
-  const child = (index) => box(page, `elements[0].elements[0].elements[${index}]`);
-  await child(1).dragTo(child(column.length - 1));
+  column.splice(2, 0, ...column.splice(1, 1));
+  await row(page, /^Product$/).dragTo(row(page, "Pitch"));
   await expectDraft(page).toEqual(expected);
   for (const [tab, name] of [
     ["Properties", "Opacity"],
@@ -219,4 +236,30 @@ test("on a phone, the ad's headline is reordered and edited with the preview in 
   }
   await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
   await audit(page);
+});
+
+test("words are styled, a typed placeholder is declared and renamed, and a gradient is picked", async ({ page }) => {
+  await page.goto("/play");
+  await choose(page, "New", "1:1 Square");
+  await field(page, "Background color").fill("black");
+  await field(page, "Pick start of Background gradient").fill("#0000ff");
+  await button(page, "Add text").click();
+  await page.keyboard.type("Go, go now");
+  for (const key of ["Control+ArrowLeft", "Control+Shift+ArrowLeft", "Control+b"]) await page.keyboard.press(key);
+  await page.getByLabel("Pick Word color").fill("#ffd400");
+  await expectDraft(page).toHaveProperty("elements.0.words", [
+    { word: "Go" },
+    { word: "go", style: { bold: true, color: "#ffd400" } },
+  ]);
+  await corner(page).toBe("0011");
+  await page.getByLabel("Edit text").fill("Hi {{First name}}!");
+  await page.keyboard.press("Escape");
+  await showTab(page, "Variables");
+  await page.getByLabel("First name", { exact: true }).fill("Ana");
+  await button(page, "Edit variable").click();
+  await page.keyboard.type("Guest\n");
+  await expect(page.getByLabel("Guest", { exact: true })).toHaveValue("Ana");
+  await expectDraft(page).toMatchObject({ elements: [{ text: "Hi {{guest}}!", text_fit: "shrink" }] });
+  await settled(page);
+  await expect(page.getByRole("log")).toHaveText("No problems.");
 });

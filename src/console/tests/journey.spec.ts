@@ -50,7 +50,7 @@ for (const width of [1440, 390]) {
     await page.goto("/play");
     await choose(page, "Examples", "Product ad");
     await field("Ratio").selectOption("16:9");
-    await field("Font").selectOption("Inter");
+    await choose(page, "Font", "Inter");
     await field("Pick Brand color").fill("#1040c0");
 
     await showTab(page, "Elements");

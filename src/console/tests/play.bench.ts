@@ -1,7 +1,7 @@
-/** `make bench ONLY=play`: the time from Play to playback, first and after a title has changed. */
+/** `make bench ONLY=play`: the time from Play to playback, and the CPU time of its draft. */
 import { execSync } from "node:child_process";
 import { expect } from "@playwright/test";
-import { draft, replace, test } from "./fixtures";
+import { button, choose, draft, finished, replace, settled, test } from "./fixtures";
 
 test.use({ settings: { FRAMELANE__RENDER__SLOTS: "0" } });
 
@@ -31,4 +31,31 @@ test("an edit within one segment plays in at most 0.4 × the time of the first p
   const ratio = seconds[1] / seconds[0];
   console.log(`First play ${seconds[0].toFixed(2)} s, after the edit ${seconds[1].toFixed(2)} s: ${ratio.toFixed(2)}`);
   expect(ratio).toBeLessThanOrEqual(0.4);
+});
+
+test.describe(() => {
+  test.use({ settings: { FRAMELANE__CACHE__MAX_BYTES: "0" } });
+  for (const name of ["Product ad", "Property listing", "Year in review"]) {
+    test(`playing ${name} costs at most 0.5 × the CPU time of its render`, async ({ page, request }) => {
+      async function cpuOf(body) {
+        const { id } = await finished(request, body);
+        const { tasks } = await (await request.get(`/admin/v1/jobs/${id}`)).json();
+        return tasks.flatMap(({ attempts }) => attempts).reduce((sum, { cpu_ms }) => sum + cpu_ms / 1000, 0);
+      }
+      await page.goto("/play");
+      await choose(page, "Examples", name);
+      await settled(page);
+      const bodies = [];
+      await page.route("**/v1/renders", (route) => void bodies.push(route.request().postDataJSON()));
+      for (const [index, action] of ["Play", "Render"].entries()) {
+        await button(page, action).click();
+        await expect.poll(() => bodies.length).toBe(index + 1);
+      }
+      const pairs = [];
+      while (pairs.length < 3) pairs.push({ play: await cpuOf(bodies[0]), render: await cpuOf(bodies[1]) });
+      const { play, render } = pairs.sort((one, other) => one.play / one.render - other.play / other.render)[1];
+      console.log(`${name}: play ${play.toFixed(2)} CPU s, render ${render.toFixed(2)}: ${(play / render).toFixed(2)}`);
+      expect(play / render).toBeLessThanOrEqual(0.5);
+    });
+  }
 });

@@ -4,6 +4,7 @@ import { expect } from "@playwright/test";
 import {
   MARKUP,
   audit,
+  button,
   choose,
   corner,
   draft,
@@ -12,6 +13,7 @@ import {
   expectDraftText,
   expectPlayback,
   replace,
+  saveAs,
   test,
   title,
 } from "./fixtures";
@@ -42,7 +44,7 @@ test("editing completes fields, marks errors and updates the preview", async ({ 
   await choose(page, "Motion", "Fade");
   await expectDraft(page).toMatchObject({ elements: [{ text_align: "right", motion: [{ type: "fade" }] }] });
 
-  await page.getByRole("button", { name: "Copy as curl" }).click();
+  for (const name of ["Use template", "Without a project", "Copy the call"]) await button(page, name).click();
   const clipboard = () => page.evaluate(() => navigator.clipboard.readText());
   await expect.poll(clipboard).toMatch(/^curl /);
   const { id } = JSON.parse(execSync(await clipboard(), { stdio: "pipe" }));
@@ -229,6 +231,7 @@ test("drags keep formatting and units, skip keyframed values, and can be undone"
   await expectDraftText(page).toBe(edited.replace('"a"}', '"a", "offset": 0.4}'));
   await page.keyboard.press("Control+z");
   await expect(page.locator(`.tracks ${inner}`)).toHaveCount(0);
+  await page.keyboard.press("Escape");
   await drag("svg", inner, 0.1, 0.2);
   await expectDraftText(page).toBe(edited.replace("100px", "140px"));
   await expect(page.locator(`.tracks ${inner}`)).toHaveAttribute("data-selected", "true");
@@ -255,24 +258,18 @@ test("a template has a form, is saved and opened, and renders a CSV file", async
   await page.getByLabel("Tint").selectOption("blue");
   await corner(page).toBe("0011");
 
+  await saveAs(page, MARKUP);
+  await choose(page, "New", "1:1 Square");
   await page.getByRole("button", { name: "Projects" }).click();
-  await page.getByLabel("Project name").fill(MARKUP);
-  await page.getByRole("button", { name: "Save as new" }).click();
-  await expect(page.getByRole("heading", { level: 1 })).toHaveText(`${MARKUP}, version 1`);
-  await choose(page, "Projects", "Save as version 2");
-  await replace(page, title());
-  await page.getByRole("button", { name: "Projects" }).click();
+  await button(page, MARKUP).waitFor();
   await audit(page);
-  await page.getByRole("button", { name: MARKUP }).click();
+  await button(page, MARKUP).click();
   await expect(page.getByRole("dialog")).toHaveCount(0);
-  await expect(page.getByRole("heading", { level: 1 })).toContainText("version 2");
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText(MARKUP);
   await expectDraft(page).toHaveProperty("variables", {
     ...variables,
     tint: { ...variables.tint, default: "blue", example: "blue" },
   });
-  await page.getByRole("button", { name: "Undo" }).click();
-  await expect(page.getByRole("heading", { level: 1 })).toHaveText("Playground");
-  await page.keyboard.press("Control+Shift+z");
 
   const drop = (rows) =>
     page

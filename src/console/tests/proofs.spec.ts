@@ -69,7 +69,7 @@ test("entered values survive a reload, and leave the example's CSV until they ar
   expect(String(await downloadRows(page))).toBe(original);
   await field(page, "Brand color").fill("navy");
   await choose(page, "Examples", "Chart");
-  await expect(field(page, "Brand color")).toHaveValue("");
+  await expect(field(page, "Brand color")).toHaveValue("#5eead4");
 });
 
 test("a row renders its cells, then entered values of any length, and never an example", async ({ page }) => {
@@ -162,7 +162,7 @@ test.describe(() => {
     const labels = await page.locator(".proof b").allTextContents();
     expect(labels.slice(0, 8).map(parseFloat)).toEqual([103, 11, 12, 13, 104, 1, 17, 2]);
     expect(labels[4]).toBe(`104. ${MARKUP}`);
-    await expect(page.locator(".proof").nth(1)).toContainText(`clamped and 1 more: ${MARKUP}`);
+    await expect(page.locator(".proof").nth(1).getByTitle(MARKUP)).toHaveText("clamped and 1 more");
     await expect(grid(page).locator("summary")).toHaveText([/^1 row source/, /^4 rows clamped/, /^103 rows speech/]);
     await page.getByText("4 rows", { exact: true }).click();
     await expect(page.getByText("y rows 11-13, 17")).toBeVisible();

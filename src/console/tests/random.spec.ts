@@ -6,6 +6,7 @@ import {
   draft,
   draftText,
   dragFrom,
+  dropOn,
   expectDraft,
   expectDraftText,
   post,
@@ -13,6 +14,7 @@ import {
   seededRandom,
   seek,
   settled,
+  showTab,
   test,
 } from "./fixtures";
 
@@ -56,7 +58,30 @@ function actionsOf(page, random, browserCopy) {
   const actions = {
     clip: () => addFile(FILES.slice(0, 4)),
     file: () => addFile(FILES),
-    add: () => press(`Add ${pick(["image", "box", "scene"])}`),
+    add: () => press(`Add ${pick(["box", "scene"])}`),
+    async image() {
+      await Promise.all([page.waitForRequest("**/v1/uploads"), page.getByLabel("Add image").click()]);
+    },
+    drop: () => dropOn(page.locator(".frame"), browserCopy(`../../docs/examples/media/${pick(FILES)}`)),
+    async arrange() {
+      await page.locator(".frame").press("Control+a");
+      await click(await any(".arrangement button"));
+    },
+    async keys() {
+      await (await any("[role=treeitem]"))?.dispatchEvent("click", { ctrlKey: true });
+      await page
+        .locator(".frame")
+        .press(pick(["Shift+ArrowUp", "Control+g", "Control+Shift+g", "Control+d", "Delete"]));
+    },
+    async group() {
+      for (const key of ["Control+a", "Control+g"]) await page.locator(".frame").press(key);
+    },
+    style: async () => click(await any(".styles button")),
+    async variable() {
+      await showTab(page, "Properties");
+      await click(await any(".properties [aria-label^='Make variable']"));
+      await (await any(".naming .primary"))?.click();
+    },
     shape: () => fromCatalogue("Add shape"),
     async text() {
       await press("Add text");
@@ -96,16 +121,10 @@ for (const [index, [menu, name]] of STARTS.entries()) {
     test.setTimeout(30_000 * ACTIONS);
     const random = seededRandom(SEED * STARTS.length + index);
     const { actions, pick, select } = actionsOf(page, random, browserCopy);
-    // Small frames are faster to draw, and have the same layout.
-    await page.route("**/v1/preview", (route) => {
-      const body = route.request().postDataJSON();
-      return route.continue(body.layout || body.proof ? { postData: { ...body, render_scale: 0.1 } } : {});
-    });
+    page.on("filechooser", (chooser) => chooser.setFiles(browserCopy("../../docs/examples/media/photo-1.jpg")));
     await page.goto("/play");
     await choose(page, menu, name);
     await expectDraft(page).toHaveProperty("elements");
-    // The undo history starts here.
-    await page.reload();
     const texts = [await draftText(page)];
     const history = [];
     while (history.length < ACTIONS) {
@@ -125,11 +144,13 @@ for (const [index, [menu, name]] of STARTS.entries()) {
     await settled(page);
     expect(new Set(texts).size).toBeGreaterThan(ACTIONS / 5);
 
-    const edited = await draft(page);
     await saveAs(page, "Edited");
+    const edited = await draft(page);
     const undo = page.getByRole("button", { name: "Undo" });
     while (await undo.isEnabled()) await undo.dispatchEvent("click");
     await expectDraftText(page).toBe(texts[0]);
+    await page.evaluate(() => localStorage.clear());
+    await page.goto("/play");
     await choose(page, "Projects", "Edited");
     await expectDraft(page).toEqual(edited);
   });

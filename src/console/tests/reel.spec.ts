@@ -45,8 +45,6 @@ for (const width of [1440, 390]) {
     }
     await page.setViewportSize({ width, height: 844 });
     await page.goto("/play");
-    await button("JSON").click();
-    await page.reload();
     await choose(page, "New", "9:16 Reel or story");
     await expect(editor(page)).toBeHidden();
     await showTab(page, "Properties");

@@ -4,6 +4,7 @@ import { readSheet } from "../play/sheet";
 import {
   MARKUP,
   audit,
+  button,
   choose,
   corner,
   draft,
@@ -11,6 +12,7 @@ import {
   dropRows,
   expectDraftText,
   finished,
+  pick,
   replace,
   test,
   title,
@@ -22,22 +24,16 @@ const square = (name, fill) =>
     name,
     `<svg xmlns="http://www.w3.org/2000/svg" width="32" height="18"><path d="M0 0h32v18H0z" fill="${fill}"/></svg>`,
   );
-const button = (scope, name) => scope.getByRole("button", { name, exact: true });
 const form = (page) => page.getByRole("region", { name: "Variables" });
 const list = async (request, path) => (await (await request.get(`/v1/${path}`)).json()).data;
 const IMAGE = { type: "image", width: "100%", height: "100%", duration: 0.2 };
-
-async function pick(page, name, files) {
-  const [chooser] = await Promise.all([page.waitForEvent("filechooser"), button(page, name).click()]);
-  await chooser.setFiles(files);
-}
 
 async function downloaded(page, control) {
   const [download] = await Promise.all([page.waitForEvent("download"), control.click()]);
   return readFileSync(await download.path(), "latin1");
 }
 
-test("saving writes the form's valid values in one undo step, and opening restores them", async ({ page, request }) => {
+test("saving writes the form's valid values, and opening restores them", async ({ page, request }) => {
   const variables = {
     name: { type: "text", max_length: 5, example: "Bo" },
     brand_color: { type: "color", default: "red" },
@@ -49,10 +45,10 @@ test("saving writes the form's valid values in one undo step, and opening restor
   const field = (label) => form(page).getByLabel(label, { exact: true });
   const dialog = page.getByRole("dialog");
   async function save() {
-    await button(page, "Projects").click();
+    await button(page, "Save").click();
     await expect(dialog.getByRole("term")).toHaveText(["Name", "Brand color", "Note", "Logo", "Lines"]);
     await page.getByLabel("Project name").fill("Ad");
-    await button(page, "Save as new project").click();
+    await button(dialog, "Save").click();
   }
   await page.goto("/play");
   await replace(page, template);
@@ -85,8 +81,9 @@ test("saving writes the form's valid values in one undo step, and opening restor
   await button(page, "Undo").click();
   await expectDraftText(page).toBe(JSON.stringify(template));
 
-  await page.evaluate(() => sessionStorage.clear());
-  await page.reload();
+  await expect(field("Name")).toHaveValue("Too long");
+  await button(page, "Redo").click();
+  await page.goto("/play");
   await choose(page, "Projects", "Ad");
   expect(JSON.stringify(await draft(page))).toBe(JSON.stringify(saved));
   await expect(field("Logo")).toHaveText("mark.svg");

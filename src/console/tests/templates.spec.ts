@@ -25,7 +25,8 @@ test("a form that is filled in completely becomes one row, labelled by file name
   await page.getByLabel("Name", { exact: true }).fill("José");
   await page.getByLabel("Pick Tint").fill("#0000ff");
   await corner(page).toBe("0011");
-  const [face] = await page.getByLabel("Face").selectOption({ index: 1 });
+  const face = "Poppins";
+  await choose(page, "Face", face);
   const say = 'One, "two"\nthree';
   await page.getByRole("button", { name: "Add to Lines" }).click();
   await page.getByLabel("Say").last().fill(say);

@@ -1,0 +1,106 @@
+/** Estimates the layout of an edited composition from the last one that the server has drawn. */
+import { type Composition, type Element, asText, elementsOf, parentOf, timingOf } from "./composition";
+import { type SourceLength, estimateTimes } from "./estimate-times";
+import { resolved } from "./formulas";
+import { type Vector, add, cornersOf, fromBasis, mapping, perAxis, pointsOf, scaled } from "./geometry";
+import type { Box, Known, Layout, Span } from "./layout";
+import { DEFAULT_FONT_SIZE, quantity, toPixels } from "./lengths";
+import { successorsOf } from "./matching";
+import { POSITION, type Placement, SIZE, offsetOf, placementsOf } from "./placement";
+
+const NOTHING: Known = {
+  composition: {},
+  layout: { width: 1280, height: 720, frame_rate: 30, duration: 0, elements: [], boxes: [] },
+};
+/** The width of an average letter, in em. */
+const LETTER_WIDTH = 0.55;
+
+type Move = (point: Vector) => Vector;
+
+/** How the change of an element to `edited` moves and scales it. */
+function changeOf(placement: Placement, edited: Element): { by: Vector; move: Move } {
+  const { box, element, layout, quad, size, anchor, axes } = placement;
+  const by = perAxis(
+    (axis) => (offsetOf(edited, box, layout, axis) ?? NaN) - (offsetOf(element, box, layout, axis) ?? NaN) || 0,
+  );
+  const ratio = (field: string, fallback?: number): number =>
+    Number(toPixels(edited[field] ?? fallback, 100, layout)) /
+      Number(toPixels(element[field] ?? fallback, 100, layout)) || 1;
+  const growth = perAxis((axis) => {
+    if (element.type === "text") return ratio("font_size");
+    if (edited[SIZE[axis]] === element[SIZE[axis]]) return undefined;
+    return Number(toPixels(edited[SIZE[axis]], box.container[axis] ?? 0, layout)) / size[axis] || 1;
+  });
+  const factors = perAxis((axis) => {
+    const derived = edited[SIZE[axis]] === "auto" ? growth[axis ? 0 : 1] : 1;
+    return (growth[axis] ?? derived ?? 1) * ratio("scale", 100);
+  });
+  const { centre, sides } = scaled(quad, factors, anchor);
+  return { by, move: mapping(quad, { centre: add(centre, fromBasis(axes, by)), sides }) };
+}
+
+function movedBoxes(known: Known, elements: Map<string, Element>, successors: Map<string, string>): Box[] {
+  // Copies share a path, and each precedes its children.
+  const moves = new Map<string, Move>();
+  return placementsOf(known.composition, known.layout).flatMap((placement) => {
+    const { box } = placement;
+    const path = successors.get(box.path) ?? "";
+    const element = elements.get(path);
+    if (!element) return [];
+    const own = changeOf(placement, resolved(element, box.span?.branches));
+    const outer = moves.get(parentOf(path));
+    const move: Move = outer ? (point) => outer(own.move(point)) : own.move;
+    moves.set(path, move);
+    const position = perAxis((axis) => (box.position[axis] ?? 0) + own.by[axis]);
+    return [{ ...box, path, position, corners: pointsOf(box.corners).flatMap(move) }];
+  });
+}
+
+/** The box of a new element of the outermost list, from its fields alone. */
+function roughBox(span: Span, element: Element, canvas: Layout): Box {
+  const container = perAxis((axis) => canvas[SIZE[axis]]);
+  const pixels = (value: unknown, axis: 0 | 1): number | undefined => toPixels(value, container[axis], canvas);
+  const lines = asText(element.text ?? element.name).split("\n");
+  const ems: Vector = [LETTER_WIDTH * Math.max(1, ...lines.map((line) => line.length)), lines.length];
+  const size = perAxis((axis) =>
+    element.type === "text"
+      ? Math.min(container[axis], ems[axis] * (pixels(element.font_size, axis) ?? DEFAULT_FONT_SIZE))
+      : (pixels(element[SIZE[axis]] ?? "100%", axis) ?? pixels(element.width, 0) ?? 1),
+  );
+  const position = perAxis((axis) => pixels(element[POSITION[axis]], axis) ?? container[axis] / 2);
+  const anchor = perAxis((axis) => (quantity(element[`${POSITION[axis]}_anchor`])?.amount ?? 50) / 100);
+  const centre = perAxis((axis) => position[axis] + (0.5 - anchor[axis]) * size[axis]);
+  const corners = cornersOf({
+    centre,
+    sides: [
+      [size[0], 0],
+      [0, size[1]],
+    ],
+  }).flat();
+  return { path: span.path, axes: [1, 0, 0, 1], container, position, corners, span };
+}
+
+export function estimate(
+  composition: Composition,
+  drawn: Known | undefined,
+  time: number,
+  lengthOf: SourceLength,
+): Layout {
+  const known = drawn ?? NOTHING;
+  const elements = elementsOf(composition);
+  const successors = successorsOf(known.composition, composition);
+  const hasSameTimes =
+    drawn &&
+    timingOf(composition) === timingOf(known.composition) &&
+    [...successors].every(([from, to]) => from === to);
+  const layout = { ...known.layout, ...(!hasSameTimes && estimateTimes(composition, known, successors, lengthOf)) };
+  // The boxes lie on the image, so its size counts until the next one arrives.
+  for (const side of drawn ? [] : SIZE) layout[side] = Math.abs(Number(composition[side])) || layout[side];
+  const old = new Set(successors.values());
+  const added = layout.elements.flatMap((span) => {
+    const element = elements.get(span.path);
+    const isNew = element && element.type !== "audio" && !old.has(span.path) && !parentOf(span.path);
+    return isNew && span.start <= time && time < span.end ? [roughBox(span, element, layout)] : [];
+  });
+  return { ...layout, boxes: [...movedBoxes(known, elements, successors), ...added.reverse()] };
+}
