@@ -108,7 +108,7 @@ long-tests: $(CONSOLE_TOOLS)
 	FRAMELANE_CASES=all FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::edits:: --nocapture
 	FRAMELANE_CASES=500 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::sequences:: caches::audio_chunks:: gpu_traffic:: --nocapture
 	FRAMELANE_CASES=500 $(TEST) --test main -- speech::voices::rows
-	FRAMELANE_CASES=100 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) npm --prefix src/console test -- random reel
+	FRAMELANE_CASES=100 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) npm --prefix src/console test -- random reel store
 	.ci/vulkan
 	.ci/setup portraits
 	$(TEST) --test main -- speech::portraits --ignored
