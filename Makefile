@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: image-test speech deb clients docs pictures golden-diff help setup setup-test demo cluster quick test test-long long-tests test-time-bounds test-arm64 test-rust test-browser test-schema lint check semver fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
+.PHONY: image-test speech deb clients docs pictures golden-diff help setup setup-test demo cluster quick test test-long long-tests test-time-bounds test-arm64 test-rust test-browser test-schema lint check notices semver fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
 
 # Every release build selects the whole workspace, so that all resolve the same features and share their artifacts.
 # The build cache's clippy-driver is for test builds: it turns MIR optimisations off.
@@ -140,6 +140,7 @@ check: lint ## everything that can be checked without running the product
 	.ci/optional taplo taplo fmt --check
 	.ci/optional typos typos
 	.ci/deploy
+	python3 -B .ci/notices/notices.py --check
 	.ci/optional promtool promtool check rules config/monitoring/alerts.yaml
 	cargo clippy -p framelane --all-targets --no-default-features --locked -- -D warnings
 	@# In the build cache, so that the next step reuses the checked dependencies.
@@ -148,6 +149,9 @@ check: lint ## everything that can be checked without running the product
 	.ci/optional cargo-deny cargo deny --all-features check
 	.ci/optional cargo-machete cargo machete
 	@echo "make check: ok"
+
+notices: $(CONSOLE_TOOLS) ## write docs/third-party-notices.txt after a change of dependencies
+	python3 -B .ci/notices/notices.py
 
 semver: ## compare the public Rust API with the last release's (LAST_RELEASE=commit)
 	.ci/semver $(LAST_RELEASE)

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Builds and installs framelane on Debian 13, as root. The Containerfile runs both steps:
-#   build.sh compile          from the repository root, with Rust 1.95 or newer: installs both executables in /usr/local/bin
-#                             and the standard fonts in /usr/local/share/framelane/fonts
+#   build.sh compile          from the repository root, with Rust 1.95 or newer: installs both executables in /usr/local/bin,
+#                             the standard fonts in /usr/local/share/framelane/fonts and the licences in /usr/local/share/doc
 #   build.sh install [YT_DLP] installs the runtime dependencies and creates the service user; YT_DLP, such as
 #                             yt-dlp or yt-dlp==2026.1.1, adds yt-dlp, deno and ffmpeg for importing video pages
 set -eu
@@ -21,7 +21,8 @@ compile)
     install -d /usr/local/share/framelane/fonts
     .ci/fonts /usr/local/share/framelane/fonts
     FRAMELANE_REQUIRE_CONSOLE=1 cargo build --release --locked --workspace --bin framelane --bin framelane-speech
-    install "${CARGO_TARGET_DIR:-target}/release/framelane" "${CARGO_TARGET_DIR:-target}/release/framelane-speech" /usr/local/bin/
+    install -D -m 644 -t /usr/local/share/doc/framelane LICENSE-* docs/third-party-notices.txt
+    install --strip "${CARGO_TARGET_DIR:-target}/release/framelane" "${CARGO_TARGET_DIR:-target}/release/framelane-speech" /usr/local/bin/
     ;;
 install)
     # curl is for the image's health check. NVIDIA's Vulkan driver loads libegl1 and libxext6.
