@@ -129,11 +129,18 @@ async function addMedia(files: File[], target: Target): Promise<void> {
   const failures = [];
   for (const [index, file] of files.toSorted((one, other) => isLate(one) - isLate(other)).entries()) {
     try {
+      const step = store.present.value.id;
       const upload = await uploadForDocument(file, serial);
       const paths = localPaths(store.text.value).filter((path) => find(splitPath(path).name) === file);
       const command = await commandFor(file, upload, target);
-      // The playhead stays at the first file.
-      if (!paths.length) apply((context) => ({ ...command(context), ...(index > 0 && { time: context.time }) }));
+      // The playhead stays at the first file, and a field that the user is typing in stays too.
+      const isTyping = document.activeElement?.matches(".properties :is(input, textarea)") && store.present.value.id !== step;
+      if (!paths.length)
+        apply((context) => {
+          const edit = command(context);
+          const kept = isTyping ? successorsOf(parse(context.text), parse(edit.text)).get(context.selected) : undefined;
+          return { ...edit, selected: kept ?? edit.selected, time: index || isTyping ? context.time : undefined };
+        });
       else
         run(({ text: original, selected }) => {
           const text = paths.reduce(

@@ -111,7 +111,7 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
           {template && <Tabs tabs={["Variables", "Properties"]} tab={side} onChange={ui.showPane} />}
           {template && <Form key={store.serial.value} template={template} fonts={fonts} />}
           <section
-            key={`${store.serial.value}: ${store.selected.value} of ${store.elements.value.size}`}
+            key={`${store.serial.value}: ${store.selected.value} ${store.elements.value.get(store.selected.value)?.type}`}
             class="properties"
             aria-label="Properties"
             data-tab="Properties"

@@ -119,7 +119,7 @@ export function Property({ panel, location, label, field, value: current, onFocu
       const isKept = typed !== "" || ((name === "text" || field.isRequired) && nodeAt(text, location));
       return withField(text, location, isKept ? withBranch(written, branch, typedValue(field, typed)) : undefined);
     }
-    change(panel, name === "text" ? (text) => withoutLostWords(edit(text), selected) : edit, id);
+    change(panel, name === "text" ? (text) => withoutLostWords(text, edit(text), selected) : edit, id);
     setTyping({ typed, step: store.present.value.id, written, branch });
   }
   function endTyping(): void {

@@ -52,13 +52,15 @@ function withWords(text: string, path: string, words: Word[]): string {
 }
 
 /** Drops the styles of words that the text has lost. They would stop the server's matching. */
-export function withoutLostWords(text: string, path: string): string {
+export function withoutLostWords(before: string, text: string, path: string): string {
   const element = containerAt(parse(text), path) ?? {};
   const present = split(element.text);
   const isLost = itemsOf(element.words).some(({ word }) =>
     split(word).some((part) => !present.some((one) => isSame(one, part))),
   );
-  const isLiteral = typeof element.text === "string" && !JSON.stringify([element.text, element.words]).includes("{{");
+  // A placeholder may stand for any word.
+  const { text: previous, words } = containerAt(parse(before), path) ?? {};
+  const isLiteral = typeof previous === "string" && !JSON.stringify([previous, words]).includes("{{");
   return isLost && isLiteral ? withWords(text, path, styledWords(element)) : text;
 }
 

@@ -124,6 +124,8 @@ for (const name of TEMPLATES) {
         x: expect.closeTo(before.x + 12, -0.5),
         y: expect.closeTo(before.y - 20, -0.5),
       });
+      await page.keyboard.press("Control+z");
+      await page.keyboard.press("Escape");
     }
   });
 }
