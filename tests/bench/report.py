@@ -3,6 +3,7 @@
 import re
 from dataclasses import dataclass
 from html import escape
+from pathlib import Path
 from statistics import geometric_mean, median
 
 from rows import Row
@@ -72,12 +73,11 @@ def check_mean(results: list[Result]) -> None:
 
 
 def summary(results: list[Result]) -> str:
-    ratios = clamped_ratios(results)
-    if not ratios:
-        return ""
+    """The range and median of the ratios as the table prints them, so that a reader can check both."""
+    ratios = [round(result.ratio, 2) for result in results]
     return (
-        f"On average, the {len(ratios)} rows with video sources take {spread(means_by_pair(ratios))} × ffmpeg's "
-        f"wall time. No row counts as less than {MIN_RATIO}."
+        f"The {len(ratios)} compositions take {min(ratios):.2f} to {max(ratios):.2f} times ffmpeg's wall time, "
+        f"and the median is **{median(ratios):g}**."
     )
 
 
@@ -103,9 +103,14 @@ def chart(results: list[Result]) -> str:
     return "\n".join([*parts, "</svg>\n"])
 
 
+def replace_block(page: Path, text: str) -> None:
+    """Replaces the text between the page's `bench` markers."""
+    page.write_text(re.sub(r"(?s)(?<=<!-- bench -->).*(?=<!-- /bench -->)", f"\n{text}\n", page.read_text()))
+
+
 def publish(results: list[Result]) -> None:
-    """Replaces the table and the chart of docs/performance.md."""
+    """Replaces the chart, the summary and the table in the manual."""
     (ROOT / "docs/pictures/performance.svg").write_text(chart(results))
-    table = "\n".join(["", HEADER, *(result.line() for result in results), "", summary(results), ""])
-    page = ROOT / "docs/performance.md"
-    page.write_text(re.sub(r"(?s)(?<=<!-- bench -->).*(?=<!-- /bench -->)", table, page.read_text()))
+    replace_block(ROOT / "docs/performance.md", summary(results))
+    table = "\n".join([HEADER, *(result.line() for result in results)])
+    replace_block(ROOT / "docs/internals/benchmarks.md", table)
