@@ -1,9 +1,9 @@
 /**
  * The elements' boxes over the preview: a click or a marquee selects, a drag moves, handles resize, and a double click
- * edits a text.
+ * edits a text or reframes a picture.
  */
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { percent } from "../shared/format";
 import { nudge } from "./align";
 import { asText, isContainer, isWithin, labelOf } from "./composition";
@@ -24,7 +24,17 @@ import {
   pointsOf,
   times,
 } from "./geometry";
-import { type Handle, type Outcome, type Snapping, handlesOf, isPannable, move, pan, resize } from "./gestures";
+import {
+  type Handle,
+  type Outcome,
+  type Snapping,
+  canReframe,
+  handlesOf,
+  isPannable,
+  move,
+  pan,
+  resize,
+} from "./gestures";
 import type { Layout } from "./layout";
 import { type Placement, isSolid } from "./placement";
 import * as preview from "./preview";
@@ -36,8 +46,8 @@ import { editWords } from "./words";
 
 /** In CSS pixels. */
 const SNAP_DISTANCE = 6;
-const FILLS_ITS_FRAME =
-  "This picture fills its frame, so a drag reframes it. Raise its Zoom for more room, or hold Alt to move it.";
+const REFRAMING =
+  "A drag moves this picture within its frame. Raise its Zoom for more room, or hold Alt to move the frame.";
 
 function urlOf({ box, element }: Placement): string {
   return asText(box.span?.copy?.source_url ?? element.source_url);
@@ -57,13 +67,16 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
   const [marquee, setMarquee] = useState<Quad>();
   /** No estimate has a finished pan, so it stays in view until its frame arrives. */
   const [panned, setPanned] = useState<Motion & { frame?: preview.Frame; step: number }>();
+  /** The path of the picture that a double click has opened. */
+  const [reframed, setReframed] = useState<string>();
+  useLayoutEffect(() => setReframed(undefined), [store.selected.value]);
   const frame = preview.frame.value;
   const placements = preview.placements.value;
   const selection = store.selection.value;
   const copiesOf = (path: string): Placement[] => placements.filter(({ box }) => box.path === path);
   const copies = selection.length === 1 ? copiesOf(store.selected.value) : [];
   const chosen = copies[ui.copyIndex.value] ?? copies[0];
-  useEffect(() => placements.filter(isPannable).forEach((one) => void sourceOf(urlOf(one))), [frame]);
+  useEffect(() => placements.filter(canReframe).forEach((one) => void sourceOf(urlOf(one))), [frame]);
 
   function zoom(): number {
     return (surface.current?.getBoundingClientRect().width ?? 1) / layout.width;
@@ -80,7 +93,12 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
       const snapping: Snapping = { others, distance: altKey ? 0 : SNAP_DISTANCE / scale };
       const probe = probeOf(urlOf(placement));
       const ratio = Number(probe?.width) / Number(probe?.height);
-      const isPan = !handle && held.length === 1 && isPannable(placement) && ratio > 0 && !altKey;
+      const isPan =
+        !handle &&
+        held.length === 1 &&
+        (isPannable(placement) || placement.box.path === reframed) &&
+        ratio > 0 &&
+        !altKey;
       let outcome: Outcome;
       if (handle) outcome = resize(placement, handle, pointer, snapping);
       else outcome = isPan ? pan(placement, pointer, ratio) : move(placement, pointer, snapping);
@@ -94,7 +112,7 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
       else run(({ text, selected }) => ({ text: withPlace(text, placement, outcome.fields), selected }));
       if (outcome.isPan && outcome.fields.focus)
         setPanned({ ...outcome, frame: preview.frame.value, step: store.present.value.id });
-      const note = outcome.isPan ? FILLS_ITS_FRAME : !handle && obstacleOf(placement);
+      const note = outcome.isPan ? REFRAMING : !handle && obstacleOf(placement);
       if (note) ui.tell(note);
     }
     return { onMove: (pointer) => setGesture(pointer && outcomeOf(pointer)), onEnd };
@@ -119,7 +137,14 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
     select(wasSelected ? selection : [path]);
     // A second click goes into a group, or picks one of several.
     const onClick = (): void => select([wasSelected && selection.length === 1 ? pressed.box.path : path]);
-    drag(down, { ...dragOf(moverOf(placements, target), store.selection.value), onClick });
+    drag(down, { ...dragOf(path === reframed ? target : moverOf(placements, target), store.selection.value), onClick });
+  }
+  function open(placement: Placement): void {
+    if (canReframe(placement)) {
+      setReframed(placement.box.path);
+      ui.tell(REFRAMING);
+    } else if (urlOf(placement)) ui.tell("To crop this picture, set its Fit to Cover, and resize its frame.");
+    else editWords(placement.box.path);
   }
   /** Handles are offset outwards, so that they do not cover the element, and are clamped to the canvas. */
   function handleStyle({ quad, at }: Handle): JSX.CSSProperties {
@@ -160,7 +185,7 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
               data-drop={dropTarget.value?.path === path}
               data-draggable={placement.isFree.includes(true)}
               onPointerDown={(event) => press(event, placement)}
-              onDblClick={() => editWords(path)}
+              onDblClick={() => open(placement)}
             >
               <title>{labelOf(placement.element)}</title>
             </polygon>

@@ -1,6 +1,6 @@
 /** Commands that apply the catalogue's effects and motions. */
 import { FOOTAGE } from "./clips";
-import { type Context, spanOf, validated } from "./commands";
+import { type Context, rounded, spanOf, validated } from "./commands";
 import { type Values, asText, elementsOf, inline, isObject, parse, steps } from "./composition";
 import type { Edit } from "./edits";
 import { withItem, withValue } from "./json";
@@ -57,14 +57,17 @@ export function withMotion(context: Context, type: string, role: Role, roles: Mo
   if (!path) throw new Error("A motion needs a visual element. Add one first.");
   const motions = listAt(context.text, path, "motion");
   const index = motions.findIndex((motion) => roleOf(motion, roles) === role);
-  const { time, delay, duration } = (role !== "continuous" && motions[index]) || {};
+  const span = spanOf(context.inspect(context.text).layout, path, context.time);
+  const seconds = span && role !== "continuous" ? span.end - span.start : Infinity;
+  // A short element should come to rest too.
+  const brief = seconds < 2 * MOTION_SECONDS ? rounded(seconds / 3) || undefined : undefined;
+  const { time, delay, duration = brief } = (role !== "continuous" && motions[index]) || {};
   const motion = { type, reversed: roles[type]?.[0] !== role || undefined, time, delay, duration };
   const list = [...steps(path), "motion"];
   const text =
     index < 0
       ? withItem(context.text, list, motions.length, inline(motion))
       : withValue(context.text, [...list, index], motion);
-  const span = spanOf(context.inspect(context.text).layout, path, context.time);
   const note = `${wordsOf(type)} is now its ${role} motion. Press Space to see it, and adjust it under Animation.`;
   // A frame within an entrance or an exit would look like a misplaced element.
   const isAtRest = !span || Math.min(context.time - span.start, span.end - context.time) >= MOTION_SECONDS;

@@ -134,7 +134,8 @@ async function addMedia(files: File[], target: Target): Promise<void> {
       const paths = localPaths(store.text.value).filter((path) => find(splitPath(path).name) === file);
       const command = await commandFor(file, upload, target);
       // The playhead stays at the first file, and a field that the user is typing in stays too.
-      const isTyping = document.activeElement?.matches(".properties :is(input, textarea)") && store.present.value.id !== step;
+      const isTyping =
+        document.activeElement?.matches(".properties :is(input, textarea)") && store.present.value.id !== step;
       if (!paths.length)
         apply((context) => {
           const edit = command(context);

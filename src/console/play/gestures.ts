@@ -130,13 +130,23 @@ export function move(placement: Placement, pointer: Vector, snapping: Snapping):
   };
 }
 
-/** Whether footage covers the canvas, so that moving it would uncover the background. */
-export function isPannable({ box, element }: Placement): boolean {
+/** Whether footage covers its box, and so can slide within it. */
+export function canReframe({ element }: Placement): boolean {
   const fit = element.fit ?? (element.type === "image" ? "contain" : "cover");
+  return FOOTAGE.includes(element.type) && fit === "cover" && typeof element.focus !== "string";
+}
+
+/** Whether footage covers the canvas, so that moving it would uncover the background. */
+export function isPannable(placement: Placement): boolean {
+  const { box, element } = placement;
   const isPlaced = [...POSITION, ...SIZE, "scale", "keyframes"].some((field) => element[field] !== undefined);
-  return (
-    FOOTAGE.includes(element.type) && fit === "cover" && !isPlaced && !box.in_flow && typeof element.focus !== "string"
-  );
+  return canReframe(placement) && !isPlaced && !box.in_flow;
+}
+
+/** The box of a mask shape, which is square. */
+export function squareFields({ size, layout }: Placement): Values {
+  const side = inUnitOf("0vmin", Math.min(...size), 0, layout);
+  return { width: side, height: side, fit: "cover" };
 }
 
 /** Slides footage within its box. `ratio` is that of the source. The outline is the whole source. */

@@ -5,6 +5,7 @@ import type { ProjectList } from "../shared/api";
 import { Alert, Dialog, Empty } from "../shared/components";
 import { dateTime } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
+import { compositionOf, elementsOf, labelOf } from "./composition";
 import { openProject, openUnsaved } from "./documents";
 import { IconButton } from "./icons";
 import { fetchImage, useImage } from "./images";
@@ -125,8 +126,9 @@ export function Projects({ onBrowse }: { onBrowse: () => void }): JSX.Element {
       {others.length > 0 && <h3>Unsaved work in this browser</h3>}
       <ul class="projects" aria-label="Unsaved work">
         {others.map((stored) => {
-          const { project, title = "Untitled" } = stored.work.origin;
-          const name = `${project?.name ?? title} (unsaved)`;
+          const { project, title } = stored.work.origin;
+          const [first] = elementsOf(compositionOf(stored.work.text)).values();
+          const name = `${project?.name ?? title ?? (first ? labelOf(first) : "Untitled")} (unsaved)`;
           const discard = (): unknown => confirm(`Discard “${name}”?`) && unsaved.discard(stored.id);
           return (
             <li class="row" key={stored.id}>

@@ -14,12 +14,14 @@ import { input, run } from "./editing";
 import { type Field, amountOf, isExpression, typedValue } from "./fields";
 import { FontInput } from "./fonts";
 import { withBranch } from "./formulas";
+import { squareFields } from "./gestures";
 import { IconButton } from "./icons";
 import { nodeAt, withFields } from "./json";
 import { listOf, wordsOf } from "./labels";
 import { successorsOf } from "./matching";
 import { MediaInput, browse, useSource } from "./media";
 import { Naming, declareTyped } from "./naming";
+import { placements } from "./preview";
 import { withField, withSeed } from "./seeds";
 import { shownAt } from "./shown";
 import * as store from "./store";
@@ -111,7 +113,9 @@ export function Property({ panel, location, label, field, value: current, onFocu
   const ownFont = useSource(inner.join() === "font_family" ? asText(containerAt(composition, selected)?.font_url) : "");
 
   function write(value: unknown): void {
-    change(panel, (text) => withField(text, location, withBranch(written, branch, value)));
+    const placement = placements.value.find(({ box }) => box.path === selected);
+    const square = name === "mask_shape" && value && placement?.element.source_url ? squareFields(placement) : {};
+    change(panel, (text) => withFields(withField(text, location, withBranch(written, branch, value)), owner, square));
   }
   function type(typed: string): void {
     function edit(text: string): string {
@@ -280,6 +284,7 @@ export function Property({ panel, location, label, field, value: current, onFocu
         <label for={id} class="clipped" title={`${name}: ${field.description ?? ""}`}>
           {label}
         </label>
+        {range?.minimum === 0 && range.maximum === 1 && <small>0 to 1</small>}
         {field.isInherited && !isSet && <small>inherited</small>}
         <span class="actions" data-prominent={isContent}>
           {field.groups.some(({ properties, items }) => properties ?? items) && (

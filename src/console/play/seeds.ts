@@ -9,8 +9,14 @@ import { nodeAt, withValue, without } from "./json";
 /** In a list, these ascend. */
 const POSITIONS = ["time", "start", "offset"];
 const COLORS = ["#4f46e5", "#f43f8e"];
+const SHADOW = { shadow_color: "#00000080" };
 const NEEDED_ON_CANVAS: Record<string, Values> = { width: { height: 720 }, height: { width: 1280 } };
 const NEEDED_ON_ELEMENT: Record<string, Values> = {
+  shadow_blur: SHADOW,
+  shadow_x: SHADOW,
+  shadow_y: SHADOW,
+  border_width: { border_color: "#ffffff" },
+  border_color: { border_width: "0.6vmin" },
   loop: { duration: "end" },
   freeze_at: { duration: 3 },
   fit_speed: { duration: "end" },

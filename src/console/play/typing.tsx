@@ -43,7 +43,8 @@ function startOf(path: string): Session {
   }
   function write(typed: string): void {
     if (binding) setValue(binding.location, parsedAs(binding.variable, typed), "typed");
-    else edit((text, path) => withoutLostWords(text, withValue(text, [...steps(path), ...field], typed), path), "typing");
+    else
+      edit((text, path) => withoutLostWords(text, withValue(text, [...steps(path), ...field], typed), path), "typing");
   }
   const restyle: Session["restyle"] = (style, range) => {
     const isLiteral = !asText(store.elements.value.get(last.path)?.text).includes("{{");

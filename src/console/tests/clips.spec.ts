@@ -185,6 +185,12 @@ test("footage is reframed by a drag, and frozen at the playhead", async ({ page,
   });
   await expect(page.getByLabel("Timeline")).toContainText("/ 4.00 s");
   await expect(page.getByRole("log")).toHaveText("No problems.");
+
+  await page.getByLabel("Mask shape", { exact: true }).selectOption("circle");
+  const picture = page.locator("svg[data-current=true] polygon[data-selected=true]");
+  await picture.dblclick();
+  await dragBy(page, picture, -400);
+  await expectDraft(page).toMatchObject({ elements: [{}, { height: "100vmin", focus: { x: 0.719 } }, {}] });
 });
 
 test("own audio drops the audiogram's sample captions, and a transcript takes their place", async ({

@@ -165,7 +165,7 @@ test("two tabs keep their own unsaved work, and a full storage is reported", asy
   await other.close();
   await page.reload();
   await expect(rows(page)).toHaveText(["First"]);
-  await choose(page, "Projects", "Untitled (unsaved)");
+  await choose(page, "Projects", "Second (unsaved)");
   await expect(rows(page)).toHaveText(["Second"]);
   await page.evaluate(() => {
     for (let size = 1 << 23; size; size >>= 1)
