@@ -35,15 +35,25 @@ test("an edit within one segment plays in at most 0.4 × the time of the first p
 
 test.describe(() => {
   test.use({ settings: { FRAMELANE__CACHE__MAX_BYTES: "0" } });
-  for (const name of ["Product ad", "Property listing", "Year in review"]) {
-    test(`playing ${name} costs at most 0.5 × the CPU time of its render`, async ({ page, request }) => {
+  for (const name of ["Product ad", "Property listing", "Year in review", "a reel"]) {
+    test(`playing ${name} costs at most 0.5 × the CPU time of its render`, async ({
+      page,
+      request,
+      browserCopy,
+    }, info) => {
       async function cpuOf(body) {
         const { id } = await finished(request, body);
         const { tasks } = await (await request.get(`/admin/v1/jobs/${id}`)).json();
         return tasks.flatMap(({ attempts }) => attempts).reduce((sum, { cpu_ms }) => sum + cpu_ms / 1000, 0);
       }
       await page.goto("/play");
-      await choose(page, "Examples", name);
+      if (name === "a reel") {
+        const clip = info.outputPath("clip.mp4");
+        execSync(`ffmpeg -v error -i ../../docs/examples/media/clip.mp4 -s 1920x1080 -r 30 -preset veryfast '${clip}'`);
+        await choose(page, "New", "9:16 Reel or story");
+        await page.locator("[type=file]").setInputFiles(browserCopy(clip));
+        await page.locator(".bar").waitFor();
+      } else await choose(page, "Examples", name);
       await settled(page);
       const bodies = [];
       await page.route("**/v1/renders", (route) => void bodies.push(route.request().postDataJSON()));
