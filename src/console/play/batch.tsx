@@ -22,6 +22,7 @@ import { useProofs } from "./proofs";
 import { type Proof, severityOf } from "./ranking";
 import { type BatchInput, type Mapping, type Rows, postBatch } from "./rows";
 import { Running } from "./running";
+import { tasks } from "./ui";
 import { NamedValue } from "./value";
 
 interface Validation {
@@ -121,7 +122,7 @@ export function BatchDialog({
       actions={
         checked?.valid &&
         !id && (
-          <button class="primary" disabled={action.isBusy} onClick={start}>
+          <button class="primary" disabled={action.isBusy || tasks.value > 0} onClick={start}>
             Start {plural(checked.row_count, "render")}
           </button>
         )

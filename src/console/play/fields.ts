@@ -5,7 +5,7 @@ import { type Composition, type Element, type Values, asText, elementsOf, isObje
 const COMMON_IN_GROUP = ["type", "duration", "reversed", "quality"];
 /** An object with no more fields shows them all. */
 const SMALL_GROUP = 6;
-const DIRECTIVES = ["let", "if", "unless", "repeat"];
+export const DIRECTIVES = ["let", "if", "unless", "repeat"];
 /** A text that may be this long gets several lines. */
 const LONG_TEXT = 4096;
 /** The schema of a value in an object that declares no fields. */

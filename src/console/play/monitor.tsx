@@ -116,6 +116,7 @@ export function Monitor({ capabilities, children }: MonitorProps): JSX.Element {
         <div
           ref={view}
           class="frame"
+          aria-busy={!hasErrors && (!preview.isCurrent.value || frame?.time !== time)}
           data-stale={hasErrors}
           tabIndex={-1}
           onPointerDown={({ target }) => (target as Element).matches(".frame") && select([])}

@@ -11,7 +11,7 @@ import { showDeclaration } from "./declaration";
 import { declarationOf } from "./declare";
 import { addFiles, replacing, slotAt } from "./drops";
 import { input, run } from "./editing";
-import { type Field, amountOf, isExpression, typedValue } from "./fields";
+import { DIRECTIVES, type Field, amountOf, isExpression, typedValue } from "./fields";
 import { FontInput } from "./fonts";
 import { withBranch } from "./formulas";
 import { squareFields } from "./gestures";
@@ -94,7 +94,10 @@ export function Property({ panel, location, label, field, value: current, onFocu
   const inner = location.slice(steps(selected).length);
   const [lastTyping, setTyping] = useState<Typing>();
   const [isNaming, setNaming] = useState(false);
-  const [showsFormula, setShowsFormula] = useState(false);
+  // These have no result in the expansion.
+  const [showsFormula, setShowsFormula] = useState(
+    isExpression(composition, current) && inner.some((step) => DIRECTIVES.includes(String(step))),
+  );
   const typing = lastTyping?.step === store.present.value.id ? lastTyping : undefined;
   const written = typing ? typing.written : current;
   const isSet = current !== undefined;

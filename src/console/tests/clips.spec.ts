@@ -107,6 +107,10 @@ test("clips touch after a split, a trim, a move and a change of speed, and a gap
   const { width } = await bar(page, "blue").boundingBox();
   await button(page, "Zoom in").click();
   expect((await bar(page, "blue").boundingBox()).width).toBeCloseTo(2 * width, 0);
+  await page.locator(".lanes").hover();
+  await page.keyboard.down("Control");
+  await page.mouse.wheel(0, -50);
+  await expect.poll(async () => (await bar(page, "blue").boundingBox()).width).toBeGreaterThan(2.2 * width);
 });
 
 test("a double click edits a variable's value, and handles lie outside a small text", async ({ page }) => {

@@ -130,6 +130,7 @@ for (const [index, [menu, name]] of STARTS.entries()) {
     while (history.length < ACTIONS) {
       await settled(page);
       if (random() < 0.6) await select();
+      await page.locator(".frame[aria-busy=false]").waitFor();
       history.push(pick(Object.keys(actions)));
       await actions[history.at(-1)]();
       await page.locator("main[aria-busy=false]").waitFor();
