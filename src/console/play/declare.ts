@@ -139,7 +139,8 @@ export function expectFree(original: string, name: string): void {
     throw new Error(
       `A name has up to ${MAX_NAME_BYTES} letters, digits and underscores, and does not start with a digit.`,
     );
-  if (takenNames(original).has(name)) throw new Error(`The name “${name}” is taken. Choose another.`);
+  if (takenNames(original).has(name))
+    throw new Error(`The name “${name}” is taken by a variable or a keyword. Choose another.`);
 }
 
 /** `path` is that of the object that has the field. */

@@ -74,8 +74,9 @@ async function compare(isOpen: () => boolean): Promise<void> {
   const same = [store.toSave.value.text, base].find(
     (text) => JSON.stringify(compositionOf(text), null, 2) === stored.base,
   );
-  if (same) store.setOrigin({ base: same, project: stored.project });
-  else newest.value = stored;
+  if (same) return store.setOrigin({ base: same, project: stored.project });
+  newest.value = stored;
+  if (project.name !== stored.project.name) store.setOrigin({ project: { ...project, name: stored.project.name } });
 }
 
 /** Looks for a newer version. A failure is ignored, because saving checks again. */

@@ -89,7 +89,8 @@ export function showRename({ id, name }: store.Opened): void {
 }
 
 export async function confirmRemoval({ id, name }: store.Opened): Promise<void> {
-  if (confirm(`Delete “${name ?? id}” with all its versions? Calls that use its ID will fail.`)) await remove(id);
+  if (confirm(`Delete “${name?.trim() || id}” with all its versions? Calls that use its ID will fail.`))
+    await remove(id);
 }
 
 export function Projects({ onBrowse }: { onBrowse: () => void }): JSX.Element {
@@ -107,15 +108,15 @@ export function Projects({ onBrowse }: { onBrowse: () => void }): JSX.Element {
           return (
             <li class="row" key={id}>
               <button class="quiet grow clipped" onClick={() => action.run(() => openProject(id))}>
-                {name ?? id}
+                {name?.trim() || id}
               </button>
               <span class="muted">
                 Version {version}, {dateTime(updated_at)}
               </span>
-              <IconButton icon="pencil" label={`Rename ${name ?? id}`} onClick={() => showRename(project)} />
+              <IconButton icon="pencil" label={`Rename ${name?.trim() || id}`} onClick={() => showRename(project)} />
               <IconButton
                 icon="bin"
-                label={`Delete ${name ?? id}`}
+                label={`Delete ${name?.trim() || id}`}
                 onClick={() => action.run(() => confirmRemoval(project))}
               />
             </li>

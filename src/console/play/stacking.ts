@@ -1,5 +1,5 @@
 /** The order of the list of elements, and the commands that change it. */
-import type { Command } from "./commands";
+import { type Command, forEach } from "./commands";
 import { type Composition, type Element, childrenOf, elementsOf, indexOf, parentOf, parse, steps } from "./composition";
 import type { Edit } from "./edits";
 import { withFields } from "./json";
@@ -53,10 +53,18 @@ export function neighbourOf(composition: Composition, path: string, by: number):
   return path ? peers[peers.indexOf(path) + by] : undefined;
 }
 
-/** Moves the selected element one row up for -1, or down for 1. */
+/** Moves the selection one row up for -1, or down for 1. */
 export function stepped(by: number): Command {
-  return ({ text, selected }) => {
+  const step: Command = ({ text, selected }) => {
     const target = neighbourOf(parse(text), selected, by);
     return target ? restacked(text, selected, target) : { text, selected };
+  };
+  return (context) => {
+    const { text, selected, selection } = context;
+    const composition = parse(text);
+    if (!selection.every((path) => neighbourOf(composition, path, by))) return { text, selected };
+    // `forEach` starts with the last, which must be the one that leads.
+    const rows = rowsOf(composition).filter((path) => selection.includes(path));
+    return forEach(step)({ ...context, selection: by < 0 ? rows.reverse() : rows });
   };
 }

@@ -56,7 +56,9 @@ const state = signal<State>({
 
 export const serial = computed(() => state.value.serial);
 export const origin = computed(() => state.value.origin);
-export const title = computed(() => origin.value.project?.name ?? origin.value.project?.id ?? origin.value.title);
+export const title = computed(
+  () => origin.value.project?.name?.trim() || origin.value.project?.id || origin.value.title,
+);
 export const canUndo = computed(() => state.value.past.length > 0);
 export const canRedo = computed(() => state.value.future.length > 0);
 export const present = computed(() => state.value.present);

@@ -2,7 +2,7 @@
 import { expect, test as unit } from "@playwright/test";
 import { bindingOf } from "../play/bindings";
 import { branchesOf, withBranch } from "../play/formulas";
-import { restacked, rowsOf } from "../play/stacking";
+import { restacked, rowsOf, stepped } from "../play/stacking";
 import {
   button,
   choose,
@@ -47,6 +47,19 @@ unit("a repeated element is bound to the item that it shows", () => {
       bindingOf(composition, "elements[0]", "source_url", "{{shot.url}}", { ordinal, shown, values })?.location[1],
       over,
     ).toBe(index);
+  }
+});
+
+unit("several elements step together, and stop at the end of their list", () => {
+  const text = JSON.stringify({ elements: [..."abc"].map((id) => ({ type: "text", id })) });
+  for (const [indices, by, expected] of [
+    [[1, 2], -1, "bca"],
+    [[1, 0], 1, "cab"],
+    [[0, 1], -1, "abc"],
+  ]) {
+    const selection = indices.map((index) => `elements[${index}]`);
+    const { elements } = JSON.parse(stepped(by)({ text, selection, selected: selection[1] }).text);
+    expect(elements.map(({ id }) => id).join("")).toBe(expected);
   }
 });
 
