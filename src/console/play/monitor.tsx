@@ -37,7 +37,7 @@ function Overhang(): JSX.Element | null {
   if (!overhang || ui.typing.value) return null;
   return (
     <div class="notice warn row">
-      <span class="grow">The voice goes on for {overhang.seconds.toFixed(1)} s after the last picture.</span>
+      <span class="grow">The voice continues for {overhang.seconds.toFixed(1)} s after the last picture.</span>
       <button onClick={() => run(fitClipsTo(overhang.path))}>Fit the pictures to the voice</button>
     </div>
   );

@@ -18,7 +18,7 @@ export interface Sheet {
   /** The type of each column's variable or list field. */
   types: (string | undefined)[];
   rows: Cell[][];
-  /** A copy of the file with ASCII text inserted at ascending offsets, in place of what is there up to `to`. */
+  /** A copy of the file with ASCII text inserted at ascending offsets, replacing the bytes up to `to`. */
   withInserted: (insertions: { at: number; to?: number; text: string }[]) => File;
 }
 

@@ -9,7 +9,7 @@ function lastOf(layout: Layout, isWanted: (path: string) => unknown): Span | und
   return layout.elements.filter(({ path }) => isWanted(path)).sort((one, other) => other.end - one.end)[0];
 }
 
-/** The narration that goes on after the last clip, and for how long. */
+/** The narration that outlasts the last clip, and by how long. */
 export function overhangOf(composition: Composition, layout: Layout): { path: string; seconds: number } | undefined {
   const clips = clipsOf(composition, "");
   const voices = new Map(
