@@ -374,6 +374,21 @@ async fn an_import_has_every_frame_once_and_in_sync_or_fails() {
 }
 
 #[tokio::test]
+async fn a_stale_segment_is_rejected_under_any_iv() {
+    for is_encrypted in [false, true] {
+        let case = Case {
+            second_part: Some(10.0),
+            audio_delay: Some(0.0),
+            is_encrypted,
+            fault: Fault::Stale,
+            ..Case::default()
+        };
+        let error = case.run().await.unwrap_err().to_string();
+        assert!(error.contains("repeats an earlier segment"), "{error}");
+    }
+}
+
+#[tokio::test]
 async fn a_segment_that_starts_with_a_b_frame_is_no_discontinuity() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();

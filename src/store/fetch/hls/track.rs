@@ -13,6 +13,7 @@ use super::unsupported;
 use crate::fetch::FetchError;
 
 const HEAD_BYTES: u64 = 4096;
+const AES_BLOCK: usize = 16;
 const TS_PACKET: u64 = 188;
 const TS_SYNC: u8 = 0x47;
 /// The ID3 frame in which packed audio states its time, in ticks of [`TS_CLOCK`].
@@ -45,7 +46,7 @@ pub(super) struct StoredSegment {
     pub(super) is_discontinuity: bool,
     /// The start of packed audio, in seconds.
     pub(super) timestamp: Option<f64>,
-    /// Of its first bytes, which have its timestamps.
+    /// Of its first bytes, which have its timestamps, except for the block that depends on the IV.
     pub(super) head: Digest,
 }
 
@@ -128,7 +129,7 @@ impl Track {
                 seconds,
                 is_discontinuity,
                 timestamp,
-                head: crate::digest(&head),
+                head: crate::digest(head.get(AES_BLOCK..).unwrap_or_default()),
             }),
             None => self.init = end,
         }
