@@ -11,6 +11,8 @@ use tokio::io::AsyncWriteExt as _;
 
 /// A long poll takes at most 60 s: beyond this the server is not answering.
 const REQUEST_LIMIT: Duration = Duration::from_secs(90);
+/// In bytes per second.
+const MIN_UPLOAD_RATE: u64 = 16 << 20;
 /// Well below the server's keep-alive timeout: a caller that blocks its runtime does not see the connection close.
 const POOL_IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -131,7 +133,8 @@ impl Api {
     /// When there is no answer.
     pub async fn put(&self, url: &str, content_type: &str, bytes: Vec<u8>) -> Result<Answer> {
         let put = self.direct.put(url).header("content-type", content_type);
-        answer(put.body(bytes).send().await?).await
+        let timeout = REQUEST_LIMIT + Duration::from_secs(bytes.len() as u64 / MIN_UPLOAD_RATE);
+        answer(put.timeout(timeout).body(bytes).send().await?).await
     }
 
     /// `GET` of a path.
