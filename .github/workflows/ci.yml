@@ -76,7 +76,7 @@ jobs:
       matrix:
         target: [test-long, mutants]
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 300
     env:
       CARGO_INCREMENTAL: "0"
     steps:
