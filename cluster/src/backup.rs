@@ -4,6 +4,8 @@
 //! each as a key and a content with 64-bit lengths, up to an empty key. The state follows as snapshots have it, and
 //! the SHA-256 of everything after the first line at the end.
 
+mod target;
+
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Seek, Write};
@@ -11,12 +13,13 @@ use std::path::Path;
 
 use crate::State;
 use crate::codec::CodecError;
-use crate::coordinator::{
-    Coordinator, DirectoryLock, Error, Identity, cluster_of, draw_node_id, establish_restored,
-};
+use crate::coordinator::{Coordinator, DirectoryLock, Error, Identity, cluster_of};
 use crate::digest::Digesting;
 use crate::model::ObjectKey;
 use crate::raft;
+
+#[doc(hidden)]
+pub use target::RestoreTarget;
 
 /// How the first line begins.
 const FORM: &str = "framelane backup 2 ";
@@ -154,19 +157,8 @@ impl Backup {
     /// # Errors
     /// [`BackupError::DataDirectory`] if it has a log already.
     pub async fn restore(self, data_dir: &Path, address: &str) -> Result<Identity, BackupError> {
-        let directory = data_dir.join("raft");
-        std::fs::create_dir_all(&directory)?;
-        let _lock = DirectoryLock::take(&directory).await?;
-        if directory.join("log.redb").try_exists()? || directory.join("identity").try_exists()? {
-            let path = data_dir.display();
-            let problem = format!("`{path}` already contains a Raft log: use an empty directory");
-            return Err(BackupError::DataDirectory(problem));
-        }
-        let node = draw_node_id();
-        let restored = raft::restore(&directory, node, address, self.state).await;
-        restored.map_err(|error| BackupError::DataDirectory(error.to_string()))?;
-        // Last: a log without an identity, which an interruption leaves, is refused at the start.
-        Ok(establish_restored(&directory.join("identity"), node)?)
+        let mut target = RestoreTarget::lock(data_dir).await?;
+        target.write(self, address).await
     }
 }
 

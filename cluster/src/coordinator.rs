@@ -413,8 +413,8 @@ async fn promised(
             let own = &options.advertise;
             return Err(Error::Group(format!(
                 "the Raft log of this member of cluster {} is missing. Run `framelane cluster \
-                 remove {id}` on another coordinator, delete this data directory, restart, and \
-                 run `framelane cluster add {own}`",
+                 remove {id}` on another coordinator, move `raft/` out of this data directory, \
+                 restart, and run `framelane cluster add {own}`",
                 promise.cluster
             )));
         }

@@ -24,7 +24,7 @@ use crate::settings::Settings;
 use crate::store::{fail_fast, keys};
 
 pub use restore::restore;
-pub(crate) use restore::{Report, Takeover, check, restore_with_report};
+pub(crate) use restore::{Options, Report, Takeover, check, restore_with_report};
 pub(crate) use series::write_series;
 
 /// Longest wait for the state of a running cluster.

@@ -94,8 +94,8 @@ enum What {
         #[command(flatten)]
         server: ServerFlags,
     },
-    /// Restore a backup into an empty data directory, as the first server of a new cluster. Stop the old cluster
-    /// first: the new one takes over its object store, and the old one cannot start again.
+    /// Restore a backup as the first server of a new cluster. Stop the old cluster first: the new one takes over
+    /// its object store, and the old one cannot start again.
     Restore {
         /// File written by `backup`.
         file: PathBuf,
@@ -106,6 +106,9 @@ enum What {
         /// Take over the object store even if a cluster is running on it, or if it is an unrelated cluster's.
         #[arg(long, conflicts_with = "check")]
         force: bool,
+        /// Move an existing `raft/` aside. The rest of the data directory stays, such as the default object store.
+        #[arg(long)]
+        replace: bool,
         #[command(flatten)]
         server: ServerFlags,
     },
@@ -220,6 +223,7 @@ pub(super) fn run(call: &ClusterCall) -> anyhow::Result<ExitCode> {
         What::Restore {
             file,
             force,
+            replace,
             server,
             ..
         } => {
@@ -229,14 +233,20 @@ pub(super) fn run(call: &ClusterCall) -> anyhow::Result<ExitCode> {
             } else {
                 Takeover::IfStopped
             };
-            let restoring = backup::restore_with_report(&settings, file, takeover);
+            let options = backup::Options {
+                takeover,
+                replace: *replace,
+            };
+            let restoring = backup::restore_with_report(&settings, file, options);
             let (cluster, report) = runtime()?.block_on(restoring)?;
             for fact in &report.facts {
                 errln!("{fact}");
             }
             warn(&report);
             outln!("{cluster}");
-            errln!("Start the server now, then the others with empty data directories.");
+            errln!(
+                "Start the server now. On any other server or render node, first move `raft/` out of its data directory."
+            );
         }
     }
     Ok(ExitCode::SUCCESS)

@@ -104,9 +104,9 @@ impl Ownership {
         } else if let Some(other) = Clusters::read(store).await?.other_owner(cluster) {
             format!(
                 "the object store `{place}` contains the marker of another cluster, {other}, whose files this \
-                 one would delete. If that cluster is running, set a separate storage.url, or join it with \
-                 cluster.peers and an empty data directory. If it is lost, run `framelane cluster restore` with \
-                 its newest backup and an empty data directory"
+                 one would delete. If that cluster is running, set a separate storage.url, or join it: move \
+                 `raft/` out of the data directory, and set cluster.peers. If it is lost, run `framelane cluster \
+                 restore FILE --replace` with its newest backup"
             )
         } else {
             return Ok(Standing::Unmarked);

@@ -56,9 +56,13 @@ async fn cluster(bench: &Bench, home: &std::path::Path, arguments: &str) -> Resu
 /// Replaces the server's Raft log by the backup. The object store stays as it is.
 async fn restore(bench: &Bench, server: &mut Node) -> Result<String> {
     server.kill().await?;
-    fs::remove_dir_all(server.data_dir().join("raft"))?;
     age_markers(&server.data_dir().join("objects"))?;
-    let messages = cluster(bench, &server.data_dir().join(".."), "restore backup").await?;
+    let messages = cluster(
+        bench,
+        &server.data_dir().join(".."),
+        "restore backup --replace",
+    )
+    .await?;
     server.start_again().await?;
     Ok(messages)
 }

@@ -274,7 +274,7 @@ fn decide(
             Affiliation::Newcomer(Some(promise)) => {
                 return Ok(Decision::Wait(format!(
                     "{address} is reserved for cluster {}, which does not include this process: \
-                     if that cluster was never formed, delete the data directory of {address}",
+                     if that cluster was never formed, move `raft/` out of the data directory of {address}",
                     promise.cluster
                 )));
             }
@@ -473,7 +473,7 @@ mod tests {
         waits(
             0,
             &[(1, elsewhere), (2, new())],
-            "delete the data directory of b:1",
+            "move `raft/` out of the data directory of b:1",
         );
     }
 

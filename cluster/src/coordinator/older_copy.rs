@@ -41,8 +41,8 @@ pub(super) async fn problem(
             format!(
                 "this data directory is an older copy: its Raft log ends at entry {has}, but \
                  member {own} acknowledged entries up to {had}. Run `framelane cluster remove \
-                 {own}` on another coordinator, delete the data directory, restart, and run \
-                 `framelane cluster add` with this server's address"
+                 {own}` on another coordinator, move `raft/` out of the data directory, restart, \
+                 and run `framelane cluster add` with this server's address"
             )
         });
     }

@@ -5,14 +5,13 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, bail, ensure};
 use cluster::State;
-use cluster::backup::{Backup, BackupObjects};
+use cluster::backup::{Backup, BackupObjects, RestoreTarget};
 use cluster::coordinator::{MachineClock as _, SystemClock};
 use humantime_serde::re::humantime::{format_duration, format_rfc3339_seconds};
 
 use super::inventory::Inventory;
 use super::objects::{self, Mode};
 use super::replay;
-use crate::app::keys::KeyStore;
 use crate::roles::coordinator::advertised;
 use crate::roles::edge::existing_sealer;
 use crate::roles::ownership::takeover::{self, Clusters};
@@ -30,11 +29,20 @@ pub(crate) struct Report {
 }
 
 /// When a restore takes the store from another cluster.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Takeover {
     /// If the backup's cluster has used the store, and no cluster is running.
+    #[default]
     IfStopped,
     Forced,
+}
+
+/// The operator's decisions about a restore.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Options {
+    pub(crate) takeover: Takeover,
+    /// Whether an existing Raft log is moved aside.
+    pub(crate) replace: bool,
 }
 
 /// Restores the backup `file` into the data directory of `settings`, as the first coordinator of a new
@@ -43,7 +51,7 @@ pub(crate) enum Takeover {
 /// # Errors
 /// When the directory has a log already, the file is not a backup, or a cluster is running on the store.
 pub async fn restore(settings: &Settings, file: &Path) -> anyhow::Result<String> {
-    let (cluster_id, report) = restore_with_report(settings, file, Takeover::IfStopped).await?;
+    let (cluster_id, report) = restore_with_report(settings, file, Options::default()).await?;
     for warning in report.warnings {
         tracing::warn!("{warning}");
     }
@@ -54,19 +62,17 @@ pub async fn restore(settings: &Settings, file: &Path) -> anyhow::Result<String>
 pub(crate) async fn restore_with_report(
     settings: &Settings,
     file: &Path,
-    takeover: Takeover,
+    options: Options,
 ) -> anyhow::Result<(String, Report)> {
     let (mut backup, carried) = read(file)?;
-    if KeyStore::exists(settings) {
-        bail!(
-            "`{}` already contains a Raft log: use an empty data directory",
-            settings.data_dir.display()
-        );
+    let mut target = RestoreTarget::lock(&settings.data_dir).await?;
+    if !options.replace {
+        target.ensure_unused()?;
     }
     let marks = storage::marks(settings, &settings.objects_dir());
     let store = storage::open(settings, &marks).await?;
     let previous = backup.cluster_id.clone();
-    if takeover == Takeover::IfStopped {
+    if options.takeover == Takeover::IfStopped {
         if let Some(problem) = unrelated_owner(settings, &*store, &previous).await? {
             bail!(problem);
         }
@@ -88,16 +94,31 @@ pub(crate) async fn restore_with_report(
     )
     .await?;
     let address = advertised(&settings.cluster, settings.cluster.listen);
-    let identity = backup.restore(&settings.data_dir, &address).await?;
-    // Last, so that a restore which fails leaves the previous cluster able to start.
-    let taken = takeover::take_over(&*store, &previous, &identity.cluster_id).await;
-    taken.with_context(|| {
-        format!(
-            "failed to take over the object store: delete `{}`, and repeat the restore",
-            settings.data_dir.join("raft").display()
-        )
-    })?;
-    Ok((identity.cluster_id, report))
+    let install = async {
+        if options.replace
+            && let Some(replaced) = target
+                .move_aside()
+                .context("failed to move `raft/` aside")?
+        {
+            report.facts.push(format!(
+                "previous Raft log: moved to `{}`; delete it once you have checked the restored server",
+                replaced.display()
+            ));
+        }
+        let cluster = target.write(backup, &address).await?.cluster_id;
+        // Last, so that a restore which fails leaves the previous cluster able to start.
+        let taken = takeover::take_over(&*store, &previous, &cluster).await;
+        taken.context("failed to take over the object store: repeat the restore")?;
+        anyhow::Ok(cluster)
+    };
+    match install.await {
+        Ok(cluster) => Ok((cluster, report)),
+        Err(error) => {
+            let rolled_back = target.roll_back();
+            rolled_back.with_context(|| format!("{error:#}; then failed to put `raft/` back"))?;
+            Err(error)
+        }
+    }
 }
 
 /// The report of a restore, without a write to the store or the data directory.

@@ -95,9 +95,9 @@ pub(super) fn reason(place: &str, cluster: &str, successor: &str) -> String {
     format!(
         "the object store `{place}` was taken over by cluster {successor}, which was restored from a backup. \
          This process belongs to the previous cluster, {cluster}, and would delete the new one's files. To join \
-         the new cluster, start with an empty data directory, and its servers in cluster.peers. To continue \
-         from this state instead, stop both clusters, run `framelane cluster backup FILE --from-disk` on one \
-         of this cluster's coordinators, and restore that file"
+         the new cluster, move `raft/` out of the data directory, and list its servers in cluster.peers. To \
+         continue from this state instead, stop both clusters, run `framelane cluster backup FILE --from-disk` on \
+         one of this cluster's coordinators, and then `framelane cluster restore FILE --replace`"
     )
 }
 
