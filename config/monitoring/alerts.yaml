@@ -30,6 +30,15 @@ groups:
           summary: "{{ $labels.setting }} differs between coordinators"
           description: "`framelane cluster status` shows the values. The longest retention applies only while its coordinator is reachable."
 
+      - alert: FramelaneSecondWriter
+        expr: max by (job) (framelane_store_mismatch{reason="second_writer"}) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A copy of the server is running on its object store"
+          description: "Deletions wait. Stop the copy, such as a cloned VM; the leader's log names its host."
+
       - alert: FramelaneBackupOld
         # Two days allow one daily backup to fail. The gauge is NaN until the first backup.
         expr: time() - max by (job) (max_over_time(framelane_last_backup_timestamp_seconds[10m])) > 49 * 3600

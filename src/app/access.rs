@@ -144,9 +144,13 @@ impl ClusterAccess {
     }
 
     /// Checks that the process has the same objects as the others of its cluster, and that the cluster owns them.
-    pub(super) async fn check_store(&self, ownership: &Ownership) -> anyhow::Result<()> {
+    pub(super) async fn check_store(
+        &self,
+        ownership: &Ownership,
+        settings: &Settings,
+    ) -> anyhow::Result<()> {
         match &self.log {
-            Some(ClusterLog::Member(coordinator)) => ownership.claim(coordinator).await,
+            Some(ClusterLog::Member(coordinator)) => ownership.claim(coordinator, settings).await,
             _ => ownership.ensure_shared().await,
         }
     }

@@ -120,8 +120,8 @@ impl App {
         let objects = settings.objects_dir();
         let store_marks = storage::marks(&settings, &objects);
         let store = storage::open(&settings, &store_marks).await?;
-        let ownership = Ownership::new(store, &access.cluster_id, &settings);
-        access.check_store(&ownership).await?;
+        let ownership = Ownership::new(store, &access.cluster_id, &settings, access.log.as_ref());
+        Box::pin(access.check_store(&ownership, &settings)).await?;
         let store = ownership.fenced();
         let marks = storage::marks(&settings, &data_dir);
         let measured = [
@@ -133,8 +133,8 @@ impl App {
         let _ = tokio::time::timeout(MEASURING, &mut measuring).await;
         let mut background = vec![measuring];
         background.push(tokio::spawn(exposition.clone().keep_up(stopped.clone())));
-        if let Some(log) = access.log.clone() {
-            background.push(tokio::spawn(ownership.clone().watch(log, stopped.clone())));
+        if access.log.is_some() {
+            background.push(tokio::spawn(ownership.clone().watch(stopped.clone())));
         }
         background.extend(access.follow_coordinators().map(tokio::spawn));
         let fetcher = render::fetcher(&settings, &data_dir, &store, &marks)?;
@@ -249,7 +249,7 @@ impl App {
                     &settings,
                     coordinator,
                     drift,
-                    &store,
+                    &ownership,
                     fetcher,
                     sealer,
                     &stopped,
@@ -433,6 +433,7 @@ impl App {
         if let Some(actors) = self.actors {
             actors.stop().await;
         }
+        self.ownership.finish().await;
         match &self.access.log {
             Some(ClusterLog::Member(coordinator)) => coordinator.shutdown().await,
             Some(ClusterLog::Replica(replica)) => replica.shutdown(),

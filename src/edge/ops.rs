@@ -131,7 +131,7 @@ async fn store_answers(edge: &Edge) -> bool {
     let put = edge
         .parts
         .store
-        .put(keys::probe(), Bytes::from_static(b"ready"));
+        .put(keys::next_probe(), Bytes::from_static(b"ready"));
     let answers = match tokio::time::timeout(PROBE, put).await {
         Ok(Ok(_) | Err(StoreError::Full)) => true,
         Ok(Err(error)) => {

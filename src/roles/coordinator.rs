@@ -31,6 +31,7 @@ use tokio_util::sync::CancellationToken;
 use self::policy::{ClusterPolicy, Policy};
 use crate::roles::drift::Drift;
 use crate::roles::edge::secret_ids;
+use crate::roles::ownership::Ownership;
 use crate::roles::processes::Reports;
 use crate::roles::{ClusterLog, Processes};
 use crate::settings::Settings;
@@ -192,18 +193,18 @@ pub(crate) fn start_duties(
     settings: &Settings,
     coordinator: &Coordinator,
     drift: Drift,
-    store: &Arc<dyn ObjectStore>,
+    ownership: &Ownership,
     fetcher: Arc<Fetcher>,
     sealer: Sealer,
     stop: &CancellationToken,
 ) -> Vec<JoinHandle<()>> {
+    let store = &ownership.fenced();
     let port: Arc<dyn CoordinatorPort> = Arc::new(coordinator.clone());
     let barrier = Arc::new(coordinator.clone());
     let clock: Arc<dyn Clock> = Arc::new(ClusterLog::Member(coordinator.clone()));
     let policy: Arc<dyn Policy> = Arc::new(ClusterPolicy {
         drift,
-        store: Arc::clone(store),
-        cluster: coordinator.identity().cluster_id.clone(),
+        ownership: ownership.clone(),
     });
     let assets = assets::AssetJanitor::new(
         Arc::clone(&port),

@@ -2,18 +2,22 @@
 //!
 //! The owner has a marker, and its leader writes a heartbeat. A restore ends the ownership with a [takeover] record. Every
 //! server checks for one before it deletes, and exits when it finds one. A missing marker proves nothing.
+//!
+//! [`Ownership::standing`] decides whether the state matches the store: at startup, in every round and before a deletion.
 
+pub(crate) mod duplicate;
 mod fence;
+mod heartbeat;
 mod hold;
 pub(crate) mod takeover;
 #[cfg(test)]
 mod tests;
+mod writer;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, bail, ensure};
-use bytes::Bytes;
+use anyhow::{bail, ensure};
 use cluster::Coordinator;
 use cluster::coordinator::{MachineClock as _, SystemClock};
 use cluster::model::ObjectKey;
@@ -21,9 +25,11 @@ use tokio::sync::{Mutex, watch};
 use tokio_util::sync::CancellationToken;
 
 use self::takeover::Clusters;
+use self::writer::Writer;
 use super::coordinator::Rounds;
 use super::{ClusterLog, storage};
 use crate::settings::Settings;
+use crate::store::sweep::Sweep;
 use crate::store::{ObjectStore, StoreError, fail_fast, keys};
 use crate::telemetry::metrics::operations as metrics;
 
@@ -34,6 +40,9 @@ const PERIOD: Duration = Duration::from_secs(5);
 
 /// How long the result of a check covers deletions.
 const LEASE: Duration = Duration::from_secs(1);
+
+/// How long a stopping server waits for its last beat.
+const LAST_ROUND: Duration = Duration::from_secs(1);
 
 /// Checks for the leader's marker at a start, and the pause between two: in all more than the leader may take to check its
 /// workers and its store.
@@ -49,18 +58,37 @@ struct Inner {
     cluster: String,
     /// The store's name in messages.
     place: String,
+    /// `None`: the process is no coordinator.
+    writer: Option<Writer>,
     /// The last check for a deletion: its start by the boot clock, which runs while a machine is suspended, and its result.
     lease: Mutex<Option<(Duration, Result<(), String>)>>,
     /// Why the store is another cluster's.
     lost: watch::Sender<Option<String>>,
 }
 
+#[derive(Debug, PartialEq, Eq)]
 enum Standing {
     Marked,
+    /// A second writer with a copy of the state is using the store, or just was.
+    Contested,
+    /// The heartbeat could not be compared with the state, because no quorum confirmed this leader.
+    Unconfirmed,
     /// No cluster has a marker.
     Unmarked,
     /// The store is another cluster's, for this reason.
     Lost(String),
+}
+
+impl Standing {
+    /// Whether files may be deleted, or why not.
+    fn permit(self) -> Result<(), String> {
+        match self {
+            Self::Marked | Self::Unmarked => Ok(()),
+            Self::Contested => Err("a second writer is using the object store".to_owned()),
+            Self::Unconfirmed => Err("no quorum has confirmed the state".to_owned()),
+            Self::Lost(reason) => Err(reason),
+        }
+    }
 }
 
 impl std::fmt::Debug for Ownership {
@@ -70,11 +98,23 @@ impl std::fmt::Debug for Ownership {
 }
 
 impl Ownership {
-    pub(crate) fn new(store: Arc<dyn ObjectStore>, cluster: &str, settings: &Settings) -> Self {
+    pub(crate) fn new(
+        store: Arc<dyn ObjectStore>,
+        cluster: &str,
+        settings: &Settings,
+        log: Option<&ClusterLog>,
+    ) -> Self {
+        let writer = match log {
+            Some(ClusterLog::Member(coordinator)) => {
+                Some(Writer::new(coordinator.clone(), settings))
+            }
+            _ => None,
+        };
         Self(Arc::new(Inner {
             store,
             cluster: cluster.to_owned(),
             place: storage::place(settings),
+            writer,
             lease: Mutex::default(),
             lost: watch::Sender::new(None),
         }))
@@ -92,7 +132,16 @@ impl Ownership {
         reason.and_then(|reason| reason.clone()).unwrap_or_default()
     }
 
+    /// Whether the state matches the store.
     async fn standing(&self, store: &dyn ObjectStore) -> Result<Standing, StoreError> {
+        match (self.standing_by_markers(store).await?, &self.0.writer) {
+            // A request that hangs must not keep the writer's lock.
+            (Standing::Marked, Some(writer)) => in_time(Box::pin(writer.check(store))).await,
+            (standing, _) => Ok(standing),
+        }
+    }
+
+    async fn standing_by_markers(&self, store: &dyn ObjectStore) -> Result<Standing, StoreError> {
         let Inner { cluster, place, .. } = &*self.0;
         let marker = keys::cluster(cluster);
         let (successor, marker) =
@@ -115,15 +164,25 @@ impl Ownership {
         Ok(Standing::Lost(reason))
     }
 
-    /// Succeeds if the store was this cluster's a moment ago.
+    /// The hold on the files that were listed before this call, if it has lasted less than `duration`.
+    pub(crate) async fn hold(&self, duration: Duration) -> Option<Hold> {
+        let store = fail_fast(&*self.0.store);
+        // Not by the lease: the clocks of a resumed snapshot can show that no time has passed.
+        if !matches!(self.standing(store).await, Ok(Standing::Marked)) {
+            return Some(Hold::ALL);
+        }
+        let hold = Hold::read(store, &self.0.cluster, duration).await;
+        hold.unwrap_or(Some(Hold::ALL))
+    }
+
+    /// Succeeds if the state matched the store a moment ago.
     async fn permit_deletion(&self) -> Result<(), StoreError> {
         let mut lease = self.0.lease.lock().await;
         let now = SystemClock.boot();
         let permit = match &*lease {
             Some((checked, permit)) if now.saturating_sub(*checked) < LEASE => permit.clone(),
             _ => match self.standing(fail_fast(&*self.0.store)).await {
-                Ok(Standing::Marked | Standing::Unmarked) => lease.insert((now, Ok(()))).1.clone(),
-                Ok(Standing::Lost(reason)) => lease.insert((now, Err(reason))).1.clone(),
+                Ok(standing) => lease.insert((now, standing.permit())).1.clone(),
                 Err(error) => {
                     // The deletions that waited for this check share its failure.
                     let reason = format!("failed to check who owns the object store: {error:?}");
@@ -160,15 +219,32 @@ impl Ownership {
     /// Waits at the start of a coordinator until the leader has marked the store, or marks it as the leader.
     ///
     /// # Errors
-    /// Those of the store; that it is another cluster's, or not the leader's.
-    pub(crate) async fn claim(&self, coordinator: &Coordinator) -> anyhow::Result<()> {
+    /// Those of the store; that it is another cluster's, or not the leader's; that a copy of this server is running.
+    pub(crate) async fn claim(
+        &self,
+        coordinator: &Coordinator,
+        settings: &Settings,
+    ) -> anyhow::Result<()> {
+        let store = &*self.0.store;
         for _ in 0..MARKER_CHECKS {
-            match self.standing(&*self.0.store).await? {
-                Standing::Marked => return self.detect_older_copy(coordinator).await,
-                Standing::Lost(reason) => bail!(reason),
-                Standing::Unmarked if coordinator.leads() => return self.mark(coordinator).await,
-                Standing::Unmarked => tokio::time::sleep(MARKER_PAUSE).await,
+            let standing = self.standing_by_markers(store).await?;
+            let is_marked = standing == Standing::Marked;
+            standing.permit().map_err(anyhow::Error::msg)?;
+            if !is_marked && !coordinator.leads() {
+                tokio::time::sleep(MARKER_PAUSE).await;
+                continue;
             }
+            if coordinator.is_alone() {
+                duplicate::ensure_only_copy(settings, store, &self.0.cluster).await?;
+            }
+            if !is_marked {
+                return self.mark(coordinator).await;
+            }
+            // Before new entries can hide that the state is older than the store.
+            if let Some(writer) = &self.0.writer {
+                writer.check(store).await?;
+            }
+            return Ok(());
         }
         bail!(
             "the object store `{}` differs from the other coordinators': storage.url must point to the same \
@@ -201,61 +277,58 @@ impl Ownership {
         }
     }
 
-    /// Restarts the [`Hold`] if the heartbeat is ahead of the state, as after a data directory was replaced by an older copy.
-    async fn detect_older_copy(&self, coordinator: &Coordinator) -> anyhow::Result<()> {
-        let Inner { store, cluster, .. } = &*self.0;
-        let Some(seen) = read_number(&**store, &keys::heartbeat(cluster)).await? else {
-            return Ok(());
-        };
-        // After the heartbeat, so that a state without a gap is at least as new.
-        if let Ok(state) = coordinator.read().await
-            && state.applied.0 < seen
-        {
-            tracing::warn!(
-                applied = state.applied.0,
-                seen,
-                "this data directory is older than the object store, so keys that were revoked since work \
-                 again. To repeat such acts, stop the server, and restore a backup made with --from-disk"
-            );
-            let renewed = store.put(keys::cluster(cluster), Bytes::from_static(b"marker"));
-            renewed
-                .await
-                .context("failed to renew the cluster marker")?;
-        }
-        Ok(())
-    }
-
     /// Checks the ownership until `stop` is cancelled. The leader also writes the heartbeat and a missing marker, and
     /// publishes the time of the last backup.
-    pub(crate) async fn watch(self, log: ClusterLog, stop: CancellationToken) {
+    pub(crate) async fn watch(self, stop: CancellationToken) {
+        let failures = Sweep::new("heartbeat");
         let mut rounds = Rounds::new(PERIOD, stop);
         while rounds.next().await {
-            // A request that hangs must not stop the heartbeat.
-            match tokio::time::timeout(PERIOD, self.round(&log)).await {
-                Ok(Ok(())) => {}
-                failed => tracing::debug!(?failed, "failed to check who owns the object store"),
+            if let Err(error) = self.round().await {
+                failures.report("check", &keys::MARKERS, error);
             }
         }
     }
 
-    async fn round(&self, log: &ClusterLog) -> Result<(), StoreError> {
+    /// Writes a last beat, so that a later rollback to just before the stop is detected too.
+    pub(crate) async fn finish(&self) {
+        if self.0.writer.is_some() {
+            let outcome = tokio::time::timeout(LAST_ROUND, Box::pin(self.round())).await;
+            tracing::debug!(?outcome, "the last ownership round has ended");
+        }
+    }
+
+    async fn round(&self) -> Result<(), StoreError> {
         let store = fail_fast(&*self.0.store);
-        let cluster = &self.0.cluster;
-        let standing = self.standing(store).await?;
-        if matches!(standing, Standing::Lost(_)) || !log.leads() {
+        let standing = in_time(self.standing(store)).await?;
+        let Some(leader) = self
+            .0
+            .writer
+            .as_ref()
+            .filter(|writer| writer.coordinator.leads())
+        else {
             metrics::last_backup(None);
             return Ok(());
+        };
+        match standing {
+            Standing::Marked | Standing::Contested => leader.beat(store).await,
+            Standing::Unmarked => {
+                in_time(storage::mark(store, &self.0.cluster)).await?;
+                tracing::warn!(
+                    "the cluster marker was missing from the object store: wrote it again"
+                );
+            }
+            Standing::Unconfirmed | Standing::Lost(_) => return Ok(()),
         }
-        if matches!(standing, Standing::Unmarked) {
-            storage::mark(store, cluster).await?;
-            tracing::warn!("the cluster marker was missing from the object store: wrote it again");
-        }
-        let applied = log.state().applied.to_string();
-        let beat = store.put(keys::heartbeat(cluster), applied.into()).await;
-        let backup = read_number(store, &keys::last_backup()).await?;
+        let backup = in_time(read_number(store, &keys::last_backup())).await?;
         metrics::last_backup(backup.map(Duration::from_millis));
-        beat.map(drop)
+        Ok(())
     }
+}
+
+/// Limits a step to one [`PERIOD`], because a request that hangs must not stop the heartbeat.
+async fn in_time<T>(step: impl Future<Output = Result<T, StoreError>>) -> Result<T, StoreError> {
+    let result = tokio::time::timeout(PERIOD, step).await;
+    result.map_err(|elapsed| StoreError::Io(elapsed.into()))?
 }
 
 /// The number in a marker; `None` if there is no such marker.

@@ -11,6 +11,7 @@ use cluster::model::ObjectRef;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 
+use crate::roles::ownership::duplicate;
 use crate::roles::ownership::takeover::Clusters;
 use crate::settings::{DestinationSettings, Settings};
 use crate::store::s3::{Credentials, Destination, S3Limits, S3Options};
@@ -107,6 +108,7 @@ pub(crate) async fn connect_to_cluster(
     settings: &Settings,
     cluster: &str,
 ) -> anyhow::Result<Arc<dyn ObjectStore>> {
+    duplicate::ensure_not_rejected(settings)?;
     let clusters = Clusters::read(store::fail_fast(&*inspect(settings)?)).await;
     anyhow::ensure!(
         clusters

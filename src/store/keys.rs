@@ -2,6 +2,7 @@
 //! holds, and who may delete it, can be read off one page.
 
 use std::sync::LazyLock;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use framelane_types::{
     AssetId, BatchId, Digest, Epoch, EventId, JobId, ObjectKey, ObjectRef, ProjectId, TaskKind,
@@ -114,10 +115,20 @@ pub fn cluster(id: &str) -> ObjectKey {
 #[doc(hidden)]
 pub const HEARTBEATS: &str = "markers/heartbeat-v1-";
 
-/// An object that a cluster's leader keeps rewriting with its applied log index.
+/// An object with a recent applied log index of a cluster's leader. It is the only heartbeat of version 0.1.3.
 #[doc(hidden)]
 pub fn heartbeat(cluster: &str) -> ObjectKey {
     ObjectKey(format!("{HEARTBEATS}{cluster}"))
+}
+
+/// The keys over which a periodic write rotates. A versioned bucket limits the versions of one key.
+#[doc(hidden)]
+pub const ROTATED_KEYS: u64 = 16;
+
+/// The object for a leader's heartbeat number `sequence`.
+#[doc(hidden)]
+pub fn beat(cluster: &str, sequence: u64) -> ObjectKey {
+    ObjectKey(format!("{HEARTBEATS}{cluster}.{}", sequence % ROTATED_KEYS))
 }
 
 /// The prefix of [`takeover`] keys.
@@ -157,6 +168,14 @@ pub fn act_of(key: &ObjectKey) -> Option<(&str, &str)> {
 pub fn probe() -> ObjectKey {
     static KEY: LazyLock<ObjectKey> = LazyLock::new(start_probe);
     KEY.clone()
+}
+
+/// The next key for a [`probe`] that is repeated.
+#[doc(hidden)]
+pub fn next_probe() -> ObjectKey {
+    static COUNT: AtomicU64 = AtomicU64::new(0);
+    let slot = COUNT.fetch_add(1, Ordering::Relaxed) % ROTATED_KEYS;
+    ObjectKey(format!("{}.{slot}", probe()))
 }
 
 /// Where the objects are that a process puts to see whether the store works before it starts.

@@ -15,7 +15,7 @@ use super::{LocalStore, ObjectStore, StoreError, fail_fast, keys};
 const LEFT_MILLIS: u64 = 600_000;
 
 /// Stale probes that one start deletes, so that those of a large cluster do not exhaust its deadline.
-const MAX_DELETES: usize = 16;
+const MAX_DELETES: usize = 256;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 

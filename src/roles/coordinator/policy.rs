@@ -1,14 +1,11 @@
 //! What the leader may delete. Its own settings and state do not decide alone: either can be an operator's mistake.
 
-use std::sync::Arc;
-
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 
 use crate::roles::drift::Drift;
-use crate::roles::ownership::Hold;
+use crate::roles::ownership::{Hold, Ownership};
 use crate::settings::Retention;
-use crate::store::{ObjectStore, fail_fast};
 
 /// The terms of one round of a loop that deletes.
 pub(super) trait Policy: Send + Sync {
@@ -22,8 +19,7 @@ pub(super) trait Policy: Send + Sync {
 /// The longest retention of the coordinators, and the hold of the store.
 pub(super) struct ClusterPolicy {
     pub(super) drift: Drift,
-    pub(super) store: Arc<dyn ObjectStore>,
-    pub(super) cluster: String,
+    pub(super) ownership: Ownership,
 }
 
 impl Policy for ClusterPolicy {
@@ -36,8 +32,7 @@ impl Policy for ClusterPolicy {
             let Some(retention) = self.drift.compare().await else {
                 return Some(Hold::ALL);
             };
-            let hold = Hold::read(fail_fast(&*self.store), &self.cluster, retention.orphans);
-            hold.await.unwrap_or(Some(Hold::ALL))
+            self.ownership.hold(retention.orphans).await
         }
         .boxed()
     }

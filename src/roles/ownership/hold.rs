@@ -11,7 +11,7 @@ use crate::store::{Listed, ObjectStore, StoreError, keys};
 /// Tells inherited files from the cluster's own, while they are held.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Hold {
-    /// When the cluster's marker was written, by the store's clock.
+    /// When the cluster's marker was written or last touched, by the store's clock.
     pub(crate) marked: LogTime,
     /// When the cluster's ID was drawn.
     pub(crate) created: LogTime,

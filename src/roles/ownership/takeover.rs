@@ -14,7 +14,7 @@ use crate::store::{ObjectStore, StoreError, fail_fast, keys};
 
 /// A cluster whose last heartbeat is this old has stopped. It also covers the time that a running one takes to read a
 /// takeover and to drain.
-const SILENCE: Duration = Duration::from_secs(15);
+pub(super) const SILENCE: Duration = Duration::from_secs(15);
 
 /// The same for a release without heartbeats, whose leader touches the clock marker once a minute.
 const SILENCE_WITHOUT_HEARTBEAT: Duration = Duration::from_secs(90);
@@ -34,7 +34,8 @@ impl Clusters {
         let markers = store.list(keys::MARKERS).await?;
         let ids = |prefix: &str| -> BTreeSet<String> {
             let keys = markers.iter().map(|marker| &marker.key.0);
-            keys.filter_map(|key| key.strip_prefix(prefix))
+            // A beat's key continues with its position in the ring.
+            keys.filter_map(|key| key.strip_prefix(prefix)?.split('.').next())
                 .map(str::to_owned)
                 .collect()
         };
@@ -142,7 +143,16 @@ pub(crate) async fn take_over(
 
 /// Watches the store until it has been silent for long enough, or a cluster writes to it.
 pub(crate) async fn is_running(store: &dyn ObjectStore) -> Result<bool, StoreError> {
+    is_written_within(store, SILENCE_WITHOUT_HEARTBEAT).await
+}
+
+/// The same, for no longer than `limit`.
+pub(super) async fn is_written_within(
+    store: &dyn ObjectStore,
+    limit: Duration,
+) -> Result<bool, StoreError> {
     let (before, wait) = remaining_silence(store).await?;
+    let wait = wait.min(limit);
     if !wait.is_zero() {
         let seconds = wait.as_secs_f64().ceil();
         tracing::info!("the object store was in use just now: watching it for {seconds} s");

@@ -1,5 +1,7 @@
 //! Markers, takeovers and the fence, against a directory.
 
+mod copies;
+
 use std::time::SystemTime;
 
 use super::takeover::{is_running, succession, take_over};
@@ -12,7 +14,7 @@ fn store(directory: &tempfile::TempDir) -> Arc<dyn ObjectStore> {
 }
 
 fn ownership(store: &Arc<dyn ObjectStore>, cluster: &str) -> Ownership {
-    Ownership::new(Arc::clone(store), cluster, &Settings::default())
+    Ownership::new(Arc::clone(store), cluster, &Settings::default(), None)
 }
 
 fn key(name: &str) -> ObjectKey {
@@ -28,38 +30,74 @@ async fn put_aged(directory: &tempfile::TempDir, key: ObjectKey, content: &'stat
     file.set_modified(time).unwrap();
 }
 
-async fn open(directory: &tempfile::TempDir, name: &str) -> Coordinator {
-    let opened = coordinator::open_alone(&Settings::default(), &directory.path().join(name)).await;
-    let opened = opened.unwrap();
-    coordinator::wait_for_cluster(&opened).await.unwrap();
-    opened
+/// A sole coordinator on the store in `directory`.
+struct Server {
+    coordinator: Coordinator,
+    settings: Settings,
+    ownership: Ownership,
+}
+
+impl Server {
+    async fn open(directory: &tempfile::TempDir, name: &str) -> Self {
+        let mut settings = Settings {
+            data_dir: directory.path().join(name),
+            ..Settings::default()
+        };
+        settings.storage.url = format!("file://{}/objects", directory.path().display());
+        let opened = coordinator::open_alone(&settings, &settings.data_dir).await;
+        let coordinator = opened.unwrap();
+        coordinator::wait_for_cluster(&coordinator).await.unwrap();
+        let log = ClusterLog::Member(coordinator.clone());
+        let id = &coordinator.identity().cluster_id;
+        Self {
+            ownership: Ownership::new(store(directory), id, &settings, Some(&log)),
+            coordinator,
+            settings,
+        }
+    }
+
+    fn id(&self) -> &str {
+        &self.coordinator.identity().cluster_id
+    }
+
+    async fn claim(&self) -> anyhow::Result<()> {
+        Box::pin(self.ownership.claim(&self.coordinator, &self.settings)).await
+    }
+
+    async fn round(&self) {
+        Box::pin(self.ownership.round()).await.unwrap();
+    }
+
+    async fn hold(&self) -> Option<Hold> {
+        self.ownership.hold(Duration::from_secs(600)).await
+    }
+
+    async fn shutdown(&self) {
+        self.coordinator.shutdown().await;
+    }
 }
 
 #[tokio::test]
 async fn a_store_belongs_to_one_cluster() {
     let directory = tempfile::tempdir().unwrap();
     let store = store(&directory);
-    let (one, other) = (
-        open(&directory, "one").await,
-        open(&directory, "other").await,
-    );
-    let id = |coordinator: &Coordinator| coordinator.identity().cluster_id.clone();
-    let claim = async |coordinator| ownership(&store, &id(coordinator)).claim(coordinator).await;
+    let one = Server::open(&directory, "one").await;
+    let other = Server::open(&directory, "other").await;
     for _ in 0..2 {
-        claim(&one).await.unwrap();
+        one.claim().await.unwrap();
     }
-    let refused = claim(&other).await.unwrap_err().to_string();
+    let refused = other.claim().await.unwrap_err().to_string();
     assert!(
         refused.contains("another cluster") && refused.contains("cluster restore"),
         "{refused}"
     );
-    take_over(&*store, &id(&one), &id(&other)).await.unwrap();
+    take_over(&*store, one.id(), other.id()).await.unwrap();
     // An older release marks the store again when it returns.
-    storage::mark(&*store, &id(&one)).await.unwrap();
-    claim(&other).await.unwrap();
-    let refused = claim(&one).await.unwrap_err().to_string();
+    storage::mark(&*store, one.id()).await.unwrap();
+    other.claim().await.unwrap();
+    let refused = one.claim().await.unwrap_err().to_string();
     assert!(
-        refused.contains(&format!("taken over by cluster {}", id(&other))),
+        refused.contains(&format!("taken over by cluster {}", other.id())),
         "{refused}"
     );
     one.shutdown().await;
@@ -69,17 +107,14 @@ async fn a_store_belongs_to_one_cluster() {
 #[tokio::test]
 async fn an_older_copy_of_the_data_directory_restarts_the_hold() {
     let directory = tempfile::tempdir().unwrap();
-    let store = store(&directory);
-    let server = open(&directory, "data").await;
-    let id = &server.identity().cluster_id;
     for (applied, is_held) in [("1", false), ("1000", true)] {
-        put_aged(&directory, keys::cluster(id), "marker", 3600).await;
-        put_aged(&directory, keys::heartbeat(id), applied, 0).await;
-        ownership(&store, id).claim(&server).await.unwrap();
-        let hold = Hold::read(&*store, id, Duration::from_secs(600)).await;
-        assert_eq!(hold.unwrap().is_some(), is_held, "{applied}");
+        let server = Server::open(&directory, "data").await;
+        put_aged(&directory, keys::cluster(server.id()), "marker", 3600).await;
+        put_aged(&directory, keys::heartbeat(server.id()), applied, 20).await;
+        server.claim().await.unwrap();
+        assert_eq!(server.hold().await.is_some(), is_held, "{applied}");
+        server.shutdown().await;
     }
-    server.shutdown().await;
 }
 
 /// The keys are literal, because they are stored formats.

@@ -51,7 +51,7 @@ impl GoldenRender for GoldenWorker {
         let (store, scratch) = (Arc::clone(&self.store), self.scratch.clone());
         async move {
             try_disk(&scratch).map_err(|error| format!("disk check failed: {error}"))?;
-            let put = store.put(keys::probe(), Bytes::from_static(b"ready"));
+            let put = store.put(keys::next_probe(), Bytes::from_static(b"ready"));
             match timeout(STORE_LIMIT, put).await {
                 Ok(Ok(_)) => {}
                 Ok(Err(error)) => {

@@ -28,9 +28,10 @@ const LOOP_FAILURES: &str = "framelane_loop_failures_total";
 const DELETION_OVERDUE: &str = "framelane_deletion_overdue_seconds";
 const SETTING_DIFFERS: &str = "framelane_setting_differs";
 const LAST_BACKUP: &str = "framelane_last_backup_timestamp_seconds";
+const STORE_MISMATCH: &str = "framelane_store_mismatch";
 
 /// The background loops over stored items.
-const LOOPS: [&str; 14] = [
+const LOOPS: [&str; 15] = [
     "retention",
     "deletions",
     "erasure",
@@ -45,6 +46,7 @@ const LOOPS: [&str; 14] = [
     "deliveries",
     "node_cache",
     "acts",
+    "heartbeat",
 ];
 
 /// Failure codes come from workers, so any other is counted as `other`.
@@ -135,6 +137,11 @@ pub(super) fn register() {
     );
     describe_gauge!(LAST_BACKUP, Unit::Seconds, "Unix time of the last backup");
     last_backup(None);
+    describe_gauge!(
+        STORE_MISMATCH,
+        "Whether the object store does not match the state, by reason"
+    );
+    store_mismatch("second_writer", false);
     // Other series appear when their setting first differs.
     setting_differs("retention.artifacts", false);
     for kind in ["working_files", "outputs", "purges"] {
@@ -221,6 +228,10 @@ pub fn certificate_expiry(file: &'static str, expiry: Option<SystemTime>) {
 /// `None`, before the first backup and on a server that does not lead, becomes NaN.
 pub fn last_backup(since_epoch: Option<Duration>) {
     gauge!(LAST_BACKUP).set(since_epoch.map_or(f64::NAN, |time| time.as_secs() as f64));
+}
+
+pub fn store_mismatch(reason: &'static str, is_present: bool) {
+    gauge!(STORE_MISMATCH, "reason" => reason).set(f64::from(is_present));
 }
 
 pub fn setting_differs(setting: &str, differs: bool) {
