@@ -39,6 +39,15 @@ groups:
           summary: "A copy of the server is running on its object store"
           description: "Deletions wait. Stop the copy, such as a cloned VM; the leader's log names its host."
 
+      - alert: FramelaneStoreMissing
+        expr: framelane_store_mismatch{reason="missing"} == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The object store of {{ $labels.instance }} has none of the cluster's files"
+          description: "Check its mount. The server recovers by itself when the files return."
+
       - alert: FramelaneBackupOld
         # Two days allow one daily backup to fail. The gauge is NaN until the first backup.
         expr: time() - max by (job) (max_over_time(framelane_last_backup_timestamp_seconds[10m])) > 49 * 3600

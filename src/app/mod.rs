@@ -20,7 +20,7 @@ use crate::edge::{self, Edge};
 use crate::roles::coordinator::{self, HttpWebhooks, InternalListener, LeaderSight, PreviewRelay};
 use crate::roles::drift::Drift;
 use crate::roles::edge::{Addresses, Listeners, ProcessObserver};
-use crate::roles::ownership::Ownership;
+use crate::roles::ownership::{Ownership, presence};
 use crate::roles::render::{self, Lifetime, Workers};
 use crate::roles::{
     ClusterLog, OwnPreviews, OwnProcess, Processes, draw_for_others, report_to_leader, resources,
@@ -116,6 +116,9 @@ impl App {
         if let Some(identity) = &access.identity {
             sweep_scratch(&data_dir, identity.incarnation)
                 .context("failed to clean the scratch directory")?;
+        }
+        if let Some(log) = &access.log {
+            presence::ensure_directory(&settings, &log.state())?;
         }
         let objects = settings.objects_dir();
         let store_marks = storage::marks(&settings, &objects);

@@ -125,8 +125,8 @@ pub struct Shared {
     pub(super) sender: Sender,
     /// Whether the data directory takes writes.
     pub(super) write_probe: WriteProbe,
-    /// When the store was last tried, and whether it took an object.
-    pub(super) store_probe: tokio::sync::Mutex<Option<(Instant, bool)>>,
+    /// When the store was last tried, and why it took no object.
+    pub(super) store_probe: tokio::sync::Mutex<Option<(Instant, Option<&'static str>)>>,
     /// What may hold connections.
     pub(super) places: ConnectionPlaces,
     /// Measures text for layout warnings.

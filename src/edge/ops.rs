@@ -21,7 +21,7 @@ use super::envelope;
 use super::error::{ApiError, Code, ErrorBody};
 use super::ports::NodeHealth;
 use super::write_probe::GOOD_FOR;
-use crate::store::{StoreError, keys};
+use crate::store::{Outage, StoreError, keys};
 use crate::telemetry::metrics::{self, Exposition};
 
 /// How long the store may take to answer a probe.
@@ -88,8 +88,8 @@ pub(crate) async fn ready(State(edge): State<Edge>) -> Result<Json<ReadyBody>, A
     if !edge.config().scale_to_zero && !has_render_node(&edge) {
         missing.push(("render", "no render node is reachable"));
     }
-    if !store_answers(&edge).await {
-        missing.push(("store", "the object store is unreachable"));
+    if let Some(problem) = store_problem(&edge).await {
+        missing.push(("store", problem));
     }
     if !edge.write_probe.succeeds().await {
         missing.push(("data_dir", "the data directory is not writable"));
@@ -119,32 +119,33 @@ fn has_render_node(edge: &Edge) -> bool {
     })
 }
 
-/// Whether the store takes an object, as of the last few seconds. One that is full answers too:
+/// Why the store takes no object, as of the last few seconds. One that is full answers too:
 /// what needs room is refused with `storage_full`, and the rest goes on.
-async fn store_answers(edge: &Edge) -> bool {
+async fn store_problem(edge: &Edge) -> Option<&'static str> {
+    const UNREACHABLE: &str = "the object store is unreachable";
     let mut found = edge.store_probe.lock().await;
-    if let Some((at, answers)) = *found
+    if let Some((at, problem)) = *found
         && at.elapsed() < GOOD_FOR
     {
-        return answers;
+        return problem;
     }
     let put = edge
         .parts
         .store
         .put(keys::next_probe(), Bytes::from_static(b"ready"));
-    let answers = match tokio::time::timeout(PROBE, put).await {
-        Ok(Ok(_) | Err(StoreError::Full)) => true,
+    let problem = match tokio::time::timeout(PROBE, put).await {
+        Ok(Ok(_) | Err(StoreError::Full)) => None,
         Ok(Err(error)) => {
             tracing::error!(
                 error = &error as &dyn std::error::Error,
                 "the object store is not writable"
             );
-            false
+            Some(Outage::of(&error).map_or(UNREACHABLE, Outage::summary))
         }
-        Err(_) => false,
+        Err(_) => Some(UNREACHABLE),
     };
-    *found = Some((Instant::now(), answers));
-    answers
+    *found = Some((Instant::now(), problem));
+    problem
 }
 
 /// Get Prometheus metrics.

@@ -1,7 +1,7 @@
 //! Which cluster owns the object store. A cluster deletes what its state does not name, so two must never share one.
 //!
 //! The owner has a marker, and its leader writes a heartbeat. A restore ends the ownership with a [takeover] record. Every
-//! server checks for one before it deletes, and exits when it finds one. A missing marker proves nothing.
+//! server checks for one before it deletes, and exits when it finds one. A missing marker alone proves nothing.
 //!
 //! [`Ownership::standing`] decides whether the state matches the store: at startup, in every round and before a deletion.
 
@@ -9,6 +9,8 @@ pub(crate) mod duplicate;
 mod fence;
 mod heartbeat;
 mod hold;
+mod outages;
+pub(crate) mod presence;
 pub(crate) mod takeover;
 #[cfg(test)]
 mod tests;
@@ -24,6 +26,8 @@ use cluster::model::ObjectKey;
 use tokio::sync::{Mutex, watch};
 use tokio_util::sync::CancellationToken;
 
+use self::outages::Probe;
+use self::presence::Presence;
 use self::takeover::Clusters;
 use self::writer::Writer;
 use super::coordinator::Rounds;
@@ -60,6 +64,10 @@ struct Inner {
     place: String,
     /// `None`: the process is no coordinator.
     writer: Option<Writer>,
+    /// `None`: the process has no state.
+    presence: Option<Presence>,
+    is_directory: bool,
+    probe: Probe,
     /// The last check for a deletion: its start by the boot clock, which runs while a machine is suspended, and its result.
     lease: Mutex<Option<(Duration, Result<(), String>)>>,
     /// Why the store is another cluster's.
@@ -75,6 +83,8 @@ enum Standing {
     Unconfirmed,
     /// No cluster has a marker.
     Unmarked,
+    /// No cluster has a marker, and the state's files are not there either. It has the message for the operator.
+    Missing(String),
     /// The store is another cluster's, for this reason.
     Lost(String),
 }
@@ -86,7 +96,7 @@ impl Standing {
             Self::Marked | Self::Unmarked => Ok(()),
             Self::Contested => Err("a second writer is using the object store".to_owned()),
             Self::Unconfirmed => Err("no quorum has confirmed the state".to_owned()),
-            Self::Lost(reason) => Err(reason),
+            Self::Missing(reason) | Self::Lost(reason) => Err(reason),
         }
     }
 }
@@ -115,12 +125,15 @@ impl Ownership {
             cluster: cluster.to_owned(),
             place: storage::place(settings),
             writer,
+            presence: log.cloned().map(Presence::new),
+            is_directory: settings.bucket().is_none(),
+            probe: Probe::default(),
             lease: Mutex::default(),
             lost: watch::Sender::new(None),
         }))
     }
 
-    /// The store, whose deletions fail unless the cluster still owns it.
+    /// The store, whose deletions fail unless it matches the state, and which reports faults of all objects as outages.
     pub(crate) fn fenced(&self) -> Arc<dyn ObjectStore> {
         Arc::new(fence::Fenced::new(self.clone()))
     }
@@ -142,13 +155,21 @@ impl Ownership {
     }
 
     async fn standing_by_markers(&self, store: &dyn ObjectStore) -> Result<Standing, StoreError> {
-        let Inner { cluster, place, .. } = &*self.0;
+        let Inner {
+            cluster,
+            place,
+            presence,
+            ..
+        } = &*self.0;
         let marker = keys::cluster(cluster);
         let (successor, marker) =
             tokio::try_join!(takeover::successor(store, cluster), store.head(&marker))?;
         let reason = if let Some(successor) = successor {
             takeover::reason(place, cluster, &successor)
         } else if marker.is_some() {
+            if let Some(presence) = presence {
+                presence.note_marker();
+            }
             return Ok(Standing::Marked);
         } else if let Some(other) = Clusters::read(store).await?.other_owner(cluster) {
             format!(
@@ -157,6 +178,10 @@ impl Ownership {
                  `raft/` out of the data directory, and set cluster.peers. If it is lost, run `framelane cluster \
                  restore FILE --replace` with its newest backup"
             )
+        } else if let Some(presence) = presence
+            && presence.lacks_files(store).await?
+        {
+            return Ok(Standing::Missing(presence::reason(place)));
         } else {
             return Ok(Standing::Unmarked);
         };
@@ -317,7 +342,7 @@ impl Ownership {
                     "the cluster marker was missing from the object store: wrote it again"
                 );
             }
-            Standing::Unconfirmed | Standing::Lost(_) => return Ok(()),
+            Standing::Unconfirmed | Standing::Missing(_) | Standing::Lost(_) => return Ok(()),
         }
         let backup = in_time(read_number(store, &keys::last_backup())).await?;
         metrics::last_backup(backup.map(Duration::from_millis));

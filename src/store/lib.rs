@@ -13,6 +13,7 @@ mod lock;
 mod marks;
 mod moving;
 mod open;
+mod outage;
 mod parts;
 mod prompt;
 pub mod purge;
@@ -45,6 +46,8 @@ pub use local::{LocalStore, hash_file};
 pub use marks::{Marks, Purpose};
 pub use moving::moving_file;
 pub use open::{Location, open, probe, probe_once};
+#[doc(hidden)]
+pub use outage::Outage;
 pub use parts::read_verified;
 pub use prompt::PromptStore;
 

@@ -125,6 +125,11 @@ pub(super) fn of_store(error: &StoreError) -> Failure {
             format!("the object store is unavailable: {source}"),
             Some(Failure::STORE),
         ),
+        StoreError::Io(source) if source.raw_os_error().is_none() => passing(
+            "storage_unavailable",
+            format!("failed to access a stored object: {source}"),
+            None,
+        ),
         StoreError::Io(source) => of_io(source),
         StoreError::Full => no_space(),
         StoreError::NotFound(_) | StoreError::Damaged(_) => {

@@ -1,4 +1,5 @@
-//! The store as a server uses it: every deletion first checks that the cluster still owns it.
+//! The store as a server uses it: every deletion first checks that the cluster still owns it, and a store that
+//! is missing or rejects every request is an outage.
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -42,9 +43,36 @@ impl Fenced {
         }
     }
 
+    fn if_present<'a, T: Send + 'a>(
+        &'a self,
+        request: impl FnOnce() -> Call<'a, T> + Send + 'a,
+    ) -> Call<'a, T> {
+        async move {
+            self.ownership.permit_read()?;
+            match request().await {
+                Ok(response) => Ok(response),
+                Err(error) => Err(self.ownership.diagnose(error).boxed().await),
+            }
+        }
+        .boxed()
+    }
+
+    fn if_mounted<'a, T: Send + 'a>(
+        &'a self,
+        write: impl FnOnce() -> Call<'a, T> + Send + 'a,
+    ) -> Call<'a, T> {
+        async move {
+            self.ownership.ensure_mounted().await?;
+            self.if_present(write).await
+        }
+        .boxed()
+    }
+
     fn if_owned<'a>(&'a self, delete: impl FnOnce() -> Call<'a, ()> + Send + 'a) -> Call<'a, ()> {
         async move {
             self.ownership.permit_deletion().await?;
+            // On an empty mount point, a purge would succeed and leave its files.
+            self.ownership.ensure_mounted().await?;
             delete().await
         }
         .boxed()
@@ -80,11 +108,11 @@ impl ObjectStore for Fenced {
     }
 
     fn put(&self, key: ObjectKey, bytes: Bytes) -> Call<'_, ObjectRef> {
-        self.store().put(key, bytes)
+        self.if_mounted(move || self.store().put(key, bytes))
     }
 
     fn put_if_absent(&self, key: ObjectKey, bytes: Bytes) -> Call<'_, bool> {
-        self.store().put_if_absent(key, bytes)
+        self.if_mounted(move || self.store().put_if_absent(key, bytes))
     }
 
     fn put_stream<'a>(
@@ -92,7 +120,7 @@ impl ObjectStore for Fenced {
         key: ObjectKey,
         bytes: BoxStream<'a, Result<Bytes, StoreError>>,
     ) -> Call<'a, ObjectRef> {
-        self.store().put_stream(key, bytes)
+        self.if_mounted(move || self.store().put_stream(key, bytes))
     }
 
     fn put_file<'a>(
@@ -101,54 +129,58 @@ impl ObjectStore for Fenced {
         file: &'a Path,
         about: Option<&'a ObjectAbout>,
     ) -> Call<'a, ObjectRef> {
-        self.store().put_file(key, file, about)
+        self.if_mounted(move || self.store().put_file(key, file, about))
     }
 
     fn put_hashed<'a>(&'a self, object: &'a ObjectRef, file: &'a Path) -> Call<'a, ObjectRef> {
-        self.store().put_hashed(object, file)
+        self.if_mounted(move || self.store().put_hashed(object, file))
     }
 
     fn get<'a>(&'a self, key: &'a ObjectKey) -> Call<'a, Bytes> {
-        self.store().get(key)
+        self.if_present(move || self.store().get(key))
     }
 
     fn read<'a>(&'a self, key: &'a ObjectKey, range: Option<Range<u64>>) -> Call<'a, ByteStream> {
-        self.store().read(key, range)
+        self.if_present(move || self.store().read(key, range))
     }
 
     fn copy<'a>(&'a self, from: &'a ObjectKey, to: &'a ObjectKey) -> Call<'a, ()> {
-        self.store().copy(from, to)
+        self.if_mounted(move || self.store().copy(from, to))
     }
 
     fn copy_sized<'a>(&'a self, from: &'a ObjectKey, to: &'a ObjectKey, size: u64) -> Call<'a, ()> {
-        self.store().copy_sized(from, to, size)
+        self.if_mounted(move || self.store().copy_sized(from, to, size))
     }
 
     fn object_ref<'a>(&'a self, key: &'a ObjectKey) -> Call<'a, Option<ObjectRef>> {
-        self.store().object_ref(key)
+        self.if_present(move || self.store().object_ref(key))
     }
 
     fn presign(&self, request: &Presign) -> Option<Call<'_, String>> {
-        self.store().presign(request)
+        let url = self.store().presign(request)?;
+        Some(match request {
+            Presign::Get { .. } => url,
+            Presign::Put { .. } => self.if_present(move || url),
+        })
     }
 
     fn local_file<'a>(&'a self, object: &'a ObjectRef, scratch: &'a Path) -> Call<'a, PathBuf> {
-        self.store().local_file(object, scratch)
+        self.if_present(move || self.store().local_file(object, scratch))
     }
 
     fn head<'a>(&'a self, key: &'a ObjectKey) -> Call<'a, Option<u64>> {
-        self.store().head(key)
+        self.if_present(move || self.store().head(key))
     }
 
     fn list<'a>(&'a self, prefix: &'a str) -> Call<'a, Vec<Listed>> {
-        self.store().list(prefix)
+        self.if_present(move || self.store().list(prefix))
     }
 
     fn children<'a>(&'a self, prefix: &'a str) -> Call<'a, Vec<String>> {
-        self.store().children(prefix)
+        self.if_present(move || self.store().children(prefix))
     }
 
     fn touch<'a>(&'a self, key: &'a ObjectKey) -> Call<'a, ()> {
-        self.store().touch(key)
+        self.if_present(move || self.store().touch(key))
     }
 }

@@ -1,6 +1,7 @@
 //! Markers, takeovers and the fence, against a directory.
 
 mod copies;
+mod missing;
 
 use std::time::SystemTime;
 
@@ -14,7 +15,10 @@ fn store(directory: &tempfile::TempDir) -> Arc<dyn ObjectStore> {
 }
 
 fn ownership(store: &Arc<dyn ObjectStore>, cluster: &str) -> Ownership {
-    Ownership::new(Arc::clone(store), cluster, &Settings::default(), None)
+    // As on a bucket, which has no mount to check.
+    let mut settings = Settings::default();
+    settings.storage.url = "s3://bucket".to_owned();
+    Ownership::new(Arc::clone(store), cluster, &settings, None)
 }
 
 fn key(name: &str) -> ObjectKey {

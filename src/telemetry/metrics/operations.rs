@@ -141,7 +141,9 @@ pub(super) fn register() {
         STORE_MISMATCH,
         "Whether the object store does not match the state, by reason"
     );
-    store_mismatch("second_writer", false);
+    for reason in ["second_writer", "missing"] {
+        store_mismatch(reason, false);
+    }
     // Other series appear when their setting first differs.
     setting_differs("retention.artifacts", false);
     for kind in ["working_files", "outputs", "purges"] {
