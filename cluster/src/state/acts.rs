@@ -3,6 +3,8 @@
 //! Servers copy them to the object store, and a restore repeats those that its backup lacks. The list in a state is local
 //! to its process, like the journal: it is rebuilt from the log at a start, and no command reads it.
 
+mod abandoned;
+
 use std::fmt;
 
 use imbl::Vector;

@@ -16,7 +16,8 @@ use crate::store::{ObjectStore, StoreError, keys};
 /// Concurrent requests to the store.
 const CONCURRENCY: usize = 8;
 
-/// Repeats, in order, the acts of the backup's cluster after the backup, and all those of its successors.
+/// Repeats, in order, the acts of the backup's cluster after the backup, and all those of its successors. Those of a log
+/// that the cluster abandoned come first.
 pub(super) async fn acts(
     store: &dyn ObjectStore,
     backup: &mut Backup,
@@ -24,7 +25,7 @@ pub(super) async fn acts(
 ) -> Result<(), StoreError> {
     let clusters = succession(store, &backup.cluster_id).await?;
     let state = &mut backup.state;
-    let mut due = Vec::new();
+    let mut recorded = Vec::new();
     for object in store.list(keys::ACTS).await? {
         let parsed = keys::act_of(&object.key);
         let Some((cluster, Some(act))) = parsed.map(|(cluster, act)| (cluster, Act::parse(act)))
@@ -36,19 +37,32 @@ pub(super) async fn acts(
             continue;
         };
         let generation = clusters.iter().position(|id| id == cluster);
-        // The time excludes the acts of a log that was abandoned for an older copy of the data directory.
+        recorded.push((generation, act));
+    }
+    // By time, because the indexes of one cluster repeat after a rollback.
+    recorded.sort_by_key(|(generation, act)| (*generation, act.at, act.index));
+    let own = recorded
+        .iter()
+        .filter(|(generation, _)| *generation == Some(0));
+    let own: Vec<&Act> = own.map(|(_, act)| act).collect();
+    let mut due = Vec::new();
+    for act in state.abandoned_acts(&own) {
+        let (act, warning) = act.as_abandoned();
+        due.push(act);
+        report.warnings.extend(warning);
+    }
+    for (generation, act) in recorded {
         let is_later = match generation {
-            Some(0) => act.index > state.applied && act.at >= state.now,
+            Some(0) => act.follows(state),
             Some(_) => true,
             None => false,
         };
         if is_later || act.is_final() {
-            due.push((generation, act));
+            due.push(act);
         }
     }
-    due.sort_by_key(|(generation, act)| (*generation, act.index));
     let had_keys = !state.keys.is_empty();
-    for (_, act) in due {
+    for act in due {
         match state.repeat(&act) {
             Ok(done) => report
                 .facts
@@ -56,6 +70,7 @@ pub(super) async fn acts(
             Err(warning) => report.warnings.push(warning),
         }
     }
+    report.facts.dedup();
     if had_keys && state.keys.is_empty() {
         // A server without any key accepts every request on loopback, also through a proxy.
         let lock = draw_key(None, "placeholder of a restore".to_owned());
@@ -104,7 +119,7 @@ pub(super) async fn purges(
 #[cfg(test)]
 mod tests {
     use cluster::model::{
-        ApiKey, AssetId, AssetKind, KeyId, Level, LogIndex, NewAsset, WorkspaceChange,
+        ApiKey, AssetId, AssetKind, KeyId, Level, LogIndex, LogTime, NewAsset, WorkspaceChange,
         WorkspaceStatus,
     };
 
@@ -240,5 +255,54 @@ mod tests {
         };
         assert!(unknown.contains("of-a-later-release"), "{unknown}");
         assert!(closed.contains("keys create"), "{closed}");
+    }
+
+    #[tokio::test]
+    async fn an_abandoned_log_only_suspends() {
+        use WorkspaceStatus::{Active, Suspended};
+        // The backup is at index 50 and time 900. Its status, the acts, the status afterwards, and the warnings.
+        for (before, recorded, after, warnings) in [
+            (Active, "60.100.suspend", Suspended, 0),
+            (Active, "60.100.suspend 61.101.resume", Suspended, 0),
+            (Active, "60.100.suspend 61.101.erase", Suspended, 1),
+            (Suspended, "5.5.suspend 60.100.resume", Suspended, 0),
+            (Suspended, "5.5.suspend 60.100.erase", Suspended, 1),
+            // The new log has passed their indexes.
+            (Active, "10.100.suspend", Suspended, 0),
+            (Active, "10.100.suspend 11.101.erase", Suspended, 1),
+            (
+                Active,
+                "10.100.suspend 11.101.erase 12.102.resume",
+                Suspended,
+                1,
+            ),
+            // The backup is from the first log, and the act from the second.
+            (Active, "10.950.suspend", Suspended, 0),
+            // The backup's own log has the last word.
+            (Active, "10.100.suspend 11.101.resume", Active, 0),
+            (Active, "60.100.suspend 20.500.resume", Active, 0),
+            (Active, "60.100.suspend 51.950.resume", Active, 0),
+        ] {
+            let directory = tempfile::tempdir().unwrap();
+            let store = LocalStore::open(directory.path()).unwrap();
+            for act in recorded.split(' ') {
+                store_act(&store, "A", &Act::parse(&format!("{act}.a")).unwrap())
+                    .await
+                    .unwrap();
+            }
+            let mut state = State::default();
+            for command in [Command::RaiseLevel(Level::NEWEST), key(1, "a"), upload(1)] {
+                state.amend(command);
+            }
+            if before == Suspended {
+                state.amend(suspend("a"));
+            }
+            state.applied = LogIndex(50);
+            state.now = LogTime(900);
+            let (state, report) = restored(&store, "A", &state).await;
+            assert_eq!(state.workspace_status("a"), after, "{recorded}");
+            assert_eq!(report.warnings.len(), warnings, "{recorded}");
+            assert_eq!(uploads(&state), [1], "{recorded}");
+        }
     }
 }
