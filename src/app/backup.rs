@@ -5,6 +5,7 @@ mod objects;
 mod replay;
 mod restore;
 mod series;
+mod successors;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -26,6 +27,7 @@ use crate::store::{fail_fast, keys};
 pub use restore::restore;
 pub(crate) use restore::{Options, Report, Takeover, check, restore_with_report};
 pub(crate) use series::write_series;
+pub(crate) use successors::SuccessorActs;
 
 /// Longest wait for the state of a running cluster.
 const LIMIT: Duration = Duration::from_secs(600);

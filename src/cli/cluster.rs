@@ -16,7 +16,7 @@ use url::form_urlencoded;
 
 use super::ServerFlags;
 use super::admin_api::{AdminCall, printable};
-use crate::app::backup::{self, Report, Takeover};
+use crate::app::backup::{self, Report, SuccessorActs, Takeover};
 use crate::internal::{Peer, authority, node_name, role_called};
 use crate::settings::{Role, Settings};
 
@@ -109,6 +109,10 @@ enum What {
         /// Move an existing `raft/` aside. The rest of the data directory stays, such as the default object store.
         #[arg(long)]
         replace: bool,
+        /// Whether to repeat the revocations, suspensions and erasures of a restored cluster that ran while the
+        /// backup's cluster was still in use. A restore says when it needs this, and later ones keep the choice.
+        #[arg(long, value_name = "CHOICE")]
+        successor_acts: Option<SuccessorActs>,
         #[command(flatten)]
         server: ServerFlags,
     },
@@ -207,11 +211,12 @@ pub(super) fn run(call: &ClusterCall) -> anyhow::Result<ExitCode> {
         What::Restore {
             file,
             check: true,
+            successor_acts,
             server,
             ..
         } => {
             let settings = logged(server)?;
-            let report = runtime()?.block_on(backup::check(&settings, file))?;
+            let report = runtime()?.block_on(backup::check(&settings, file, *successor_acts))?;
             for fact in &report.facts {
                 outln!("{fact}");
             }
@@ -224,6 +229,7 @@ pub(super) fn run(call: &ClusterCall) -> anyhow::Result<ExitCode> {
             file,
             force,
             replace,
+            successor_acts,
             server,
             ..
         } => {
@@ -236,6 +242,7 @@ pub(super) fn run(call: &ClusterCall) -> anyhow::Result<ExitCode> {
             let options = backup::Options {
                 takeover,
                 replace: *replace,
+                successor_acts: *successor_acts,
             };
             let restoring = backup::restore_with_report(&settings, file, options);
             let (cluster, report) = runtime()?.block_on(restoring)?;

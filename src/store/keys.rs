@@ -141,6 +141,12 @@ pub fn takeover(cluster: &str) -> ObjectKey {
     ObjectKey(format!("{TAKEOVERS}{cluster}"))
 }
 
+/// An object with the operator's choice whether restores repeat the acts of `cluster`: `repeat` or `ignore`.
+#[doc(hidden)]
+pub fn acts_choice(cluster: &str) -> ObjectKey {
+    ObjectKey(format!("{MARKERS}acts-choice-v1-{cluster}"))
+}
+
 /// An object with the Unix time of the last backup, in milliseconds.
 #[doc(hidden)]
 pub fn last_backup() -> ObjectKey {

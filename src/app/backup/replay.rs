@@ -8,9 +8,9 @@ use cluster::state::Act;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 
 use super::restore::Report;
+use super::successors::Successors;
 use crate::edge::draw_key;
 use crate::plan::RequestObject;
-use crate::roles::ownership::takeover::succession;
 use crate::store::{ObjectStore, StoreError, keys};
 
 /// Concurrent requests to the store.
@@ -21,9 +21,14 @@ const CONCURRENCY: usize = 8;
 pub(super) async fn acts(
     store: &dyn ObjectStore,
     backup: &mut Backup,
+    successors: &Successors,
     report: &mut Report,
 ) -> Result<(), StoreError> {
-    let clusters = succession(store, &backup.cluster_id).await?;
+    for cluster in &successors.ignored {
+        report
+            .facts
+            .push(format!("not repeated: the acts of cluster {cluster}"));
+    }
     let state = &mut backup.state;
     let mut recorded = Vec::new();
     for object in store.list(keys::ACTS).await? {
@@ -36,8 +41,10 @@ pub(super) async fn acts(
                 .push(format!("{key} is an act that this release cannot repeat"));
             continue;
         };
-        let generation = clusters.iter().position(|id| id == cluster);
-        recorded.push((generation, act));
+        if !successors.ignored.iter().any(|id| id == cluster) {
+            let generation = successors.line.iter().position(|id| id == cluster);
+            recorded.push((generation, act));
+        }
     }
     // By time, because the indexes of one cluster repeat after a rollback.
     recorded.sort_by_key(|(generation, act)| (*generation, act.at, act.index));
@@ -170,7 +177,10 @@ mod tests {
             state: state.clone(),
         };
         let mut report = Report::default();
-        acts(store, &mut backup, &mut report).await.unwrap();
+        let successors = Successors::read(store, &backup, None).await.unwrap();
+        acts(store, &mut backup, &successors, &mut report)
+            .await
+            .unwrap();
         // As a new cluster loads it.
         let snapshot = cluster::state::encode(&backup.state).unwrap();
         (cluster::state::decode(&snapshot).unwrap(), report)

@@ -12,6 +12,7 @@ use humantime_serde::re::humantime::{format_duration, format_rfc3339_seconds};
 use super::inventory::Inventory;
 use super::objects::{self, Mode};
 use super::replay;
+use super::successors::{SuccessorActs, Successors};
 use crate::roles::coordinator::advertised;
 use crate::roles::edge::existing_sealer;
 use crate::roles::ownership::takeover::{self, Clusters};
@@ -43,6 +44,7 @@ pub(crate) struct Options {
     pub(crate) takeover: Takeover,
     /// Whether an existing Raft log is moved aside.
     pub(crate) replace: bool,
+    pub(crate) successor_acts: Option<SuccessorActs>,
 }
 
 /// Restores the backup `file` into the data directory of `settings`, as the first coordinator of a new
@@ -83,12 +85,17 @@ pub(crate) async fn restore_with_report(
             storage::place(settings)
         );
     }
+    let successors = Successors::read(&*store, &backup, options.successor_acts).await?;
+    if let Some(problem) = successors.problem() {
+        bail!(problem);
+    }
     let mut report = describe(&backup, file);
     reconcile(
         settings,
         &*store,
         &mut backup,
         carried,
+        &successors,
         Mode::Restore,
         &mut report,
     )
@@ -106,6 +113,8 @@ pub(crate) async fn restore_with_report(
             ));
         }
         let cluster = target.write(backup, &address).await?.cluster_id;
+        let recorded = successors.record(&*store).await;
+        recorded.context("failed to record --successor-acts in the object store")?;
         // Last, so that a restore which fails leaves the previous cluster able to start.
         let taken = takeover::take_over(&*store, &previous, &cluster).await;
         taken.context("failed to take over the object store: repeat the restore")?;
@@ -122,17 +131,24 @@ pub(crate) async fn restore_with_report(
 }
 
 /// The report of a restore, without a write to the store or the data directory.
-pub(crate) async fn check(settings: &Settings, file: &Path) -> anyhow::Result<Report> {
+pub(crate) async fn check(
+    settings: &Settings,
+    file: &Path,
+    successor_acts: Option<SuccessorActs>,
+) -> anyhow::Result<Report> {
     let (mut backup, carried) = read(file)?;
     let store = storage::inspect(settings)?;
     let mut report = describe(&backup, file);
     let problem = unrelated_owner(settings, &*store, &backup.cluster_id).await?;
     report.warnings.extend(problem);
+    let successors = Successors::read(&*store, &backup, successor_acts).await?;
+    report.warnings.extend(successors.problem());
     reconcile(
         settings,
         &*store,
         &mut backup,
         carried,
+        &successors,
         Mode::Check,
         &mut report,
     )
@@ -209,6 +225,7 @@ async fn reconcile(
     store: &dyn ObjectStore,
     backup: &mut Backup,
     carried: BackupObjects,
+    successors: &Successors,
     mode: Mode,
     report: &mut Report,
 ) -> anyhow::Result<()> {
@@ -231,7 +248,7 @@ async fn reconcile(
             storage::place(settings)
         ));
     }
-    replay::acts(store, backup, report)
+    replay::acts(store, backup, successors, report)
         .await
         .with_context(failed)?;
     let state = &mut backup.state;
