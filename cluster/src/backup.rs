@@ -240,6 +240,11 @@ pub struct BackupObjects {
 }
 
 impl BackupObjects {
+    /// Whether the backup has an object.
+    pub fn has(&self, key: &ObjectKey) -> bool {
+        self.index.contains_key(key)
+    }
+
     /// An object's content, if the backup has it.
     ///
     /// # Errors

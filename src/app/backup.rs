@@ -7,6 +7,7 @@ mod restore;
 mod series;
 mod successors;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -14,6 +15,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, bail, ensure};
 use cluster::backup::{Backup, BackupWriter};
 use cluster::coordinator::{MachineClock as _, MemberLink as _, SystemClock};
+use cluster::model::ObjectKey;
 use cluster::replica::{ReplicaOptions, has_quorum};
 use cluster::{ReadReplica, State};
 
@@ -39,11 +41,12 @@ const QUORUM_TIMEOUT: Duration = Duration::from_secs(8);
 /// although there are others.
 ///
 /// # Errors
-/// When no coordinator answers, or the file cannot be written. If only the object store fails, the file is still
-/// written, with the state.
+/// When no coordinator answers, or the file cannot be written. If only the object store fails, or has lost a
+/// project or batch, the file is still written, with the state.
 pub async fn write(settings: &Settings, file: &Path, from_disk: bool) -> anyhow::Result<()> {
     let backup = take(settings, from_disk).await?;
-    save(settings, &backup, file).await?;
+    let lost = save(settings, &backup, file, from_disk).await?;
+    ensure_whole(file, &lost)?;
     if let Err(error) = note_time(settings, &backup.cluster_id).await {
         tracing::warn!("failed to record the backup's time for monitoring: {error:#}");
     }
@@ -58,19 +61,53 @@ async fn take(settings: &Settings, from_disk: bool) -> anyhow::Result<Backup> {
     }
 }
 
-async fn save(settings: &Settings, backup: &Backup, file: &Path) -> anyhow::Result<()> {
+/// Writes the file, and returns the objects that it lacks although the cluster still names them.
+async fn save(
+    settings: &Settings,
+    backup: &Backup,
+    file: &Path,
+    from_disk: bool,
+) -> anyhow::Result<BTreeSet<ObjectKey>> {
     let failed = || format!("failed to write `{}`", file.display());
     let mut writer = BackupWriter::create(backup, file).with_context(failed)?;
     let copied = objects::copy(settings, &backup.state, &mut writer)
         .await
         .with_context(failed)?;
     writer.finish().with_context(failed)?;
-    copied.with_context(|| {
+    let incomplete = || {
         format!(
             "`{}` has the cluster state, but not all projects and batches",
             file.display()
         )
-    })
+    };
+    let missing = copied.with_context(incomplete)?;
+    if missing.is_empty() {
+        return Ok(missing);
+    }
+    // An edit or a deletion since the state was read also removes objects.
+    let current = Box::pin(take(settings, from_disk))
+        .await
+        .with_context(incomplete)?;
+    let named = objects::carried_objects(&current.state).into_iter();
+    Ok(named
+        .map(|object| object.key)
+        .filter(|key| missing.contains(key))
+        .collect())
+}
+
+fn ensure_whole(file: &Path, lost: &BTreeSet<ObjectKey>) -> anyhow::Result<()> {
+    for key in lost {
+        tracing::warn!(%key, "not in the backup: the object is missing or damaged");
+    }
+    ensure!(
+        lost.is_empty(),
+        "wrote `{}` with the cluster state, but without {} of its projects' and batches' objects, which the object \
+         store has lost. To put them back, stop all servers, take another backup with --from-disk, restore an \
+         earlier backup that has them, and then restore the new one. Or delete those projects and batches",
+        file.display(),
+        lost.len()
+    );
+    Ok(())
 }
 
 /// Records in the store of `cluster` that a backup was just made.

@@ -1,6 +1,7 @@
 //! The stored objects of a backup: project versions and the input of unfinished batches, which only users could recreate.
 //! The store changes after a backup, so a restore also reconciles the state with it.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 
@@ -21,7 +22,7 @@ use crate::store::{ObjectStore, StoreError, digest, keys};
 const CONCURRENCY: usize = 8;
 
 /// Those of a workspace that is being erased are neither copied nor restored.
-fn carried_objects(state: &State) -> Vec<ObjectRef> {
+pub(super) fn carried_objects(state: &State) -> Vec<ObjectRef> {
     let is_open = |workspace: &str| !state.workspace_status(workspace).is_closed();
     let mut objects = Vec::new();
     let projects = state.library.projects.values();
@@ -54,18 +55,19 @@ async fn read_verified(
         .filter(|bytes| digest(bytes) == object.sha256))
 }
 
-/// Adds the objects to a backup. The outer error is the file's, and the inner one the store's.
+/// Adds the objects to a backup, and returns those that are missing or damaged. The outer error is the file's, and the
+/// inner one the store's.
 pub(super) async fn copy(
     settings: &Settings,
     state: &State,
     writer: &mut BackupWriter<'_>,
-) -> io::Result<anyhow::Result<()>> {
+) -> io::Result<anyhow::Result<BTreeSet<ObjectKey>>> {
     let objects = carried_objects(state);
+    let mut missing = BTreeSet::new();
     if objects.is_empty() {
-        return Ok(Ok(()));
+        return Ok(Ok(missing));
     }
-    let store = match storage::connect(settings, &storage::marks(settings, &settings.objects_dir()))
-    {
+    let store = match storage::inspect(settings) {
         Ok(store) => store,
         Err(error) => return Ok(Err(error)),
     };
@@ -77,12 +79,12 @@ pub(super) async fn copy(
         match content {
             Ok(Some(bytes)) => writer.add(&key, &bytes)?,
             Ok(None) => {
-                tracing::warn!(%key, "not in the backup: the object is damaged, missing, or was deleted meanwhile");
+                missing.insert(key);
             }
             Err(error) => return Ok(Err(error.into())),
         }
     }
-    Ok(Ok(()))
+    Ok(Ok(missing))
 }
 
 /// Whether a restore changes the store.
