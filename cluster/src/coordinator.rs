@@ -3,6 +3,7 @@
 
 mod accepted_clock;
 mod clock;
+mod clock_jump;
 mod error;
 mod forming;
 mod full;
@@ -27,6 +28,7 @@ pub(crate) mod test_link;
 #[cfg(test)]
 mod tests;
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -56,6 +58,7 @@ use crate::command::{Command, Outcome};
 use crate::model::{LogIndex, LogTime, NodeId, RanTime};
 use crate::raft::{self, MemberOptions, Reserve};
 use accepted_clock::AcceptedClock;
+use clock::WallClock;
 use forming::{Newcomer, Promise};
 use group::Group;
 pub(crate) use lock::DirectoryLock;
@@ -186,6 +189,9 @@ impl Coordinator {
         {
             let clock = AcceptedClock::of(&directory);
             let accepted = wall.or_else(|| clock.read());
+            let skipped = member.state().now..proposer.clocks.wall();
+            let judged = WallClock::judge(skipped.start, skipped.end, accepted);
+            clock_jump::record(&directory, judged, &skipped);
             let needed = proposer.clocks.start_alone(term, &member.state(), accepted);
             clock.keep(needed);
             upkeep::begin(&proposer, term).await;
@@ -227,6 +233,12 @@ impl Coordinator {
     /// Whether a process has the member kept in `data_dir` open now.
     pub fn is_open(data_dir: &Path) -> Result<bool, Error> {
         DirectoryLock::is_taken(&data_dir.join("raft"))
+    }
+
+    /// The log time that the member in `data_dir` skipped when its clock was last corrected.
+    #[doc(hidden)]
+    pub fn last_clock_jump(data_dir: &Path) -> Option<Range<LogTime>> {
+        clock_jump::read(&data_dir.join("raft"))
     }
 
     /// Whether a member was ever kept in `data_dir`.

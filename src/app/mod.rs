@@ -13,10 +13,12 @@ use std::time::{Duration, Instant};
 
 use actors::{ProgressBoard, RootHandle};
 use anyhow::{Context, ensure};
+use cluster::Coordinator;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use crate::edge::{self, Edge};
+use crate::roles::clock_jumps::ClockJumps;
 use crate::roles::coordinator::{self, HttpWebhooks, InternalListener, LeaderSight, PreviewRelay};
 use crate::roles::drift::Drift;
 use crate::roles::edge::{Addresses, Listeners, ProcessObserver};
@@ -126,6 +128,8 @@ impl App {
         let ownership = Ownership::new(store, &access.cluster_id, &settings, access.log.as_ref());
         Box::pin(access.check_store(&ownership, &settings)).await?;
         let store = ownership.fenced();
+        let jumps = ClockJumps::publish(&*store, Coordinator::last_clock_jump(&data_dir)).await;
+        let jumps = jumps.context("failed to load the clock's jumps from the object store")?;
         let marks = storage::marks(&settings, &data_dir);
         let measured = [
             (store_marks, objects),
@@ -191,8 +195,10 @@ impl App {
         }
         if let (Some(log), Some(listeners), Some(route)) = (&access.log, listeners, route) {
             let seen = LeaderSight::default();
-            let drift = Drift::new(&settings, log.clone(), access.client.as_ref());
-            background.push(tokio::spawn(drift.clone().watch(stopped.clone())));
+            let drift = Drift::new(&settings, log.clone(), access.client.as_ref(), jumps);
+            background.push(tokio::spawn(
+                drift.clone().watch(Arc::clone(&store), stopped.clone()),
+            ));
             let observer = ProcessObserver::new(
                 log.clone(),
                 actors.as_ref(),

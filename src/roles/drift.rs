@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use actors::ports::Clock as _;
 use axum::Router;
 use axum::http::StatusCode;
 use axum::routing::post;
@@ -17,9 +18,11 @@ use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
 use super::ClusterLog;
+use super::clock_jumps::ClockJumps;
 use super::coordinator::{CLUSTER, Rounds, Welcome};
 use crate::internal::{CallError, Client, require};
 use crate::settings::{Retention, Role, Settings};
+use crate::store::{ObjectStore, fail_fast};
 use crate::telemetry::metrics::operations as metrics;
 
 /// Responds to any request with a [`Table`] as JSON.
@@ -72,21 +75,31 @@ pub(crate) struct Drift {
     latest: Arc<Mutex<Comparison>>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Comparison {
     differences: Differences,
-    /// As of the last response of a majority.
-    retention: Option<Retention>,
+    /// As of the last response of a majority; before the first, this server's own.
+    retention: Retention,
+    jumps: ClockJumps,
 }
 
 impl Drift {
-    pub(crate) fn new(settings: &Settings, log: ClusterLog, client: Option<&Client>) -> Self {
+    pub(crate) fn new(
+        settings: &Settings,
+        log: ClusterLog,
+        client: Option<&Client>,
+        jumps: ClockJumps,
+    ) -> Self {
         Self {
             log,
             client: client.map(|client| client.only(Role::Coordinator)),
             timeout: Timing::new(settings.cluster.heartbeat_interval).scale(TIMEOUT),
             own: Arc::new(table(settings)),
-            latest: Arc::default(),
+            latest: Arc::new(Mutex::new(Comparison {
+                differences: Differences::new(),
+                retention: settings.retention.clone(),
+                jumps,
+            })),
         }
     }
 
@@ -94,16 +107,36 @@ impl Drift {
         self.lock().differences.clone()
     }
 
-    /// The longest `retention.artifacts` of the latest comparison.
-    pub(crate) fn artifact_retention(&self) -> Option<Duration> {
-        Some(self.lock().retention.as_ref()?.artifacts)
+    /// The longest retention of the latest comparison, as ages in log time: the clock's jumps do not count.
+    pub(crate) fn ages(&self) -> Retention {
+        let now = self.log.log_time();
+        let Comparison {
+            retention, jumps, ..
+        } = &*self.lock();
+        Retention {
+            jobs: jumps.extend(retention.jobs, now),
+            attempt_files: jumps.extend(retention.attempt_files, now),
+            artifacts: jumps.extend(retention.artifacts, now),
+            assets: jumps.extend(retention.assets, now),
+            failed_assets: jumps.extend(retention.failed_assets, now),
+            webhook_log: jumps.extend(retention.webhook_log, now),
+            orphans: jumps.extend(retention.orphans, now),
+        }
     }
 
     /// Compares until `stop` is cancelled.
-    pub(crate) async fn watch(self, stop: CancellationToken) {
+    pub(crate) async fn watch(self, store: Arc<dyn ObjectStore>, stop: CancellationToken) {
         let mut rounds = Rounds::new(INTERVAL, stop);
         while rounds.next().await {
             self.compare().await;
+            // Only a sole voter adds a jump, when it starts.
+            if !self.log.leads()
+                && self.log.raft_status().voters.len() == 1
+                && let Ok(Ok(jumps)) =
+                    tokio::time::timeout(INTERVAL, ClockJumps::read(fail_fast(&*store))).await
+            {
+                self.lock().jumps = jumps;
+            }
         }
     }
 
@@ -168,8 +201,8 @@ impl Drift {
             }
         }
         latest.differences = differences;
-        if retention.is_some() {
-            latest.retention = retention.cloned();
+        if let Some(retention) = retention {
+            latest.retention = retention.clone();
         }
     }
 

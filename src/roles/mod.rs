@@ -1,5 +1,6 @@
 //! The roles that a process may run, each with all that it needs. `app` puts them together.
 
+pub(crate) mod clock_jumps;
 pub mod coordinator;
 mod coordinator_list;
 pub(crate) mod drift;

@@ -147,6 +147,12 @@ pub fn acts_choice(cluster: &str) -> ObjectKey {
     ObjectKey(format!("{MARKERS}acts-choice-v1-{cluster}"))
 }
 
+/// An object with the spans of log time that corrections of the clock have skipped, as JSON.
+#[doc(hidden)]
+pub fn clock_jumps() -> ObjectKey {
+    ObjectKey(format!("{MARKERS}clock-jumps-v1"))
+}
+
 /// An object with the Unix time of the last backup, in milliseconds.
 #[doc(hidden)]
 pub fn last_backup() -> ObjectKey {

@@ -51,6 +51,9 @@ const ORPHANS_EVERY: Duration = Duration::from_secs(3600);
 /// How long an idempotency key is remembered (docs/api.md).
 const IDEMPOTENCY: Duration = Duration::from_secs(24 * 3600);
 
+/// The longest time without a log entry. A start trusts the wall clock only near the last entry's time.
+const TIME_COMMIT: Duration = Duration::from_secs(24 * 3600);
+
 /// Records that one log entry expires, roughly. Other commands wait while it is applied.
 const EXPIRY_STEP: usize = 1_000;
 
@@ -103,6 +106,7 @@ impl Janitor {
             self.finished_files.stand_by();
             return Ok(());
         }
+        self.commit_time().await;
         let Some(retention) = self.policy.retention().await else {
             return Ok(());
         };
@@ -125,6 +129,17 @@ impl Janitor {
         self.retain(retention.jobs).await;
         self.sweep_orphans(retention.orphans).await;
         working.and(finished)
+    }
+
+    async fn commit_time(&self) {
+        if self.coordinator.state().now < before(self.clock.log_time(), TIME_COMMIT)
+            && let Err(error) = self
+                .coordinator
+                .propose(Command::Retain(Retention::NONE))
+                .await
+        {
+            tracing::debug!(%error, "failed to commit the time");
+        }
     }
 
     async fn sweep_orphans(&mut self, age: Duration) {

@@ -24,7 +24,7 @@ pub(super) struct ClusterPolicy {
 
 impl Policy for ClusterPolicy {
     fn retention(&self) -> BoxFuture<'_, Option<Retention>> {
-        self.drift.compare().boxed()
+        async { self.drift.compare().await.map(|_| self.drift.ages()) }.boxed()
     }
 
     fn hold(&self) -> BoxFuture<'_, Option<Hold>> {

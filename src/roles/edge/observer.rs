@@ -164,7 +164,7 @@ impl Observer for ProcessObserver {
     }
 
     fn artifact_retention(&self) -> Option<Duration> {
-        self.drift.as_ref()?.artifact_retention()
+        Some(self.drift.as_ref()?.ages().artifacts)
     }
 
     fn raft(&self) -> RaftBody {

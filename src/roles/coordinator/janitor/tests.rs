@@ -334,3 +334,24 @@ async fn a_backlog_expires_in_steps_within_one_round() {
     janitor.retain(Settings::default().retention.jobs).await;
     assert_eq!(*log.job_counts.lock().unwrap(), [2_100, 1_100, 100, 0]);
 }
+
+#[tokio::test]
+async fn an_idle_leader_commits_the_time_once_a_day() {
+    for (idle, entries) in [(DAY - 1, 0), (DAY + 1, 1)] {
+        let directory = tempfile::tempdir().unwrap();
+        let mut state = world();
+        apply_at(&mut state, NOW.0 - idle, Command::ExpireUploads);
+        let log = Arc::new(Log::new(state));
+        let mut janitor = Janitor::new(
+            log.clone(),
+            Arc::new(Still(NOW)),
+            Arc::new(LocalStore::open(directory.path()).unwrap()),
+            Arc::new(Counted::new(log.clone())),
+            policy(None),
+        );
+        for _ in 0..2 {
+            janitor.round().await.unwrap();
+        }
+        assert_eq!(log.job_counts.lock().unwrap().len(), entries);
+    }
+}
