@@ -14,6 +14,7 @@ mod downloads;
 mod erasure;
 mod errors;
 mod events;
+mod expiry;
 mod fairness;
 mod hosted;
 mod hosted_keys;

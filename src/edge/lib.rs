@@ -7,6 +7,7 @@ mod access;
 mod acts;
 mod admin;
 mod api_keys;
+mod asset_expiry;
 mod asset_pages;
 mod assets;
 mod batches;

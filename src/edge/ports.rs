@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use cluster::coordinator::ChangeError;
-use cluster::model::{JobId, NodeId};
+use cluster::model::{JobId, LogTime, NodeId};
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use tokio::sync::broadcast;
@@ -62,6 +62,11 @@ pub trait Observer: Send + Sync + 'static {
 
     /// The longest `retention.artifacts` of the coordinators, if it is known.
     fn artifact_retention(&self) -> Option<Duration> {
+        None
+    }
+
+    /// The longest `retention.assets`, and when it ends for a file that was ready at the given time.
+    fn asset_retention(&self, _ready: LogTime) -> Option<(Duration, LogTime)> {
         None
     }
 }

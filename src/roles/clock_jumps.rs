@@ -67,6 +67,18 @@ impl ClockJumps {
         }
         extended
     }
+
+    /// When `retention` of counted time has passed since `start`.
+    pub(crate) fn expiry(&self, start: LogTime, retention: Duration) -> LogTime {
+        let mut expiry =
+            start.plus_millis(u64::try_from(retention.as_millis()).unwrap_or(u64::MAX));
+        for jump in &self.0 {
+            if jump.start <= expiry {
+                expiry = expiry.plus_millis(jump.end.millis_since(jump.start.max(start)));
+            }
+        }
+        expiry
+    }
 }
 
 fn between(start: LogTime, end: LogTime) -> Duration {
@@ -98,6 +110,7 @@ mod tests {
         let retention = Duration::from_millis(30);
         let ticks = || (0..100).chain(135..145).chain(200..300).map(LogTime);
         for (created, expiry) in ticks().zip(ticks().skip(30)) {
+            assert_eq!(jumps.expiry(created, retention), expiry);
             for now in ticks() {
                 let is_expired = between(created, now) >= jumps.extend(retention, now);
                 assert_eq!(is_expired, now >= expiry, "{created} {now}");

@@ -12,6 +12,7 @@ use axum::routing::post;
 use bytes::Bytes;
 use cluster::codec;
 use cluster::coordinator::{Member, Timing};
+use cluster::model::LogTime;
 use futures::future::join_all;
 use humantime_serde::re::humantime::parse_duration;
 use serde_json::{Value, json};
@@ -122,6 +123,14 @@ impl Drift {
             webhook_log: jumps.extend(retention.webhook_log, now),
             orphans: jumps.extend(retention.orphans, now),
         }
+    }
+
+    /// The longest `retention.assets`, and when it ends for a file that was ready at `ready`.
+    pub(crate) fn asset_retention(&self, ready: LogTime) -> (Duration, LogTime) {
+        let Comparison {
+            retention, jumps, ..
+        } = &*self.lock();
+        (retention.assets, jumps.expiry(ready, retention.assets))
     }
 
     /// Compares until `stop` is cancelled.

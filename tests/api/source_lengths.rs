@@ -20,7 +20,7 @@ fn limited(is_strict: bool) -> World {
 }
 
 /// A pending upload.
-async fn upload(world: &World, key: Option<&str>) -> Value {
+pub(super) async fn upload(world: &World, key: Option<&str>) -> Value {
     let body = json!({"content_type": "video/mp4", "filename": "a.mp4", "size_bytes": 4});
     world
         .ask_with("POST", "/v1/uploads", key, &body)
@@ -29,7 +29,7 @@ async fn upload(world: &World, key: Option<&str>) -> Value {
 }
 
 /// Makes an upload or import ready, as a video of `seconds`.
-async fn ingest(world: &World, asset: &Value, seconds: u64) {
+pub(super) async fn ingest(world: &World, asset: &Value, seconds: u64) {
     let color = json!({"matrix": "bt709", "range": "limited"});
     let probe =
         json!({"container": "mp4", "codecs": ["h264"], "duration": seconds, "color": color});
@@ -38,7 +38,7 @@ async fn ingest(world: &World, asset: &Value, seconds: u64) {
 }
 
 /// A composition that is as long as `asset`.
-fn playing(asset: &Value) -> Value {
+pub(super) fn playing(asset: &Value) -> Value {
     let url = format!(
         "http://localhost/v1/sources/{}",
         asset["id"].as_str().unwrap()

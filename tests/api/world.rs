@@ -478,6 +478,11 @@ impl Sights {
 }
 
 impl Observer for Sights {
+    fn asset_retention(&self, ready: LogTime) -> Option<(Duration, LogTime)> {
+        const MILLIS: u64 = 30 * 86_400_000;
+        Some((Duration::from_millis(MILLIS), ready.plus_millis(MILLIS)))
+    }
+
     fn clock_note(&self) -> Option<String> {
         None
     }

@@ -363,6 +363,7 @@ export type Upload = {
   part_size?: number | null;
   parts?: UploadPart[] | null;
   probe?: Probe | null;
+  retained_until?: string | null;
   size_bytes?: number | null;
   source_url: string;
   status: string;

@@ -40,6 +40,9 @@ pub(crate) struct ImportBody {
     /// Time at which the final status was reached.
     #[schema(format = DateTime)]
     pub(crate) finished_at: Option<String>,
+    /// End of its retention, once ready. It is deleted then, or once no project or unfinished render or batch uses it.
+    #[schema(format = DateTime)]
+    pub(crate) retained_until: Option<String>,
     /// Media properties, once ready.
     pub(crate) probe: Option<ProbeBody>,
     /// Failure reason.
@@ -86,6 +89,7 @@ impl Shared {
             source_url: taken.map(|_| self.source_url(asset)),
             created_at: rfc3339(asset.created_at),
             finished_at: asset.settled_at.map(rfc3339),
+            retained_until: self.retained_until(asset),
             probe: ProbeBody::of(asset),
             error: AssetErrorBody::of(asset),
         }

@@ -95,6 +95,7 @@ pub(super) fn named_assets(value: &Value, assets: &mut BTreeSet<AssetId>) {
                     .filter_map(Value::as_str)
                     .flat_map(quoted_assets),
             );
+            assets.extend(value["csv"].as_str().into_iter().flat_map(assets_in_table));
             for field in fields.values() {
                 named_assets(field, assets);
             }
@@ -106,6 +107,13 @@ pub(super) fn named_assets(value: &Value, assets: &mut BTreeSet<AssetId>) {
 /// The assets in the string literals of an expression.
 fn quoted_assets(expression: &str) -> impl Iterator<Item = AssetId> {
     expression.split(['\'', '"']).filter_map(asset_of)
+}
+
+/// The assets in the cells of a list's table. A project need not be valid, so this does not parse it.
+fn assets_in_table(csv: &str) -> impl Iterator<Item = AssetId> {
+    let is_separator =
+        |character: char| character.is_whitespace() || ",;|\"'()".contains(character);
+    csv.split(is_separator).filter_map(asset_of)
 }
 
 /// The uploads and imports that a stored project version names; `None` if `content` is not one.

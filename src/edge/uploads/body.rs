@@ -50,6 +50,9 @@ pub(crate) struct UploadBody {
     /// Creation time.
     #[schema(format = DateTime)]
     pub(crate) created_at: String,
+    /// End of its retention, once ready. It is deleted then, or once no project or unfinished render or batch uses it.
+    #[schema(format = DateTime)]
+    pub(crate) retained_until: Option<String>,
     /// Media properties, once ready.
     pub(crate) probe: Option<ProbeBody>,
     /// Failure reason.
@@ -132,6 +135,7 @@ impl Shared {
             parts: None,
             expires_at: rfc3339(asset.expires_at),
             created_at: rfc3339(asset.created_at),
+            retained_until: self.retained_until(asset),
             probe: ProbeBody::of(asset),
             error: AssetErrorBody::of(asset),
         })

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use actors::{ActorNode, Health, ProgressBoard, RootHandle};
 use cluster::coordinator::ChangeError;
-use cluster::model::{JobId, NodeId};
+use cluster::model::{JobId, LogTime, NodeId};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use serde_json::json;
@@ -165,6 +165,10 @@ impl Observer for ProcessObserver {
 
     fn artifact_retention(&self) -> Option<Duration> {
         Some(self.drift.as_ref()?.ages().artifacts)
+    }
+
+    fn asset_retention(&self, ready: LogTime) -> Option<(Duration, LogTime)> {
+        Some(self.drift.as_ref()?.asset_retention(ready))
     }
 
     fn raft(&self) -> RaftBody {
