@@ -2,12 +2,14 @@
 
 use std::sync::atomic::Ordering;
 
-use actors::ports::Coordinator as _;
+use actors::ports::{Coordinator as _, WebhookSender as _};
 use chaos::timestamp::unix_millis;
-use serde_json::json;
+use cluster::model::EventKind;
+use serde_json::{Value, json};
 
 use super::projects::project;
 use super::source_lengths::{ingest, playing, upload};
+use super::webhooks::{Receiver, deliveries, is_signed, registered, sender};
 use super::world::{START, World};
 
 const HOUR: u64 = 3_600_000;
@@ -77,4 +79,54 @@ async fn a_project_keeps_the_uploads_in_its_tables() {
             "{table}"
         );
     }
+}
+
+#[tokio::test]
+async fn a_retry_renews_only_expired_links_that_the_workspace_may_have() {
+    let world = World::new();
+    let receiver = Receiver::default();
+    let endpoint = registered(&world, &receiver.start().await).await;
+    let id = world.submit().await;
+    world.complete(id, b"video").await;
+    let mut deliveries = deliveries(&world).into_iter();
+    let delivery = deliveries
+        .find(|delivery| delivery.event.kind == EventKind::RenderCompleted)
+        .unwrap();
+    let send = async |delay: u64| {
+        world.clock.0.store(START + delay, Ordering::SeqCst);
+        assert_eq!(
+            sender(&world).send(delivery.clone()).await.status,
+            Some(204)
+        );
+        receiver.bodies().pop().unwrap()
+    };
+    let first = send(0).await;
+    assert_eq!(send(HOUR / 2).await, first);
+
+    let mut payloads = [first.clone(), send(2 * HOUR).await]
+        .map(|body| serde_json::from_slice::<Value>(&body).unwrap());
+    assert!(is_signed(&receiver, 2, &endpoint["secret"]));
+    for (payload, is_valid) in payloads.iter_mut().zip([false, true]) {
+        let output = &mut payload["data"]["object"]["output"];
+        let [url, ..] = ["url", "thumbnail_url", "expires_at"].map(|name| output[name].take());
+        let path = url
+            .as_str()
+            .unwrap()
+            .strip_prefix("http://127.0.0.1:8080")
+            .unwrap();
+        assert_eq!(world.get(path).await.status.is_success(), is_valid);
+    }
+    assert_eq!(payloads[0], payloads[1]);
+
+    for (status, is_renewed) in [("suspended", false), ("active", true)] {
+        let change = json!({"status": status});
+        world
+            .ask_with("PATCH", "/admin/v1/workspaces/default", None, &change)
+            .await;
+        assert_eq!(send(3 * HOUR).await != first, is_renewed, "{status}");
+    }
+    world
+        .ask("POST", &format!("/v1/renders/{id}/purge"), None)
+        .await;
+    assert_eq!(send(4 * HOUR).await, first);
 }

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use cluster::model::{AssetKind, Endpoint, Event, EventId, EventKind, JobStatus, Subject};
+use cluster::model::{
+    AssetKind, Endpoint, Event, EventId, EventKind, JobStatus, Subject, WorkspaceStatus,
+};
 use cluster::state::Job;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -30,16 +32,20 @@ struct Data {
 }
 
 impl Edge {
-    /// The body of an event: made before its first try, and the same ever after. Where the store has no
-    /// room for it, the event is sent all the same, and each try makes the body again. `None`: what it is
-    /// about is gone.
+    /// The body of an event: made before its first try, and the same ever after, except for expired links.
+    /// Where the store has no room for it, the event is sent all the same, and each try makes the body
+    /// again. `None`: what it is about is gone.
     ///
     /// # Errors
     /// Why there is none yet.
     pub(crate) async fn event_body(&self, event: &Event) -> Result<Option<Bytes>, &'static str> {
         let key = keys::event_body(event.id);
         match self.parts.store.get(&key).await {
-            Ok(body) => return Ok(Some(body)),
+            Ok(body) => {
+                let renewed = self.with_renewed_links(event, &body).await;
+                let renewed = renewed.map_err(|_| "failed to renew the event's links")?;
+                return Ok(Some(renewed.unwrap_or(body)));
+            }
             Err(StoreError::NotFound(_)) => {}
             Err(error) => return Err(unreadable(event, &error)),
         }
@@ -64,6 +70,54 @@ impl Edge {
                 Err("failed to store the event payload")
             }
         }
+    }
+
+    /// A stored `body` with new links to its output. `None`: they are still valid, or the workspace could not get new
+    /// ones from the API either.
+    async fn with_renewed_links(
+        &self,
+        event: &Event,
+        body: &[u8],
+    ) -> Result<Option<Bytes>, ApiError> {
+        let state = self.state();
+        let job = match event.subject {
+            Subject::Job(id) => state.jobs.get(&id),
+            Subject::Asset(_) | Subject::Batch(_) => None,
+        };
+        let is_active =
+            |job: &&Arc<Job>| state.workspace_status(&job.workspace) == WorkspaceStatus::Active;
+        let Some(job) = job.filter(is_active) else {
+            return Ok(None);
+        };
+        let mut payload: Value = serde_json::from_slice(body).unwrap_or_default();
+        // These timestamps have a fixed width, so they sort as text.
+        let now = rfc3339(self.now());
+        let is_expired = |output: &&mut Value| {
+            output["expires_at"]
+                .as_str()
+                .is_some_and(|time| *time <= *now)
+        };
+        let Some(output) = payload
+            .pointer_mut("/data/object/output")
+            .filter(is_expired)
+        else {
+            return Ok(None);
+        };
+        let current = self.describe_whole(job).await?.output;
+        let Some(current) = current.filter(|current| current.url.is_some()) else {
+            return Ok(None);
+        };
+        for (name, value) in [
+            ("url", current.url),
+            ("expires_at", current.expires_at),
+            ("thumbnail_url", current.thumbnail_url),
+            ("captions_url", current.captions_url),
+        ] {
+            if let Some(field) = output.get_mut(name) {
+                *field = value.into();
+            }
+        }
+        Ok(Some(payload.to_string().into()))
     }
 
     /// The id and the body of a message that says how far `job` is.
