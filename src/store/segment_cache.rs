@@ -203,8 +203,21 @@ pub async fn trim_with(
     max_bytes: u64,
     used_since: LogTime,
 ) -> Result<u64, StoreError> {
+    let objects = store.list(keys::SEGMENTS).await?;
+    Ok(trim_listed(sweep, store, objects, max_bytes, used_since).await)
+}
+
+/// [`trim_with`] for a caller that has listed the cache's `objects`.
+#[doc(hidden)]
+pub async fn trim_listed(
+    sweep: &Sweep,
+    store: &dyn ObjectStore,
+    objects: Vec<Listed>,
+    max_bytes: u64,
+    used_since: LogTime,
+) -> u64 {
     let mut entries: BTreeMap<String, Stored> = BTreeMap::new();
-    for object in store.list(keys::SEGMENTS).await? {
+    for object in objects {
         let stem = object
             .key
             .0
@@ -248,7 +261,7 @@ pub async fn trim_with(
         evicted.extend(sweep.each("evict", vec![name], evict).await);
     }
     let total: u64 = entries.values().map(|entry| entry.size).sum();
-    Ok(total - evicted.values().sum::<u64>())
+    total - evicted.values().sum::<u64>()
 }
 
 #[cfg(test)]

@@ -15,6 +15,7 @@ mod inherited;
 #[cfg(test)]
 mod late_purges;
 mod overuse;
+mod pace;
 mod relief;
 mod segments;
 mod sources;
@@ -28,13 +29,13 @@ use std::time::Duration;
 use actors::ports::{Clock, Coordinator, ProposeError};
 use cluster::command::{Command, Retention};
 use cluster::model::{JobId, LogTime};
-use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 pub(super) use erasure::Eraser;
 pub(super) use relief::{Relief, run as run_relief};
 
 use self::ended::{EndedRenders, Files};
+use self::pace::Listing;
 use self::speech_sweep::SpeechSweep;
 use super::orphans::{Barrier, Orphans};
 use super::policy::Policy;
@@ -45,7 +46,7 @@ use crate::store::{ObjectStore, StoreError, keys};
 /// Between two rounds.
 const ROUND: Duration = Duration::from_secs(60);
 
-/// Longest time between two sweeps for orphans: each lists every job's directory.
+/// Longest time between two sweeps for orphans, unless the cluster is idle: each lists every job's directory.
 const ORPHANS_EVERY: Duration = Duration::from_secs(3600);
 
 /// How long an idempotency key is remembered (docs/api.md).
@@ -64,7 +65,7 @@ pub(super) struct Janitor {
     store: Arc<dyn ObjectStore>,
     orphans: Orphans,
     /// When orphans were last looked for.
-    swept: Option<Instant>,
+    swept: Option<Listing>,
     working_files: EndedRenders,
     finished_files: EndedRenders,
     speech: SpeechSweep,
@@ -144,11 +145,16 @@ impl Janitor {
 
     async fn sweep_orphans(&mut self, age: Duration) {
         let every = age.min(ORPHANS_EVERY);
-        if self.swept.is_some_and(|at| at.elapsed() < every) {
+        let state = self.coordinator.state();
+        if self.swept.is_some_and(|last| !last.is_stale(every, &state)) {
             return;
         }
         match self.orphans.sweep().await {
-            Ok(Some(_)) => self.swept = Some(Instant::now()),
+            Ok(Some(_)) => {
+                let objects =
+                    state.jobs.len() + state.deliveries.len() + state.library.objects().count();
+                self.swept = Some(Listing::after(self.swept, state.applied, objects));
+            }
             Ok(None) => {}
             Err(error) => self.orphans.deletions.report("list", &"the store", error),
         }

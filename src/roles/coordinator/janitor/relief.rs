@@ -27,6 +27,7 @@ use tokio_util::sync::CancellationToken;
 use super::before;
 use super::ended::Files;
 use super::overuse::to_be_failed;
+use super::pace::Listing;
 use super::segments::Segments;
 use super::sources::Sources;
 use crate::roles::coordinator::event_bodies;
@@ -59,7 +60,7 @@ pub(in crate::roles) struct Relief {
     sweep: Sweep,
     /// When sources were last looked at. `None`: not since a render was failed for room, or since
     /// the disk became full.
-    trimmed: Option<Instant>,
+    trimmed: Option<Listing>,
     is_full: bool,
     attempt_files: Duration,
     artifacts: Duration,
@@ -155,16 +156,21 @@ impl Relief {
 
     /// Removes sources that are not needed, unless that was done less than `every` ago.
     async fn trim(&mut self, every: Duration) -> Result<(), StoreError> {
-        if self.trimmed.is_none_or(|at| at.elapsed() >= every) {
-            let segments = self
-                .segments
-                .trim(&*self.store, &self.coordinator.state())
-                .await;
-            let sources = self.sources.trim().await;
-            self.trimmed = Some(Instant::now());
-            return sources.and(segments);
+        let state = self.coordinator.state();
+        let is_due = |last: Listing| {
+            // Another program can fill the disk while the cluster is idle.
+            last.is_stale(every, &state)
+                || !self.has_room(Purpose::Source) && last.ended.elapsed() >= every
+        };
+        if !self.trimmed.is_none_or(is_due) {
+            return Ok(());
         }
-        Ok(())
+        let segments = self.segments.trim(&*self.store, &state).await;
+        let sources = self.sources.trim().await;
+        let listed = sources.and_then(|sources| Ok(sources + segments?));
+        let objects = listed.as_ref().copied().unwrap_or(0);
+        self.trimmed = Some(Listing::after(self.trimmed, state.applied, objects));
+        listed.map(drop)
     }
 
     async fn fail_one(&self) {
@@ -314,5 +320,47 @@ mod tests {
             relief.round().await.unwrap();
         }
         assert_eq!(barrier.reads(), 3);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_idle_cluster_lists_a_larger_cache_less_often() {
+        for (entries, listings) in [(0, 14), (3000, 5)] {
+            let directory = tempfile::tempdir().unwrap();
+            let store = Arc::new(LocalStore::open(directory.path()).unwrap());
+            let cache = directory.path().join("segments/w");
+            std::fs::create_dir_all(&cache).unwrap();
+            for entry in 0..entries {
+                std::fs::write(cache.join(format!("{entry}.json")), "").unwrap();
+            }
+            let log = Arc::new(Log::new(world()));
+            let barrier = Arc::new(Counted::new(log.clone()));
+            let validators = directory.path().join("sources.json");
+            let fetcher = Fetcher::new(
+                store.clone(),
+                Guard::new(true),
+                FetchLimits::default(),
+                &validators,
+            );
+            let mut relief = Relief::new(
+                log.clone(),
+                Arc::new(Still(LogTime(1))),
+                store,
+                Arc::new(fetcher.unwrap()),
+                barrier.clone(),
+                super::super::tests::policy(None),
+                &Settings::default(),
+            );
+            let mut run = async |minutes| {
+                for _ in 0..minutes {
+                    relief.round().await.unwrap();
+                    tokio::time::advance(TRIM_EVERY).await;
+                }
+            };
+            run(14).await;
+            assert_eq!(barrier.reads(), listings);
+            log.propose(Command::ExpireUploads).await.unwrap();
+            run(2).await;
+            assert_eq!(barrier.reads(), listings + 2);
+        }
     }
 }

@@ -11,7 +11,7 @@ use super::erasure::delete_late_entries;
 use crate::roles::coordinator::source_marks::marker;
 use crate::settings::Settings;
 use crate::store::sweep::Sweep;
-use crate::store::{ObjectStore, StoreError, fail_fast, segment_cache};
+use crate::store::{ObjectStore, StoreError, fail_fast, keys, segment_cache};
 use crate::telemetry::metrics;
 
 /// How far back a new leader looks for failed renders.
@@ -39,12 +39,12 @@ impl Segments {
     }
 
     /// Enforces the bounds. Also evicts the entries of renders that failed with `engine_error`: a faulty node's segment
-    /// may be the cause, and would fail every retry.
+    /// may be the cause, and would fail every retry. Returns the number of listed objects.
     pub(super) async fn trim(
         &mut self,
         store: &dyn ObjectStore,
         state: &State,
-    ) -> Result<(), StoreError> {
+    ) -> Result<usize, StoreError> {
         let since = self.checked_until.max(before(state.now, LOOK_BACK));
         for (_, id) in state.finished_within(since.plus_millis(1)..LogTime(u64::MAX)) {
             let job = &state.jobs[&id];
@@ -67,10 +67,14 @@ impl Segments {
         let used_since = marker(store)
             .await
             .map_or(LogTime(0), |now| before(now, self.max_age));
+        let objects = store.list(keys::SEGMENTS).await?;
+        let count = objects.len();
         metrics::cache_size(
             "segment",
-            segment_cache::trim_with(&self.sweep, store, self.max_bytes, used_since).await?,
+            segment_cache::trim_listed(&self.sweep, store, objects, self.max_bytes, used_since)
+                .await,
         );
-        delete_late_entries(&self.sweep, store, state).await
+        delete_late_entries(&self.sweep, store, state).await?;
+        Ok(count)
     }
 }

@@ -66,8 +66,8 @@ impl Sources {
     }
 
     /// Removes sources that are not needed, as far as there are too many or the disk is short of
-    /// room, and the files that clients have deleted.
-    pub(super) async fn trim(&mut self) -> Result<(), StoreError> {
+    /// room, and the files that clients have deleted. Returns the number of listed sources.
+    pub(super) async fn trim(&mut self) -> Result<usize, StoreError> {
         let mark = self.marks.take(&*self.store).await;
         let ingests = self.store.list(keys::INGESTS).await;
         let stored = self.store.list(keys::SOURCES).await;
@@ -76,7 +76,7 @@ impl Sources {
             Ok(state) => state,
             Err(error) => {
                 tracing::debug!(%error, "source cleanup deferred to the next sweep");
-                return Ok(());
+                return Ok(0);
             }
         };
         self.read_lists(&state).await;
@@ -100,7 +100,8 @@ impl Sources {
             self.finish_ingests(markers, &state, mark, hold).await;
         }
         let indexes = blocks::delete_orphans(&self.eviction, &*self.store).await;
-        stored.and(ingests).and(trimmed).and(indexes)
+        let count = stored?.len();
+        ingests.and(trimmed).and(indexes).map(|()| count)
     }
 
     /// The shared sources that are held, because an older release's upload cannot be told from a download. On a disk
