@@ -28,7 +28,7 @@ use super::timestamp::rfc3339;
 use crate::composition::time::MediaTime;
 use crate::composition::{Outline, Warning};
 use crate::output::Holds;
-use crate::store::{Presign, keys};
+use crate::store::{ObjectAbout, keys};
 use crate::timeline::subtitle_file;
 
 /// Progress of a render that is not completed stays below this.
@@ -253,11 +253,21 @@ impl Shared {
             FilePart::Thumbnail => artifact.thumbnail.clone(),
             FilePart::Captions => keys::captions_of(&artifact.object),
         };
-        let presign = Presign::Get {
-            key: object.ok_or_else(ApiError::internal)?.key,
-            ttl,
+        let key = object.ok_or_else(ApiError::internal)?.key;
+        let (filename, content_type) = match part {
+            FilePart::Output => (artifact.filename.clone(), artifact.content_type.as_str()),
+            FilePart::Thumbnail => ("thumbnail.jpg".to_owned(), "image/jpeg"),
+            FilePart::Captions => (
+                subtitle_file::name_beside(&artifact.filename, "srt"),
+                subtitle_file::SRT_TYPE,
+            ),
         };
-        if let Some(url) = self.parts.store.presign(&presign) {
+        let about = ObjectAbout {
+            content_type: content_type.to_owned(),
+            // A browser shows a thumbnail instead of saving it.
+            filename: (!matches!(part, FilePart::Thumbnail)).then(|| filename.clone()),
+        };
+        if let Some(url) = self.parts.store.presign_download(key, ttl, about) {
             let millis = u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX);
             return Ok(SignedLink {
                 url: url.await?,
@@ -268,11 +278,6 @@ impl Shared {
             (Some(url), _) => url.trim_end_matches('/'),
             (None, Some(request)) if !request.public_url.is_empty() => request.public_url.as_str(),
             (None, _) => self.config().listen_url.trim_end_matches('/'),
-        };
-        let filename = match part {
-            FilePart::Output => artifact.filename.clone(),
-            FilePart::Thumbnail => "thumbnail.jpg".to_owned(),
-            FilePart::Captions => subtitle_file::name_beside(&artifact.filename, "srt"),
         };
         let file = FileName {
             job: job.id,

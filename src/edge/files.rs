@@ -118,14 +118,19 @@ fn source_subject(asset: AssetId, filename: &str) -> String {
     format!("framelane source link v1\n{asset}\n{filename}")
 }
 
+/// The name under which an upload or import is downloaded.
+pub(super) fn source_name(asset: &Asset) -> String {
+    let filename = asset.new.filename.clone();
+    filename
+        .or_else(|| asset.ingested.as_ref()?.filename.clone())
+        .unwrap_or_else(|| asset.id().to_string())
+}
+
 impl Shared {
     /// A link to the bytes of a ready upload or import.
     pub(super) fn source_link(&self, asset: &Asset) -> Result<String, ApiError> {
         let id = asset.id();
-        let filename = asset.new.filename.clone();
-        let filename = filename
-            .or_else(|| asset.ingested.as_ref()?.filename.clone())
-            .unwrap_or_else(|| id.to_string());
+        let filename = source_name(asset);
         let ttl = u64::try_from(self.config().url_ttl.as_millis()).unwrap_or(u64::MAX);
         let subject = source_subject(id, &filename);
         let query = signed_query(&self.signer, &subject, self.now().plus_millis(ttl))?;

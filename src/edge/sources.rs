@@ -10,9 +10,10 @@ use super::assets::status_name;
 use super::context::Edge;
 use super::error::{ApiError, Code, ErrorBody};
 use super::extract::Workspace;
+use super::files::source_name;
 use super::params::Params;
 use crate::openapi::errors;
-use crate::store::Presign;
+use crate::store::ObjectAbout;
 
 /// Download an upload or import.
 #[utoipa::path(
@@ -50,10 +51,15 @@ pub(crate) async fn source(
             format!("Cannot download the source: its status is {status}, not ready."),
         ));
     };
-    let presigned = edge.parts.store.presign(&Presign::Get {
-        key: taken.object.key.clone(),
-        ttl: edge.config().url_ttl,
-    });
+    let about = ObjectAbout {
+        content_type: taken.content_type.clone(),
+        filename: Some(source_name(&asset)),
+    };
+    let key = taken.object.key.clone();
+    let presigned = edge
+        .parts
+        .store
+        .presign_download(key, edge.config().url_ttl, about);
     let url = match presigned {
         Some(link) => link.await?,
         None => edge.source_link(&asset)?,

@@ -163,6 +163,17 @@ pub trait ObjectStore: Send + Sync + 'static {
     /// to give: then the server passes the bytes on.
     fn presign(&self, request: &Presign) -> Option<BoxFuture<'_, Result<String, StoreError>>>;
 
+    /// [`Self::presign`] for a download whose type and name are in the URL. The object's own metadata does not survive
+    /// a migration.
+    fn presign_download(
+        &self,
+        key: ObjectKey,
+        ttl: Duration,
+        _about: ObjectAbout,
+    ) -> Option<BoxFuture<'_, Result<String, StoreError>>> {
+        self.presign(&Presign::Get { key, ttl })
+    }
+
     /// A local, read-only file with the object's bytes, verified against `object.sha256` and
     /// size: the store's own file where it is local, else a download into `scratch`.
     fn local_file<'a>(

@@ -181,6 +181,17 @@ impl ObjectStore for PromptStore {
         fail_fast(&*self.0).presign(request).map(in_time)
     }
 
+    fn presign_download(
+        &self,
+        key: ObjectKey,
+        ttl: Duration,
+        about: ObjectAbout,
+    ) -> Option<BoxFuture<'_, Result<String, StoreError>>> {
+        fail_fast(&*self.0)
+            .presign_download(key, ttl, about)
+            .map(in_time)
+    }
+
     fn local_file<'a>(
         &'a self,
         object: &'a ObjectRef,

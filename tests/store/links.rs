@@ -162,3 +162,37 @@ async fn a_film_is_delivered_where_its_owner_wants_it() {
         assert!(matches!(put, Err(StoreError::NotFound(_))), "{bad}");
     }
 }
+
+#[tokio::test]
+async fn a_download_has_its_name_and_type_without_stored_metadata() {
+    let bench = Bench::s3().await;
+    bench
+        .store
+        .put(key("jobs/a/1"), "video".into())
+        .await
+        .unwrap();
+    let about = ObjectAbout {
+        filename: Some("Süd & \"50%\" a+b.mp4".to_owned()),
+        ..film()
+    };
+    let url = bench
+        .store
+        .presign_download(key("jobs/a/1"), MINUTE, about)
+        .unwrap()
+        .await
+        .unwrap();
+    let response = reqwest::get(&url)
+        .await
+        .unwrap()
+        .error_for_status()
+        .unwrap();
+    assert_eq!(response.headers()[CONTENT_TYPE], "video/mp4");
+    assert_eq!(
+        response.headers()[CONTENT_DISPOSITION],
+        "attachment; filename=\"S_d & _50%_ a+b.mp4\"; filename*=UTF-8''S%C3%BCd%20%26%20%2250%25%22%20a%2Bb.mp4"
+    );
+    let altered = reqwest::get(url.replace("attachment", "inline"))
+        .await
+        .unwrap();
+    assert_eq!(altered.status(), 403);
+}

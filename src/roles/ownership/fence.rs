@@ -3,6 +3,7 @@
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use bytes::Bytes;
 use cluster::model::{ObjectKey, ObjectRef};
@@ -162,6 +163,15 @@ impl ObjectStore for Fenced {
             Presign::Get { .. } => url,
             Presign::Put { .. } => self.if_present(move || url),
         })
+    }
+
+    fn presign_download(
+        &self,
+        key: ObjectKey,
+        ttl: Duration,
+        about: ObjectAbout,
+    ) -> Option<Call<'_, String>> {
+        self.store().presign_download(key, ttl, about)
     }
 
     fn local_file<'a>(&'a self, object: &'a ObjectRef, scratch: &'a Path) -> Call<'a, PathBuf> {

@@ -203,7 +203,11 @@ impl S3Store {
         result
     }
 
-    async fn sign(&self, request: Presign) -> Result<String, StoreError> {
+    async fn sign(
+        &self,
+        request: Presign,
+        mut options: SignedUrlOptions,
+    ) -> Result<String, StoreError> {
         let (method, key, ttl, content_type) = match request {
             Presign::Get { key, ttl } => (Method::GET, key, ttl, None),
             Presign::Put {
@@ -213,7 +217,6 @@ impl S3Store {
             } => (Method::PUT, key, ttl, content_type),
         };
         let path = self.bucket.path(&key)?;
-        let mut options = SignedUrlOptions::new();
         if let Some(content_type) = content_type {
             let value = HeaderValue::from_str(&content_type)
                 .map_err(|_| error::unusable("the content type is not a valid header value"))?;
@@ -343,7 +346,22 @@ impl ObjectStore for S3Store {
     }
 
     fn presign(&self, request: &Presign) -> Option<BoxFuture<'_, Result<String, StoreError>>> {
-        Some(self.sign(request.clone()).boxed())
+        Some(self.sign(request.clone(), SignedUrlOptions::new()).boxed())
+    }
+
+    fn presign_download(
+        &self,
+        key: ObjectKey,
+        ttl: Duration,
+        about: ObjectAbout,
+    ) -> Option<BoxFuture<'_, Result<String, StoreError>>> {
+        let disposition = about
+            .disposition()
+            .map(|value| ("response-content-disposition", value));
+        let options = SignedUrlOptions::new()
+            .with_query(disposition)
+            .with_query([("response-content-type", about.content_type)]);
+        Some(self.sign(Presign::Get { key, ttl }, options).boxed())
     }
 
     fn local_file<'a>(
