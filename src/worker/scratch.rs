@@ -79,7 +79,7 @@ impl RunDirs {
     pub fn remove(&self) -> io::Result<()> {
         let mut result = Ok(());
         for directory in [&self.input, &self.output, &self.own] {
-            result = result.and(fine_if_missing(fs::remove_dir_all(directory)));
+            result = result.and(remove_tree(directory));
         }
         let beside = self.output.parent().map(fs::read_dir);
         for entry in beside.into_iter().flatten().flatten().flatten() {
@@ -202,6 +202,19 @@ pub(super) fn bytes_in(directory: &Path) -> u64 {
     entries
         .filter_map(|entry| Some(entry.ok()?.metadata().ok()?.len()))
         .sum()
+}
+
+/// Removes a directory in which the blocking calls of a cancelled run may each still create a file.
+fn remove_tree(directory: &Path) -> io::Result<()> {
+    /// More than a run has concurrent calls.
+    const RETRIES: usize = 64;
+    for _ in 0..RETRIES {
+        match fs::remove_dir_all(directory) {
+            Err(error) if error.kind() == io::ErrorKind::DirectoryNotEmpty => {}
+            result => return fine_if_missing(result),
+        }
+    }
+    Err(io::ErrorKind::DirectoryNotEmpty.into())
 }
 
 fn fine_if_missing(result: io::Result<()>) -> io::Result<()> {

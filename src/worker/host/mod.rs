@@ -261,7 +261,13 @@ impl TaskHost for Host {
         let meter = run.first().map(|first| first.extension.meter.clone());
         let staging =
             async move { stage::stage(&shared, slot, &run, to_probe.as_deref(), &progress).await };
-        metered(meter.unwrap_or_default(), staging)
+        async move {
+            // The last poll on a blocking thread can finish after a cancel, and then nobody receives its result.
+            let (staged, mut unfinished) = metered(meter.unwrap_or_default(), staging).await?;
+            unfinished.0 = None;
+            Ok(staged)
+        }
+        .boxed()
     }
 
     fn publish(

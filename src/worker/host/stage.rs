@@ -36,14 +36,14 @@ pub(super) struct Prepared {
     pub(super) has_default_size: bool,
 }
 
-/// Brings a run's inputs here.
+/// Brings a run's inputs here. They are removed with the guard, unless the caller takes them out of it.
 pub(super) async fn stage(
     shared: &Shared,
     slot: usize,
     run: &[Assignment],
     to_probe: Option<&[u8]>,
     progress: &Arc<AtomicU64>,
-) -> Result<Staged, Failure> {
+) -> Result<(Staged, Unfinished), Failure> {
     let Some(first) = run.first() else {
         return Err(failure::engine("the run has no tasks"));
     };
@@ -73,7 +73,7 @@ pub(super) async fn stage(
         .admit(purpose, 0)
         .and_then(|()| shared.scratch.fresh(slot, label))
         .map_err(|error| failure::of_io(&error))?;
-    let mut unfinished = Unfinished(Some(dirs.clone()));
+    let unfinished = Unfinished(Some(dirs.clone()));
     if first.granted.task.kind == TaskKind::Join {
         let inputs = first.inputs.iter().map(|input| input.size);
         let bytes = inputs.fold(0, u64::saturating_add).saturating_mul(JOINED);
@@ -94,11 +94,11 @@ pub(super) async fn stage(
     }
     let bytes =
         order::encode_with_late(&order, late.as_ref()).map_err(|error| unwritten(&error))?;
-    unfinished.0 = None;
-    Ok(Staged {
+    let staged = Staged {
         order: bytes,
         scratch: dirs.output,
-    })
+    };
+    Ok((staged, unfinished))
 }
 
 /// Keeps the node's own record of a run, where the worker cannot reach it.

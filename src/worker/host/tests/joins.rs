@@ -16,8 +16,13 @@ use crate::store::Marks;
 
 /// Has the join of `inputs` staged in a slot.
 async fn stage(world: &World, inputs: Vec<ObjectRef>) -> Result<Staged, Failure> {
+    let join = join(world, inputs).await;
+    world.host.stage(0, vec![join], None, Arc::default()).await
+}
+
+async fn join(world: &World, inputs: Vec<ObjectRef>) -> Assignment {
     let plan = world.put(ObjectKey("jobs/plan".to_owned()), b"plan").await;
-    let join = Assignment {
+    Assignment {
         granted: Granted {
             task: TaskRef {
                 job: JobId(1),
@@ -41,8 +46,7 @@ async fn stage(world: &World, inputs: Vec<ObjectRef>) -> Result<Staged, Failure>
         ingest: None,
         deliver: None,
         extension: Default::default(),
-    };
-    world.host.stage(0, vec![join], None, Arc::default()).await
+    }
 }
 
 async fn segments(world: &World, count: u32) -> Vec<ObjectRef> {
@@ -104,4 +108,46 @@ async fn a_join_begins_once_there_is_room_for_all_that_it_writes() {
     assert!(failure.is_for_want_of_space(), "{failure:?}");
     world.host.clean(first.scratch).await;
     stage(&world, inputs).await.unwrap();
+}
+
+#[test]
+fn a_cancel_after_any_poll_leaves_no_scratch_directory() {
+    use std::task::Poll;
+
+    let runtime = || {
+        tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()
+            .unwrap()
+    };
+    let world = World::new(BTreeMap::new());
+    let runs = || {
+        let root = world.host.shared.scratch.root();
+        ["own", "slot-0/in", "slot-0/out"].map(|name| root.join(name).read_dir().unwrap().count())
+    };
+    // With many inputs, links are still being created when the directory is removed.
+    for inputs in [1, 32].repeat(10) {
+        let join = runtime().block_on(async { join(&world, segments(&world, inputs).await).await });
+        let before = runs();
+        for polls in 1.. {
+            let mut staging = world
+                .host
+                .stage(0, vec![join.clone()], None, Arc::default());
+            let mut remaining = polls;
+            let cancelled = std::future::poll_fn(move |context| {
+                if remaining == 0 {
+                    return Poll::Ready(None);
+                }
+                remaining -= 1;
+                staging.as_mut().poll(context).map(Some)
+            });
+            // Dropping the runtime waits for its blocking threads.
+            let staged = runtime().block_on(cancelled);
+            if let Some(staged) = staged {
+                assert!(staged.unwrap().scratch.is_dir());
+                break;
+            }
+            assert_eq!(runs(), before, "after {polls} polls with {inputs} inputs");
+        }
+    }
 }
