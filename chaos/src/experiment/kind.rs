@@ -70,7 +70,8 @@ pub enum Experiment {
     Autoscaling,
     /// The provider of a narrated batch limits concurrency, has an outage and lets a call hang; a node gets SIGTERM.
     ProviderFails,
-    /// An operator restores wrong backups, removes the wrong server, shortens the retention and sets a wrong clock.
+    /// An operator restores wrong backups, clones and rolls back servers, and misconfigures them. Runs alternate between
+    /// three servers on S3 and a single server with the default store.
     Operator,
 }
 

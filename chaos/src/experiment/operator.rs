@@ -1,7 +1,8 @@
-//! Seeded sequences of an operator's commands and mistakes, on three servers with S3. After each mistake and its
-//! documented recovery, no stored file is lost and nothing that was revoked works.
+//! Seeded sequences of an operator's commands and mistakes, on three servers with S3 or on a single server. After each
+//! mistake and its documented recovery, no stored file is lost and nothing that was revoked works.
 
 mod deployment;
+mod disks;
 mod tenants;
 
 use std::path::PathBuf;
@@ -12,7 +13,7 @@ use rand::Rng as _;
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom as _, SliceRandom as _};
 
-use self::deployment::{Deployment, Restore, SERVERS};
+use self::deployment::{Deployment, Layout, Restore, SERVERS};
 use self::tenants::Tenants;
 use super::kind::{Effect, Measured};
 use super::results::{Results, Run};
@@ -47,10 +48,33 @@ enum Mistake {
     WrongRemoval,
     ShorterRetention,
     ClockJump,
+    OldBackupInPlace,
+    RehearsalInPlace,
+    ResumedSnapshot,
+    Clone,
+    Rollback,
+    AbandonedLog,
+    MissingStore,
 }
 
-/// Each mistake with its name in the results.
-const MISTAKES: [(Mistake, &str); 8] = [
+/// The mistakes of both layouts, each with its name in the results.
+const MISTAKES: [(Mistake, &str); 4] = [
+    (Mistake::Clone, "a clone on the same store"),
+    (Mistake::Rollback, "a rollback of the Raft log"),
+    (Mistake::AbandonedLog, "a write after a rollback"),
+    (Mistake::MissingStore, "a missing store"),
+];
+
+const SINGLE_SERVER_MISTAKES: [(Mistake, &str); 3] = [
+    (
+        Mistake::OldBackupInPlace,
+        "a restore of any backup in place",
+    ),
+    (Mistake::RehearsalInPlace, "a restore over a live server"),
+    (Mistake::ResumedSnapshot, "a resumed snapshot"),
+];
+
+const CLUSTER_MISTAKES: [(Mistake, &str); 8] = [
     (Mistake::OldBackup, "a restore of any backup"),
     (Mistake::Rehearsal, "a restore beside a live cluster"),
     (
@@ -77,8 +101,13 @@ pub(super) async fn run(
     random: StdRng,
     results: &mut Results,
 ) -> Result<()> {
+    let layout = if results.count().is_multiple_of(2) {
+        Layout::Cluster
+    } else {
+        Layout::SingleServer
+    };
     let mut operator = Operator {
-        deployment: Deployment::start(bench).await?,
+        deployment: Deployment::start(bench, layout).await?,
         tenants: Tenants::new(bench)?,
         backups: Vec::new(),
         random,
@@ -91,7 +120,7 @@ pub(super) async fn run(
         }),
         Err(error) => {
             let steps = operator.deployment.steps.join("; ");
-            let error = error.context(format!("after the steps [{steps}]"));
+            let error = error.context(format!("{layout:?}, after the steps [{steps}]"));
             failed(results, error, operator.deployment.processes())
         }
     }
@@ -132,21 +161,28 @@ impl Operator {
             .revoke_backed_up_key(&mut self.deployment)
             .await?;
         let first = self.backups[0].clone();
-        self.take_over(first, Restore::Forced).await?;
+        match self.deployment.layout {
+            Layout::Cluster => self.take_over(first, Restore::Forced).await?,
+            Layout::SingleServer => self.deployment.recover(&first).await?,
+        }
         tokio::time::sleep(FIRST_SWEEP).await;
         self.recover_from_newest_backup().await?;
         Ok(Measured::new())
     }
 
     async fn drawn_sequence(&mut self) -> Result<Measured> {
-        let mut mistakes = MISTAKES;
+        let mut mistakes = MISTAKES.to_vec();
+        match self.deployment.layout {
+            Layout::Cluster => mistakes.extend(CLUSTER_MISTAKES),
+            Layout::SingleServer => mistakes.extend(SINGLE_SERVER_MISTAKES),
+        }
         mistakes.shuffle(&mut self.random);
         let mut measured = Measured::new();
         for (mistake, name) in mistakes.into_iter().take(MISTAKES_PER_RUN) {
             self.commands().await?;
             let start = Instant::now();
             self.deployment.steps.push(name.to_uppercase());
-            self.make(mistake).await?;
+            Box::pin(self.make(mistake)).await?;
             self.tenants.verify(&mut self.deployment).await?;
             measured.insert(name, start.elapsed());
         }
@@ -216,6 +252,21 @@ impl Operator {
             }
             Mistake::ShorterRetention => return self.shorter_retention().await,
             Mistake::ClockJump => return self.clock_jump().await,
+            Mistake::OldBackupInPlace => {
+                self.deployment.recover(&backup).await?;
+                self.wait_for_sweeps().await;
+                return self.recover_from_newest_backup().await;
+            }
+            Mistake::RehearsalInPlace => {
+                let restored = self.deployment.restore_in_place(&backup).await;
+                self.expect_rejection(restored, "in use");
+                return Ok(());
+            }
+            Mistake::ResumedSnapshot => return self.resumed_snapshot().await,
+            Mistake::Clone => return self.cloned_server().await,
+            Mistake::Rollback => return self.rollback().await,
+            Mistake::AbandonedLog => return self.abandoned_log().await,
+            Mistake::MissingStore => return self.missing_store().await,
         }
         self.wait_for_sweeps().await;
         if self.random.random() {
@@ -224,6 +275,16 @@ impl Operator {
         self.deployment.stop().await?;
         self.back_up_from_disk(leader).await?;
         self.recover_from_newest_backup().await
+    }
+
+    /// Notes a missed guard unless `result` is an error with `reason`.
+    fn expect_rejection<T>(&mut self, result: Result<T>, reason: &str) {
+        let outcome = result.map_or_else(|error| format!("{error:#}"), |_| "success".to_owned());
+        if !outcome.contains(reason) {
+            self.missed_guards.push(format!(
+                "expected an error with {reason:?}, but got: {outcome}"
+            ));
+        }
     }
 
     /// Starts a restored server beside the cluster, whose servers must then exit.
@@ -324,10 +385,12 @@ impl Operator {
 
     async fn back_up(&mut self) -> Result<()> {
         let leader = self.deployment.leader().await?;
+        self.tenants.note_backup();
         self.write_backup(leader, &[]).await
     }
 
     async fn back_up_from_disk(&mut self, server: usize) -> Result<()> {
+        self.tenants.note_backup();
         self.write_backup(server, &["--from-disk"]).await
     }
 
@@ -341,7 +404,6 @@ impl Operator {
         let arguments = [&["cluster", "backup", &path], flags].concat();
         self.deployment.servers[server].call(&arguments).await?;
         self.backups.push(file);
-        self.tenants.note_backup();
         Ok(())
     }
 

@@ -29,7 +29,18 @@ pub(super) enum Restore {
     Forced,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Layout {
+    /// [`SERVERS`] servers and a render node, with S3.
+    Cluster,
+    /// One process, with the store in its data directory.
+    SingleServer,
+}
+
 pub(super) struct Deployment {
+    pub(super) layout: Layout,
+    /// The directory behind the object store.
+    pub(super) store: PathBuf,
     /// The servers of the cluster with the newest state.
     pub(super) servers: Vec<Node>,
     /// The server of a mistaken restore.
@@ -50,23 +61,43 @@ pub(super) struct Deployment {
 }
 
 impl Deployment {
-    pub(super) async fn start(bench: &Bench) -> Result<Self> {
+    pub(super) async fn start(bench: &Bench, layout: Layout) -> Result<Self> {
         let directory = tempfile::tempdir_in(bench.scratch())?;
         let bucket = S3Server::start(&directory.path().join("objects"), &[BUCKET]).await?;
-        let common = bench
+        let mut common = bench
             .node()
             .slots(1)
-            .with("ROLES", &r#"["edge", "coordinator"]"#)
             .with("RENDER__BACKEND", &"cpu")
             .with("SPEECH__MODEL", &"off")
             .with("MEDIA__YT_DLP", &"")
-            .in_bucket(&bucket, BUCKET)
             .home_in(directory.path());
+        let mut count = 1;
+        if layout == Layout::Cluster {
+            common = common
+                .with("ROLES", &r#"["edge", "coordinator"]"#)
+                .in_bucket(&bucket, BUCKET);
+            count = SERVERS;
+        }
         let help = common.call(&["cluster", "restore", "--help"]).await?;
-        let cluster = new_cluster(&common).await?;
-        let servers = try_join_all(cluster.servers().iter().map(NodeOptions::start)).await?;
+        let cluster = new_cluster(&common, count).await?;
+        let mut options = cluster.servers();
+        if let [single] = &mut options[..] {
+            // A server with peers needs a shared store.
+            *single = single.clone().with("CLUSTER__PEERS", &"[]");
+        }
+        let servers = try_join_all(options.iter().map(NodeOptions::start)).await?;
         let admin = Keys::new(&servers[0].api()?).await?.admin().clone();
+        let store = match layout {
+            Layout::Cluster => directory
+                .path()
+                .join("objects")
+                .join(BUCKET)
+                .join("framelane"),
+            Layout::SingleServer => servers[0].data_dir().join("objects"),
+        };
         Ok(Self {
+            layout,
+            store,
             servers,
             rival: None,
             render_node: None,
@@ -113,10 +144,7 @@ impl Deployment {
 
     /// The file or directory behind a key of the object store.
     pub(super) fn object(&self, key: &str) -> PathBuf {
-        self.file("objects")
-            .join(BUCKET)
-            .join("framelane")
-            .join(key)
+        self.store.join(key)
     }
 
     /// The URL of a server of this run.
@@ -125,7 +153,7 @@ impl Deployment {
     }
 
     pub(super) async fn ensure_render_node(&mut self) -> Result<()> {
-        if self.render_node.is_none() {
+        if self.layout == Layout::Cluster && self.render_node.is_none() {
             self.render_node = Some(self.cluster.render_node().start().await?);
         }
         Ok(())
@@ -183,20 +211,64 @@ impl Deployment {
 
     /// Restores a backup on another machine, with the same store, and starts that server.
     pub(super) async fn restore_beside(&mut self, backup: &Path, how: Restore) -> Result<()> {
-        let cluster = new_cluster(&self.common).await?;
+        let cluster = new_cluster(&self.common, SERVERS).await?;
         self.rival = Some(self.restore(&cluster, backup, how).await?);
         Ok(())
     }
 
-    /// The documented recovery: stops everything, restores the backup, and adds two empty servers.
+    /// Starts the stopped servers.
+    pub(super) async fn start_again(&mut self) -> Result<()> {
+        let stopped = self
+            .servers
+            .iter_mut()
+            .filter(|server| !server.is_running());
+        try_join_all(stopped.map(Node::start_again)).await?;
+        self.connect()
+    }
+
+    /// The options of a sole server on another machine, with the same store.
+    pub(super) async fn elsewhere(&self) -> Result<NodeOptions> {
+        let options = new_cluster(&self.common, 1).await?.servers().remove(0);
+        Ok(match self.layout {
+            Layout::Cluster => options,
+            Layout::SingleServer => {
+                options.with("STORAGE__URL", &format!("file://{}", self.store.display()))
+            }
+        })
+    }
+
+    pub(super) async fn restore_in_place(&mut self, backup: &Path) -> Result<()> {
+        let name = backup.file_name().unwrap_or_default().display();
+        self.steps.push(format!("restore {name} in place"));
+        let backup = backup.display().to_string();
+        self.servers[0]
+            .call(&["cluster", "restore", &backup, "--replace"])
+            .await
+            .map(drop)
+    }
+
+    /// The documented recovery: stops everything, restores the backup, and adds the other servers.
     pub(super) async fn recover(&mut self, backup: &Path) -> Result<()> {
+        self.recover_first_server(backup).await?;
+        self.add_other_servers().await
+    }
+
+    pub(super) async fn recover_first_server(&mut self, backup: &Path) -> Result<()> {
         self.stop().await?;
+        if self.layout == Layout::SingleServer {
+            self.restore_in_place(backup).await?;
+            return self.start_again().await;
+        }
         self.retired.append(&mut self.servers);
-        self.cluster = new_cluster(&self.common).await?;
+        self.cluster = new_cluster(&self.common, SERVERS).await?;
         let cluster = self.cluster.clone();
         let first = self.restore(&cluster, backup, Restore::Plain).await?;
         self.servers.push(first);
-        self.connect()?;
+        self.connect()
+    }
+
+    pub(super) async fn add_other_servers(&mut self) -> Result<()> {
+        let cluster = &self.cluster;
         for (options, address) in cluster.servers().iter().zip(cluster.addresses()).skip(1) {
             let added = add_member(&self.admin, address, TIMEOUT);
             let (server, ()) = try_join(options.start(), added).await?;
@@ -235,11 +307,11 @@ impl Deployment {
 }
 
 /// New addresses, on a loopback address of this process: concurrent runs cannot take a stopped server's port.
-async fn new_cluster(common: &NodeOptions) -> Result<Cluster> {
+async fn new_cluster(common: &NodeOptions, servers: usize) -> Result<Cluster> {
     let [_, high, middle, low] = std::process::id().to_be_bytes();
     let host = Ipv4Addr::new(127, high + 1, middle, low);
     let mut addresses = Vec::new();
-    for _ in 0..SERVERS {
+    for _ in 0..servers {
         addresses.push(format!("{host}:{}", free_port().await?));
     }
     Ok(Cluster::at(addresses, common))

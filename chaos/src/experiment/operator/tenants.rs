@@ -100,6 +100,8 @@ impl Tenants {
     pub(super) async fn set_up(&mut self, deployment: &mut Deployment) -> Result<()> {
         // For `revoke_backed_up_key`.
         self.create_key(deployment, STEADY).await?;
+        // Without a record, the workspace would not exist in the first backup once that key is revoked.
+        self.store(deployment).await?;
         for workspace in OTHERS {
             self.create_webhook(deployment, workspace).await?;
             self.store_in(deployment, workspace).await?;
@@ -118,6 +120,17 @@ impl Tenants {
         let key = self.items.iter().position(is_wanted);
         self.remove(deployment, key.context("the backup has no valid key")?)
             .await
+    }
+
+    /// Suspends every active workspace that may be.
+    pub(super) async fn suspend(&mut self, deployment: &mut Deployment) -> Result<()> {
+        for workspace in OTHERS {
+            if self.statuses[workspace] == Status::Active {
+                self.change(deployment, workspace, Status::Suspended)
+                    .await?;
+            }
+        }
+        Ok(())
     }
 
     /// Runs a drawn command that the status of a drawn workspace allows.
