@@ -27,7 +27,12 @@ pub(super) fn age_markers(store: &Path) -> Result<()> {
     Ok(())
 }
 
-async fn send(client: &Client, method: &str, path: &str, body: Option<Value>) -> Result<Value> {
+pub(super) async fn send(
+    client: &Client,
+    method: &str,
+    path: &str,
+    body: Option<Value>,
+) -> Result<Value> {
     let response = client.call(method, path, body.as_ref()).await?;
     ensure!(response.status < 300, "{method} {path}: {}", response.body);
     Ok(response.body)
@@ -42,7 +47,7 @@ async fn status(client: &Client, server: &Node, path: &str) -> Result<u16> {
 }
 
 /// Uploads an image, and returns the ready upload.
-async fn upload(client: &Client, note: &str) -> Result<Value> {
+pub(super) async fn upload(client: &Client, note: &str) -> Result<Value> {
     let image = format!(
         r#"<svg xmlns="http://www.w3.org/2000/svg" width="8" height="8"><desc>{note}</desc><rect width="8" height="8"/></svg>"#
     );
@@ -54,13 +59,13 @@ async fn upload(client: &Client, note: &str) -> Result<Value> {
     Ok(upload)
 }
 
-fn showing(upload: &Value) -> Value {
+pub(super) fn showing(upload: &Value) -> Value {
     json!({"width": 32, "height": 32, "frame_rate": 2, "elements": [
         {"type": "image", "source_url": upload["source_url"], "duration": 1},
     ]})
 }
 
-async fn render(client: &Client, upload: &Value) -> Result<String> {
+pub(super) async fn render(client: &Client, upload: &Value) -> Result<String> {
     let id = client.make("/v1/renders", &showing(upload)).await?;
     let render = client.ended(&id, TIMEOUT).await?;
     ensure!(render["status"] == "completed", "{render}");
@@ -84,7 +89,7 @@ async fn restore(options: &NodeOptions, arguments: &[&str]) -> Result<TempDir> {
     Ok(home)
 }
 
-fn assert_fails<T>(result: Result<T>, part: &str) {
+pub(super) fn assert_fails<T>(result: Result<T>, part: &str) {
     let Err(error) = result else {
         panic!("expected an error with {part:?}");
     };

@@ -62,6 +62,7 @@ mod render_nodes;
 mod repeats;
 mod responses;
 mod scenes;
+mod single_server;
 mod slow_sources;
 mod smart_copy;
 mod source_kinds;
