@@ -11,7 +11,7 @@ RELEASE := $(CARGO_RELEASE) build --release --locked --workspace --bin framelane
 TARGET := $(or $(CARGO_TARGET_DIR),target)
 BIN := $(TARGET)/release
 # The release whose Rust API must keep compiling, and from which the nightly tests upgrade.
-LAST_RELEASE ?= 4f1be8af87be8a26a8658715b62dd345fb70197f
+LAST_RELEASE ?= 112265b7eb9aa6d67e1fafff5c1a44e441e24ba5
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):.*## (.*)/\1\t\2/' | expand -t 14
