@@ -252,7 +252,9 @@ pub(super) fn run(call: &ClusterCall) -> anyhow::Result<ExitCode> {
             warn(&report);
             outln!("{cluster}");
             errln!(
-                "Start the server now. On any other server or render node, first move `raft/` out of its data directory."
+                "Restored into `{}`. After the last restore, start this server. Before you start any other server or \
+                 render node, move `raft/` out of its data directory.",
+                settings.data_dir.display()
             );
         }
     }

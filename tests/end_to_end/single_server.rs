@@ -60,6 +60,9 @@ async fn restores_in_place_bring_back_lost_projects_and_keep_the_default_store()
     assert_eq!((left.len(), &*left[0]), (2, Path::new(&whole)));
 
     assert_fails(restore(&server, &[&whole]).await, "add --replace");
+    let elsewhere = node().with("DATA_DIR", &turn.bench.file("typo").display());
+    let command = ["cluster", "restore", &whole, "--replace"];
+    assert_fails(elsewhere.call(&command).await, "add the server's --config");
     restore(&server, &[&whole, "--replace"]).await?;
     restore(&server, &[&left[1].display().to_string(), "--replace"]).await?;
     ensure!(server.data_dir().join("raft.replaced-2/log.redb").is_file());

@@ -5,8 +5,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, bail, ensure};
 use cluster::State;
-use cluster::backup::{Backup, BackupObjects, RestoreTarget};
-use cluster::coordinator::{MachineClock as _, SystemClock};
+use cluster::backup::{Backup, BackupError, BackupObjects, RestoreTarget};
+use cluster::coordinator::{Error, MachineClock as _, SystemClock};
 use humantime_serde::re::humantime::{format_duration, format_rfc3339_seconds};
 
 use super::inventory::Inventory;
@@ -67,7 +67,19 @@ pub(crate) async fn restore_with_report(
     options: Options,
 ) -> anyhow::Result<(String, Report)> {
     let (mut backup, carried) = read(file)?;
-    let mut target = RestoreTarget::lock(&settings.data_dir).await?;
+    let data_dir = &settings.data_dir;
+    ensure!(
+        !options.replace || !settings.storage.url.is_empty() || data_dir.try_exists()?,
+        "there is no data directory `{}` to restore into: add the server's --config or --data-dir. On a new machine, \
+         first copy `objects/` into it, or omit --replace to restore without uploads and outputs",
+        data_dir.display()
+    );
+    let mut target = match RestoreTarget::lock(data_dir).await {
+        Err(error @ BackupError::Coordinator(Error::InUse { .. })) => {
+            bail!("{error}: stop the server, or rehearse with --check")
+        }
+        locked => locked.with_context(|| format!("failed to lock `{}`", data_dir.display()))?,
+    };
     if !options.replace {
         target.ensure_unused()?;
     }
