@@ -109,8 +109,8 @@ enum What {
         /// Move an existing `raft/` aside. The rest of the data directory stays, such as the default object store.
         #[arg(long)]
         replace: bool,
-        /// Whether to repeat the revocations, suspensions and erasures of a restored cluster that ran while the
-        /// backup's cluster was still in use. A restore says when it needs this, and later ones keep the choice.
+        /// Whether to repeat the revocations, suspensions and erasures of an earlier restore on this store, which
+        /// may have been a drill. A restore says when it needs this, and later ones keep the choice.
         #[arg(long, value_name = "CHOICE")]
         successor_acts: Option<SuccessorActs>,
         #[command(flatten)]

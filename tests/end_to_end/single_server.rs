@@ -81,13 +81,12 @@ async fn restores_in_place_bring_back_lost_projects_and_keep_the_default_store()
 #[tokio::test]
 async fn the_erasure_of_a_drill_needs_a_choice() -> Result<()> {
     let turn = shared_turn().await?;
-    let options = node()
-        .with("ROLES", &r#"["edge", "coordinator"]"#)
-        .with("CLUSTER__SECRET", &"between us")
-        .with("CLUSTER__LISTEN", &"127.0.0.1:0");
+    let options = node().slots(1);
     let [monday, tuesday] =
         ["monday", "tuesday"].map(|name| turn.bench.file(name).display().to_string());
     let mut production = options.start().await?;
+    let client = Client::open(production.api()?);
+    let id = render(&client, &upload(&client, "logo").await?).await?;
     production.kill().await?;
     production.call(&["cluster", "backup", &monday]).await?;
 
@@ -99,6 +98,7 @@ async fn the_erasure_of_a_drill_needs_a_choice() -> Result<()> {
     restore(&drill, &[&monday, "--replace"]).await?;
     drill.start_again().await?;
     let admin = Client::open(drill.api()?);
+    send(&admin, "POST", &format!("/v1/renders/{id}/purge"), None).await?;
     let path = "/admin/v1/workspaces/customer";
     send(&admin, "PATCH", path, Some(json!({"status": "suspended"}))).await?;
     send(&admin, "POST", &format!("{path}/erase"), None).await?;
@@ -115,8 +115,11 @@ async fn the_erasure_of_a_drill_needs_a_choice() -> Result<()> {
             "suspend customer, erase customer",
         );
     }
-    let report = restore(&drill, &[&tuesday, "--check", "--successor-acts", "repeat"]).await?;
-    assert!(report.contains("repeated: erase customer"), "{report}");
+    let checked = restore(&drill, &[&tuesday, "--check", "--successor-acts", "ignore"]).await;
+    assert_fails(
+        checked,
+        &format!("{id} of workspace default: it was purged"),
+    );
     restore(
         &drill,
         &[&tuesday, "--replace", "--successor-acts", "ignore"],
@@ -124,6 +127,12 @@ async fn the_erasure_of_a_drill_needs_a_choice() -> Result<()> {
     .await?;
     restore(&drill, &[&tuesday, "--replace"]).await?;
     assert!(drill.call(&["keys", "list"]).await?.contains("customer"));
+    restore(
+        &drill,
+        &[&tuesday, "--replace", "--successor-acts", "repeat"],
+    )
+    .await?;
+    assert!(!drill.call(&["keys", "list"]).await?.contains("customer"));
     Ok(())
 }
 

@@ -97,6 +97,7 @@ pub(super) async fn purges(
     store: &dyn ObjectStore,
     state: &mut State,
     jobs: Vec<JobId>,
+    successors: &Successors,
     report: &mut Report,
 ) -> Result<(), StoreError> {
     let if_purged = |job: JobId| async move {
@@ -112,6 +113,13 @@ pub(super) async fn purges(
     let mut count = 0_usize;
     for job in purged.into_iter().flatten() {
         let workspace = state.jobs[&job].workspace.clone();
+        if successors.may_include_drill() {
+            report.warnings.push(format!(
+                "{job} of workspace {workspace}: it was purged in this store, perhaps by a drill. To keep it, copy \
+                 `{}` from the original store, and repeat the restore",
+                keys::job_prefix(job)
+            ));
+        }
         count +=
             usize::from(state.amend(Command::PurgeRender { job, workspace }) == Outcome::Accepted);
     }

@@ -266,7 +266,7 @@ async fn reconcile(
     let state = &mut backup.state;
     let mut files = Inventory::list(store).await.with_context(failed)?;
     let outputs = files.lost_outputs(state, &settings.retention, now);
-    replay::purges(store, state, outputs, report)
+    replay::purges(store, state, outputs, successors, report)
         .await
         .with_context(failed)?;
     // After all commands, because it edits the state directly.

@@ -54,7 +54,8 @@ pub(super) struct Successors {
 }
 
 impl Successors {
-    /// `choice` applies to the successors that need one. If none does, it corrects the recorded choices.
+    /// `choice` applies to the successors that need one. If none does, it corrects the recorded choices, and
+    /// without those it applies to all successors.
     pub(super) async fn read(
         store: &dyn ObjectStore,
         backup: &Backup,
@@ -82,6 +83,9 @@ impl Successors {
         if let Some(choice) = choice {
             if forked.is_empty() {
                 forked.extend(choices.keys().cloned());
+            }
+            if forked.is_empty() {
+                forked.extend(successors.line.iter().skip(1).cloned());
             }
             successors.chosen = forked
                 .into_iter()
@@ -115,6 +119,11 @@ impl Successors {
             }
         }
         Ok(successors)
+    }
+
+    /// Whether a drill may have deleted files since the last restore of this log.
+    pub(super) fn may_include_drill(&self) -> bool {
+        !self.chosen.is_empty()
     }
 
     /// Why the restore needs the operator's choice.
@@ -196,6 +205,10 @@ mod tests {
         erase(&drill).await;
         let older = read(&production, 50, None).await;
         assert!(older.problem().is_none() && older.ignored.is_empty());
+        assert!(!older.may_include_drill());
+        // A rehearsal while production was stopped.
+        let rehearsed = read(&production, 50, Some(SuccessorActs::Ignore)).await;
+        assert_eq!(rehearsed.ignored, [&*drill]);
         let problem = read(&production, 200, None).await.problem().unwrap();
         assert!(problem.contains("these acts: erase a."), "{problem}");
 
