@@ -98,7 +98,8 @@ pub(super) fn reason(place: &str, cluster: &str, successor: &str) -> String {
          This process belongs to the previous cluster, {cluster}, and would delete the new one's files. To join \
          the new cluster, move `raft/` out of the data directory, and list its servers in cluster.peers. To \
          continue from this state instead, stop both clusters, run `framelane cluster backup FILE --from-disk` on \
-         one of this cluster's coordinators, and then `framelane cluster restore FILE --replace`"
+         one of this cluster's coordinators, and then `framelane cluster restore FILE --replace`. Add \
+         --successor-acts ignore, unless the new cluster's revocations, suspensions and erasures were meant"
     )
 }
 
