@@ -111,9 +111,9 @@ mod tests {
         let ticks = || (0..100).chain(135..145).chain(200..300).map(LogTime);
         for (created, expiry) in ticks().zip(ticks().skip(30)) {
             assert_eq!(jumps.expiry(created, retention), expiry);
-            for now in ticks() {
-                let is_expired = between(created, now) >= jumps.extend(retention, now);
-                assert_eq!(is_expired, now >= expiry, "{created} {now}");
+            for time in ticks() {
+                let is_expired = between(created, time) >= jumps.extend(retention, time);
+                assert_eq!(is_expired, time >= expiry, "{created} {time}");
             }
         }
         assert_eq!(jumps.extend(Duration::MAX, LogTime(300)), Duration::MAX);

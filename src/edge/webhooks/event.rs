@@ -43,7 +43,10 @@ impl Edge {
         match self.parts.store.get(&key).await {
             Ok(body) => {
                 let renewed = self.with_renewed_links(event, &body).await;
-                let renewed = renewed.map_err(|_| "failed to renew the event's links")?;
+                let renewed = renewed.unwrap_or_else(|error| {
+                    tracing::warn!(?error, event = %event.id, "failed to renew the event's links: sending the stored payload");
+                    None
+                });
                 return Ok(Some(renewed.unwrap_or(body)));
             }
             Err(StoreError::NotFound(_)) => {}
