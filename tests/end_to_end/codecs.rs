@@ -10,6 +10,7 @@ use chaos::measure::pictures::{Region, each_luma};
 use chaos::measure::{probe, run, sound};
 use tokio::process::Command;
 
+use crate::support::binary::binary;
 use crate::support::server::{node, shared_turn};
 
 #[tokio::test]
@@ -92,7 +93,7 @@ async fn doctor_and_serve_name_a_missing_hardware_element() -> Result<()> {
         ("ENCODER", "nvenc", "`nvh264enc`"),
         ("DECODER", "nvdec", "`nvh264dec`"),
     ] {
-        let done = Command::new(env!("CARGO_BIN_EXE_framelane"))
+        let done = Command::new(binary())
             .arg("doctor")
             .current_dir(directory.path())
             .env(format!("FRAMELANE__RENDER__{setting}"), value)

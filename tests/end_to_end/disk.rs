@@ -1,6 +1,5 @@
 //! A data directory on a disk that fills up: by uploads, by what is on no record, and from outside.
 
-use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
@@ -13,6 +12,7 @@ use cluster::disk_space::DiskSpace;
 use serde_json::{Value, json};
 
 use super::observe::TIMEOUT;
+use crate::support::binary::binary;
 use crate::support::server::{cli, shared_turn};
 use crate::support::skip;
 
@@ -51,8 +51,9 @@ async fn a_disk_that_fills_up_ends_nothing_and_work_goes_on_once_there_is_space(
             return Ok(());
         }
     };
-    let binary = Path::new(env!("CARGO_BIN_EXE_framelane"));
-    let server = disk.server(binary, &turn.bench.file("serve.sh"))?.slots(1);
+    let server = disk
+        .server(binary(), &turn.bench.file("serve.sh"))?
+        .slots(1);
     let mut node = server.start().await?;
     let api = node.api()?;
 
@@ -138,8 +139,9 @@ async fn on_a_short_disk_only_who_keeps_much_of_it_is_refused() -> Result<()> {
             return Ok(());
         }
     };
-    let binary = Path::new(env!("CARGO_BIN_EXE_framelane"));
-    let server = disk.server(binary, &turn.bench.file("serve.sh"))?.slots(1);
+    let server = disk
+        .server(binary(), &turn.bench.file("serve.sh"))?
+        .slots(1);
     let node = server.start().await?;
     let keys = Keys::new(&node.api()?).await?;
     let (keeping, other) = (keys.client("keeping").await?, keys.client("other").await?);
@@ -205,7 +207,7 @@ async fn a_standard_error_that_takes_nothing_ends_nothing() -> Result<()> {
 
     // Neither can a command that has something to complain of.
     let full = || std::fs::OpenOptions::new().write(true).open("/dev/full");
-    let ended = tokio::process::Command::new(env!("CARGO_BIN_EXE_framelane"))
+    let ended = tokio::process::Command::new(binary())
         .args(["validate", "/nowhere.json"])
         .stdin(Stdio::null())
         .stdout(full()?)

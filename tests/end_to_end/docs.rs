@@ -13,11 +13,11 @@ use framelane_model::template::{Missing, Template};
 use serde_json::{Value, json};
 use tokio::process::Command;
 
+use crate::support::binary::binary;
 use crate::support::clips::decoded_sound;
 use crate::support::server::{SLOTS, node, shared_turn};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
-const BINARY: &str = env!("CARGO_BIN_EXE_framelane");
 
 fn files(directory: &Path, extension: &str) -> Result<Vec<PathBuf>> {
     let mut found = Vec::new();
@@ -105,7 +105,7 @@ async fn every_example_previews_without_warnings() -> Result<()> {
         .into_iter()
         .filter(|file| !file.with_extension("csv").is_file())
     {
-        let done = Command::new(BINARY)
+        let done = Command::new(binary())
             .args(["preview", "--at", "2", "--server", node.api()?.edge(), "-o"])
             .args([&frame, &example])
             .output()
@@ -168,7 +168,7 @@ async fn the_narrated_slideshow_is_as_long_as_its_voice_over() -> Result<()> {
         Path::new(ROOT).join("docs/examples"),
         turn.bench.file("slideshow.wav"),
     );
-    let done = Command::new(BINARY)
+    let done = Command::new(binary())
         .args(["render", "-o"])
         .args([&file, &examples.join("narrated-slideshow.json")])
         .env_remove("FRAMELANE_URL")
@@ -191,7 +191,8 @@ async fn run_script(bench: &Bench, script: &str) -> Result<()> {
         "PATH=$(dirname \"$0\"):$PATH\ntrap 'kill $(jobs -p) || true; wait' EXIT\n{script}"
     );
     let run = Command::new("bash")
-        .args(["-euo", "pipefail", "-c", &script, BINARY])
+        .args(["-euo", "pipefail", "-c", &script])
+        .arg(binary())
         .env_remove("FRAMELANE_URL")
         .env("FRAMELANE__RENDER__SLOTS", SLOTS.to_string())
         .current_dir(bench.file("."))

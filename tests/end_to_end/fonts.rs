@@ -6,6 +6,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::observe::TIMEOUT;
+use crate::support::binary::binary;
 use crate::support::server::{node, shared_turn};
 
 const FONT: &[u8] = include_bytes!("../fonts/bebas-neue.woff2");
@@ -71,7 +72,7 @@ async fn families_of_the_operator_and_of_clients_are_drawn() -> Result<()> {
 }
 
 async fn fonts(directory: &Path, arguments: &[&str]) -> Result<(bool, String)> {
-    let output = tokio::process::Command::new(env!("CARGO_BIN_EXE_framelane"))
+    let output = tokio::process::Command::new(binary())
         .arg("fonts")
         .args(arguments)
         .env("FRAMELANE__FONTS__DIRECTORY", directory)

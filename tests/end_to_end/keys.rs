@@ -10,10 +10,11 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 
 use super::observe::TIMEOUT;
+use crate::support::binary::binary;
 use crate::support::server::{node, shared_turn};
 
 fn framelane(args: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_framelane"));
+    let mut command = Command::new(binary());
     command.args(args).stdin(Stdio::null()).kill_on_drop(true);
     command
 }

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use tokio::process::Command;
 
 use super::observe::TIMEOUT;
+use crate::support::binary::binary;
 use crate::support::server::{node, shared_turn};
 
 async fn probed(api: &Api, url: &str) -> Result<Value> {
@@ -57,7 +58,7 @@ async fn a_file_is_described_with_its_edits_times_and_colours() -> Result<()> {
 
     // The command line prints the same, for the file and for the URL.
     for subject in [file.display().to_string(), origin.url(&edited.name())] {
-        let call = Command::new(env!("CARGO_BIN_EXE_framelane"))
+        let call = Command::new(binary())
             .args(["probe", &subject, "--json"])
             .output()
             .await?;

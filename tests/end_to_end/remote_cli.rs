@@ -14,10 +14,11 @@ use tokio::process::{Child, Command};
 use tokio::time::timeout;
 
 use super::observe::TIMEOUT;
+use crate::support::binary::binary;
 use crate::support::server::{node, shared_turn};
 
 fn framelane(arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_framelane"));
+    let mut command = Command::new(binary());
     command.args(arguments).kill_on_drop(true);
     command
 }

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use tokio::process::Command;
 
 use super::observe::{TIMEOUT, time_limit};
+use crate::support::binary::binary;
 use crate::support::server::{node, shared_turn};
 
 /// The time bound of a short render, upload or preview. The slow sources take over an hour.
@@ -65,7 +66,7 @@ impl Client<'_> {
 }
 
 async fn key(base: &str, admin: Option<&str>, owner: &[&str]) -> Result<String> {
-    let mut create = Command::new(env!("CARGO_BIN_EXE_framelane"));
+    let mut create = Command::new(binary());
     create.args(["keys", "create"]).args(owner);
     create.args(["--server", base]);
     if let Some(admin) = admin {

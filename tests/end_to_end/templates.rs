@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use tokio::process::Command;
 
 use super::observe::TIMEOUT;
+use crate::support::binary::binary;
 use crate::support::server::{node, shared_turn};
 
 const PHOTO: &[u8] = include_bytes!("../../docs/examples/media/photo-3.jpg");
@@ -90,7 +91,7 @@ async fn the_cli_renders_a_batch_and_then_only_changed_rows() -> Result<()> {
     fs::write(file("template.json"), template("photo.jpg").to_string())?;
     let node = node().slots(1).start().await?;
     let run = async |arguments: &[&str]| -> Result<(bool, String)> {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_framelane"));
+        let mut command = Command::new(binary());
         command
             .args(arguments)
             .current_dir(turn.bench.scratch())

@@ -13,6 +13,7 @@ use serde_json::Value;
 use tokio::process::Command;
 
 use super::observe::TIMEOUT;
+use crate::support::binary::binary;
 use crate::support::server::shared_turn;
 
 /// Kills every worker, so that what comes is rendered by new ones, and has something rendered.
@@ -58,7 +59,7 @@ async fn registered(node: &Node) -> Result<Value> {
 async fn a_package_upgrade_changes_no_worker_of_a_running_server() -> Result<()> {
     let turn = shared_turn().await?;
     let program = turn.bench.file("framelane");
-    tokio::fs::copy(env!("CARGO_BIN_EXE_framelane"), &program).await?;
+    tokio::fs::copy(binary(), &program).await?;
     let node = NodeOptions::new(&program).slots(1).start().await?;
     let fingerprint = registered(&node).await?;
     render_with_new_workers(&node, "before").await?;
@@ -82,7 +83,7 @@ async fn a_package_upgrade_changes_no_worker_of_a_running_server() -> Result<()>
 #[tokio::test]
 async fn a_library_that_is_replaced_is_noted_until_the_server_is_restarted() -> Result<()> {
     let turn = shared_turn().await?;
-    let built = Path::new(env!("CARGO_BIN_EXE_framelane"));
+    let built = binary();
     let facts = facts(built).await?;
     let mut paths = facts["paths"].as_array().into_iter().flatten();
     let encoder = paths.find_map(|path| path.as_str().filter(|path| path.contains("libx264.so")));
@@ -119,7 +120,7 @@ async fn notes(node: &Node) -> Result<Value> {
 #[tokio::test]
 async fn a_program_has_one_fingerprint_whatever_its_path_and_the_machines_load() -> Result<()> {
     let turn = shared_turn().await?;
-    let built = Path::new(env!("CARGO_BIN_EXE_framelane"));
+    let built = binary();
     let copy = turn.bench.file("framelane-of-another-name");
     tokio::fs::copy(built, &copy).await?;
     let first = facts(built).await?;

@@ -13,6 +13,7 @@ use tokio::process::Command;
 use tokio::time::{sleep, timeout};
 
 use super::observe::TIMEOUT;
+use crate::support::binary::binary;
 use crate::support::server::{node, shared_turn};
 
 /// Runs commands in an empty directory, with the flag that selects a server or a data directory.
@@ -28,7 +29,7 @@ impl Cli {
     }
 
     async fn run(&self, line: &str) -> Result<Output> {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_framelane"));
+        let mut command = Command::new(binary());
         command.args(line.split(' ')).arg(&self.target);
         command.current_dir(&self.directory).kill_on_drop(true);
         Ok(timeout(TIMEOUT, command.output()).await??)

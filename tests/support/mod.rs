@@ -1,6 +1,7 @@
 //! What the tests stand on.
 
 pub(crate) mod backends;
+pub(crate) mod binary;
 #[cfg(feature = "gst")]
 pub(crate) mod clips;
 pub(crate) mod golden;

@@ -1,7 +1,6 @@
 //! A place to try claims on the binary this test run built. The largest claims run without
 //! other claims; the others share the machine, as many as its cores and memory allow.
 
-use std::ffi::OsString;
 use std::process::Command;
 use std::sync::LazyLock;
 
@@ -12,6 +11,8 @@ use chaos::node::{NodeOptions, WORKER_MEMORY};
 use framelane::settings::Settings;
 use tempfile::TempDir;
 use tokio::sync::{Semaphore, SemaphorePermit};
+
+use super::binary::binary;
 
 /// The slots of a test server. With the default, one per core, every test would fill the machine.
 pub(crate) const SLOTS: u32 = 2;
@@ -62,11 +63,6 @@ async fn take(shares: u32) -> Result<Turn> {
         _scratch: scratch,
         _shares: shares,
     })
-}
-
-/// The binary of this test run, unless `FRAMELANE_BINARY` names another, such as a release build.
-fn binary() -> OsString {
-    std::env::var_os("FRAMELANE_BINARY").unwrap_or_else(|| env!("CARGO_BIN_EXE_framelane").into())
 }
 
 /// The command line, whose local renders get the slots and worker memory of test servers.

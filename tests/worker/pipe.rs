@@ -7,8 +7,10 @@ use std::time::{Duration, Instant};
 use actors::protocol::{FromWorker, VERSION, read_message};
 use rustix::process::{Pid, Signal, kill_process};
 
+use crate::support::binary::binary;
+
 fn worker() -> Child {
-    Command::new(env!("CARGO_BIN_EXE_framelane"))
+    Command::new(binary())
         .arg("worker")
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
@@ -75,7 +77,7 @@ fn a_worker_without_its_encoder_exits_instead_of_reporting_ready() {
     let mut settings = framelane::worker::WorkerSettings::from_environment().expect("the defaults");
     settings.codecs.encoder =
         framelane::media::VideoEncoder::from_setting("nvenc").expect("an encoder");
-    let ended = Command::new(env!("CARGO_BIN_EXE_framelane"))
+    let ended = Command::new(binary())
         .arg("worker")
         .envs(settings.environment())
         .env("CUDA_VISIBLE_DEVICES", "-1")
