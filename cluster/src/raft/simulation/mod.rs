@@ -12,7 +12,7 @@
 //! put right, and one has three that show anything. Now and then, and at the end of every run,
 //! all machines are off for hours.
 //!
-//! `SEED=7` runs one seed, `FRAMELANE_SEEDS=5000` so many of them.
+//! `SEED=7` runs one seed, `FRAMELANE_SEEDS=5000` so many of them. `FRAMELANE_SEED` moves their range.
 //!
 //! # Mutants
 //! That the runs find what they are for is tried by undoing it: `make mutants` changes the product

@@ -38,8 +38,13 @@ fn variable(name: &str) -> Option<u64> {
 fn nothing_that_was_answered_is_lost_whatever_goes_wrong() {
     let seeds = match variable("SEED") {
         Some(seed) => seed..seed + 1,
-        None => 0..variable("FRAMELANE_SEEDS").unwrap_or(SEEDS),
+        None => {
+            // The suite's default seed, 1, starts the range at 0.
+            let first = variable("FRAMELANE_SEED").map_or(0, |seed| seed.saturating_sub(1));
+            first..first + variable("FRAMELANE_SEEDS").unwrap_or(SEEDS)
+        }
     };
+    let runs = seeds.end - seeds.start;
     let next = AtomicU64::new(seeds.start);
     let (counts, failed) = (Mutex::new(Counts::default()), Mutex::new(Vec::new()));
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
@@ -69,18 +74,15 @@ fn nothing_that_was_answered_is_lost_whatever_goes_wrong() {
         number == 0,
         "{number} seeds fail; SEED=n runs one again: {failed:#?}\n{counts:#?}"
     );
-    if seeds.end - seeds.start >= REPRESENTATIVE {
+    if runs >= REPRESENTATIVE {
         // A run in which nothing happens proves nothing.
-        assert!(
-            counts.installs_beside_builds > seeds.end / 10,
-            "{counts:#?}"
-        );
-        assert!(counts.answers > seeds.end * 50, "{counts:#?}");
+        assert!(counts.installs_beside_builds > runs / 10, "{counts:#?}");
+        assert!(counts.answers > runs * 50, "{counts:#?}");
         assert!(counts.erasures > 0, "{counts:#?}");
-        assert!(counts.runs_again > seeds.end / 2, "{counts:#?}");
-        assert!(counts.settled_clocks > seeds.end / 2, "{counts:#?}");
+        assert!(counts.runs_again > runs / 2, "{counts:#?}");
+        assert!(counts.settled_clocks > runs / 2, "{counts:#?}");
     }
-    let summary = format!("{} seeds: {counts:#?}\n", seeds.end - seeds.start);
+    let summary = format!("{runs} seeds, {seeds:?}: {counts:#?}\n");
     std::io::stderr().write_all(summary.as_bytes()).unwrap();
 }
 
