@@ -2,6 +2,7 @@
 //! Nothing is asked of the system, so that every machine with the same files draws the same.
 
 mod bundled;
+mod bundled_files;
 mod file;
 mod library;
 mod svg;
@@ -68,9 +69,7 @@ const BOLD: u16 = 600;
 #[must_use]
 pub fn fonts_digest(library: &Library) -> String {
     let mut hash = Sha256::new();
-    for file in bundled::FILES {
-        hash.update(Sha256::digest(file));
-    }
+    hash.update(bundled::DIGESTS);
     for digest in library.digests() {
         hash.update(digest);
     }
