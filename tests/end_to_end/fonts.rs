@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
+use chaos::measure::pictures::{Region, each_luma};
 use serde_json::{Value, json};
 
 use super::observe::TIMEOUT;
@@ -11,13 +12,34 @@ use crate::support::server::{node, shared_turn};
 
 const FONT: &[u8] = include_bytes!("../fonts/bebas-neue.woff2");
 const OWN: &[u8] = include_bytes!("../fonts/quicksand-variable.woff2");
+const CANVAS: Region = Region {
+    x: 0,
+    y: 0,
+    width: 400,
+    height: 160,
+};
 
 fn title(fields: &Value) -> Value {
-    let mut title = json!({"type": "text", "text": "Fonts", "duration": 1});
+    let mut title = json!({"type": "text", "text": "mmmm", "font_size": 100, "duration": 1});
     for (name, value) in fields.as_object().into_iter().flatten() {
         title[name] = value.clone();
     }
-    json!({"width": 160, "height": 90, "frame_rate": 5, "elements": [title]})
+    json!({"width": CANVAS.width, "height": CANVAS.height, "frame_rate": 5, "elements": [title]})
+}
+
+/// The width of a video's bright area, in pixels.
+async fn ink_width(video: &Path) -> Result<usize> {
+    let mut left = CANVAS.width;
+    let mut right = 0;
+    each_luma(video, CANVAS, |_, luma| {
+        for index in (0..luma.len()).filter(|index| luma[*index] > 128) {
+            left = left.min(index % CANVAS.width);
+            right = right.max(index % CANVAS.width + 1);
+        }
+        Ok(())
+    })
+    .await?;
+    Ok(right.saturating_sub(left))
 }
 
 #[tokio::test]
@@ -43,14 +65,21 @@ async fn families_of_the_operator_and_of_clients_are_drawn() -> Result<()> {
     let link = upload["upload_url"].as_str().context("no link")?;
     api.put(link, "font/woff2", FONT.to_vec()).await?;
 
-    for fields in [
-        json!({"font_family": "quick sand"}),
-        json!({"font_url": origin.url("font.woff2")}),
-        json!({"font_url": upload["source_url"]}),
+    // The widths follow from the glyphs' advances and bounds, as fontTools reads them.
+    for (fields, expected_width) in [
+        (json!({}), 332),
+        (json!({"font_family": "quick sand"}), 349),
+        (json!({"font_url": origin.url("font.woff2")}), 207),
+        (json!({"font_url": upload["source_url"]}), 207),
     ] {
-        let id = api.submit(&title(&fields)).await?;
-        let render = api.completed(&id, TIMEOUT).await?;
+        let rendered = turn.bench.rendered(&api, &title(&fields)).await?;
+        let render = &rendered.render;
         ensure!(render["warnings"] == json!([]), "{fields}: {render}");
+        let width = ink_width(&rendered.file).await?;
+        ensure!(
+            width.abs_diff(expected_width) <= 2,
+            "{fields}: the text is {width} px wide instead of {expected_width}"
+        );
     }
     let id = api
         .submit(&title(&json!({"font_family": "Nowhere Sans"})))
