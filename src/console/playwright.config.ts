@@ -3,7 +3,9 @@ import { existsSync, mkdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { defineConfig } from "@playwright/test";
 
-const lookup = "command -v chromium || command -v google-chrome || command -v chromium-browser";
+// The headless shell needs the least CPU time. On GitHub's runners, `chromium` is a snapshot build without H.264.
+const browsers = ["chromium-headless-shell", "google-chrome", "chromium", "chromium-browser"];
+const lookup = browsers.map((name) => `command -v ${name}`).join(" || ");
 
 // A snap has a private /tmp, so the profile, downloads and uploads go into its own directory.
 if (existsSync("/snap/bin/chromium")) {

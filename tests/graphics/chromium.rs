@@ -154,9 +154,15 @@ pub(super) fn screenshot(body: &str) -> image::RgbImage {
     std::fs::write(directory.join("page.html"), page).unwrap();
     // Where AppArmor restricts user namespaces, as on GitHub's runners, Chrome's package has a sandbox and an
     // unpacked Chromium has none.
-    let programs = std::env::var("CHROMIUM")
-        .into_iter()
-        .chain(["google-chrome", "chromium", "chromium-browser"].map(String::from));
+    let programs = std::env::var("CHROMIUM").into_iter().chain(
+        [
+            "chromium-headless-shell",
+            "google-chrome",
+            "chromium",
+            "chromium-browser",
+        ]
+        .map(String::from),
+    );
     let flags = "--headless --disable-gpu --no-first-run --disable-background-networking --disable-component-update \
                  --disable-sync --user-data-dir=profile --window-size=600,3200 --screenshot=page.png";
     let mut runs = programs.map(|program| {
