@@ -81,6 +81,8 @@ impl Api {
                 .timeout(REQUEST_LIMIT)
                 .pool_idle_timeout(POOL_IDLE_TIMEOUT)
                 .local_address(host)
+                // Test servers use plain HTTP, and polling loops would parse the system's trust roots again and again.
+                .tls_certs_only([])
                 .no_proxy()
         };
         Ok(Self {
