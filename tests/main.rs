@@ -5,6 +5,8 @@ mod api;
 mod captions;
 #[cfg(feature = "gst")]
 mod end_to_end;
+#[path = "ffmpeg_cache/tests.rs"]
+mod ffmpeg_cache;
 mod formulas;
 mod golden;
 #[cfg(feature = "gst")]

@@ -5,7 +5,6 @@
 )]
 
 use std::collections::BTreeMap;
-use std::process::Command;
 use std::sync::Mutex;
 
 use framelane::media::{Frame, Matrix, Plane, YuvColor};
@@ -49,7 +48,7 @@ pub(crate) fn footage(name: &str) -> Frame {
             "rawvideo",
             "-",
         ];
-        let raw = Command::new("ffmpeg")
+        let raw = chaos::measure::command("ffmpeg")
             .args(arguments)
             .output()
             .unwrap()

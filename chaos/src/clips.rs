@@ -244,7 +244,7 @@ async fn feed(
     pictures: impl Iterator<Item = Vec<u8>>,
 ) -> Result<()> {
     let fixture = Fixture::new(arguments.into_iter().chain([to.display().to_string()]))?;
-    let mut child = Command::new(&fixture.program)
+    let mut child = Command::from(crate::measure::command(&fixture.program))
         .args(["-v", "error", "-y"])
         .args(&fixture.arguments)
         .stdin(Stdio::piped())

@@ -3,13 +3,12 @@
 use std::collections::HashSet;
 use std::ffi::OsStr;
 use std::path::PathBuf;
-use std::process::Command;
 use std::sync::LazyLock;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
-use crate::measure::run;
+use crate::measure::{command, run};
 
 /// A colour tag's names: as an output option, as an option of the `setparams` filter, and in ffprobe's output.
 const COLOR_TAGS: [(&str, &str, &str); 4] = [
@@ -33,7 +32,9 @@ pub(crate) fn frame_durations(encoders: &[&str], seconds: f64) -> Option<String>
 static BUILDS: LazyLock<Vec<Build>> = LazyLock::new(|| {
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path)
-        .filter_map(|directory| Build::probe(directory.join("ffmpeg")))
+        .map(|directory| directory.join("ffmpeg"))
+        .filter(|program| program.is_file())
+        .filter_map(Build::probe)
         .collect()
 });
 
@@ -48,7 +49,7 @@ struct Build {
 impl Build {
     fn probe(program: PathBuf) -> Option<Self> {
         let print = |option: &str| {
-            let output = Command::new(&program).arg(option).output().ok()?;
+            let output = command(&program).arg(option).output().ok()?;
             String::from_utf8(output.stdout).ok()
         };
         let versions = print("-version")?;
@@ -142,7 +143,7 @@ impl Fixture {
         let Some(file) = self.arguments.last().filter(|_| !self.tags.is_empty()) else {
             return Ok(());
         };
-        let output = Command::new("ffprobe")
+        let output = command("ffprobe")
             .args("-v error -select_streams v:0 -show_streams -of json".split(' '))
             .arg(file)
             .output()

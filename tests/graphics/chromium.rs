@@ -184,7 +184,7 @@ pub(super) fn screenshot(body: &str) -> image::RgbImage {
 
 fn ssim(directory: &Path) -> f64 {
     let arguments = "-v error -i ours.png -i theirs.png -lavfi [0]format=gbrp[a];[1]format=gbrp[b];[a][b]ssim=f=- -f null -";
-    let output = Command::new("ffmpeg")
+    let output = chaos::measure::command("ffmpeg")
         .args(arguments.split(' '))
         .current_dir(directory)
         .output()

@@ -2,7 +2,6 @@
 #![expect(clippy::print_stdout, reason = "--nocapture shows the figures")]
 
 use std::path::Path;
-use std::process::Command;
 
 use anyhow::{Result, ensure};
 use framelane::media::{MediaEngine, MixPlan};
@@ -24,7 +23,7 @@ fn synthesize(channels: &str, file: &Path) {
 
 /// The number that `filter` logs last after each label.
 fn measure<const N: usize>(file: &Path, filter: &str, labels: [&str; N]) -> [f64; N] {
-    let output = Command::new("ffmpeg")
+    let output = chaos::measure::command("ffmpeg")
         .arg("-i")
         .arg(file)
         .args(["-vn", "-af", filter, "-f", "null", "-"])

@@ -2,7 +2,6 @@
 //! `FRAMELANE_CASES` sets the number of sequences.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use framelane::composition::time::FrameRate;
 use framelane::media::{Conformance, EncodeSettings, JoinSettings, MediaEngine};
@@ -128,7 +127,7 @@ fn join(directory: &Path, segments: &[Segment], settings: &EncodeSettings) -> (P
 
 /// Checks with ffmpeg's parser that each access unit starts with a delimiter, and consecutive IDR frames differ in ID.
 fn assert_valid_headers(file: &Path, frames: usize) {
-    let traced = Command::new("ffmpeg")
+    let traced = chaos::measure::command("ffmpeg")
         .args(["-nostats", "-i"])
         .arg(file)
         .args("-c copy -bsf:v trace_headers -f null -".split(' '))

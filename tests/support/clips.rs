@@ -8,7 +8,7 @@
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use chaos::fixture::Fixture;
 
@@ -52,7 +52,7 @@ pub(crate) fn number_of(luma: &[u8], stride: usize, scale: usize) -> u64 {
 /// Runs `ffmpeg` over raw input and writes `out`.
 pub(crate) fn ffmpeg(arguments: &[&str], input: &[u8], out: &Path) {
     let fixture = Fixture::new(arguments.iter().copied().chain(out.to_str())).unwrap();
-    let mut child = Command::new(&fixture.program)
+    let mut child = chaos::measure::command(&fixture.program)
         .args(["-v", "error", "-y"])
         .args(&fixture.arguments)
         .stdin(Stdio::piped())
@@ -68,7 +68,7 @@ pub(crate) fn ffmpeg(arguments: &[&str], input: &[u8], out: &Path) {
 
 /// What a tool prints.
 pub(crate) fn output_of(tool: &str, arguments: &[&str], file: &Path) -> Vec<u8> {
-    let output = Command::new(tool)
+    let output = chaos::measure::command(tool)
         .args(arguments)
         .arg(file)
         .output()
@@ -188,7 +188,7 @@ pub(crate) fn click_flash_clip(dir: &Path, name: &str, seconds: u64, sound: &[&s
 /// The file's sound as 48 kHz stereo, decoded by `ffmpeg` from its time 0 on.
 pub(crate) fn decoded_sound(file: &Path) -> Vec<f32> {
     let path = file.to_str().unwrap();
-    let output = Command::new("ffmpeg")
+    let output = chaos::measure::command("ffmpeg")
         .args([
             "-v", "error", "-i", path, "-f", "f32le", "-ar", "48000", "-ac", "2", "-",
         ])
@@ -230,7 +230,7 @@ pub(crate) fn click_error(heard: &[f32], expected: u64) -> i64 {
 /// The numbers of all pictures of a file, decoded by `ffmpeg` without dropping or repeating.
 pub(crate) fn decoded_numbers(file: &Path) -> Vec<u64> {
     let path = file.to_str().unwrap();
-    let output = Command::new("ffmpeg")
+    let output = chaos::measure::command("ffmpeg")
         .args([
             "-v",
             "error",

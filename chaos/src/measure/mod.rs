@@ -6,6 +6,7 @@ pub mod probe;
 pub mod sound;
 
 use std::ffi::OsStr;
+use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
@@ -14,6 +15,20 @@ use tokio::process::Command;
 
 /// No single look at a file takes longer than this.
 const TOOL_LIMIT: Duration = Duration::from_secs(300);
+
+/// A command for `program`. Under `make test`, ffmpeg and ffprobe run through the cache in `tests/ffmpeg_cache`.
+pub fn command(program: impl AsRef<Path>) -> std::process::Command {
+    let program = program.as_ref();
+    if (program.ends_with("ffmpeg") || program.ends_with("ffprobe"))
+        && let Some(wrapper) = std::env::var_os("FFMPEG_CACHE_PROGRAM")
+        && let Some(directory) = std::env::var_os("FFMPEG_CACHE_DIRECTORY")
+    {
+        let mut command = std::process::Command::new(wrapper);
+        command.arg(directory).arg(program);
+        return command;
+    }
+    std::process::Command::new(program)
+}
 
 /// Runs a tool and returns what it printed; what it complained of is in the error.
 ///
@@ -24,7 +39,7 @@ where
     I: IntoIterator<Item = S>,
     S: AsRef<OsStr>,
 {
-    let running = Command::new(program)
+    let running = Command::from(command(program))
         .args(arguments)
         .stdin(Stdio::null())
         .kill_on_drop(true)

@@ -56,7 +56,7 @@ async fn each(
         "crop={}:{}:{}:{}:exact=1",
         region.width, region.height, region.x, region.y
     );
-    let mut child = Command::new("ffmpeg")
+    let mut child = Command::from(super::command("ffmpeg"))
         .args(["-v", "error", "-i"])
         .arg(file)
         .args(["-map", "0:v:0", "-vf", &crop, "-fps_mode", "passthrough"])

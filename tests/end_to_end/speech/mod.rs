@@ -76,7 +76,7 @@ fn reference() -> Vec<(String, i64, i64)> {
 
 /// Runs ffmpeg in the repository. Its output is `name` in the bench.
 async fn ffmpeg(bench: &Bench, arguments: &str, name: &str) -> Result<()> {
-    let done = Command::new("ffmpeg")
+    let done = Command::from(chaos::measure::command("ffmpeg"))
         .args(["-v", "error"])
         .args(arguments.split(' '))
         .arg(bench.file(name))
