@@ -105,6 +105,12 @@ impl NodeOptions {
         self
     }
 
+    /// Runs the self-test at every start, instead of reusing the result of another server of `make test`.
+    #[must_use]
+    pub fn with_own_self_test(self) -> Self {
+        self.variable("FRAMELANE_SHARED_SELF_TESTS", "")
+    }
+
     /// Adds an argument to `framelane serve`.
     #[must_use]
     pub fn argument(mut self, argument: &str) -> Self {

@@ -100,7 +100,7 @@ impl SmallDisk {
         );
         std::fs::write(script, text)?;
         std::fs::set_permissions(script, std::fs::Permissions::from_mode(0o755))?;
-        Ok(NodeOptions::new(script))
+        Ok(NodeOptions::new(script).with_own_self_test())
     }
 
     /// Writes a file until nothing more fits; gives its path.

@@ -3,6 +3,7 @@
 
 mod golden;
 mod remote_leader;
+mod shared_self_test;
 pub(super) mod workers;
 
 use std::io;
@@ -16,6 +17,7 @@ use cluster::coordinator::Identity;
 use cluster::model::{LogTime, NodeInfo, NodeState, Roles};
 
 use self::golden::GoldenWorker;
+use self::shared_self_test::SharedSelfTest;
 use super::{composition_limits, storage};
 use crate::media::CodecSelection;
 use crate::plan::CutSettings;
@@ -352,9 +354,16 @@ pub(crate) fn timings(settings: &Settings) -> Timings {
 }
 
 async fn ask_facts(program: &Path, settings: &WorkerSettings) -> anyhow::Result<Examination> {
+    let shared = SharedSelfTest::locate(program, settings);
+    if let Some(examination) = shared.as_ref().and_then(SharedSelfTest::load) {
+        return Ok(examination);
+    }
     let examination = Examination::ask(program, settings)
         .await
         .context("the worker cannot render on this machine (see `framelane doctor`)")?;
+    if let Some(Err(error)) = shared.map(|shared| shared.store(&examination)) {
+        tracing::debug!(%error, "failed to share the self-test's result");
+    }
     let facts = &examination.facts;
     match &facts.golden_failure {
         Some(why) => tracing::warn!(

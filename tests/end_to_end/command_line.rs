@@ -245,6 +245,7 @@ async fn the_plugin_registry_is_scanned_once_per_user() -> Result<()> {
         .bench
         .node()
         .slots(1)
+        .with_own_self_test()
         .variable("XDG_CACHE_HOME", &cache.to_string_lossy());
     let registry = cache.join(format!(
         "gstreamer-1.0/registry.{}.bin",

@@ -36,6 +36,7 @@ pub(super) fn with_cards<const N: usize>(turn: &Turn) -> Result<(NodeOptions, [P
     }
     let options = without_installed_fonts(node())
         .slots(1)
+        .with_own_self_test()
         .variable("VK_ADD_DRIVER_FILES", &manifests.join(":"))
         // Hides the machine's own drivers.
         .variable("XDG_DATA_DIRS", "/nonexistent");

@@ -63,6 +63,7 @@ async fn renders_go_on_over_the_loss_of_a_render_node_and_of_the_coordinator() -
 
     let (coordinator, render_node) = roles(&in_directory(store.path())).await?;
     let coordinator = coordinator.segment_frames(30);
+    let render_node = render_node.with_own_self_test();
     // In any order: render nodes wait for their coordinator.
     let (mut coordinator, mut lost, other) = tokio::try_join!(
         coordinator.start(),

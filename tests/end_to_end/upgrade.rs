@@ -60,7 +60,11 @@ async fn a_package_upgrade_changes_no_worker_of_a_running_server() -> Result<()>
     let turn = shared_turn().await?;
     let program = turn.bench.file("framelane");
     tokio::fs::copy(binary(), &program).await?;
-    let node = NodeOptions::new(&program).slots(1).start().await?;
+    let node = NodeOptions::new(&program)
+        .with_own_self_test()
+        .slots(1)
+        .start()
+        .await?;
     let fingerprint = registered(&node).await?;
     render_with_new_workers(&node, "before").await?;
 
@@ -92,7 +96,7 @@ async fn a_library_that_is_replaced_is_noted_until_the_server_is_restarted() -> 
     let copy = turn.bench.file(name.context("a library without a name")?);
     tokio::fs::copy(encoder, &copy).await?;
     let directory = copy.parent().and_then(Path::to_str).context("no place")?;
-    let options = NodeOptions::new(built).slots(1);
+    let options = NodeOptions::new(built).with_own_self_test().slots(1);
     let options = options.variable("LD_LIBRARY_PATH", directory);
     let mut node = options.start().await?;
     ensure!(notes(&node).await?.is_null(), "there is nothing to note");
@@ -124,7 +128,11 @@ async fn a_program_has_one_fingerprint_whatever_its_path_and_the_machines_load()
     let copy = turn.bench.file("framelane-of-another-name");
     tokio::fs::copy(built, &copy).await?;
     let first = facts(built).await?;
-    let node = NodeOptions::new(built).slots(1).start().await?;
+    let node = NodeOptions::new(built)
+        .with_own_self_test()
+        .slots(1)
+        .start()
+        .await?;
     ensure!(
         registered(&node).await? == first["fingerprint"],
         "the node registered another fingerprint than {first}"
