@@ -64,8 +64,7 @@ clean-demo: ## remove demo.mp4
 	@rm -f demo.mp4
 
 REQUIRE := FRAMELANE_REQUIRE_GPU=1 FRAMELANE_REQUIRE_YTDLP=1
-TEST_FAIL_FAST := $(REQUIRE) cargo test --workspace --locked
-TEST := $(TEST_FAIL_FAST) --no-fail-fast
+TEST := $(REQUIRE) cargo test --workspace --locked --no-fail-fast
 
 quick: setup-test ## the unit tests of the crates that differ from upstream (BASE=commit)
 	@$(REQUIRE) .ci/seeded $@ 1 .ci/quick
@@ -91,7 +90,7 @@ lint test test-long: setup-test
 	@.ci/cached $(MAKE) --no-print-directory $@ $(if $(FACES),FACES=$(abspath $(FACES)))
 else
 test: $(CONSOLE_TOOLS) ## everything: units, properties, goldens, media, end to end and in a browser (ONLY="name …", SKIP="name …")
-	@.ci/seeded $@ 1 .ci/test env $(TEST_FAIL_FAST)
+	@$(REQUIRE) .ci/seeded $@ 1 python3 -Bu -X utf8 .ci/test
 
 test-long: ## the large forms of the simulation, the corpus and the property tests, with a new seed, and real faces (FACES=directory)
 	@.ci/seeded $@ $$SRANDOM $(MAKE) --no-print-directory long-tests

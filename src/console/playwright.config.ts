@@ -1,6 +1,6 @@
 import { execSync } from "node:child_process";
 import { existsSync, mkdirSync } from "node:fs";
-import { homedir } from "node:os";
+import { availableParallelism, homedir, totalmem } from "node:os";
 import { defineConfig } from "@playwright/test";
 
 // The headless shell needs the least CPU time. On GitHub's runners, `chromium` is a snapshot build without H.264.
@@ -13,12 +13,16 @@ if (existsSync("/snap/bin/chromium")) {
   mkdirSync(process.env.TMPDIR, { recursive: true });
 }
 
+// The Rust tests run concurrently, and have most of the machine.
+const memory = Math.min(totalmem(), process.constrainedMemory?.() || Infinity);
+const workers = Math.floor(Math.min(availableParallelism() / 4, memory / (8 * 2 ** 30)));
+
 export default defineConfig({
   testDir: "tests",
   testMatch: process.env.BENCH ? "*.bench.ts" : "*.spec.ts",
   outputDir: "../../target/playwright",
   reporter: "list",
-  workers: 1,
+  workers: process.env.BENCH ? 1 : Math.max(1, workers),
   // These timeouts only end a hang.
   timeout: 600_000,
   expect: { timeout: 120_000 },

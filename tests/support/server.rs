@@ -29,11 +29,11 @@ static SHARES: LazyLock<u32> = LazyLock::new(|| {
 /// Tokio's semaphore is fair, so shared turns cannot overtake a waiting [`turn`].
 static MACHINE: LazyLock<Semaphore> = LazyLock::new(|| Semaphore::new(*SHARES as usize));
 
-/// A core for each slot, but two shares on a small machine: a server that starts or joins leaves a core idle.
+/// A core for each slot, but three shares on a small machine: a server that waits for a timer leaves a core idle.
 fn share_count(cores: usize, memory: u64) -> u32 {
     let by_cores = u32::try_from(cores).unwrap_or(u32::MAX) / SLOTS;
     let by_memory = u32::try_from(memory / SHARE_MEMORY).unwrap_or(u32::MAX);
-    by_memory.clamp(1, by_cores.max(2))
+    by_memory.clamp(1, by_cores.max(3))
 }
 
 /// The machine or a share of it, and a scratch directory, until this is dropped.
@@ -88,7 +88,7 @@ pub(crate) fn without_installed_fonts(options: NodeOptions) -> NodeOptions {
 #[test]
 fn the_scarcer_of_cores_and_memory_limits_the_shares() {
     for (cores, gib, shares) in [
-        (2, 24, 2),
+        (2, 24, 3),
         (2, 7, 2),
         (8, 16, 4),
         (32, 128, 16),
