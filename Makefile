@@ -113,7 +113,7 @@ long-tests: $(CONSOLE_TOOLS)
 	$(TEST) --test main -- speech::portraits --ignored
 	@echo "make test-long: ok"
 
-lint: $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, tsc, ESLint, layers, file sizes, links, stale mutants and unreachable tests
+lint: $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, ShellCheck, tsc, ESLint, layers, file sizes, links, stale mutants and unreachable tests
 	cargo fmt --all --check
 	.ci/layers
 	.ci/sizes
@@ -121,6 +121,7 @@ lint: $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, tsc, ESLint, layers, file
 	.ci/mutants --check
 	.ci/quick --check
 	.ci/lint-python
+	.ci/lint-shell
 	npm --prefix src/console run lint
 	.ci/clippy
 endif
