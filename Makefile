@@ -5,7 +5,7 @@ SHELL := /bin/bash
 .PHONY: image-test speech deb clients docs pictures golden-diff help setup setup-test demo cluster quick test test-long long-tests test-time-bounds test-arm64 test-rust test-browser test-schema lint check notices semver fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
 
 # Every release build selects the whole workspace, so that all resolve the same features and share their artifacts.
-# The build cache's clippy-driver is for test builds: it turns MIR optimisations off.
+# The build cache's wrapper is for test builds: it turns debug assertions on and MIR optimisations off.
 CARGO_RELEASE := RUSTC_WORKSPACE_WRAPPER= cargo
 RELEASE := $(CARGO_RELEASE) build --release --locked --workspace --bin framelane
 TARGET := $(or $(CARGO_TARGET_DIR),target)
