@@ -17,10 +17,19 @@ LOGS = TARGET / "test-logs"
 FFMPEG_CACHE = TARGET / "ffmpeg-cache"
 # The wall seconds of each suite in the last complete run.
 DURATIONS = TARGET / "test-durations.json"
-CORES = len(os.sched_getaffinity(0))
 # Suites at a time. Their threads scale with the cores.
 LANES = 3
 PROGRESS_SECONDS = 120
+
+
+def core_count() -> int:
+    """The cores that this process may use, within a container's CPU quota."""
+    cores = len(os.sched_getaffinity(0))
+    try:
+        quota, period = map(int, Path("/sys/fs/cgroup/cpu.max").read_text().split())
+    except (OSError, ValueError):
+        return cores
+    return min(cores, math.ceil(quota / period))
 
 
 def prepare_environment() -> None:
@@ -47,10 +56,11 @@ def longest_first(suites: list[Suite]) -> list[Suite]:
 def thread_count(suite: Suite, suite_count: int) -> int:
     if threads := os.environ.get("RUST_TEST_THREADS"):
         return int(threads)
+    cores = core_count()
     if suite.name == END_TO_END:
         # tests/support/server.rs lowers this to what the memory allows.
-        return max(3, CORES // 2)
-    return CORES if suite.is_unit or suite_count == 1 else math.ceil(CORES / LANES)
+        return max(3, cores // 2)
+    return cores if suite.is_unit or suite_count == 1 else math.ceil(cores / LANES)
 
 
 def run_queue(suites: list[Suite]) -> list[Run]:
