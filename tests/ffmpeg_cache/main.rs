@@ -36,9 +36,13 @@ fn main() -> Result<ExitCode> {
     }
     let entry = Path::new(directory).join(invocation.key(&stdin)?);
     if entry.is_dir() {
-        replay(&entry, invocation.output)
-            .with_context(|| format!("failed to replay {}", entry.display()))?;
-        return Ok(ExitCode::SUCCESS);
+        if let Ok((stdout, stderr)) = restore(&entry, invocation.output) {
+            io::stdout().write_all(&stdout)?;
+            io::stderr().write_all(&stderr)?;
+            return Ok(ExitCode::SUCCESS);
+        }
+        // A concurrent test may have removed the incomplete entry.
+        let _ = fs::remove_dir_all(&entry);
     }
     stdin.rewind()?;
     let staging = tempfile::tempdir_in(directory)?;
@@ -50,14 +54,16 @@ fn main() -> Result<ExitCode> {
     )
 }
 
-fn replay(entry: &Path, output: Option<&Path>) -> io::Result<()> {
+/// Writes the output file of `entry`, and returns its stdout and stderr.
+fn restore(entry: &Path, output: Option<&Path>) -> io::Result<(Vec<u8>, Vec<u8>)> {
     // The test runner deletes the entries that a whole run has not used.
     File::open(entry)?.set_modified(SystemTime::now())?;
+    let stdout = fs::read(entry.join("stdout"))?;
+    let stderr = fs::read(entry.join("stderr"))?;
     if let Some(output) = output {
         fs::copy(entry.join("output"), output)?;
     }
-    io::stdout().write_all(&fs::read(entry.join("stdout"))?)?;
-    io::stderr().write_all(&fs::read(entry.join("stderr"))?)
+    Ok((stdout, stderr))
 }
 
 fn record(

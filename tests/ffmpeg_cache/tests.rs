@@ -51,6 +51,20 @@ fn only_an_equal_command_is_replayed() -> Result<()> {
 }
 
 #[test]
+fn an_incomplete_entry_is_replaced() -> Result<()> {
+    let directory = tempfile::tempdir()?;
+    let digest = || ffmpeg(directory.path(), &format!("{NOISE} -f md5 -"));
+    let first = digest()?;
+    for entry in fs::read_dir(directory.path())? {
+        fs::remove_file(entry?.path().join("stdout"))?;
+    }
+    let second = digest()?;
+    assert_ne!(second, first);
+    assert_eq!(digest()?, second);
+    Ok(())
+}
+
+#[test]
 fn a_changed_input_is_read_again_however_it_is_named() -> Result<()> {
     let directory = tempfile::tempdir()?;
     let run = |arguments: &str| ffmpeg(directory.path(), arguments);
