@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::blank_items::{is_blank_item, is_false, is_null};
 use super::fields::{unknown, violation};
+use super::marks::{Marks, NOT_A_NUMBER};
 use super::notation::{self, Mark};
 use super::variables::{Kind, MAX_ITEMS, Variable, Variables};
 use super::{MAX_VIOLATIONS, Template, Values, units};
@@ -47,10 +48,7 @@ pub(super) struct Column<'a> {
     /// Its position in a row.
     pub(super) index: usize,
     pub(super) target: Target<'a>,
-    delimiter: u8,
-    /// The decimal marks that its own numbers prove, and those of all number columns.
-    own_marks: BTreeSet<Mark>,
-    file_marks: BTreeSet<Mark>,
+    pub(super) marks: Marks,
     /// Airtable writes `checked`, and leaves the other cells empty.
     is_checkbox: bool,
 }
@@ -59,69 +57,28 @@ impl<'a> Column<'a> {
     pub(super) fn all(
         delimiter: u8,
         targets: impl Iterator<Item = (usize, Target<'a>)>,
-        rows: &[(usize, StringRecord)],
     ) -> Vec<Self> {
         let mut columns = Vec::from_iter(targets.map(|(index, target)| Self {
             index,
             target,
-            delimiter,
-            own_marks: BTreeSet::new(),
-            file_marks: BTreeSet::new(),
+            marks: Marks::new(delimiter),
             is_checkbox: false,
         }));
         columns.sort_by_key(|column| column.index);
-        for (_, cells) in rows {
-            for column in &mut columns {
-                let Some(cell) = cells.get(column.index) else {
-                    break;
-                };
-                match column.target.variable.kind {
-                    Kind::Number { .. } | Kind::Duration { .. } => {
-                        column.own_marks.extend(notation::proven_mark(cell));
-                    }
-                    Kind::Boolean => {
-                        column.is_checkbox |= cell.trim().eq_ignore_ascii_case("checked");
-                    }
-                    _ => {}
-                }
-            }
-        }
-        let marks: BTreeSet<Mark> = columns
-            .iter()
-            .flat_map(|column| column.own_marks.clone())
-            .collect();
-        columns
-            .iter_mut()
-            .for_each(|column| column.file_marks.clone_from(&marks));
         columns
     }
 
-    /// Whether no number in the file proves a decimal mark.
-    pub(super) fn lacks_proof(&self) -> bool {
-        self.file_marks.is_empty()
-    }
-
-    /// Whether the locale's mark may decide an ambiguous number. Semicolons speak against a decimal point.
-    fn admits(&self, mark: Mark) -> bool {
-        self.lacks_proof() && (self.delimiter != b';' || mark == Mark::Comma)
-    }
-
-    /// The decimal mark of a number in it. `None`: it is ambiguous.
-    pub(super) fn mark(&self, cell: &str) -> Option<Mark> {
-        if !notation::is_ambiguous(cell) {
-            return notation::proven_mark(cell).or(Some(Mark::Point));
-        }
-        match [&self.own_marks, &self.file_marks]
-            .into_iter()
-            .find(|marks| !marks.is_empty())
-        {
-            Some(marks) => marks.first().copied().filter(|_| marks.len() == 1),
-            None if self.delimiter == b','
-                && (cell.contains('.') || cell.starts_with(['$', '£', '¥', '₹'])) =>
-            {
-                Some(Mark::Point)
+    /// Learns the notation of `columns` from a record.
+    pub(super) fn observe(columns: &mut [Self], cells: &StringRecord) {
+        for column in columns {
+            let Some(cell) = cells.get(column.index) else {
+                break;
+            };
+            match column.target.variable.kind {
+                Kind::Number { .. } | Kind::Duration { .. } => column.marks.observe(cell),
+                Kind::Boolean => column.is_checkbox |= cell.trim().eq_ignore_ascii_case("checked"),
+                _ => {}
             }
-            None => (self.delimiter == b';' && cell.contains(',')).then_some(Mark::Comma),
         }
     }
 }
@@ -475,20 +432,10 @@ fn parse(
         Kind::Duration { .. } if column.is_none() || !notation::is_ambiguous(cell) => {
             Ok(cell.into())
         }
-        Kind::Number { .. } | Kind::Duration { .. } => {
-            let ambiguous =
-                "is ambiguous: remove a thousands separator, or append a 0 to a decimal";
-            let number = match column {
-                Some(column) => {
-                    let by_locale = || locale_mark().filter(|mark| column.admits(*mark));
-                    notation::number(cell, column.mark(cell).or_else(by_locale).ok_or(ambiguous)?)
-                }
-                None => notation::lone_number(cell),
-            };
-            number.ok_or(
-                "is not a number such as 1234.5, 38% or 19.90 USD, or a duration such as 0:12:30",
-            )
-        }
+        Kind::Number { .. } | Kind::Duration { .. } => match column {
+            Some(column) => column.marks.read(cell, locale_mark),
+            None => notation::lone_number(cell).ok_or(NOT_A_NUMBER),
+        },
         Kind::Boolean => notation::boolean(cell)
             .map(Value::from)
             .ok_or("is not true, false, yes, no, 1 or 0"),

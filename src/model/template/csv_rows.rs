@@ -14,6 +14,7 @@ use super::groups::{MAX_GROUPED_ROWS, check_input_rows, key_column, merge, numbe
 use super::item_columns::{FieldNames, ItemColumns, canonical};
 use super::json_rows::json_lines;
 use super::mapping::{Mapped, RowOptions, listed};
+use super::marks::Marks;
 use super::numbers::{CellWarnings, NumberReader};
 use super::row_slips::Sheet;
 use super::series::{repeated_in_sheet, skip_footer};
@@ -207,7 +208,11 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
         let targets = targets
             .into_iter()
             .map(|(index, target)| (mapped.column(index), target));
-        let targets = Column::all(delimiter, targets, &below);
+        let mut targets = Column::all(delimiter, targets);
+        for (_, cells) in &below {
+            Column::observe(&mut targets, cells);
+        }
+        Marks::share(targets.iter_mut().map(|column| &mut column.marks));
         let mut warnings = Vec::new();
         let mut orders = FileOrders::default();
         match layout {

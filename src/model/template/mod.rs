@@ -30,6 +30,7 @@ mod links;
 mod list_tests;
 mod list_values;
 mod mapping;
+mod marks;
 mod masks;
 mod notation;
 mod number_uses;

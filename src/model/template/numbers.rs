@@ -277,8 +277,8 @@ impl<'a> CellWarnings<'a> {
             };
             let of_unit = units::of(cell)
                 .and_then(|unit| reader.unit_lint(unit, &column.target.path(), field));
-            let of_mark = if column.lacks_proof() && notation::is_ambiguous(cell) {
-                match (column.mark(cell.trim()), reader.locale_mark()) {
+            let of_mark = if column.marks.file.is_empty() && notation::is_ambiguous(cell) {
+                match (column.marks.of(cell.trim()), reader.locale_mark()) {
                     (None, Some(mark)) => Some(Lint::ByLocale(mark)),
                     (Some(Mark::Point), Some(Mark::Comma)) => Some(Lint::AgainstLocale),
                     (Some(Mark::Point), Some(Mark::Point)) if suggests_decimal_comma(cell) => {

@@ -140,7 +140,7 @@ impl Sheet<'_> {
                             && cell.contains('.')
                             && notation::is_ambiguous(cell) =>
                     {
-                        match column.mark(cell) {
+                        match column.marks.of(cell) {
                             Some(Mark::Comma) => {
                                 "the point is read as a thousands separator, because other numbers have decimal commas"
                             }
@@ -152,7 +152,8 @@ impl Sheet<'_> {
                     }
                     Kind::Number { .. }
                         if column
-                            .mark(cell)
+                            .marks
+                            .of(cell)
                             .is_some_and(|mark| notation::has_padding(cell, mark))
                             && template.drawn.contains(&unindexed(&column.target.path())) =>
                     {
