@@ -4,6 +4,7 @@ export const WARNING_SEVERITIES = new Map<string, "warning" | "note">([
   ["charset_guessed", "warning"],
   ["suspicious_value", "warning"],
   ["unused_data", "warning"],
+  ["rows_skipped", "warning"],
   ["placeholder_ignored", "warning"],
   ["suspicious_expression", "warning"],
   ["copies_overlap", "warning"],

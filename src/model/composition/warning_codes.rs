@@ -76,6 +76,9 @@ warning_codes! {
         UnusedData = "unused_data", Warning,
             cause: "No variable reads a [column that seems meant for one](batches.md#unused-data), or a number is shown in another currency than its own",
             remedy: "Rename the column, or correct the currency";
+        RowsSkipped = "rows_skipped", Warning,
+            cause: "A batch with `skip_invalid` has [invalid rows](batches.md#invalid-rows), and renders only the others",
+            remedy: "Correct the rows that the manifest lists as `invalid`";
         PlaceholderIgnored = "placeholder_ignored", Warning,
             cause: "`{name}`, a Jinja statement, or `{{name}}` without `variables`, is drawn as it is",
             remedy: "Use double braces, and declare the variable";

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::blank_items::{is_blank_item, is_false, is_null};
 use super::fields::{unknown, violation};
+use super::list_values::is_table;
 use super::marks::{Marks, NOT_A_NUMBER};
 use super::notation::{self, Mark};
 use super::variables::{Kind, MAX_ITEMS, Variable, Variables};
@@ -25,7 +26,7 @@ pub(super) fn is_rejected_error(cell: &str) -> bool {
 pub(super) struct Target<'a> {
     pub(super) variable: &'a Variable,
     /// The list, and the item's number.
-    list: Option<(&'a Variable, usize)>,
+    pub(super) list: Option<(&'a Variable, usize)>,
 }
 
 impl Target<'_> {
@@ -128,8 +129,8 @@ impl Template {
             if items.is_null() {
                 *items = json!([]);
             }
-            if items.get("csv").is_some() {
-                let message = "cannot set one field of a list that is given as CSV text";
+            if is_table(items) {
+                let message = "cannot set one field of a list that is given as a table";
                 return Err(vec![violation(&path, ViolationCode::Conflict, message)]);
             }
             // Other types are reported when the template is expanded.
@@ -428,8 +429,10 @@ fn parse(
         return Err("is the error of a spreadsheet formula");
     }
     match kind {
-        // Only seconds such as `3,127` depend on their column.
-        Kind::Duration { .. } if column.is_none() || !notation::is_ambiguous(cell) => {
+        // Only seconds such as `3,127` depend on their column. A computed cell has an exponent.
+        Kind::Duration { .. }
+            if column.is_none() || !(notation::is_ambiguous(cell) || cell.contains("e-")) =>
+        {
             Ok(cell.into())
         }
         Kind::Number { .. } | Kind::Duration { .. } => match column {

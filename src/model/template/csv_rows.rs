@@ -1,27 +1,29 @@
 //! Rows from CSV as spreadsheets save it.
 
 use std::cell::LazyCell;
-use std::collections::{BTreeMap, BTreeSet};
 
 use csv::StringRecord;
 
 use super::budget::Budget;
 use super::cells::{Column, loose_target, targets, values_of};
 use super::csv_records::{Record, find_header, records};
+use super::csv_selection::Selector;
+use super::expression::{InputRow, RowScope};
 use super::fields::violation;
 use super::file_order::FileOrders;
+use super::formulas::Fuel;
 use super::groups::{MAX_GROUPED_ROWS, check_input_rows, key_column, merge, number_groups};
 use super::item_columns::{FieldNames, ItemColumns, canonical};
-use super::json_rows::json_lines;
-use super::mapping::{Mapped, RowOptions, listed};
+use super::mapping::{Mapped, listed};
 use super::marks::Marks;
 use super::numbers::{CellWarnings, NumberReader};
+use super::reading::{Reading, TableReader};
 use super::row_slips::Sheet;
 use super::series::{repeated_in_sheet, skip_footer};
 use super::table::{check_count, check_width, needs_apostrophe, result_columns};
 use super::unused::Unused;
 use super::variables::{Kind, Variable, Variables};
-use super::{MAX_VIOLATIONS, ParsedRows, Row, Table, Template, Values};
+use super::{InvalidRows, MAX_VIOLATIONS, ParsedRows, Row, Table, Template, Values};
 use crate::charset;
 use crate::composition::{Violation, ViolationCode, Warning, WarningCode, item};
 
@@ -40,7 +42,22 @@ pub(super) enum Layout<'a> {
 }
 
 impl Layout<'_> {
-    fn max_records(self) -> usize {
+    /// The variables that the table may fill.
+    pub(super) fn variables(self, template: &Template) -> Variables {
+        match self {
+            Self::List { list, .. } => Variables::only(list),
+            _ => template.variables.clone().unwrap_or_default(),
+        }
+    }
+
+    pub(super) fn field_names(self, variables: &Variables) -> FieldNames<'_> {
+        match self {
+            Self::Rows => FieldNames::default(),
+            _ => FieldNames::of(variables),
+        }
+    }
+
+    pub(super) fn max_records(self) -> usize {
         match self {
             Self::Rows => Table::MAX_ROWS,
             Self::Groups(_) => MAX_GROUPED_ROWS,
@@ -53,6 +70,7 @@ impl Layout<'_> {
         self,
         header: &[String],
         records: &[(usize, StringRecord)],
+        invalid: &mut InvalidRows,
     ) -> Result<Vec<usize>, Vec<Violation>> {
         if matches!(self, Self::Rows) {
             check_count(records.len())?;
@@ -66,109 +84,52 @@ impl Layout<'_> {
                 let keys = records
                     .iter()
                     .map(|(_, cells)| cells.get(column).unwrap_or_default().to_owned());
-                number_groups(keys, |index| format!("row {}", records[index].0))
+                number_groups(keys, |index| format!("row {}", records[index].0), invalid)
             }
         }
     }
 }
 
-impl<R: Default + Extend<Row>> ParsedRows<R> {
-    /// Reads CSV or JSON Lines for a batch that has `shared` values for all rows.
-    ///
-    /// # Errors
-    /// As [`Table::from_csv`].
-    pub fn of_csv(
-        bytes: &[u8],
-        charset: Option<&str>,
-        template: &Template,
-        shared: &Values,
-    ) -> Result<Self, Vec<Violation>> {
-        Self::of_grouped_csv(bytes, charset, template, shared, None)
-    }
-
-    /// Like [`Self::of_csv`], with a row for each value of the column `group_by`, if that is given.
-    ///
-    /// # Errors
-    /// Also a column that fits two lists, and a variable that differs within a group.
-    pub fn of_grouped_csv(
-        bytes: &[u8],
-        charset: Option<&str>,
-        template: &Template,
-        shared: &Values,
-        group_by: Option<&str>,
-    ) -> Result<Self, Vec<Violation>> {
-        Self::of_csv_with(
-            bytes,
-            charset,
+impl TableReader<'_> {
+    /// Reads the result of [`decode`]. `budget` is for the items of one row.
+    pub(super) fn read_sheet<R: Default + Extend<Row>>(
+        self,
+        text: &str,
+        budget: &mut Budget,
+        fuel: &mut Fuel,
+    ) -> Result<Reading<R>, Vec<Violation>> {
+        let Self {
             template,
             shared,
-            &RowOptions::new(group_by, BTreeMap::new()),
-        )
-    }
-
-    /// Like [`Self::of_grouped_csv`], with mapped columns.
-    ///
-    /// # Errors
-    /// Also a mapping of an unknown name or column.
-    pub fn of_csv_with(
-        bytes: &[u8],
-        charset: Option<&str>,
-        template: &Template,
-        shared: &Values,
-        options: &RowOptions,
-    ) -> Result<Self, Vec<Violation>> {
-        let (text, mut warnings) = decode(bytes, charset)
-            .map_err(|message| vec![violation("rows", ViolationCode::Type, message)])?;
-        let layout = options
-            .group_by
-            .as_deref()
-            .map_or(Layout::Rows, Layout::Groups);
-        let mut budget = Budget::TABLES;
-        let mut parsed = match json_lines(&text, layout.max_records()) {
-            Some(rows) => Self::of_json_with(&rows?, template, shared, options)?,
-            None => Self::of_sheet(
-                &text,
-                template,
-                shared,
-                layout,
-                &options.columns,
-                &mut budget,
-            )?,
-        };
-        warnings.append(&mut parsed.warnings);
-        Ok(Self { warnings, ..parsed })
-    }
-
-    /// Reads the result of [`decode`]. `budget` is for the items of one row.
-    pub(super) fn of_sheet(
-        text: &str,
-        template: &Template,
-        shared: &Values,
-        layout: Layout<'_>,
-        mapping: &BTreeMap<String, String>,
-        budget: &mut Budget,
-    ) -> Result<Self, Vec<Violation>> {
-        let variables = &match layout {
-            Layout::List { list, .. } => Variables::only(list),
-            _ => template.variables.clone().unwrap_or_default(),
-        };
-        let field_names = match layout {
-            Layout::Rows => FieldNames::default(),
-            _ => FieldNames::of(variables),
-        };
-        let sources = BTreeSet::from_iter(mapping.values().map(|column| canonical(column)));
+            layout,
+            options,
+        } = self;
+        let variables = &layout.variables(template);
+        let field_names = layout.field_names(variables);
+        let sources = options.spellings();
         let is_known = |cell: &str| {
             loose_target(variables, cell).is_some()
                 || field_names.contains(cell)
                 || !sources.is_empty() && !cell.is_empty() && sources.contains(&canonical(cell))
         };
-        let (text, delimiter, header) =
-            find_header(text, &is_known, matches!(layout, Layout::List { .. }))
-                .ok_or_else(|| vec![no_header(text, variables, layout, mapping)])?;
+        let is_list = matches!(layout, Layout::List { .. });
+        let (text, delimiter, header) = find_header(text, &is_known, is_list)
+            // The widest row serves to report what is wrong with the mapping.
+            .or_else(|| {
+                (!options.columns.is_empty()).then(|| find_header(text, &|_| true, is_list))?
+            })
+            .ok_or_else(|| vec![no_header(text, variables, layout)])?;
         check_width(header.cells.len())?;
         let mut columns = Vec::from_iter(header.cells.iter().map(str::to_owned));
         let mut results = result_columns(&columns);
-        let mapped = Mapped::new(mapping, &columns, variables, &field_names)?;
+        let scope = if options.is_plain() {
+            RowScope::default()
+        } else {
+            RowScope::new(&columns, None)
+        };
+        let mut formulas = self.formulas(scope, delimiter);
+        let mapped = Mapped::new(options, &columns, variables, &field_names, &mut formulas)
+            .map_err(|error| vec![error])?;
         let (mut item_columns, targets) = if matches!(layout, Layout::Rows) {
             (
                 ItemColumns::default(),
@@ -181,43 +142,71 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
         };
         item_columns.follow(&mapped);
         let mut rows = R::default();
-        let mut errors = Vec::new();
+        let mut invalid = InvalidRows::default();
         let named = columns
             .iter()
             .rposition(|name| !name.trim().is_empty())
             .map_or(0, |last| last + 1);
-        let below =
-            records(text, delimiter, named).skip_while(|record| record.number <= header.number);
-        let below: Vec<Record> = below.take(layout.max_records() + 1).collect();
-        let unquoted: Vec<usize> = below
-            .iter()
-            .filter(|record| record.drops_quotes && !header.drops_quotes)
-            .map(|record| record.number)
-            .collect();
-        let mut below: Vec<_> = below
-            .into_iter()
-            .map(|record| (record.number, record.cells))
-            .collect();
-        let row_indices = layout.row_indices(&columns, &below)?;
-        if !results.is_empty() {
-            for (_, cells) in &mut below {
-                *cells = cells.iter().map(unescaped).collect();
-            }
+        let is_manifest = !results.is_empty();
+        let input = || {
+            let below =
+                records(text, delimiter, named).skip_while(|record| record.number <= header.number);
+            below
+                .take(self.max_input_rows() + 1)
+                .map(|mut record: Record| {
+                    if is_manifest {
+                        record.cells = record.cells.iter().map(unescaped).collect();
+                    }
+                    record
+                })
+        };
+        if is_manifest {
             columns = Vec::from_iter(header.cells.iter().map(unescaped).map(str::to_owned));
         }
         let targets = targets
             .into_iter()
             .map(|(index, target)| (mapped.column(index), target));
         let mut targets = Column::all(delimiter, targets);
+        if !formulas.is_empty() {
+            // The rows that `where` excludes show the file's notation too.
+            for record in input() {
+                Column::observe(&mut targets, &record.cells);
+                formulas.observe(InputRow::Csv(&record.cells));
+            }
+            Marks::share(
+                targets
+                    .iter_mut()
+                    .map(|column| &mut column.marks)
+                    .chain(formulas.marks()),
+            );
+        }
+        let selector = Selector {
+            header: &header,
+            named,
+            delimiter,
+            targets: &targets,
+            formulas: &mut formulas,
+            fuel,
+        };
+        let mut selection = selector.select(input(), layout.max_records())?;
+        let mut below = selection.records;
+        self.check_selection(below.len(), selection.excluded)?;
+        let row_indices = layout.row_indices(&columns, &below, &mut invalid)?;
+        check_input_rows(below.len() + selection.excluded, self.max_input_rows())?;
         for (_, cells) in &below {
             Column::observe(&mut targets, cells);
         }
-        Marks::share(targets.iter_mut().map(|column| &mut column.marks));
-        let mut warnings = Vec::new();
+        Marks::share(
+            targets
+                .iter_mut()
+                .map(|column| &mut column.marks)
+                .chain(formulas.marks()),
+        );
+        let mut warnings = Vec::from_iter(formulas.warnings());
         let mut orders = FileOrders::default();
         match layout {
             Layout::List { fields, .. } => {
-                warnings.extend(skip_footer(&mut below, &targets, fields));
+                warnings.extend(skip_footer(&mut below, named, &targets, fields));
             }
             Layout::Groups(_) => {
                 for Column { index, target, .. } in &targets {
@@ -239,11 +228,13 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
             columns: &targets,
             rows: &below,
             row_indices: &row_indices,
-            unquoted: &unquoted,
+            unquoted: &selection.unquoted,
+            short: &selection.short,
         };
         warnings.extend(sheet.warnings(template));
         warnings.extend(repeated_in_sheet(&sheet, &item_columns));
         results.extend(mapped.replaced.iter().take(MAX_VIOLATIONS));
+        results.extend(&mapped.read);
         let mut unused = Unused::new(template, shared);
         unused.add_columns(variables, &columns[..named], &targets, &results, &below);
         unused.add_item_columns(&item_columns, &columns, &below);
@@ -262,22 +253,8 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
                 group_start = position;
                 *budget = full_budget;
             }
-            check_width(cells.len())?;
             let cells = Vec::from_iter(cells.iter().map(str::to_owned));
-            let mut found = Vec::new();
-            if cells.last().is_some_and(|cell| cell.ends_with('\0')) {
-                found.push(violation(
-                    "values",
-                    ViolationCode::Type,
-                    "a quoted cell has no closing quote",
-                ));
-            } else if cells.iter().skip(named).any(|cell| !cell.trim().is_empty()) {
-                let message = format!(
-                    "it has more cells than the header: put quotes around cells that contain {:?}",
-                    char::from(delimiter)
-                );
-                found.push(violation("values", ViolationCode::Type, message));
-            }
+            let mut found = Vec::from_iter(selection.faults.remove(&number));
             let pairs = targets
                 .iter()
                 .map(|column| (column, cells.get(column.index).map_or("", String::as_str)));
@@ -293,41 +270,47 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
                 });
                 values_of(pairs.clone(), &|| *locale_mark, &mut found)
             };
-            let row = Row {
+            let mut row = Row {
                 values,
                 csv: Some((number, cells)),
                 other: Values::new(),
             };
+            let is_valid = found.is_empty() && !invalid.contains(index);
+            if is_valid {
+                cell_warnings.add(index, &row);
+            }
+            if let Some((_, cells)) = &mut row.csv {
+                cells.truncate(columns.len());
+            }
             if let Some(group) = &mut group
-                && errors.is_empty()
-                && found.is_empty()
+                && is_valid
             {
                 found.extend(merge(group, &row, variables, &item_columns, budget).err());
             }
             for mut violation in found {
                 item_columns.reindex(&mut violation.path, &item("", position - group_start));
-                errors.push(row.blame(index, violation));
+                let violation = row.blame(index, violation);
+                // Skipping it would lose the rows after it.
+                if selection.unclosed == Some(number) {
+                    return Err(vec![violation]);
+                }
+                invalid.add(index, [violation]);
             }
-            if errors.len() >= MAX_VIOLATIONS {
-                break;
-            }
-            if errors.is_empty() {
-                cell_warnings.add(index, &row);
-                group.get_or_insert(row);
-            }
-        }
-        if !errors.is_empty() {
-            return Err(errors);
+            group.get_or_insert(row);
         }
         rows.extend(group.map(finished));
         warnings.extend(cell_warnings.finish());
         for warning in &mut warnings {
             item_columns.reindex(&mut warning.path, "");
         }
-        Ok(Self {
-            columns,
-            rows,
-            warnings,
+        Ok(Reading {
+            parsed: ParsedRows {
+                columns,
+                rows,
+                warnings,
+            },
+            invalid,
+            excluded: selection.excluded,
         })
     }
 }
@@ -338,12 +321,7 @@ fn unescaped(cell: &str) -> &str {
     rest.filter(|rest| needs_apostrophe(rest)).unwrap_or(cell)
 }
 
-fn no_header(
-    text: &str,
-    variables: &Variables,
-    layout: Layout<'_>,
-    mapping: &BTreeMap<String, String>,
-) -> Violation {
+fn no_header(text: &str, variables: &Variables, layout: Layout<'_>) -> Violation {
     if records(text, b',', 0)
         .next()
         .is_some_and(|first| first.cells.len() == 1 && first.cells[0].contains(','))
@@ -366,9 +344,6 @@ fn no_header(
             .take(MAX_VIOLATIONS)
             .map(|cell| cell.trim_matches('"').to_owned()),
     );
-    if let Some((name, column)) = mapping.first_key_value() {
-        return super::mapping::unknown_column(name, column, &cells);
-    }
     let message = format!(
         "no header row names {subject}, which has: {names}; the first row has {}, which columns or --column can map",
         listed(&cells)

@@ -6,13 +6,13 @@ use serde_json::{Value, json};
 
 use super::budget::Budget;
 use super::cells::find;
+use super::csv_rows::Layout;
 use super::fields::{unknown, violation, wrong_type};
-use super::file_order::FileOrders;
 use super::item_columns::{FieldNames, ItemColumns, canonical};
-use super::mapping::{RowOptions, with_keys};
+use super::json_selection::Findings;
 use super::table::{check_count, check_width};
 use super::variables::Variables;
-use super::{Packed, ParsedRows, Row, Template, Values};
+use super::{InvalidRows, Packed, Row, Values};
 use crate::composition::{Violation, ViolationCode, item, member};
 
 /// Input rows in all groups of a batch.
@@ -52,20 +52,22 @@ pub(super) fn key_column(headers: &[String], group_by: &str) -> Result<usize, Ve
         })
 }
 
-/// The group of each input row, numbered in order of first appearance.
+/// The group of each input row, numbered in order of first appearance. The rows without a key are one invalid group.
 pub(super) fn number_groups(
     keys: impl Iterator<Item = String>,
     row_name: impl Fn(usize) -> String,
+    invalid: &mut InvalidRows,
 ) -> Result<Vec<usize>, Vec<Violation>> {
     let mut known = BTreeMap::new();
     let mut groups = Vec::new();
     for (index, key) in keys.enumerate() {
+        let next = known.len();
+        let group = *known.entry(key.trim().to_owned()).or_insert(next);
         if key.trim().is_empty() {
             let message = format!("{} has no value in the group_by column", row_name(index));
-            return Err(vec![violation("rows", ViolationCode::Required, message)]);
+            invalid.add(group, [violation("rows", ViolationCode::Required, message)]);
         }
-        let next = known.len();
-        groups.push(*known.entry(key.trim().to_owned()).or_insert(next));
+        groups.push(group);
         check_count(known.len())?;
     }
     check_count(known.len())?;
@@ -152,61 +154,6 @@ pub(super) fn merge(
     Ok(())
 }
 
-impl<R: Default + Extend<Row>> ParsedRows<R> {
-    /// Like [`Self::of_grouped_json`], with mapped keys.
-    ///
-    /// # Errors
-    /// Also a mapping of an unknown name or key.
-    pub fn of_json_with(
-        rows: &Packed<Value>,
-        template: &Template,
-        shared: &Values,
-        options: &RowOptions,
-    ) -> Result<Self, Vec<Violation>> {
-        let mapped = || {
-            with_keys(
-                rows,
-                options,
-                &template.variables.clone().unwrap_or_default(),
-            )
-        };
-        let mapped = (!options.columns.is_empty() && rows.count() > 0)
-            .then(mapped)
-            .transpose()?;
-        Self::of_grouped_json(
-            mapped.as_ref().unwrap_or(rows),
-            template,
-            shared,
-            options.group_by.as_deref(),
-        )
-    }
-
-    /// Like [`Self::of_json`], with a row for each value of the key `group_by`, if that is given.
-    ///
-    /// # Errors
-    /// Also a key that fits two lists, and a variable that differs within a group.
-    pub fn of_grouped_json(
-        rows: &Packed<Value>,
-        template: &Template,
-        shared: &Values,
-        group_by: Option<&str>,
-    ) -> Result<Self, Vec<Violation>> {
-        let Some(group_by) = group_by.filter(|_| rows.count() > 0) else {
-            return Self::of_json(rows.iter(), template, shared);
-        };
-        let variables = template.variables.clone().unwrap_or_default();
-        let groups = group_objects(rows, &variables, group_by)?;
-        let orders = FileOrders::of_groups(&groups, &variables);
-        let dated = groups.iter().map(|mut group| {
-            if let Value::Object(values) = &mut group {
-                orders.apply(values, template, shared);
-            }
-            group
-        });
-        Self::of_json(dated, template, shared)
-    }
-}
-
 /// The keys of all rows, sorted.
 pub(super) fn keys_of(rows: &Packed<Value>) -> Result<Vec<String>, Vec<Violation>> {
     let mut keys = BTreeSet::new();
@@ -220,15 +167,30 @@ pub(super) fn keys_of(rows: &Packed<Value>) -> Result<Vec<String>, Vec<Violation
     Ok(Vec::from_iter(keys))
 }
 
-fn group_objects(
+/// A list's rows are one group. `budget` is for the items of each group.
+pub(super) fn group_objects(
     rows: &Packed<Value>,
     variables: &Variables,
-    group_by: &str,
+    layout: Layout<'_>,
+    findings: &mut Findings,
+    invalid: &mut InvalidRows,
+    budget: &mut Budget,
 ) -> Result<Packed<Value>, Vec<Violation>> {
-    check_input_rows(rows.count(), MAX_GROUPED_ROWS)?;
+    check_input_rows(rows.count(), layout.max_records())?;
     let headers = keys_of(rows)?;
-    let key = key_column(&headers, group_by)?;
-    let mut columns = FieldNames::of(variables).columns(variables, &headers)?;
+    let key = match layout {
+        Layout::Groups(group_by) => Some(key_column(&headers, group_by)?),
+        _ => None,
+    };
+    let mut matched = headers.clone();
+    matched
+        .iter_mut()
+        .filter(|header| findings.consumed.contains(*header))
+        .for_each(String::clear);
+    let mut columns = FieldNames::of(variables).columns(variables, &matched)?;
+    columns
+        .others
+        .retain(|index| !findings.consumed.contains(&headers[*index]));
     if let Some(&index) = columns
         .others
         .iter()
@@ -240,27 +202,35 @@ fn group_objects(
         );
         return Err(vec![violation("rows", ViolationCode::Conflict, message)]);
     }
-    columns.others.remove(&key);
-    let keys = rows.iter().map(|row| match &row[&headers[key]] {
-        Value::Null => String::new(),
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
-    });
-    let numbers = number_groups(keys, |index| item("rows", index))?;
+    let mut numbers = vec![0; rows.count()];
+    if let Some(key) = key {
+        columns.others.remove(&key);
+        let keys = rows.iter().map(|row| match &row[&headers[key]] {
+            Value::Null => String::new(),
+            Value::String(text) => text.clone(),
+            other => other.to_string(),
+        });
+        numbers = number_groups(keys, |index| findings.row_name(index), invalid)?;
+    }
+    let full_budget = *budget;
     let mut order = Vec::from_iter(0..rows.count());
     order.sort_by_key(|index| numbers[*index]);
     let read = |index: usize| with_items(&rows.get(index), &headers, &columns);
     let mut groups = Packed::<Value>::default();
     for members in order.chunk_by(|one, next| numbers[*one] == numbers[*next]) {
-        let mut budget = Budget::TABLES;
+        *budget = full_budget;
         let mut group = read(members[0]);
-        for &index in &members[1..] {
-            merge(&mut group, &read(index), variables, &columns, &mut budget).map_err(
-                |mut found| {
-                    found.message = format!("input row {}: {}", index + 1, found.message);
-                    vec![group.blame(numbers[index], found)]
-                },
-            )?;
+        let number = numbers[members[0]];
+        for (position, &index) in members.iter().enumerate() {
+            let mut fault = findings.faults.remove(&index);
+            if fault.is_none() && position > 0 && !invalid.contains(number) {
+                fault = merge(&mut group, &read(index), variables, &columns, budget).err();
+            }
+            if let Some(mut fault) = fault {
+                columns.reindex(&mut fault.path, &item("", position));
+                fault.message = format!("{}: {}", findings.row_name(index), fault.message);
+                invalid.add(number, [group.blame(number, fault)]);
+            }
         }
         groups.push(&Value::Object(group.values));
     }

@@ -66,10 +66,10 @@ impl<'a> FieldNames<'a> {
         self.own.contains_key(&header) || self.aliases.contains_key(&header)
     }
 
-    /// The field that `header` is the own name of, such as `days.price`.
+    /// The field that `header` is the own name of, such as `values.days[0].price`.
     pub(super) fn path_of(&self, header: &str) -> Option<String> {
         let field = self.own.get(&canonical(header))?.first()?;
-        Some(format!("{}.{}", field.list, field.name))
+        Some(format!("values.{}[0].{}", field.list, field.name))
     }
 
     /// The fields that `headers` name. A variable takes precedence over a field of the same name.
@@ -171,12 +171,12 @@ impl ItemColumns<'_> {
     /// Moves the mapped fields to their real columns, which are no longer among the others.
     pub(super) fn follow(&mut self, mapped: &Mapped) {
         for (name, source) in &mapped.sources {
-            self.others.remove(source);
             if let Some(&field) = self.fields.get(name) {
                 self.fields.entry(*source).or_insert(field);
             }
         }
-        self.others.retain(|index| !mapped.replaced.contains(index));
+        self.others
+            .retain(|index| !mapped.replaced.contains(index) && !mapped.read.contains(index));
     }
 
     /// Replaces the `[0]` of that item in a path.

@@ -49,6 +49,16 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
         template: &Template,
         shared: &Values,
     ) -> Result<Self, Vec<Violation>> {
+        Self::of_objects(items, template, shared, &BTreeSet::new())
+    }
+
+    /// The same for rows whose `consumed` keys have been read by `columns` or `where`.
+    pub(super) fn of_objects(
+        items: impl ExactSizeIterator<Item = Value> + Clone,
+        template: &Template,
+        shared: &Values,
+        consumed: &BTreeSet<String>,
+    ) -> Result<Self, Vec<Violation>> {
         let Some(variables) = &template.variables else {
             let (columns, rows) = read_objects(items, |_, _| {})?;
             return Ok(Self {
@@ -58,6 +68,7 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
             });
         };
         let mut keys = Keys::new(variables);
+        keys.consumed.clone_from(consumed);
         let first = Self::matched(items.clone(), &mut keys, Unused::new(template, shared))?;
         // Only all rows together show whether a key is misspelt.
         if !keys.restart_with_misspellings() {
@@ -184,6 +195,8 @@ struct Keys<'a> {
     known: BTreeMap<String, Key<'a>>,
     /// These stay in the first object that has them, for expansion to report.
     misspelt: BTreeSet<String>,
+    /// These are not compared with the variables.
+    consumed: BTreeSet<String>,
     /// Those of each list, by the index of its variable.
     lists: BTreeMap<usize, Self>,
 }
@@ -194,6 +207,7 @@ impl<'a> Keys<'a> {
             variables,
             known: BTreeMap::new(),
             misspelt: BTreeSet::new(),
+            consumed: BTreeSet::new(),
             lists: BTreeMap::new(),
         }
     }
@@ -245,7 +259,10 @@ impl<'a> Keys<'a> {
         for name in values.keys() {
             if let Some(key) = self.known.get_mut(name) {
                 key.neighbours |= neighbours;
-            } else if self.known.len() < MAX_KEYS && name.len() <= 200 {
+            } else if self.known.len() < MAX_KEYS
+                && name.len() <= 200
+                && !self.consumed.contains(name)
+            {
                 let variable = find(self.variables, &undecorated(name).replace(['.', '/'], "_"));
                 let key = Key {
                     variable: variable.map(|variable| &*variable.name),

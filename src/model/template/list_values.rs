@@ -8,12 +8,14 @@ use super::budget::Budget;
 use super::cells::{find, is_near};
 use super::csv_rows::{Layout, decode};
 use super::fields::{Fields, violation};
+use super::formulas::{Fuel, WHERE};
 use super::item_columns::{FieldNames, MAX_OTHER_KEYS, canonical};
-use super::mapping::UnfilledFields;
+use super::mapping::{RowOptions, UnfilledFields};
+use super::reading::{Reading, TableReader};
 use super::series::repeated_in_array;
 use super::unused::{Extra, Unused, bits};
 use super::variables::{Kind, Variable, Variables};
-use super::{ParsedRows, Row, Template, Values};
+use super::{Packed, Row, Template, Values};
 use crate::composition::{Violation, ViolationCode, Warning, WarningCode, member};
 
 impl Template {
@@ -50,7 +52,7 @@ impl Template {
         Ok((json!({"csv": text.strip_suffix("\n\0")}), warnings))
     }
 
-    /// The items of each list whose value in `given` is `{"csv": "…"}`. Earlier objects take precedence.
+    /// The items of each list whose value in `given` is `{"csv": "…"}` or `{"rows": […]}`. Earlier objects take precedence.
     ///
     /// # Errors
     /// A header that does not fit, cells that are not of their field's type, and too many rows.
@@ -74,43 +76,68 @@ impl Template {
         warnings: &mut Vec<Warning>,
         unfilled: &mut UnfilledFields,
     ) -> Result<Values, Vec<Violation>> {
+        let mut fuel = Fuel::LISTS;
+        self.read_tables_within(given, warnings, unfilled, &mut fuel)
+    }
+
+    pub(super) fn read_tables_within(
+        &self,
+        given: &[&Values],
+        warnings: &mut Vec<Warning>,
+        unfilled: &mut UnfilledFields,
+        fuel: &mut Fuel,
+    ) -> Result<Values, Vec<Violation>> {
         let mut tables = Values::new();
         let mut budget = Budget::TABLES;
         for (list, fields) in self.variables.iter().flat_map(lists) {
-            let Some((table, text)) = list
-                .value_in(given)
-                .and_then(|table| Some((table, table_text(table)?)))
-            else {
+            let Some(table) = list.value_in(given).filter(|value| is_table(value)) else {
                 continue;
             };
             let path = member("values", &list.name);
-            let mut options = Fields::of(table, &path);
-            options.raw("csv");
-            let mapping: BTreeMap<String, String> = options.optional("columns").unwrap_or_default();
-            options.finish()?;
+            let mut written = Fields::of(table, &path);
+            let content = written.raw(if table["csv"].is_string() {
+                "csv"
+            } else {
+                "rows"
+            });
+            let options = RowOptions {
+                group_by: None,
+                columns: written.optional("columns").unwrap_or_default(),
+                condition: written.optional(WHERE),
+            };
+            written.finish()?;
             // The table is read as a batch of one group.
             let relocated = |found: &str| match found.strip_prefix("rows[0].") {
                 Some(rest) => format!("values.{rest}"),
-                None if found.starts_with("columns") => format!("{path}.{found}"),
+                None if found.starts_with("columns") || found == WHERE => format!("{path}.{found}"),
                 None => path.clone(),
             };
-            let (text, _) = decode(text.as_bytes(), None)
-                .map_err(|message| vec![violation(&path, ViolationCode::Type, message)])?;
-            let layout = Layout::List { list, fields };
-            let parsed = ParsedRows::<Vec<Row>>::of_sheet(
-                &text,
-                self,
-                &self.texts(given),
-                layout,
-                &mapping,
-                &mut budget,
-            );
-            let mut parsed = parsed.map_err(|mut violations| {
-                for found in &mut violations {
-                    found.path = relocated(&found.path);
+            let reader = TableReader {
+                template: self,
+                shared: &self.texts(given),
+                layout: Layout::List { list, fields },
+                options: &options,
+            };
+            let reading = if let Some(Value::String(text)) = content {
+                let (text, _) = decode(text.as_bytes(), None)
+                    .map_err(|message| vec![violation(&path, ViolationCode::Type, message)])?;
+                reader.read_sheet(&text, &mut budget, fuel)
+            } else {
+                let mut rows = Packed::<Value>::default();
+                for row in content.and_then(Value::as_array).into_iter().flatten() {
+                    rows.push(row);
                 }
-                violations
-            })?;
+                reader.read_json(&rows, &mut budget, fuel)
+            };
+            let mut parsed =
+                reading
+                    .and_then(Reading::<Vec<Row>>::all_valid)
+                    .map_err(|mut violations| {
+                        for found in &mut violations {
+                            found.path = relocated(&found.path);
+                        }
+                        violations
+                    })?;
             for mut warning in parsed.warnings {
                 if warning.path == "rows" {
                     warning = unused_fields(&path, warning.message);
@@ -179,16 +206,8 @@ fn unused_fields(path: &str, message: String) -> Warning {
     Warning::of(path, WarningCode::SuspiciousValue, message)
 }
 
-fn table_text(value: &Value) -> Option<&str> {
-    value
-        .as_object()
-        .filter(|object| {
-            object
-                .keys()
-                .all(|key| key == "csv" || key.starts_with("col"))
-        })?
-        .get("csv")?
-        .as_str()
+pub(super) fn is_table(value: &Value) -> bool {
+    value["csv"].is_string() || value["rows"].is_array()
 }
 
 /// The lists among `variables`, each with its fields.

@@ -1,14 +1,15 @@
-//! `columns`: which column of a table fills a variable or a list's field, where the header does not say so.
+//! `columns`: which column of a table, or which expression, fills a variable or a list's field, where the header does not say so.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::Packed;
-use super::cells::loose_target;
+use super::cells::{find, loose_target};
+use super::expression::{Purpose, headers_named};
 use super::fields::{unknown, violation};
-use super::groups::keys_of;
+use super::formulas::{Formulas, MAX_PLACEHOLDERS};
 use super::item_columns::{FieldNames, canonical};
+use super::placeholders::{Part, parts, unbraced};
 use super::slips::unindexed;
 use super::variables::{Kind, Variable, Variables};
 use crate::composition::{Violation, ViolationCode, member};
@@ -26,8 +27,10 @@ const MAX_QUOTED: usize = 64;
 pub struct RowOptions {
     /// The column whose equal values make one row.
     pub group_by: Option<String>,
-    /// The header of the column for each variable or field.
+    /// For each variable or field, the header of its column, or a text with placeholders.
     pub columns: BTreeMap<String, String>,
+    /// `where`: the expression that selects input rows.
+    pub condition: Option<String>,
 }
 
 impl RowOptions {
@@ -36,7 +39,36 @@ impl RowOptions {
         Self {
             group_by: group_by.map(str::to_owned),
             columns,
+            condition: None,
         }
+    }
+
+    pub(super) fn is_plain(&self) -> bool {
+        self.columns.is_empty() && self.condition.is_none()
+    }
+
+    /// The canonical form of all that may be the header of a column.
+    pub(super) fn spellings(&self) -> BTreeSet<String> {
+        let texts = self.columns.values().take(MAX_NAMES);
+        let placeholders =
+            texts
+                .clone()
+                .flat_map(|text| parts(text))
+                .filter_map(|part| match part {
+                    Part::Placeholder(source) => Some(source),
+                    _ => None,
+                });
+        let sources = self
+            .condition
+            .as_deref()
+            .map(unbraced)
+            .into_iter()
+            .chain(placeholders);
+        let named = sources.take(MAX_PLACEHOLDERS).flat_map(headers_named);
+        named
+            .chain(texts.cloned())
+            .map(|name| canonical(&name))
+            .collect()
     }
 }
 
@@ -44,68 +76,98 @@ impl RowOptions {
 pub(super) struct Mapped {
     /// Those that must not match a variable are empty.
     pub(super) headers: Vec<String>,
-    /// The real column of each appended name.
+    /// The real column of each appended name that is not computed.
     pub(super) sources: BTreeMap<usize, usize>,
     /// The columns whose own variable is filled from elsewhere.
     pub(super) replaced: BTreeSet<usize>,
+    /// The columns that a mapping or an expression reads.
+    pub(super) read: BTreeSet<usize>,
 }
 
 impl Mapped {
+    /// Adds the expressions of `options` to `formulas`.
     pub(super) fn new(
-        columns: &BTreeMap<String, String>,
+        options: &RowOptions,
         headers: &[String],
         variables: &Variables,
         fields: &FieldNames<'_>,
-    ) -> Result<Self, Vec<Violation>> {
+        formulas: &mut Formulas,
+    ) -> Result<Self, Violation> {
         let mut mapped = Self {
             headers: headers.to_vec(),
             sources: BTreeMap::new(),
             replaced: BTreeSet::new(),
+            read: BTreeSet::new(),
         };
-        if columns.is_empty() {
+        if options.is_plain() {
             return Ok(mapped);
         }
-        let filled_by = |header: &str| {
+        if let Some(condition) = &options.condition {
+            formulas.set_condition(condition)?;
+        }
+        let is_json = formulas.scope.shapes.is_some();
+        let scalar_of = |header: &str| {
             loose_target(variables, header)
                 .map(|target| target.path())
                 .or_else(|| fields.path_of(header))
         };
-        let spellings = Vec::from_iter(headers.iter().map(|header| canonical(header)));
+        // Only JSON can fill a whole list.
+        let filled_by = |header: &str| {
+            scalar_of(header).or_else(|| {
+                Some(member(
+                    "values",
+                    &find(variables, header).filter(|_| is_json)?.name,
+                ))
+            })
+        };
         let mut filled = BTreeSet::new();
-        for (name, column) in columns {
+        for (name, column) in &options.columns {
             let path = member("columns", name);
-            filled.insert(
-                filled_by(name)
-                    .ok_or_else(|| vec![unknown_name(&path, name, variables, fields)])?,
-            );
-            let spelling = canonical(column);
-            let exact = headers.iter().position(|header| header == column);
-            let source = exact
-                .or_else(|| spellings.iter().position(|header| *header == spelling))
-                .ok_or_else(|| vec![unknown_column(name, column, headers)])?;
-            if columns.len() > MAX_NAMES
-                || mapped
-                    .sources
-                    .values()
-                    .filter(|other| **other == source)
-                    .count()
-                    == MAX_NAMES_PER_COLUMN
-            {
+            let target =
+                filled_by(name).ok_or_else(|| unknown_name(&path, name, variables, fields))?;
+            let purpose = scalar_of(name).map_or(Purpose::List, |_| Purpose::Scalar);
+            let index = mapped.headers.len();
+            let source = formulas.scope.find(column);
+            let copies = mapped
+                .sources
+                .values()
+                .filter(|other| Some(**other) == source)
+                .count();
+            if options.columns.len() > MAX_NAMES || copies == MAX_NAMES_PER_COLUMN {
                 let message = format!(
                     "columns maps at most {MAX_NAMES} names, and {MAX_NAMES_PER_COLUMN} to one column"
                 );
-                return Err(vec![violation(
-                    &path,
-                    ViolationCode::LimitExceeded,
-                    message,
-                )]);
+                return Err(violation(&path, ViolationCode::LimitExceeded, message));
             }
-            // It is no misspelling of another name.
-            if filled_by(column).is_none() && !fields.contains(column) {
-                mapped.headers[source].clear();
+            if let Some(source) = source {
+                mapped.sources.insert(index, source);
+            } else if column.contains("{{") {
+                formulas.add_column(index, column, &path, &target, purpose)?;
+            } else if is_json && column.contains(['.', '[']) {
+                let added =
+                    formulas.add_column(index, &nested_key(column), &path, &target, purpose);
+                added.map_err(without_position)?;
+            } else {
+                let mut error = unknown_column(&path, column, headers);
+                if column.contains(['|', '*', '/', '+', '~']) {
+                    error.message += "; an expression needs {{ }} around it";
+                }
+                return Err(error);
             }
-            mapped.sources.insert(mapped.headers.len(), source);
+            filled.insert(target);
             mapped.headers.push(name.clone());
+        }
+        mapped.read = mapped
+            .sources
+            .values()
+            .chain(&formulas.scope.read)
+            .copied()
+            .collect();
+        for &index in &mapped.read {
+            // It is no misspelling of another name.
+            if scalar_of(&headers[index]).is_none() && !fields.contains(&headers[index]) {
+                mapped.headers[index].clear();
+            }
         }
         for (index, header) in headers.iter().enumerate() {
             if filled_by(header).is_some_and(|path| filled.contains(&path)) {
@@ -122,16 +184,40 @@ impl Mapped {
     }
 }
 
-pub(super) fn unknown_column(name: &str, column: &str, headers: &[String]) -> Violation {
+/// The steps of a path such as `item.images[0]` or `item.images.0`.
+pub(super) fn steps(path: &str) -> impl Iterator<Item = &str> {
+    path.split(['.', '[', ']']).filter(|step| !step.is_empty())
+}
+
+/// The placeholder that follows such a path.
+fn nested_key(path: &str) -> String {
+    let subscript = |step: &str| {
+        format!(
+            "[{}]",
+            step.parse::<i32>()
+                .map_or_else(|_| Value::from(step), Value::from)
+        )
+    };
+    format!(
+        "{{{{ row{} }}}}",
+        steps(path).map(subscript).collect::<String>()
+    )
+}
+
+/// For an expression that the user has not written.
+fn without_position(mut error: Violation) -> Violation {
+    if let Some((_, reason)) = error.message.split_once(": ") {
+        error.message = reason.to_owned();
+    }
+    error
+}
+
+pub(super) fn unknown_column(path: &str, column: &str, headers: &[String]) -> Violation {
     let message = format!(
         "unknown column \"{column:.MAX_QUOTED$}\"; the table has {}",
         listed(headers)
     );
-    violation(
-        &member("columns", name),
-        ViolationCode::UnknownReference,
-        message,
-    )
+    violation(path, ViolationCode::UnknownReference, message)
 }
 
 fn unknown_name(
@@ -154,40 +240,6 @@ fn unknown_name(
         name,
         names.into_iter(),
     )
-}
-
-/// JSON rows with a key for each mapped name.
-pub(super) fn with_keys(
-    rows: &Packed<Value>,
-    options: &RowOptions,
-    variables: &Variables,
-) -> Result<Packed<Value>, Vec<Violation>> {
-    let keys = keys_of(rows)?;
-    let fields = options
-        .group_by
-        .as_ref()
-        .map(|_| FieldNames::of(variables))
-        .unwrap_or_default();
-    let mapped = Mapped::new(&options.columns, &keys, variables, &fields)?;
-    let mut result = Packed::<Value>::default();
-    for mut row in rows.iter() {
-        let added = Vec::from_iter(mapped.sources.iter().filter_map(|(name, source)| {
-            Some((
-                mapped.headers[*name].clone(),
-                row.get(&keys[*source])?.clone(),
-            ))
-        }));
-        if let Value::Object(values) = &mut row {
-            values.retain(|key, _| {
-                !keys
-                    .binary_search(key)
-                    .is_ok_and(|index| mapped.replaced.contains(&index))
-            });
-            values.extend(added);
-        }
-        result.push(&row);
-    }
-    Ok(result)
 }
 
 /// Headers for a message.
@@ -223,7 +275,7 @@ impl UnfilledFields {
             {
                 let message = format!(
                     "the template requires {name}, but no column fills it; the table has {}. Choose one with \"columns\": \
-                     {{\"{name}\": \"COLUMN\"}} beside csv, or with --column {name}=COLUMN",
+                     {{\"{name}\": \"COLUMN\"}} beside the table, or with --column {name}=COLUMN",
                     listed(headers)
                 );
                 self.0

@@ -7,6 +7,7 @@ mod built_in_tests;
 mod cells;
 mod csv_records;
 mod csv_rows;
+mod csv_selection;
 #[cfg(test)]
 mod date_tests;
 mod definitions;
@@ -21,10 +22,15 @@ mod file_names;
 mod file_order;
 mod format;
 #[cfg(test)]
+mod formula_tests;
+mod formulas;
+#[cfg(test)]
 mod graphics_tests;
 mod groups;
+mod invalid_rows;
 mod item_columns;
 mod json_rows;
+mod json_selection;
 mod links;
 #[cfg(test)]
 mod list_tests;
@@ -38,6 +44,7 @@ mod numbers;
 mod origins;
 mod packed;
 mod placeholders;
+mod reading;
 mod record;
 mod row_slips;
 #[cfg(test)]
@@ -73,9 +80,13 @@ pub use fields::Fields;
 #[doc(hidden)]
 pub use file_names::{FileName, number_duplicates};
 #[doc(hidden)]
+pub use invalid_rows::InvalidRows;
+#[doc(hidden)]
 pub use mapping::{RowOptions, UnfilledFields};
 #[doc(hidden)]
 pub use packed::{BatchJson, Packed};
+#[doc(hidden)]
+pub use reading::{Reading, RowSource};
 #[doc(hidden)]
 pub use table::ParsedRows;
 pub use table::{Row, Table, manifest_line};
@@ -84,6 +95,7 @@ pub use unused::merge_unused_data;
 
 use self::expand::{Expansion, Expressions, Filled};
 use self::fields::wrong_type;
+use self::formulas::Fuel;
 use self::links::Notes;
 use self::number_uses::NumberUses;
 use self::numbers::NumberReader;
@@ -248,8 +260,14 @@ impl Template {
         let unread = [&[&stand_ins], &given[..]].concat();
         let mut value_warnings = shared_lists.warnings;
         let mut unfilled = shared_lists.unfilled;
-        let replacements =
-            self.normalised(declared, &unread, &mut value_warnings, &mut unfilled)?;
+        let mut table_fuel = Fuel::LISTS;
+        let replacements = self.normalised(
+            declared,
+            &unread,
+            &mut value_warnings,
+            &mut unfilled,
+            &mut table_fuel,
+        )?;
         let mut errors = Vec::new();
         let values = declared
             .complete(
@@ -302,7 +320,7 @@ impl Template {
             json: Json::new(composition),
             origins,
             filled: expansion.filled,
-            fuel: expansion.fuel,
+            fuel: expansion.fuel + table_fuel.used,
             notes,
         })
     }
@@ -314,8 +332,9 @@ impl Template {
         given: &[&Values],
         warnings: &mut Vec<Warning>,
         unfilled: &mut UnfilledFields,
+        fuel: &mut Fuel,
     ) -> Result<Values, Vec<Violation>> {
-        let mut replacements = self.read_tables_noting(given, warnings, unfilled)?;
+        let mut replacements = self.read_tables_within(given, warnings, unfilled, fuel)?;
         self.check_values(declared, &[&replacements], "values", warnings);
         replacements.extend(self.without_unrelated_keys(given, warnings));
         let reader = NumberReader {

@@ -198,6 +198,19 @@ pub(super) fn number(cell: &str, mark: Mark) -> Option<Value> {
     text.parse::<i64>().ok().map(Value::from).or_else(float)
 }
 
+/// 16.587 as `16587e-3`, which reads the same in every file, and is no evidence of the file's decimal mark.
+pub(super) fn without_mark(number: f64) -> String {
+    let plain = number.abs().to_string();
+    let (integer, fraction) = plain.split_once('.').unwrap_or((&plain, ""));
+    let sign = if number < 0.0 { "-" } else { "" };
+    let digits = [integer, fraction].concat();
+    format!(
+        "{sign}{:0>1}e-{}",
+        digits.trim_start_matches('0'),
+        fraction.len()
+    )
+}
+
 /// The only decimal mark with which a cell is a number.
 pub(super) fn proven_mark(cell: &str) -> Option<Mark> {
     match [Mark::Point, Mark::Comma].map(|mark| cell.len() <= 64 && number(cell, mark).is_some()) {

@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use icu_locale_core::Locale;
 use serde_json::Value;
 
 use super::cells::Column;
+use super::expression::Calendar;
 use super::format::{self, parse_locale};
 use super::notation::{self, Mark};
 use super::number_uses::{NumberUses, Unit};
@@ -72,15 +74,34 @@ impl NumberReader<'_> {
         }
     }
 
+    /// A top-level `field` that is literal or a variable; empty if it is not set. `None`: an expression computes it.
+    fn setting(&self, field: &str) -> Option<&str> {
+        let written = self.template.body.value()[field]
+            .as_str()
+            .unwrap_or_default();
+        let Some(name) = sole_placeholder(written) else {
+            return Some(written);
+        };
+        self.template.variables.as_ref()?.get(name)?;
+        Some(self.text(name).unwrap_or_default().trim())
+    }
+
+    fn locale(&self) -> Option<Locale> {
+        match self.setting("locale")? {
+            "" => Some(format::DEFAULT_LOCALE),
+            tag => parse_locale(tag),
+        }
+    }
+
+    /// The locale and time zone, as far as they are known without an expansion.
+    pub(super) fn calendar(&self) -> Calendar {
+        let zone = self.setting("time_zone").and_then(Calendar::zone);
+        Calendar::new(self.locale().unwrap_or(format::DEFAULT_LOCALE), zone)
+    }
+
     /// The locale's decimal mark. `None`: the locale is invalid, or an expression computes it.
     pub(super) fn locale_mark(&self) -> Option<Mark> {
-        let mut tag = self.template.body.value()["locale"].as_str();
-        if let Some(name) = tag.and_then(sole_placeholder) {
-            self.template.variables.as_ref()?.get(name)?;
-            tag = self.text(name).map(str::trim).filter(|tag| !tag.is_empty());
-        }
-        let locale = tag.map_or(Some(format::DEFAULT_LOCALE), parse_locale)?;
-        let half = format::number(&locale, 0.5, None).ok()?;
+        let half = format::number(&self.locale()?, 0.5, None).ok()?;
         Some(if half.contains(',') {
             Mark::Comma
         } else {

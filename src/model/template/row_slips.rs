@@ -66,9 +66,13 @@ pub(super) fn drops_quotes(mut raw: &str, cells: &StringRecord, delimiter: u8) -
     false
 }
 
-/// Whether only the first cell has text.
-pub(super) fn is_note(cells: &StringRecord) -> bool {
-    cells.iter().skip(1).all(|cell| cell.trim().is_empty())
+/// Whether only the first of `width` cells has text. Computed ones may follow them.
+pub(super) fn is_note(cells: &StringRecord, width: usize) -> bool {
+    cells
+        .iter()
+        .take(width)
+        .skip(1)
+        .all(|cell| cell.trim().is_empty())
 }
 
 pub(super) fn is_total(cells: &StringRecord) -> bool {
@@ -86,6 +90,8 @@ pub(super) struct Sheet<'a> {
     pub(super) row_indices: &'a [usize],
     /// The numbers of the rows that have lost quotes, in order.
     pub(super) unquoted: &'a [usize],
+    /// The same for those with fewer cells than the header.
+    pub(super) short: &'a [usize],
 }
 
 impl Sheet<'_> {
@@ -113,7 +119,7 @@ impl Sheet<'_> {
                     "it looks like a footer, and is rendered too; delete it if it is one",
                 ),
                 (
-                    cells.len() < self.header.len(),
+                    self.short.binary_search(number).is_ok(),
                     "it has fewer cells than the header; the rest count as empty",
                 ),
             ];
@@ -191,7 +197,7 @@ impl Sheet<'_> {
         let start = self
             .rows
             .iter()
-            .rposition(|(_, cells)| !is_note(cells) && !is_total(cells))
+            .rposition(|(_, cells)| !is_note(cells, self.header.len()) && !is_total(cells))
             .map_or(self.rows.len(), |last| last + 1);
         let (body, tail) = self.rows.split_at(start);
         let is_footer =
@@ -201,7 +207,11 @@ impl Sheet<'_> {
                     let is_apart = *number > previous + 1
                         || cells[0].split_whitespace().count() > 2
                         || cells[0].contains(':');
-                    is_total(cells) || is_apart && !body.iter().any(|(_, cells)| is_note(cells))
+                    is_total(cells)
+                        || is_apart
+                            && !body
+                                .iter()
+                                .any(|(_, cells)| is_note(cells, self.header.len()))
                 });
         if is_footer { start } else { self.rows.len() }
     }

@@ -17,6 +17,7 @@ use crate::composition::{Warning, WarningCode};
 /// Removes the notes and totals at the end of a list's table that cannot be items.
 pub(super) fn skip_footer(
     rows: &mut Vec<(usize, StringRecord)>,
+    width: usize,
     columns: &[Column<'_>],
     fields: &Variables,
 ) -> Option<Warning> {
@@ -24,7 +25,7 @@ pub(super) fn skip_footer(
         let is_prose = cells[0].split_whitespace().count() > 2
             || cells[0].contains(": ")
             || cells[0].contains("://");
-        (is_total(cells) || is_note(cells) && is_prose) && !is_item(cells, columns, fields)
+        (is_total(cells) || is_note(cells, width) && is_prose) && !is_item(cells, columns, fields)
     };
     let kept = rows.iter().rposition(|(_, cells)| !is_footer(cells))? + 1;
     let (first, _) = *rows.get(kept)?;

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use serde_json::json;
 
+use super::formulas::Fuel;
 use super::mapping::UnfilledFields;
 use super::notation::Mark;
 use super::numbers::NumberReader;
@@ -149,8 +150,15 @@ impl Template {
     /// `None`: a list is invalid. The expansion of a row that does not replace it then reports that.
     fn read_lists(&self, declared: &Variables, given: &[&Values]) -> Option<SharedLists> {
         let mut read = SharedLists::default();
+        let mut fuel = Fuel::LISTS;
         let replacements = self
-            .normalised(declared, given, &mut read.warnings, &mut read.unfilled)
+            .normalised(
+                declared,
+                given,
+                &mut read.warnings,
+                &mut read.unfilled,
+                &mut fuel,
+            )
             .ok()?;
         read.warnings
             .retain(|warning| lists(declared).any(|(_, list)| is_about(warning, list)));

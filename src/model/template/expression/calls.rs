@@ -82,6 +82,11 @@ const FILTERS: &[Signature] = &[
 ];
 /// The parameters that are printed like the input of a string filter, and restrict its result as that does.
 const STRING_PARAMETERS: [&str; 5] = ["chars", "sep", "old", "new", "end"];
+/// The filters that read a row's cells as numbers.
+const NUMBER_FILTERS: [&str; 13] = [
+    "number", "currency", "percent", "plural", "duration", "abs", "round", "sin", "cos", "int",
+    "max", "min", "sum",
+];
 const TESTS: &[Signature] = &[
     ("even", &[], &[]),
     ("odd", &[], &[]),
@@ -352,7 +357,11 @@ impl<'a> Checker<'a> {
             .expr
             .as_ref()
             .ok_or_else(|| type_error("a filter needs a value"))?;
-        let input = self.check(input)?;
+        let input = if NUMBER_FILTERS.contains(&filter.name) {
+            self.check_number(input)?
+        } else {
+            self.check(input)?
+        };
         if filter.name == THIN {
             return self.thin(input, &filter.args);
         }
@@ -377,7 +386,7 @@ impl<'a> Checker<'a> {
             let CallArg::Pos(expr) = argument else {
                 return Err(usage());
             };
-            numbers.push(self.check(expr)?.number(RANGE)?);
+            numbers.push(self.check_number(expr)?.number(RANGE)?);
         }
         if numbers.len() == 1 {
             numbers.insert(0, constant(0));
@@ -391,7 +400,10 @@ impl<'a> Checker<'a> {
     }
 
     pub(super) fn test(&mut self, test: &ast::Test<'_>) -> Checked<'a> {
-        let subject = self.check(&test.expr)?;
+        let subject = match test.name {
+            "even" | "odd" => self.check_number(&test.expr)?,
+            _ => self.check(&test.expr)?,
+        };
         let call = self.bind(signature_of_test(test.name)?, &test.args)?;
         call.check_test(call.name, &subject.ty)?;
         let test = ast::Test {

@@ -13,9 +13,10 @@ use minijinja::value::ValueKind;
 use super::context::{LOOP_FIELDS, READ, VALUES, slot_name};
 use super::filters::{CALCULATE, COMPARE, CONTAINS, INDEX, NEGATE, OPERAND, ROUNDED, STRING};
 use super::types::Type;
-use super::{Input, arithmetic, type_error};
+use super::{Calendar, Input, RowScope, arithmetic, type_error};
 use crate::composition::{Violation, ViolationCode};
 use crate::template::fields::{unknown, violation};
+use crate::template::item_columns::canonical;
 use crate::template::scope::{Binding, Scope};
 
 pub(super) struct Typed<'a> {
@@ -47,7 +48,7 @@ pub(super) fn apply(
     }))
 }
 
-fn root(id: &'static str) -> Expr<'static> {
+pub(super) fn root(id: &'static str) -> Expr<'static> {
     Expr::Var(node(ast::Var { id }))
 }
 
@@ -59,7 +60,7 @@ fn value_of(binding: &Binding) -> Expr<'static> {
     }
 }
 
-fn subscript(expr: Expr<'static>, subscript_expr: Expr<'static>) -> Expr<'static> {
+pub(super) fn subscript(expr: Expr<'static>, subscript_expr: Expr<'static>) -> Expr<'static> {
     Expr::GetItem(node(ast::GetItem {
         expr,
         subscript_expr,
@@ -119,10 +120,36 @@ pub(super) struct Checker<'a> {
     pub(super) scope: Scope<'a>,
     pub(super) inputs: BTreeSet<Input>,
     pub(super) rare_plural_forms: BTreeSet<&'static str>,
+    /// For an expression over an input row: its columns, which replace the `scope`, and the calendar of its literals.
+    pub(super) row: Option<(&'a mut RowScope, &'a Calendar)>,
+    /// The byte at which the innermost invalid part starts.
+    pub(super) error_offset: Option<usize>,
 }
 
 impl<'a> Checker<'a> {
+    pub(super) fn new(scope: Scope<'a>) -> Self {
+        Self {
+            scope,
+            inputs: BTreeSet::new(),
+            rare_plural_forms: BTreeSet::new(),
+            row: None,
+            error_offset: None,
+        }
+    }
+
     pub(super) fn check(&mut self, expr: &Expr<'_>) -> Checked<'a> {
+        let checked = match self.row.as_mut().and_then(|(row, _)| row.cell(expr)) {
+            Some(cell) => cell,
+            None => self.operation(expr),
+        };
+        if checked.is_err() {
+            self.error_offset
+                .get_or_insert(expr.span().start_offset as usize);
+        }
+        checked
+    }
+
+    fn operation(&mut self, expr: &Expr<'_>) -> Checked<'a> {
         match expr {
             Expr::Const(literal) => Ok(Typed::literal(&literal.value)),
             Expr::Var(variable) => self.variable(variable.id),
@@ -161,7 +188,9 @@ impl<'a> Checker<'a> {
 
     fn field(&mut self, owner: &Expr<'_>, name: &str) -> Checked<'a> {
         let scope = self.scope;
-        if let Expr::Var(owner) = owner {
+        if let Expr::Var(owner) = owner
+            && self.row.is_none()
+        {
             let undeclared = || scope.unknown(&format!("{}.{name}", owner.id), "");
             if let Some(binding) = scope.get(owner.id)
                 && let Type::Item(fields) = &binding.bound.ty
@@ -187,6 +216,14 @@ impl<'a> Checker<'a> {
             return Err(error);
         }
         let owner = self.check(owner)?;
+        let name = match &owner.ty {
+            Type::Object(shape) if !shape.keys.contains_key(name) => {
+                let mut keys = shape.keys.keys().map(String::as_str);
+                keys.find(|key| canonical(key) == canonical(name))
+                    .unwrap_or(name)
+            }
+            _ => name,
+        };
         Ok(Typed::new(
             subscript(owner.expr, constant(name)),
             owner.ty.field(name)?,
@@ -226,7 +263,7 @@ impl<'a> Checker<'a> {
 
     /// An index, or a bound of a slice.
     fn position(&mut self, expr: &Expr<'_>) -> Result<Expr<'static>, Violation> {
-        let position = self.check(expr)?;
+        let position = self.check_number(expr)?;
         position.ty.require_number("an index")?;
         Ok(apply(INDEX, position.expr, Vec::new()))
     }
@@ -261,10 +298,13 @@ impl<'a> Checker<'a> {
     }
 
     fn unary(&mut self, operation: &ast::UnaryOp<'_>) -> Checked<'a> {
-        let operand = self.check(&operation.expr)?;
         Ok(match operation.op {
-            UnaryOpKind::Not => Typed::new(unary(UnaryOpKind::Not, operand.expr), Type::Boolean),
+            UnaryOpKind::Not => {
+                let operand = self.check_condition(&operation.expr)?;
+                Typed::new(unary(UnaryOpKind::Not, operand.expr), Type::Boolean)
+            }
             UnaryOpKind::Neg => {
+                let operand = self.check_number(&operation.expr)?;
                 operand.ty.require_number("arithmetic")?;
                 Typed::new(apply(NEGATE, operand.expr, Vec::new()), Type::Number)
             }
@@ -310,14 +350,15 @@ impl<'a> Checker<'a> {
         {
             return self.formula(operation, symbol);
         }
-        self.check(expr)
+        self.check_number(expr)
     }
 
     /// A comparison, or a chain such as `0 < n <= 9`.
     fn compare(&mut self, first: &Expr<'_>, rest: &[(CompareOpKind, &Expr<'_>)]) -> Checked<'a> {
-        let first = self.check(first)?;
-        if let [(op @ (CompareOpKind::In | CompareOpKind::NotIn), container)] = rest {
-            let items = self.check(container)?.sequence("`in`")?;
+        let mut others = self.check_compared(first, rest)?;
+        let first = others.remove(0);
+        if let [(op @ (CompareOpKind::In | CompareOpKind::NotIn), _)] = rest {
+            let items = others.remove(0).sequence("`in`")?;
             if !matches!(items.ty, Type::Null) {
                 first.ty.require_comparable(&items.ty)?;
             }
@@ -339,7 +380,7 @@ impl<'a> Checker<'a> {
         };
         let mut symbols = Vec::new();
         let mut operands = Vec::new();
-        for (op, next) in rest {
+        for ((op, _), next) in rest.iter().zip(others) {
             symbols.push(match op {
                 CompareOpKind::Eq => "==",
                 CompareOpKind::Ne => "!=",
@@ -353,7 +394,6 @@ impl<'a> Checker<'a> {
                     ));
                 }
             });
-            let next = self.check(next)?;
             first.ty.require_comparable(&next.ty)?;
             operands.push(next.expr);
         }
@@ -383,7 +423,7 @@ impl<'a> Checker<'a> {
 
     fn choice(&mut self, choice: &ast::IfExpr<'_>) -> Checked<'a> {
         let chosen = self.check(&choice.true_expr)?;
-        let test_expr = self.check(&choice.test_expr)?.expr;
+        let test_expr = self.check_condition(&choice.test_expr)?.expr;
         let other = match &choice.false_expr {
             Some(other) => self.check(other)?,
             None => Typed::literal(&Value::UNDEFINED),

@@ -10,13 +10,14 @@ use serde_json::Value as Json;
 use super::calendar::{Calendar, Moment};
 use super::filters::{Outcome, invalid};
 use super::records::Items;
+use super::row_values::RowValues;
 use crate::template::notation::denoised;
 use crate::template::record::{Datum, Record};
 use crate::template::scope::{Binding, Loop, MAX_LETS, MAX_REPEAT_LEVELS};
 use crate::template::variables::{Kind, Variable};
 
 pub(super) const VALUES: &str = "values";
-/// The filter through which a name of a `let` is read.
+/// The filter through which a cell, or a name of a `let`, is read.
 pub(super) const READ: &str = "read";
 const CALENDAR: &str = "calendar";
 pub(super) const LOOP_FIELDS: [&str; 5] = ["index", "index0", "length", "first", "last"];
@@ -41,7 +42,7 @@ struct DeferredError(String);
 
 impl Object for DeferredError {}
 
-/// A value for a `let` that fails the expressions that read it.
+/// A value for a `let` or a cell that fails the expressions that read it.
 pub(in crate::template) fn deferred_error(message: String) -> Value {
     Value::from_object(DeferredError(message))
 }
@@ -71,6 +72,14 @@ impl Context {
         });
         Self {
             values: Value::from_pairs(pairs),
+            calendar: Value::from_dyn_object(calendar),
+            bindings: None,
+        }
+    }
+
+    pub(in crate::template) fn of_row(row: Arc<RowValues>, calendar: Arc<Calendar>) -> Self {
+        Self {
+            values: Value::from_dyn_object(row),
             calendar: Value::from_dyn_object(calendar),
             bindings: None,
         }

@@ -13,6 +13,9 @@ mod lists;
 mod literals;
 mod names;
 mod records;
+mod row_scope;
+mod row_values;
+mod shape;
 mod sorting;
 mod strings;
 #[cfg(test)]
@@ -35,15 +38,18 @@ pub(super) use dates::{
 };
 pub(super) use filters::printed;
 pub use literals::{Choices, chosen_literals};
-pub(super) use names::names_read;
+pub(super) use names::{headers_named, names_read};
 pub(super) use records::{Item, Items};
+pub(super) use row_scope::RowScope;
+pub(super) use row_values::{InputRow, Notation, RowValues};
+pub(super) use shape::Shape;
 pub(super) use types::Type;
 
-use self::check::Checker;
+use self::check::{Checker, Typed};
 use super::budget::ENTRY_BYTES;
 use super::fields::violation;
 use super::scope::Scope;
-use super::variables::{HIGHEST_MAX_ITEMS, Kind, MAX_ITEMS};
+use super::variables::{HIGHEST_MAX_ITEMS, Kind, MAX_ITEMS, Variables};
 use crate::composition::{Violation, ViolationCode};
 
 const MAX_BYTES: usize = 500;
@@ -66,6 +72,9 @@ static LOW_FUEL: LazyLock<Environment<'static>> = LazyLock::new(|| environment(E
 fn environment(fuel: u64) -> Environment<'static> {
     let mut environment = filters::environment(fuel);
     environment.add_filter(context::READ, context::read);
+    environment.add_filter(row_values::AS_BOOLEAN, row_values::as_boolean);
+    environment.add_filter(row_values::AS_CONDITION, row_values::as_condition);
+    environment.add_filter(row_values::AS_NUMBER, row_values::as_number);
     environment
 }
 
@@ -130,27 +139,72 @@ pub(super) fn parse(source: &str) -> Result<Expr<'_>, Violation> {
         .map_err(|error| type_error(format!("invalid Jinja expression: {}", detail(&error))))
 }
 
+/// The last byte that it takes to get a syntax `error`. `minijinja` reports that only with its feature `debug`.
+fn syntax_error_offset(source: &str, error: &Violation) -> usize {
+    let mut offsets = source.char_indices().rev().map(|(offset, _)| offset);
+    offsets
+        .find(|&end| parse(&source[..end]).err().as_ref() != Some(error))
+        .unwrap_or(0)
+}
+
+/// What an expression over an input row is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    Condition,
+    Scalar,
+    List,
+}
+
 impl Expression {
     pub(super) fn compile(source: &str, scope: Scope<'_>) -> Result<Self, Violation> {
-        let mut checker = Checker {
-            scope,
-            inputs: BTreeSet::new(),
-            rare_plural_forms: BTreeSet::new(),
-        };
+        let mut checker = Checker::new(scope);
         let checked = match scope.variables.get(source) {
             // Its name may be a word of Jinja.
             Some(_) => checker.variable(source)?,
             None => checker.check(&parse(source)?)?,
         };
+        Ok(Self::generate(checker, checked))
+    }
+
+    /// An error comes with its offset in `source`.
+    pub(super) fn compile_for_row(
+        source: &str,
+        purpose: Purpose,
+        row: &mut RowScope,
+        calendar: &Calendar,
+    ) -> Result<Self, (usize, Violation)> {
+        let expr = parse(source).map_err(|error| (syntax_error_offset(source, &error), error))?;
+        let variables = &Variables::default();
+        let mut checker = Checker::new(Scope {
+            variables,
+            innermost: None,
+        });
+        checker.row = Some((row, calendar));
+        let checked = match purpose {
+            Purpose::Condition => checker.check_condition(&expr),
+            Purpose::Scalar | Purpose::List => checker.check(&expr),
+        };
+        let checked = checked.map_err(|error| (checker.error_offset.unwrap_or(0), error))?;
+        let mismatch = match purpose {
+            Purpose::List => checked.ty.item("a list variable").err(),
+            Purpose::Condition | Purpose::Scalar => checked.ty.clone().kind().err(),
+        };
+        match mismatch {
+            Some(error) => Err((0, error)),
+            None => Ok(Self::generate(checker, checked)),
+        }
+    }
+
+    fn generate(checker: Checker<'_>, checked: Typed<'_>) -> Self {
         let mut generator = CodeGenerator::new("", "");
         generator.compile_expr(&checked.expr);
-        Ok(Self {
+        Self {
             instructions: generator.finish().0,
             ty: checked.ty.detached(),
             kind: checked.ty.kind(),
             inputs: checker.inputs,
             rare_plural_forms: checker.rare_plural_forms,
-        })
+        }
     }
 
     /// An estimate of its memory, in bytes.

@@ -2,18 +2,52 @@
 
 use minijinja::machinery::ast::{CallArg, Expr};
 
+use super::check::string_literal;
 use super::parse;
 
 /// An invalid expression reads none.
 pub(in crate::template) fn names_read(source: &str) -> Vec<&str> {
+    let mut names = Vec::new();
+    walk(source, |expr| {
+        if let Expr::Var(variable) = expr {
+            names.push(variable.id);
+        }
+    });
+    names
+}
+
+/// All that may be the header of a column.
+pub(in crate::template) fn headers_named(source: &str) -> Vec<String> {
+    let mut headers = Vec::new();
+    walk(source, |expr| match expr {
+        Expr::GetItem(access) => {
+            headers.extend(string_literal(&access.subscript_expr).map(str::to_owned));
+        }
+        _ => {
+            headers
+                .extend(dotted_name(expr).map(|name| name.trim_start_matches("row.").to_owned()));
+        }
+    });
+    headers
+}
+
+/// The text of a name such as `AAPL.Close`.
+pub(super) fn dotted_name(expr: &Expr<'_>) -> Option<String> {
+    match expr {
+        Expr::Var(variable) => Some(variable.id.to_owned()),
+        Expr::GetAttr(access) => Some(format!("{}.{}", dotted_name(&access.expr)?, access.name)),
+        _ => None,
+    }
+}
+
+fn walk<'s>(source: &'s str, mut visit: impl FnMut(&Expr<'s>)) {
     let root = parse(source).ok();
     let mut pending = Vec::from_iter(&root);
-    let mut names = Vec::new();
     while let Some(expr) = pending.pop() {
+        visit(expr);
         match expr {
-            Expr::Var(variable) => names.push(variable.id),
             // The checker rejects a map.
-            Expr::Const(_) | Expr::Map(_) => {}
+            Expr::Var(_) | Expr::Const(_) | Expr::Map(_) => {}
             Expr::GetAttr(access) => pending.push(&access.expr),
             Expr::GetItem(access) => pending.extend([&access.expr, &access.subscript_expr]),
             Expr::Slice(slice) => {
@@ -43,7 +77,6 @@ pub(in crate::template) fn names_read(source: &str) -> Vec<&str> {
             Expr::Call(call) => pending.extend(call.args.iter().filter_map(argument)),
         }
     }
-    names
 }
 
 fn argument<'e, 's>(argument: &'e CallArg<'s>) -> Option<&'e Expr<'s>> {

@@ -1,7 +1,9 @@
 //! The types of expressions. They decide where a result may stand, and how it is escaped.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
+use super::shape::Shape;
 use super::type_error;
 use crate::composition::{Violation, ViolationCode};
 use crate::template::fields::unknown;
@@ -24,6 +26,8 @@ pub(in crate::template) enum Type<'a> {
     List(Box<Self>),
     /// An item of a list variable.
     Item(Cow<'a, Variables>),
+    /// An object within a JSON row.
+    Object(Arc<Shape>),
     /// A choice between types that no field accepts together. It is only true or false.
     Mixed,
 }
@@ -57,6 +61,7 @@ impl<'a> Type<'a> {
             Self::Url => Type::Url,
             Self::List(item) => Type::List(Box::new(item.detached())),
             Self::Item(fields) => Type::Item(Cow::Owned(Variables::clone(fields))),
+            Self::Object(shape) => Type::Object(Arc::clone(shape)),
             Self::Mixed => Type::Mixed,
         }
     }
@@ -87,6 +92,7 @@ impl<'a> Type<'a> {
             Self::Url => "a url",
             Self::List(_) => "a list",
             Self::Item(_) => "a list's item",
+            Self::Object(_) => "an object",
             Self::Mixed => "a choice between incompatible types",
         }
     }
@@ -131,6 +137,9 @@ impl<'a> Type<'a> {
     }
 
     pub(super) fn field(&self, name: &str) -> Result<Self, Violation> {
+        if let Self::Object(shape) = self {
+            return shape.field(name);
+        }
         let Self::Item(fields) = self else {
             return Err(type_error(format!(
                 "{} has no field {name:?}; filters are written like `rows|length`",
@@ -172,8 +181,10 @@ impl<'a> Type<'a> {
             (Self::Item(one), Self::Item(other)) if one.is(&other) => Self::Item(one),
             // A URL is not escaped, so no text may take its place.
             (Self::Url, Self::Url | Self::Enum(_)) | (Self::Enum(_), Self::Url) => Self::Url,
-            (Self::Url | Self::List(_) | Self::Item(_) | Self::Mixed, _)
-            | (_, Self::Url | Self::List(_) | Self::Item(_) | Self::Mixed) => Self::Mixed,
+            (Self::Url | Self::List(_) | Self::Item(_) | Self::Object(_) | Self::Mixed, _)
+            | (_, Self::Url | Self::List(_) | Self::Item(_) | Self::Object(_) | Self::Mixed) => {
+                Self::Mixed
+            }
             (Self::Text, _) | (_, Self::Text) => Self::Text,
             (Self::Color, _) | (_, Self::Color) => Self::Color,
             (Self::Enum(sample), _) | (_, Self::Enum(sample)) if !sample.is_empty() => {

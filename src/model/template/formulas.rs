@@ -1,0 +1,334 @@
+//! `where`, and the values of `columns` that have placeholders. They are compiled once, and run for each input row.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use minijinja::value::ValueKind;
+use serde_json::Value;
+
+use super::budget::Budget;
+use super::expression::{
+    Calendar, Context, Expression, InputRow, Notation, Purpose, RowScope, RowValues, printed,
+    to_json,
+};
+use super::fields::violation;
+use super::marks::Marks;
+use super::numbers::NumberReader;
+use super::placeholders::{Part, parts, unbraced};
+use crate::composition::{Violation, ViolationCode, Warning, WarningCode};
+
+pub(super) const WHERE: &str = "where";
+pub(super) const MAX_PLACEHOLDERS: usize = 500;
+/// For all formulas of a table. Each name in them is searched among all columns.
+const MAX_BYTES: usize = 16 << 10;
+const GAP: &str = "an empty cell leaves a gap in the text; write a part like {{ beds ~ ' beds' if beds }}, or exclude such rows with where";
+const DOUBTFUL_NUMBER: &str = "a number such as 1,299 or 1.299 is ambiguous, and is read by the file's delimiter or the template's locale";
+const DOUBTFUL_DATE: &str = "dates or durations are ordered as text, or a time zone's name is doubtful; compare with an ISO date such as '2026-03-05', or with seconds";
+
+/// The fuel that the expressions of tables have used, and its limit.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Fuel {
+    pub(super) used: u64,
+    limit: u64,
+}
+
+impl Fuel {
+    pub(super) const BATCH: Self = Self {
+        used: 0,
+        limit: 50_000_000,
+    };
+    pub(super) const LISTS: Self = Self {
+        used: 0,
+        limit: 1_000_000,
+    };
+}
+
+enum Piece {
+    Literal(String),
+    Placeholder(String, Box<Expression>),
+}
+
+struct Formula {
+    /// Where it is written, such as `columns.price`.
+    path: String,
+    /// The value that fails with it, such as `values.price`.
+    target: String,
+    pieces: Vec<Piece>,
+}
+
+/// What becomes of an input row.
+pub(super) enum Verdict {
+    Excluded,
+    /// With the value of each computed column.
+    Selected(Vec<(usize, Value)>),
+    Invalid(Violation),
+}
+
+pub(super) struct Formulas {
+    pub(super) scope: RowScope,
+    condition: Option<Formula>,
+    /// By their index among the mapped headers.
+    columns: BTreeMap<usize, Formula>,
+    placeholders: usize,
+    bytes: usize,
+    delimiter: u8,
+    calendar: Arc<Calendar>,
+    notation: Arc<Notation>,
+    /// For the results of all rows.
+    pub(super) budget: Budget,
+    /// The first row and the number of rows, by path and message.
+    lints: BTreeMap<(String, &'static str), (String, usize)>,
+}
+
+impl Formulas {
+    pub(super) fn new(scope: RowScope, delimiter: u8, reader: &NumberReader<'_>) -> Self {
+        Self {
+            scope,
+            condition: None,
+            columns: BTreeMap::new(),
+            placeholders: 0,
+            bytes: 0,
+            delimiter,
+            calendar: Arc::new(reader.calendar()),
+            notation: Arc::new(Notation {
+                columns: BTreeMap::new(),
+                locale_mark: reader.locale_mark(),
+            }),
+            budget: Budget::TABLES,
+            lints: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.condition.is_none() && self.columns.is_empty()
+    }
+
+    pub(super) fn set_condition(&mut self, text: &str) -> Result<(), Violation> {
+        let pieces = vec![self.compile(unbraced(text), text, WHERE, Purpose::Condition)?];
+        self.condition = Some(Formula {
+            path: WHERE.to_owned(),
+            target: WHERE.to_owned(),
+            pieces,
+        });
+        Ok(())
+    }
+
+    pub(super) fn add_column(
+        &mut self,
+        index: usize,
+        text: &str,
+        path: &str,
+        target: &str,
+        purpose: Purpose,
+    ) -> Result<(), Violation> {
+        self.bytes += text.len();
+        if self.bytes > MAX_BYTES {
+            let message = format!("the computed columns exceed the limit of {MAX_BYTES} bytes");
+            return Err(violation(path, ViolationCode::LimitExceeded, message));
+        }
+        let mut pieces = Vec::new();
+        for part in parts(text) {
+            pieces.push(match part {
+                Part::Literal(literal) => Piece::Literal(literal.to_owned()),
+                Part::Placeholder(source) => self.compile(source, text, path, purpose)?,
+                Part::Unclosed => {
+                    let message = r"at the end: a placeholder has no closing }} or quote; write \{{ for literal braces";
+                    return Err(violation(path, ViolationCode::Type, message));
+                }
+            });
+        }
+        self.columns.insert(
+            index,
+            Formula {
+                path: path.to_owned(),
+                target: target.to_owned(),
+                pieces,
+            },
+        );
+        Ok(())
+    }
+
+    /// `source` is a slice of `text`.
+    fn compile(
+        &mut self,
+        source: &str,
+        text: &str,
+        path: &str,
+        purpose: Purpose,
+    ) -> Result<Piece, Violation> {
+        self.placeholders += 1;
+        if self.placeholders > MAX_PLACEHOLDERS {
+            let message =
+                format!("columns and where exceed the limit of {MAX_PLACEHOLDERS} expressions");
+            return Err(violation(path, ViolationCode::LimitExceeded, message));
+        }
+        let compiled =
+            Expression::compile_for_row(source, purpose, &mut self.scope, &self.calendar);
+        let expression = compiled.map_err(|(offset, mut error)| {
+            let byte = source.as_ptr().addr() - text.as_ptr().addr() + offset;
+            let position = text
+                .char_indices()
+                .take_while(|(start, _)| *start <= byte)
+                .count();
+            error.message = format!("at character {position}: {}", error.message);
+            path.clone_into(&mut error.path);
+            error
+        })?;
+        let marks = self
+            .scope
+            .read_as_numbers
+            .iter()
+            .map(|&column| (column, Marks::new(self.delimiter)));
+        Arc::make_mut(&mut self.notation).columns = marks.collect();
+        Ok(Piece::Placeholder(source.to_owned(), Box::new(expression)))
+    }
+
+    /// The marks of the columns that are read as numbers.
+    pub(super) fn marks(&mut self) -> impl Iterator<Item = &mut Marks> {
+        Arc::make_mut(&mut self.notation).columns.values_mut()
+    }
+
+    /// Learns those marks from a row.
+    pub(super) fn observe(&mut self, row: InputRow<'_>) {
+        for (&column, marks) in &mut Arc::make_mut(&mut self.notation).columns {
+            if let Some(cell) = row.text(column) {
+                marks.observe(cell);
+            }
+        }
+    }
+
+    /// An error is a limit of the whole table.
+    pub(super) fn run(
+        &mut self,
+        row: InputRow<'_>,
+        row_name: impl Fn() -> String,
+        fuel: &mut Fuel,
+    ) -> Result<Verdict, Vec<Violation>> {
+        fuel.used += self.scope.read.len() as u64;
+        let values = Arc::new(RowValues::new(row, &self.scope, Arc::clone(&self.notation)));
+        let context = Context::of_row(Arc::clone(&values), Arc::clone(&self.calendar));
+        let condition = self.condition.iter().map(|formula| (None, formula));
+        let columns = self
+            .columns
+            .iter()
+            .map(|(index, formula)| (Some(*index), formula));
+        let mut results = Vec::new();
+        for (index, formula) in condition.chain(columns) {
+            let mut lints = Vec::new();
+            let result = formula.evaluate(&context, &mut fuel.used, &mut self.budget, &mut lints);
+            check_limits(&formula.path, *fuel, self.budget)?;
+            lints.extend(
+                values
+                    .has_doubtful_number
+                    .swap(false, Ordering::Relaxed)
+                    .then_some(DOUBTFUL_NUMBER),
+            );
+            // Its own message quotes cells, and those of an excluded row must not be stored.
+            lints.extend(self.calendar.lint.take().map(|_| DOUBTFUL_DATE));
+            for lint in lints {
+                let (_, count) = self
+                    .lints
+                    .entry((formula.path.clone(), lint))
+                    .or_insert_with(|| (row_name(), 0));
+                *count += 1;
+            }
+            match (result, index) {
+                (Err(error), _) => return Ok(Verdict::Invalid(error)),
+                (Ok(value), Some(index)) => results.push((index, value)),
+                (Ok(Value::Bool(true)), None) => {}
+                (Ok(_), None) => return Ok(Verdict::Excluded),
+            }
+        }
+        Ok(Verdict::Selected(results))
+    }
+
+    pub(super) fn warnings(&self) -> impl Iterator<Item = Warning> {
+        self.lints.iter().map(|((path, lint), (first, count))| {
+            let message = match count - 1 {
+                0 => format!("{first}: {lint}"),
+                others => format!("{first} and {others} more: {lint}"),
+            };
+            Warning::of(path, WarningCode::SuspiciousValue, message)
+        })
+    }
+}
+
+fn check_limits(path: &str, fuel: Fuel, budget: Budget) -> Result<(), Vec<Violation>> {
+    let limit = if fuel.used > fuel.limit {
+        format!("{} fuel", fuel.limit)
+    } else if budget.is_exhausted() {
+        format!("{} MiB of results and errors", budget.limit >> 20)
+    } else {
+        return Ok(());
+    };
+    let message =
+        format!("the expressions over all rows exceed the limit of {limit}; split the table");
+    Err(vec![violation(path, ViolationCode::LimitExceeded, message)])
+}
+
+impl Formula {
+    /// The result is incomplete if it exhausts the `budget`.
+    fn evaluate(
+        &self,
+        context: &Context,
+        fuel: &mut u64,
+        budget: &mut Budget,
+        lints: &mut Vec<&'static str>,
+    ) -> Result<Value, Violation> {
+        let mut text = String::new();
+        let mut has_gap = false;
+        for piece in &self.pieces {
+            let (source, expression) = match piece {
+                Piece::Literal(literal) => {
+                    budget.spend(literal.len());
+                    text.push_str(literal);
+                    continue;
+                }
+                Piece::Placeholder(source, expression) => (source, expression),
+            };
+            let result = expression
+                .evaluate(context.clone(), 0, fuel)
+                .map_err(|error| {
+                    let message = format!("{{{{ {source:.100} }}}}: {}", error.message);
+                    budget.spend(size_of::<Violation>() + message.len());
+                    violation(&self.target, error.code, message)
+                })?;
+            let value = to_tree(&result, budget);
+            if self.pieces.len() == 1 {
+                return Ok(value);
+            }
+            has_gap |= value.is_null() && !source.contains(" if ");
+            text.push_str(&printed(&value));
+        }
+        lints.extend(has_gap.then_some(GAP));
+        Ok(text.into())
+    }
+}
+
+/// A result as JSON. Rows are kept as text, so a scalar costs about its length.
+fn to_tree(result: &minijinja::Value, budget: &mut Budget) -> Value {
+    if !budget.spend(size_of::<usize>() + result.as_str().map_or(0, str::len)) {
+        return Value::Null;
+    }
+    let members = || result.try_iter().into_iter().flatten();
+    match result.kind() {
+        ValueKind::Seq | ValueKind::Iterable => members()
+            .map(|item| {
+                budget.spend(size_of::<Value>());
+                to_tree(&item, budget)
+            })
+            .collect(),
+        ValueKind::Map => members()
+            .map(|key| {
+                let name = key.to_string();
+                budget.spend(size_of::<Value>() + name.len());
+                (
+                    name,
+                    to_tree(&result.get_item(&key).unwrap_or_default(), budget),
+                )
+            })
+            .collect(),
+        _ => to_json(result),
+    }
+}

@@ -1,0 +1,211 @@
+//! Reads a batch's rows in any format. A bad row does not end the reading, so that the caller can skip or count it.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use super::budget::Budget;
+use super::csv_rows::{Layout, decode};
+use super::expression::RowScope;
+use super::fields::violation;
+use super::formulas::{Formulas, Fuel, WHERE};
+use super::groups::MAX_GROUPED_ROWS;
+use super::json_rows::json_lines;
+use super::numbers::NumberReader;
+use super::{InvalidRows, Packed, ParsedRows, Row, RowOptions, Template, Values};
+use crate::composition::{Violation, ViolationCode};
+
+/// The rows of a batch, as they were sent.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub enum RowSource<'a> {
+    /// CSV or JSON Lines, with the name of its charset.
+    Text(&'a [u8], Option<&'a str>),
+    /// The items of an array.
+    Json(&'a Packed<Value>),
+}
+
+/// The rows that `where` selects.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Reading<R> {
+    /// All of them. The values of an invalid one are incomplete.
+    pub parsed: ParsedRows<R>,
+    /// Those with an unreadable cell, or a failed expression.
+    pub invalid: InvalidRows,
+    /// The number of other input rows.
+    pub excluded: usize,
+}
+
+/// What a table is read for.
+#[derive(Clone, Copy)]
+pub(super) struct TableReader<'a> {
+    pub(super) template: &'a Template,
+    /// The values for all rows.
+    pub(super) shared: &'a Values,
+    pub(super) layout: Layout<'a>,
+    pub(super) options: &'a RowOptions,
+}
+
+impl TableReader<'_> {
+    /// The limit of rows before `where` selects some.
+    pub(super) fn max_input_rows(self) -> usize {
+        match self.options.condition {
+            Some(_) => MAX_GROUPED_ROWS,
+            None => self.layout.max_records(),
+        }
+    }
+
+    pub(super) fn formulas(self, scope: RowScope, delimiter: u8) -> Formulas {
+        let given = &[self.shared, &self.template.values];
+        Formulas::new(
+            scope,
+            delimiter,
+            &NumberReader {
+                template: self.template,
+                given,
+            },
+        )
+    }
+
+    /// A list may be empty, but a batch may not.
+    pub(super) fn check_selection(
+        self,
+        selected: usize,
+        excluded: usize,
+    ) -> Result<(), Vec<Violation>> {
+        if selected > 0 || excluded == 0 || matches!(self.layout, Layout::List { .. }) {
+            return Ok(());
+        }
+        let message = format!(
+            "it selects none of the {excluded} rows; text is compared exactly, also in its case"
+        );
+        Err(vec![violation(WHERE, ViolationCode::Range, message)])
+    }
+}
+
+impl<R: Default + Extend<Row>> Reading<R> {
+    /// Reads the rows of a batch that has `shared` values for all rows.
+    ///
+    /// # Errors
+    /// An unreadable file, a header or `options` that do not fit, and limits.
+    pub fn of(
+        source: RowSource<'_>,
+        template: &Template,
+        shared: &Values,
+        options: &RowOptions,
+    ) -> Result<Self, Vec<Violation>> {
+        let layout = options
+            .group_by
+            .as_deref()
+            .map_or(Layout::Rows, Layout::Groups);
+        let reader = TableReader {
+            template,
+            shared,
+            layout,
+            options,
+        };
+        let mut fuel = Fuel::BATCH;
+        let mut budget = Budget::TABLES;
+        let (text, mut warnings) = match source {
+            RowSource::Json(rows) => return reader.read_json(rows, &mut budget, &mut fuel),
+            RowSource::Text(bytes, charset) => decode(bytes, charset)
+                .map_err(|message| vec![violation("rows", ViolationCode::Type, message)])?,
+        };
+        let mut reading: Self = match json_lines(&text, reader.max_input_rows()) {
+            Some(rows) => reader.read_json(&rows?, &mut budget, &mut fuel)?,
+            None => reader.read_sheet(&text, &mut budget, &mut fuel)?,
+        };
+        warnings.append(&mut reading.parsed.warnings);
+        reading.parsed.warnings = warnings;
+        Ok(reading)
+    }
+
+    pub(super) fn all_valid(self) -> Result<ParsedRows<R>, Vec<Violation>> {
+        if self.invalid.by_row().is_empty() {
+            Ok(self.parsed)
+        } else {
+            Err(self.invalid.first_violations())
+        }
+    }
+}
+
+impl<R: Default + Extend<Row>> ParsedRows<R> {
+    /// Reads CSV or JSON Lines for a batch that has `shared` values for all rows.
+    ///
+    /// # Errors
+    /// As [`Table::from_csv`](super::Table::from_csv).
+    pub fn of_csv(
+        bytes: &[u8],
+        charset: Option<&str>,
+        template: &Template,
+        shared: &Values,
+    ) -> Result<Self, Vec<Violation>> {
+        Self::of_grouped_csv(bytes, charset, template, shared, None)
+    }
+
+    /// Like [`Self::of_csv`], with a row for each value of the column `group_by`, if that is given.
+    ///
+    /// # Errors
+    /// Also a column that fits two lists, and a variable that differs within a group.
+    pub fn of_grouped_csv(
+        bytes: &[u8],
+        charset: Option<&str>,
+        template: &Template,
+        shared: &Values,
+        group_by: Option<&str>,
+    ) -> Result<Self, Vec<Violation>> {
+        Self::of_csv_with(
+            bytes,
+            charset,
+            template,
+            shared,
+            &RowOptions::new(group_by, BTreeMap::new()),
+        )
+    }
+
+    /// Like [`Self::of_grouped_csv`], with mapped columns.
+    ///
+    /// # Errors
+    /// Also a mapping of an unknown name or column.
+    pub fn of_csv_with(
+        bytes: &[u8],
+        charset: Option<&str>,
+        template: &Template,
+        shared: &Values,
+        options: &RowOptions,
+    ) -> Result<Self, Vec<Violation>> {
+        Reading::of(RowSource::Text(bytes, charset), template, shared, options)?.all_valid()
+    }
+
+    /// Like [`Self::of_grouped_json`], with mapped keys.
+    ///
+    /// # Errors
+    /// Also a mapping of an unknown name or key.
+    pub fn of_json_with(
+        rows: &Packed<Value>,
+        template: &Template,
+        shared: &Values,
+        options: &RowOptions,
+    ) -> Result<Self, Vec<Violation>> {
+        Reading::of(RowSource::Json(rows), template, shared, options)?.all_valid()
+    }
+
+    /// Like [`Self::of_json`], with a row for each value of the key `group_by`, if that is given.
+    ///
+    /// # Errors
+    /// Also a key that fits two lists, and a variable that differs within a group.
+    pub fn of_grouped_json(
+        rows: &Packed<Value>,
+        template: &Template,
+        shared: &Values,
+        group_by: Option<&str>,
+    ) -> Result<Self, Vec<Violation>> {
+        Self::of_json_with(
+            rows,
+            template,
+            shared,
+            &RowOptions::new(group_by, BTreeMap::new()),
+        )
+    }
+}
