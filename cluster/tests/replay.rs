@@ -15,7 +15,7 @@ use std::path::PathBuf;
 use cluster::State;
 use cluster::codec;
 use cluster::command::{Command, Stamped};
-use cluster::model::{Day, Level, LogIndex, WorkspaceStatus};
+use cluster::model::{Day, JobId, Level, LogIndex, WorkspaceStatus};
 use cluster::state::Deletion;
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
@@ -57,6 +57,12 @@ fn write(path: &PathBuf, level: Level) {
                     1 => create,
                     _ => rotate,
                 };
+            }
+            if let Command::CreateBatch(new) = &mut stamped.command
+                && level == Level::INVALID_ROWS
+            {
+                new.inherited.push((new.rows, JobId::NIL));
+                new.rows += 1;
             }
             // The commands that came later are rare in these histories.
             is_typical |= *stamped.command.levels().start() == level.min(Level(2));
@@ -133,6 +139,10 @@ fn write(path: &PathBuf, level: Level) {
                     .any(|key| state.key_last_used(*key).is_some()),
             };
         }
+        if level == Level::INVALID_ROWS {
+            let mut batches = state.library.batches.values();
+            is_typical = batches.any(|batch| batch.skips(batch.new.rows - 1) && batch.next_row > 0);
+        }
         if is_typical && state.level == level {
             let snapshot = cluster::state::encode(&state).expect("a state encodes");
             kept.push((entries, snapshot));
@@ -157,7 +167,7 @@ fn read(level: Level) -> Vec<Kept> {
 
 #[test]
 fn a_log_of_an_earlier_level_replays_to_the_snapshot_of_its_time() {
-    for level in (0..=5).chain(8..=17).map(Level) {
+    for level in (0..=5).chain(8..=18).map(Level) {
         let kept = read(level);
         assert_eq!(kept.len(), count(level));
         for (number, (entries, snapshot)) in kept.into_iter().enumerate() {

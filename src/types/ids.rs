@@ -13,6 +13,9 @@ pub struct JobId(pub u128);
 impl JobId {
     const PREFIX: &str = "render_";
 
+    /// The nil ULID, which no render has. From level 18 on, it marks a row that its batch skips as invalid.
+    pub const NIL: Self = Self(0);
+
     /// The id made of `ulid`.
     pub fn from_ulid(ulid: Ulid) -> Self {
         Self(ulid.0)
@@ -113,7 +116,7 @@ counter! {
 
 impl Level {
     /// The newest level that this build supports.
-    pub const NEWEST: Self = Self(17);
+    pub const NEWEST: Self = Self(18);
 
     /// The first level with auxiliary tasks and the costs of attempts.
     pub const STAGES: Self = Self(13);
@@ -129,6 +132,9 @@ impl Level {
 
     /// The first level at which an output can have a subtitle file. An older leader would delete it with the working files.
     pub const SUBTITLE_FILES: Self = Self(17);
+
+    /// The first level at which a batch can skip invalid rows. An older leader would fail the batch at such a row.
+    pub const INVALID_ROWS: Self = Self(18);
 
     /// The level, if this build supports it.
     ///

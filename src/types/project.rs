@@ -69,7 +69,7 @@ pub struct NewBatch {
     pub webhook_url: Option<String>,
     /// Whether its renders send events.
     pub row_events: bool,
-    /// Completed renders of the batch that it retries, by row index.
+    /// Completed renders of the batch that it retries, and [`JobId::NIL`] for each invalid row, by row index.
     pub inherited: Vec<(u32, JobId)>,
     /// The idempotency row to write with it.
     pub idempotency: Option<IdempotencyRow>,

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{Deletion, State};
 use crate::command::{Outcome, Rejection};
 use crate::model::{
-    BatchId, DestinationStatus, EventKind, JobError, JobId, JobStatus, LogTime, NewBatch,
+    BatchId, DestinationStatus, EventKind, JobError, JobId, JobStatus, Level, LogTime, NewBatch,
     NewRender, ObjectRef, Origin, Seq, Subject, Target,
 };
 
@@ -54,6 +54,11 @@ impl RenderBatch {
     /// Whether it has a row left to admit.
     pub fn has_waiting_rows(&self) -> bool {
         !self.status.is_terminal() && self.next_row < self.new.rows
+    }
+
+    /// Whether the row at `index` is invalid, and is never admitted. It counts as cancelled.
+    pub fn skips(&self, index: u32) -> bool {
+        self.rows.get(&index) == Some(&(JobId::NIL, JobStatus::Cancelled))
     }
 
     /// The number of admitted rows with `status`. Reads no row before the first unfinished one.
@@ -140,8 +145,12 @@ impl State {
             is_purged: false,
         };
         for (row, job) in inherited {
-            batch.add_row(row, job, JobStatus::Completed);
-            batch.completed += 1;
+            if job == JobId::NIL && self.level >= Level::INVALID_ROWS {
+                batch.add_row(row, job, JobStatus::Cancelled);
+            } else {
+                batch.add_row(row, job, JobStatus::Completed);
+                batch.completed += 1;
+            }
         }
         for &(row, job) in erased {
             batch.add_row(row, job, JobStatus::Cancelled);

@@ -22,6 +22,7 @@
 //! | 15 | rows of batches are erased, and retries leave them out |
 //! | 16 | workspace statuses, quota overrides and erasure; the scope, expiry and last use of keys |
 //! | 17 | an output's key may name its subtitle file |
+//! | 18 | a batch skips the rows that inherit the nil render |
 
 use super::State;
 use crate::command::{Outcome, Rejection};
