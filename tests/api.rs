@@ -15,6 +15,7 @@ mod erasure;
 mod errors;
 mod events;
 mod expiry;
+mod exports;
 mod fairness;
 mod hosted;
 mod hosted_keys;

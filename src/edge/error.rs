@@ -10,6 +10,7 @@ use utoipa::ToSchema;
 
 use crate::composition::Violation;
 use crate::store::StoreError;
+use crate::template::Refusal;
 
 macro_rules! codes {
     ($($(#[$doc:meta])* $name:ident => $status:ident, $text:literal;)+) => {
@@ -280,6 +281,13 @@ impl ApiError {
             details: violations.into_iter().map(Detail::from).collect(),
             ..Self::new(Code::ValidationFailed, message)
         }
+    }
+
+    /// The same for a batch.
+    pub(crate) fn refused_rows(refusal: Refusal) -> Self {
+        let mut error = Self::validation(refusal.violations);
+        error.message = refusal.summary.unwrap_or(error.message);
+        error
     }
 
     /// The same, for a type that uploads cannot have.

@@ -74,27 +74,34 @@ export type Batch = {
 export type BatchCounts = {
   cancelled: number;
   completed: number;
+  excluded?: number | null;
   failed: number;
+  invalid?: number | null;
   processing: number;
   queued: number;
   total: number;
 };
 export type BatchDryRun = {
+  excluded_count?: number | null;
   extremes?: BatchExtreme[] | null;
+  invalid_rows?: BatchInvalidRow[];
   row_count: number;
   rows?: BatchDryRunRow[] | null;
+  summary?: string | null;
   valid: boolean;
   violations: Violation[];
 };
 export type BatchDryRunRow = { row: number; values: { [key: string]: unknown } };
 export type BatchExtreme = { column: string; kind: string; row: number; size: number };
+export type BatchInvalidRow = { errors: ErrorDetail[]; row: number };
 export type BatchList = { data: Batch[]; has_more: boolean; next_cursor?: string | null };
 export type BatchRef = { id: string; row: number };
 export type BatchRow = {
   erased: boolean;
+  errors?: ErrorDetail[] | null;
   render?: Render | null;
   row: number;
-  status: "queued" | "processing" | "completed" | "failed" | "cancelled";
+  status: "queued" | "processing" | "completed" | "failed" | "cancelled" | "invalid";
   values?: { [key: string]: unknown } | null;
 };
 export type BatchRowList = { data: BatchRow[]; has_more: boolean; next_cursor?: string | null };

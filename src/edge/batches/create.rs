@@ -8,7 +8,7 @@ use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::{BatchId, Digest, Level, NewBatch, ObjectKey, ObjectRef};
+use cluster::model::{BatchId, Digest, JobId, Level, NewBatch, ObjectKey, ObjectRef};
 use cluster::state::MAX_OPEN_BATCHES;
 use framelane_model::capability::Capability;
 use serde::Serialize;
@@ -33,21 +33,22 @@ use crate::preview::JudgedBody;
 use crate::projects::{LEVEL, encode, named_assets};
 use crate::store::{digest, keys};
 use crate::template::{
-    BatchJson, Document, Fields, Packed, ParsedRows, RowOptions, Table, Values, merge_unused_data,
-    number_duplicates,
+    BatchJson, Document, Fields, Packed, Reading, RowOptions, RowSource, Table, Triage, Values,
+    merge_unused_data, number_duplicates,
 };
 
 /// Below this level, the leader may ignore the stored file names.
 const NUMBERING_LEVEL: Level = Level(14);
 /// The query parameters of a CSV request: those that are text, and those that are JSON.
-const TEXT_PARAMS: [&str; 4] = ["project_id", "webhook_url", "charset", "group_by"];
-const JSON_PARAMS: [&str; 8] = [
+const TEXT_PARAMS: [&str; 5] = ["project_id", "webhook_url", "charset", "group_by", "where"];
+const JSON_PARAMS: [&str; 9] = [
     "version",
     "values",
     "priority",
     "metadata",
     "row_events",
     "number_duplicates",
+    "skip_invalid",
     "dry_run",
     "include_rows",
 ];
@@ -63,13 +64,19 @@ pub(crate) struct NewBody {
     /// The template to render.
     #[schema(value_type = Option<Object>)]
     render_request: Option<Values>,
-    /// The values of each render: up to 10,000, or with `group_by` up to 10,000 groups.
+    /// The values of each render: up to 10,000, after `where` and `group_by`.
     #[schema(value_type = Vec<Object>, min_items = 1, max_items = 250_000)]
     rows: Rows,
     /// A column or key. Rows with equal values in it make one render, and each adds an item to the lists whose fields it names.
     group_by: Option<String>,
-    /// The column or key that fills each variable or list field, as in `{"price": "AAPL.Close"}`. Others are matched by name.
+    /// The column or key that fills each variable or list field, as in `{"price": "AAPL.Close"}`, or a text with
+    /// placeholders over the row's cells, as in `{"km": "{{ metres / 1000 }}"}`. Others are matched by name.
     columns: Option<BTreeMap<String, String>>,
+    /// An expression over an input row's cells, such as `status == "Active"`. Only the rows for which it holds are kept.
+    #[schema(rename = "where")]
+    condition: Option<String>,
+    /// Renders the valid rows instead of rejecting the batch. The others get the status `invalid`.
+    skip_invalid: Option<bool>,
     /// Values for all rows. A row's own take precedence.
     #[schema(value_type = Option<Object>)]
     values: Option<Values>,
@@ -128,6 +135,8 @@ fn read_request(options: &Value, rows: Rows) -> Result<NewBody, ApiError> {
         rows,
         group_by: fields.optional("group_by"),
         columns: fields.optional("columns"),
+        condition: fields.optional("where"),
+        skip_invalid: fields.optional("skip_invalid"),
         values: fields.optional("values"),
         priority: given("priority").map(|render| render.priority),
         metadata: given("metadata").map(|render| render.metadata.clone()),
@@ -245,6 +254,8 @@ async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, 
         ("charset" = Option<String>, Query, description = "With CSV: its encoding; detected by default"),
         ("group_by" = Option<String>, Query, description = "With CSV: `group_by`"),
         ("column" = Option<Vec<String>>, Query, description = "With CSV: an entry of `columns`, as `NAME=COLUMN`; repeatable"),
+        ("where" = Option<String>, Query, description = "With CSV: `where`"),
+        ("skip_invalid" = Option<bool>, Query, description = "With CSV: `skip_invalid`"),
         ("values" = Option<String>, Query, description = "With CSV: `values`, as JSON"),
         ("metadata" = Option<String>, Query, description = "With CSV: `metadata`, as JSON"),
         ("priority" = Option<i8>, Query, description = "With CSV: `priority`"),
@@ -307,17 +318,22 @@ pub(crate) async fn create(
     let load = move || -> Result<_, Vec<Violation>> {
         let values = Arc::new(request.values.unwrap_or_default());
         let template = document.template()?.with_shared(Arc::clone(&values));
-        let options = RowOptions::new(
+        let mut options = RowOptions::new(
             request.group_by.as_deref(),
             request.columns.unwrap_or_default(),
         );
-        let parsed: ParsedRows<BoundedRows> = match request.rows {
-            Rows::Json(rows) => ParsedRows::of_json_with(&rows, &template, &values, &options)?,
-            Rows::Csv(bytes, charset) => {
-                ParsedRows::of_csv_with(&bytes, charset.as_deref(), &template, &values, &options)?
-            }
-            Rows::Invalid(violations) => return Err(violations),
+        options.condition = request.condition;
+        let source = match &request.rows {
+            Rows::Json(rows) => RowSource::Json(rows),
+            Rows::Csv(bytes, charset) => RowSource::Text(bytes, charset.as_deref()),
+            Rows::Invalid(violations) => return Err(violations.clone()),
         };
+        let Reading {
+            parsed,
+            invalid,
+            excluded,
+            ..
+        } = Reading::<BoundedRows>::of(source, &template, &values, &options)?;
         let BoundedRows(rows) = parsed.rows;
         if rows.bytes() > MAX_BYTES {
             return Err(vec![too_large()]);
@@ -328,6 +344,7 @@ pub(crate) async fn create(
             priority,
             base,
             file_names: BTreeMap::new(),
+            errors: BTreeMap::new(),
             table: Table {
                 columns: parsed.columns,
                 rows: Vec::new(),
@@ -340,11 +357,13 @@ pub(crate) async fn create(
                 rows,
             }),
             parsed.warnings,
+            invalid,
+            excluded,
         ))
     };
     let dry_run = |body| created(StatusCode::OK, ResultBody::DryRun(body));
     let is_dry = request.dry_run == Some(true);
-    let (draft, mut warnings) = match edge.pool.run(&workspace, load).await? {
+    let (draft, mut warnings, unreadable, excluded) = match edge.pool.run(&workspace, load).await? {
         Ok(loaded) => loaded,
         Err(violations) if is_dry => {
             return Ok(dry_run(DryRunBody::new(0, violations, Vec::new())));
@@ -352,15 +371,23 @@ pub(crate) async fn create(
         Err(violations) => return Err(ApiError::validation(violations)),
     };
     memory.shrink_to(draft.memory()?);
-    let (totals, mut draft) = Totals::of(&edge, &workspace, draft, numbers_duplicates).await?;
-    let (violations, mut assets) = (totals.violations, totals.assets);
+    let has_unreadable_rows = !unreadable.by_row().is_empty();
+    let mut triage = Triage::default();
+    triage.invalid = unreadable;
+    triage.skips_invalid = request.skip_invalid == Some(true);
+    let (totals, mut draft) =
+        Totals::of(&edge, &workspace, draft, triage, numbers_duplicates).await?;
+    let rows = draft.rows.count();
+    let refusal = totals.triage.refusal(rows);
+    let invalid = totals.triage.invalid;
+    let mut assets = totals.assets;
+    warnings.extend(invalid.warning(rows).filter(|_| refusal.is_none()));
     warnings.extend(totals.warnings);
     merge_unused_data(
         &mut warnings,
         |index| draft.row_name(index),
         &totals.unused_data_rows,
     );
-    let rows = draft.rows.count();
     let quota = exceeded_quota(&edge, &workspace, totals.seconds, totals.cost.total).await?;
     if is_dry {
         let others = quota
@@ -368,8 +395,19 @@ pub(crate) async fn create(
             .map(JudgedBody::error)
             .into_iter()
             .chain(warnings.into_iter().map(JudgedBody::from));
-        let body = DryRunBody::new(rows, violations, others.collect());
-        if request.include_rows != Some(true) {
+        let has_rows = refusal.is_none() || !has_unreadable_rows;
+        let violations = refusal.as_ref().map(|refusal| refusal.violations.clone());
+        let mut body = DryRunBody::new(
+            if has_rows { rows } else { 0 },
+            violations.unwrap_or_default(),
+            others.collect(),
+        );
+        body.excluded_count = (excluded > 0).then_some(excluded);
+        match refusal {
+            Some(refusal) => body.summary = refusal.summary,
+            None => body.skip(&invalid),
+        }
+        if request.include_rows != Some(true) || !has_rows {
             return Ok(dry_run(body));
         }
         let bytes = draft.rows.bytes();
@@ -377,8 +415,8 @@ pub(crate) async fn create(
         let response = edge.pool.run(&workspace, serialise).await?;
         return Ok(response.map(|body| until_sent(memory, bytes, body)));
     }
-    if !violations.is_empty() {
-        return Err(ApiError::validation(violations));
+    if let Some(refusal) = refusal {
+        return Err(ApiError::refused_rows(refusal));
     }
     if let Some(error) = quota {
         return Err(error);
@@ -386,11 +424,23 @@ pub(crate) async fn create(
     if numbers_duplicates {
         draft.input.file_names = number_duplicates(&totals.file_names);
     }
+    let skipped = Vec::from_iter(
+        invalid
+            .by_row()
+            .keys()
+            .filter_map(|index| Some((u32::try_from(*index).ok()?, JobId::NIL))),
+    );
+    if !skipped.is_empty() {
+        edge.require_level("skip invalid rows", Level::INVALID_ROWS)?;
+    }
+    draft.input.errors.clone_from(invalid.by_row());
     named_assets(&draft.input.document.render_request, &mut assets);
     let id = BatchId(edge.fresh_ulid().0);
     let details = Details {
         metadata: request.metadata.unwrap_or_default(),
         warnings,
+        invalid_rows: u32::try_from(skipped.len()).unwrap_or(u32::MAX),
+        excluded_rows: excluded,
         calls_providers: totals
             .capabilities
             .keys()
@@ -408,7 +458,7 @@ pub(crate) async fn create(
         assets: Vec::from_iter(assets),
         webhook_url: request.webhook_url,
         row_events: request.row_events == Some(true),
-        inherited: Vec::new(),
+        inherited: skipped,
         idempotency,
     };
     drop(memory);

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use serde::Serialize;
 
 use super::OVERHEAD_BYTES;
+use crate::composition::Violation;
 use crate::error::ApiError;
 use crate::memory::parsed_size;
 use crate::projects::encode;
@@ -27,6 +28,9 @@ pub(super) struct Input {
     /// The `output_filename` of the rows that `number_duplicates` has renamed, by index.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) file_names: BTreeMap<usize, String>,
+    /// The violations of the rows that `skip_invalid` leaves out, by index. They quote cells, so a purge must delete them.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) errors: BTreeMap<usize, Vec<Violation>>,
     /// Without its rows, and last: [`Draft::encode`] inserts them.
     pub(super) table: Table,
 }

@@ -5,8 +5,9 @@ use utoipa::ToSchema;
 
 use super::draft::Draft;
 use crate::composition::Violation;
+use crate::error::Detail;
 use crate::preview::JudgedBody;
-use crate::template::{Extreme, Values};
+use crate::template::{Extreme, InvalidRows, Values};
 
 /// The result of a batch's dry run.
 #[derive(Debug, Serialize, ToSchema)]
@@ -16,6 +17,15 @@ pub(super) struct DryRunBody {
     valid: bool,
     /// Number of rows; 0 if they cannot be read.
     row_count: usize,
+    /// Number of input rows that `where` leaves out, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) excluded_count: Option<usize>,
+    /// If invalid rows refuse the batch: their number by cause.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) summary: Option<String>,
+    /// If the batch is accepted with `skip_invalid`: the rows that it leaves out.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    invalid_rows: Vec<InvalidRow>,
     /// Errors and warnings, about 100 at most.
     violations: Vec<JudgedBody>,
     /// With `include_rows`: all rows, unless they cannot be read.
@@ -27,11 +37,21 @@ pub(super) struct DryRunBody {
     extremes: Option<Vec<Extreme>>,
 }
 
+/// A row that `skip_invalid` leaves out.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = BatchInvalidRow)]
+struct InvalidRow {
+    /// Row number, from 1.
+    row: usize,
+    /// Its violations.
+    errors: Vec<Detail>,
+}
+
 /// A row as the server has parsed it.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = BatchDryRunRow)]
 struct ParsedRow {
-    /// Row number, from 1, without the header and blank rows.
+    /// Row number, from 1, without the header, blank rows and those that `where` excludes.
     row: usize,
     /// The row's own values. Each replaces the batch's value of that name.
     #[schema(value_type = Object)]
@@ -62,16 +82,40 @@ impl DryRunBody {
         Self {
             valid: violations.iter().all(|finding| finding.severity != "error"),
             row_count,
+            excluded_count: None,
+            summary: None,
+            invalid_rows: Vec::new(),
             violations,
             rows: None,
             extremes: None,
         }
     }
 
+    pub(super) fn skip(&mut self, invalid: &InvalidRows) {
+        self.invalid_rows.extend(
+            invalid
+                .by_row()
+                .iter()
+                .map(|(index, violations)| InvalidRow {
+                    row: index + 1,
+                    errors: violations.iter().cloned().map(Detail::from).collect(),
+                }),
+        );
+    }
+
     /// Moves the rows into the response.
     pub(super) fn with_rows(mut self, draft: Box<Draft>) -> Self {
         let values = draft.rows.iter().map(|row| row.values);
-        self.extremes = Some(draft.template.extremes(values.enumerate()));
+        let is_rendered = |index: usize| {
+            self.invalid_rows
+                .binary_search_by_key(&(index + 1), |invalid| invalid.row)
+                .is_err()
+        };
+        self.extremes = Some(
+            draft
+                .template
+                .extremes(values.enumerate().filter(|(index, _)| is_rendered(*index))),
+        );
         self.rows = Some(RowsOf(draft));
         self
     }

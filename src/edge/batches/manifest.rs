@@ -14,11 +14,11 @@ use serde_json::{Value, json};
 
 use super::CONCURRENT_ROWS;
 use super::inputs::{Excerpt, Reader};
-use super::read::{latest_status, row_of};
+use super::read::{latest_status, row_of, status_name};
 use super::stored::{Index, Part};
 use crate::context::Edge;
 use crate::describe::warnings;
-use crate::error::ApiError;
+use crate::error::{ApiError, Detail};
 use crate::memory::until_sent;
 use crate::pool::detached;
 use crate::signing::FilePart;
@@ -70,7 +70,11 @@ impl Manifest {
     async fn chunk(self: Arc<Self>, rows: Range<u32>) -> Result<Body, ApiError> {
         let edge = &self.edge;
         let new = &self.batch.new;
-        let parts = Vec::from_iter(rows.clone().map(Part::Row).chain([Part::Columns]));
+        let parts = Vec::from_iter(
+            rows.clone()
+                .flat_map(|row| [Part::Row(row), Part::Errors(row)])
+                .chain([Part::Columns]),
+        );
         let input = edge.excerpt(new.id, Reader::Request, parts).await?;
         let reads = Vec::from_iter(
             rows.clone()
@@ -101,6 +105,13 @@ impl Manifest {
             text = csv_header(&table);
         }
         for (index, mut results) in rows.zip(results) {
+            if let Some(errors) = input.parse::<Option<Vec<Detail>>>(Part::Errors(index))? {
+                let lines = errors
+                    .iter()
+                    .map(|error| format!("{}: {} [{}]", error.path, error.message, error.code));
+                let [.., error] = &mut results;
+                *error = Vec::from_iter(lines).join("; ").into();
+            }
             (self.adjust)(index, &mut results)?;
             let row: Option<Row> = input.parse(Part::Row(index))?;
             let mut cells = table.cells(&row.unwrap_or_default());
@@ -178,7 +189,7 @@ async fn results(
     (*row, *render, *state) = (
         json!(index + 1),
         json!(id.map(|id| id.to_string())),
-        json!(status.name()),
+        json!(status_name(batch, index, status)),
     );
     if let Some(job) = id.and_then(|id| edge.state().jobs.get(&id).cloned()) {
         let details = edge.details(&job).await.whole()?;

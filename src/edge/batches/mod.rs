@@ -42,6 +42,9 @@ const OVERHEAD_BYTES: usize = 2 << 20;
 /// The rows whose outputs or warnings are requested from the store concurrently.
 const CONCURRENT_ROWS: usize = 32;
 
+/// The status of a row that `skip_invalid` leaves out.
+const INVALID: &str = "invalid";
+
 /// What responses show of a batch in addition to its state. Stored as JSON.
 #[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Details {
@@ -50,6 +53,12 @@ struct Details {
     /// Whether a row needs a speech provider, and so may wait for that quota.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     calls_providers: bool,
+    /// The number of rows that it skips. The state has them too, but counting them there takes a scan.
+    #[serde(default)]
+    invalid_rows: u32,
+    /// The number of input rows that `where` has left out.
+    #[serde(default)]
+    excluded_rows: usize,
 }
 
 /// What a warning that may quote a row starts with. It is part of the stored format: erasure finds the warning by it.
@@ -60,9 +69,8 @@ fn row_prefix(row_name: &str) -> String {
 impl Details {
     fn unreadable() -> Self {
         Self {
-            metadata: BTreeMap::new(),
             warnings: vec![crate::projects::unreadable("metadata")],
-            calls_providers: false,
+            ..Self::default()
         }
     }
 }

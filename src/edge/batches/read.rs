@@ -11,9 +11,9 @@ use cluster::state::{Job, RenderBatch};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::Details;
 use super::hold::{Hold, hold};
 use super::inputs::Reader;
+use super::{Details, INVALID};
 use crate::access::{Cost, Standing, would_admit};
 use crate::body::{ProjectRefBody, RenderErrorBody, WarningBody, status_schema};
 use crate::context::Edge;
@@ -89,6 +89,12 @@ struct CountsBody {
     failed: u32,
     /// Rows that were cancelled, that a stopped batch never submitted, or that were erased before a retry.
     cancelled: u32,
+    /// Rows that `skip_invalid` has left out, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    invalid: Option<u32>,
+    /// Input rows that `where` has left out, if any. They are not stored, and not part of `total`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    excluded: Option<usize>,
 }
 
 /// A page of batches, newest first.
@@ -106,9 +112,18 @@ struct ListBody {
 /// The render and status of the row at `index`.
 pub(super) fn row_of(batch: &RenderBatch, index: u32) -> (Option<JobId>, JobStatus) {
     match batch.rows.get(&index) {
-        Some((job, status)) => (Some(*job), *status),
+        Some((job, status)) => ((!batch.skips(index)).then_some(*job), *status),
         None if batch.status.is_terminal() => (None, JobStatus::Cancelled),
         None => (None, JobStatus::Queued),
+    }
+}
+
+/// How responses call the `status` of the row at `index`.
+pub(super) fn status_name(batch: &RenderBatch, index: u32, status: JobStatus) -> &'static str {
+    if batch.skips(index) {
+        INVALID
+    } else {
+        status.name()
     }
 }
 
@@ -165,7 +180,9 @@ impl Edge {
             processing,
             completed: batch.completed,
             failed: batch.failed,
-            cancelled,
+            cancelled: cancelled.saturating_sub(details.invalid_rows),
+            invalid: Some(details.invalid_rows).filter(|count| *count > 0),
+            excluded: Some(details.excluded_rows).filter(|count| *count > 0),
         };
         BatchBody {
             id: new.id.to_string(),

@@ -25,7 +25,7 @@ use crate::template::Fields;
 
 /// Retry a finished batch.
 ///
-/// Creates a batch that inherits the completed rows whose outputs still exist, and renders the others, except erased ones.
+/// Creates a batch that inherits the completed rows whose outputs still exist, and renders the others, except erased and invalid ones.
 #[utoipa::path(post, path = "/v1/batches/{id}/retry", tag = "batches", operation_id = "retry_batch",
     params(
         ("id" = String, Path, description = "Batch ID"),
@@ -85,6 +85,11 @@ async fn propose_copy(
     // The input knows erased rows also after their renders have expired, but not those erased after it inherited them.
     let is_erased = |&(row, job): &(u32, JobId)| index.is_erased(row) || state.is_erased(job);
     inherited.retain(|row| !is_erased(row));
+    inherited.extend(
+        (0..batch.new.rows)
+            .filter(|row| batch.skips(*row))
+            .map(|row| (row, JobId::NIL)),
+    );
     let mut erased = Vec::from_iter(batch.rows.iter().map(|(row, (job, _))| (*row, *job)));
     erased.retain(is_erased);
     if !erased.is_empty() {

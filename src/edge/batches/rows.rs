@@ -12,14 +12,16 @@ use cluster::state::RenderBatch;
 use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};
 use utoipa::ToSchema;
+use utoipa::openapi::schema::{ObjectBuilder, Schema, Type};
 
+use super::INVALID;
 use super::inputs::Reader;
 use super::manifest::{Format, Manifest};
-use super::read::{latest_status, row_of};
+use super::read::{latest_status, row_of, status_name};
 use super::stored::Part;
-use crate::body::{RenderBody, status_schema};
+use crate::body::RenderBody;
 use crate::context::Edge;
-use crate::error::{ApiError, ErrorBody};
+use crate::error::{ApiError, Detail, ErrorBody};
 use crate::extract::Caller;
 use crate::memory::until_sent;
 use crate::openapi::errors;
@@ -33,13 +35,28 @@ use crate::template::Row;
 /// The longest validity of a batch's URLs, which is also S3's.
 pub(crate) const MAX_LINK_TTL: Duration = Duration::from_secs(7 * 24 * 3600);
 
+fn status_names() -> impl Iterator<Item = &'static str> {
+    status::NAMES
+        .into_iter()
+        .map(|(name, _)| name)
+        .chain([INVALID])
+}
+
+fn status_schema() -> Schema {
+    ObjectBuilder::new()
+        .schema_type(Type::String)
+        .enum_values(Some(status_names()))
+        .build()
+        .into()
+}
+
 /// A row of a batch.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = BatchRow)]
 struct RowBody {
-    /// Row number, from 1, without the header and blank rows.
+    /// Row number, from 1, without the header, blank rows and those that `where` excludes.
     row: u32,
-    /// Status of its render.
+    /// Status of its render, or `invalid` if `skip_invalid` has left it out.
     #[schema(schema_with = status_schema)]
     status: &'static str,
     /// The row's own values; null after a purge of the batch or an erasure, or if they cannot be read.
@@ -47,6 +64,10 @@ struct RowBody {
     values: Option<Box<RawValue>>,
     /// Whether `erase_row` has removed its values.
     erased: bool,
+    /// Why it is `invalid`, until the batch is purged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<Detail>>)]
+    errors: Option<Box<RawValue>>,
     /// Its render; null until it is submitted, and after it has expired.
     render: Option<RenderBody>,
 }
@@ -83,13 +104,20 @@ pub(crate) async fn rows(
 ) -> Result<Response, ApiError> {
     let params = params.only(&["limit", "cursor", "status"])?;
     let request = PageRequest::read(&id, &client.workspace, &params, &["status"])?;
-    let wanted = params.choice("status", &status::NAMES)?;
+    let wanted = params.choice(
+        "status",
+        &Vec::from_iter(status_names().map(|name| (name, name))),
+    )?;
     let batch = edge.batch(&client.workspace, &id)?;
     let listed = Arc::clone(&batch);
     let select = move |_: &Edge| {
         let rows = (0..listed.new.rows)
             .filter(|index| request.after.is_none_or(|after| u128::from(*index) > after))
-            .filter(|index| wanted.is_none_or(|wanted| row_of(&listed, *index).1 == wanted));
+            .filter(|index| {
+                wanted.is_none_or(|wanted| {
+                    status_name(&listed, *index, row_of(&listed, *index).1) == wanted
+                })
+            });
         request.of(rows, |index| u128::from(*index))
     };
     let page = edge.in_turn(&client.workspace, select).await?;
@@ -103,7 +131,9 @@ pub(crate) async fn rows(
     let shared = edge.clone();
     let describe = move |index: u32| {
         let edge = edge.clone();
-        let values = values.get(&index).cloned();
+        let errors = values.get(&Part::Errors(index)).cloned().flatten();
+        let values = values.get(&Part::Row(index)).cloned();
+        let batch = Arc::clone(&batch);
         let (job, status) = row_of(&batch, index);
         async move {
             let (render, status) = match job.and_then(|id| edge.state().jobs.get(&id).cloned()) {
@@ -115,7 +145,8 @@ pub(crate) async fn rows(
             };
             Ok::<_, ApiError>(Some(RowBody {
                 row: index + 1,
-                status: status.name(),
+                status: status_name(&batch, index, status),
+                errors,
                 erased: matches!(values, Some(None)),
                 values: values.flatten(),
                 render,
@@ -131,15 +162,18 @@ pub(crate) async fn rows(
     })
 }
 
-/// The values of rows, by index. Those of an erased row are `None`.
-type RowValues = BTreeMap<u32, Option<Box<RawValue>>>;
+/// The values and errors of rows. The values of an erased row are `None`.
+type RowValues = BTreeMap<Part, Option<Box<RawValue>>>;
 
 async fn values_of(
     edge: &Edge,
     batch: &RenderBatch,
     rows: Vec<u32>,
 ) -> Result<(RowValues, Share), ApiError> {
-    let parts = Vec::from_iter(rows.iter().copied().map(Part::Row));
+    let parts = Vec::from_iter(
+        rows.iter()
+            .flat_map(|&row| [Part::Row(row), Part::Errors(row)]),
+    );
     let input = edge.excerpt(batch.new.id, Reader::Request, parts).await?;
     let extract = move || {
         let mut values = RowValues::new();
@@ -147,7 +181,8 @@ async fn values_of(
             let row: Option<Row> = input.parse(Part::Row(index))?;
             let text = row.map(|row| to_raw_value(&row.values)).transpose();
             let text = text.map_err(|error| ApiError::unexpected("serialise a row", error))?;
-            values.insert(index, text);
+            values.insert(Part::Row(index), text);
+            values.insert(Part::Errors(index), input.parse(Part::Errors(index))?);
         }
         Ok::<_, ApiError>((values, input.memory))
     };

@@ -26,6 +26,9 @@ struct RawInput<'a> {
     base: String,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     file_names: BTreeMap<u32, &'a RawValue>,
+    /// From level 18 on.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    errors: BTreeMap<u32, &'a RawValue>,
     table: RawTable<'a>,
 }
 
@@ -87,6 +90,7 @@ pub(super) enum Part {
     Columns,
     Row(u32),
     FileName(u32),
+    Errors(u32),
 }
 
 /// The layout of an input. It has no cells.
@@ -115,6 +119,9 @@ impl Index {
         }
         for (row, text) in input.file_names {
             parts.push((Part::FileName(row), text));
+        }
+        for (row, text) in input.errors {
+            parts.push((Part::Errors(row), text));
         }
         let ranges = parts.into_iter().map(|(part, text)| {
             let start = text.get().as_ptr().addr() - bytes.as_ptr().addr();

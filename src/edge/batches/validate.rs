@@ -10,23 +10,27 @@ use super::cost::BatchCost;
 use super::draft::{Draft, MAX_BYTES};
 use crate::admin::violation;
 use crate::composition::{
-    Validated, Violation, ViolationCode, Warning, WarningCode, validate_request,
+    Composition, Validated, Violation, ViolationCode, Warning, WarningCode, validate_request,
 };
 use crate::context::Edge;
 use crate::error::ApiError;
 use crate::plan::assets_used;
-use crate::template::{FileName, Missing, Row, Table};
+use crate::template::{Expanded, FileName, Missing, Row, Triage};
 
 /// A turn on the pool ends with the row that exceeds this. Rows that expand to little can still take much work.
 const TURN: Duration = Duration::from_millis(10);
 /// For the expressions of a whole batch.
 const MAX_FUEL: u64 = 50_000_000;
 const MAX_FINDINGS: usize = 100;
+/// An expansion that fails reports neither its fuel nor its size, so time bounds the work on invalid rows.
+const MAX_INVALID_TIME: Duration = Duration::from_secs(60);
+/// The same for a batch that is refused anyway, whose further rows are only counted.
+const MAX_COUNTING_TIME: Duration = Duration::from_secs(5);
 
 /// What the rows come to.
 #[derive(Debug, Default)]
 pub(super) struct Totals {
-    pub(super) violations: Vec<Violation>,
+    pub(super) triage: Triage,
     /// Each warning once, with the first row that has it.
     pub(super) warnings: Vec<Warning>,
     /// The index of that row for each `unused_data` warning, by its path.
@@ -42,10 +46,7 @@ pub(super) struct Totals {
     pub(super) file_names: Vec<FileName>,
     numbers_duplicates: bool,
     rows: usize,
-    /// Later rows would repeat a violation.
-    fails_throughout: bool,
-    /// The values in violations that some row has.
-    supplied: BTreeSet<String>,
+    invalid_time: Duration,
     bytes: usize,
     fuel: u64,
     /// The first row with each file name and destination.
@@ -66,9 +67,11 @@ impl Totals {
         edge: &Edge,
         workspace: &str,
         mut draft: Box<Draft>,
+        triage: Triage,
         numbers_duplicates: bool,
     ) -> Result<(Self, Box<Draft>), ApiError> {
         let mut totals = Self {
+            triage,
             numbers_duplicates,
             ..Self::default()
         };
@@ -78,19 +81,8 @@ impl Totals {
             let chunk = move || {
                 let started = Instant::now();
                 while !totals.is_done(&draft) && started.elapsed() < TURN {
-                    let index = totals.rows;
-                    let row = draft.rows.get(index);
-                    if let Err(mut found) = totals.add(&shared, &owner, &draft, &row) {
-                        totals.fails_throughout = Table::generalise_all(
-                            &mut found,
-                            draft.rows.iter(),
-                            &mut totals.supplied,
-                        );
-                        if totals.fails_throughout && row.csv.is_some() {
-                            draft.input.table.list_columns(&mut found);
-                        }
-                        let blamed = found.into_iter().map(|one| row.blame(index, one));
-                        totals.violations.extend(blamed);
+                    if !totals.triage.invalid.contains(totals.rows) {
+                        totals.check_next(&shared, &owner, &draft);
                     }
                     totals.rows += 1;
                 }
@@ -98,26 +90,59 @@ impl Totals {
             };
             (totals, draft) = edge.pool.run(workspace, chunk).await?;
         }
-        if totals.bytes > MAX_BYTES {
-            totals.violations.push(too_large());
-        }
-        if totals.violations.is_empty() {
-            totals.violations = edge
+        if totals.triage.refusal(draft.rows.count()).is_none() {
+            let missing = edge
                 .missing_capabilities(workspace, &totals.capabilities)
                 .await?;
+            totals.triage.abort(missing);
         }
         Ok((totals, draft))
     }
 
     fn is_done(&self, draft: &Draft) -> bool {
-        self.rows == draft.rows.count()
-            || self.violations.len() >= MAX_FINDINGS
-            || self.bytes > MAX_BYTES
-            || self.fuel > MAX_FUEL
-            || self.fails_throughout
+        self.rows == draft.rows.count() || self.triage.is_decided()
     }
 
-    /// Adds the next row.
+    fn check_next(&mut self, edge: &Edge, workspace: &str, draft: &Draft) {
+        let started = Instant::now();
+        let index = self.rows;
+        let row = draft.rows.get(index);
+        if let Err(found) = self.add(edge, workspace, draft, &row) {
+            self.invalid_time += started.elapsed();
+            self.triage.reject(
+                (index, &row),
+                found,
+                &draft.template,
+                &draft.input.table,
+                draft.rows.iter(),
+            );
+        }
+        let max_time = if self.triage.skips_invalid {
+            MAX_INVALID_TIME
+        } else {
+            MAX_COUNTING_TIME
+        };
+        let message = if self.bytes > MAX_BYTES {
+            return self.triage.abort(vec![too_large()]);
+        } else if self.fuel > MAX_FUEL {
+            format!(
+                "the expressions up to this row exceed a batch's limit of {MAX_FUEL} fuel; split the batch"
+            )
+        } else if self.invalid_time > max_time && self.triage.invalid.fills_response() {
+            format!(
+                "validation stopped after {} s on {} invalid rows; correct them, or exclude them with where",
+                max_time.as_secs(),
+                self.triage.invalid.by_row().len()
+            )
+        } else {
+            return;
+        };
+        self.triage.abort(vec![
+            row.blame(index, violation("", ViolationCode::LimitExceeded, &message)),
+        ]);
+    }
+
+    /// Adds the next row. An invalid one counts only towards the limits.
     fn add(
         &mut self,
         edge: &Edge,
@@ -128,12 +153,6 @@ impl Totals {
         let index = self.rows;
         let expanded = edge.expand(&draft.template, &[&row.values], Missing::Reject)?;
         self.fuel += expanded.fuel();
-        if self.fuel > MAX_FUEL {
-            let message = format!(
-                "the expressions up to this row exceed a batch's limit of {MAX_FUEL} fuel; split the batch"
-            );
-            return Err(vec![violation("", ViolationCode::LimitExceeded, &message)]);
-        }
         self.bytes += serde_json::to_vec(expanded.json.value()).map_or(0, |bytes| bytes.len());
         let Validated {
             composition,
@@ -143,6 +162,7 @@ impl Totals {
             .map_err(|found| expanded.blame(found))?;
         edge.destination_prefix(workspace, &composition)
             .map_err(|found| expanded.blame(vec![found]))?;
+        self.claim_names(draft, &expanded, &composition)?;
         for mut warning in expanded.all_warnings(warnings) {
             if self.warnings.len() < MAX_FINDINGS
                 && self
@@ -178,35 +198,50 @@ impl Totals {
                 self.cost.add(&composition, &outline);
             }
         }
-        let mut claim = |field, value: String, other_remedy: &str| {
-            let first = *self.names.entry((field, value.clone())).or_insert(index);
-            if first == index {
-                return Ok(());
-            }
-            let message = format!(
-                "{value:?} is also that of {}; use a placeholder that differs in every row{other_remedy}",
-                draft.row_name(first)
-            );
-            Err(expanded.blame(vec![violation(field, ViolationCode::Conflict, &message)]))
-        };
-        if let Some(stem) = composition.output_filename {
-            let extension = composition.output_format.facts().name.to_owned();
-            if self.numbers_duplicates {
-                self.file_names.push(FileName {
-                    row: index,
-                    stem,
-                    extension,
-                });
-            } else {
-                // Common file systems ignore case.
-                let file = format!("{}.{extension}", stem.to_lowercase());
-                let remedy = ", or set number_duplicates (--number-duplicates in the CLI)";
-                claim("output_filename", file, remedy)?;
+        Ok(())
+    }
+
+    /// Reserves the next row's file name and destination, or neither.
+    fn claim_names(
+        &mut self,
+        draft: &Draft,
+        expanded: &Expanded,
+        composition: &Composition,
+    ) -> Result<(), Vec<Violation>> {
+        let extension = composition.output_format.facts().name;
+        let stem = composition.output_filename.as_ref();
+        let mut claims = Vec::new();
+        if let Some(stem) = stem.filter(|_| !self.numbers_duplicates) {
+            // Common file systems ignore case.
+            let file = format!("{}.{extension}", stem.to_lowercase());
+            let remedy = ", or set number_duplicates (--number-duplicates in the CLI)";
+            claims.push((("output_filename", file), remedy));
+        }
+        if let Some(destination) = &composition.destination {
+            let key = format!("{}/{}", destination.s3.bucket, destination.s3.key);
+            claims.push((("destination.s3.key", key), ""));
+        }
+        for (name @ (field, value), other_remedy) in &claims {
+            if let Some(&first) = self.names.get(name) {
+                let message = format!(
+                    "{value:?} is also that of {}; use a placeholder that differs in every row{other_remedy}",
+                    draft.row_name(first)
+                );
+                return Err(expanded.blame(vec![violation(
+                    field,
+                    ViolationCode::Conflict,
+                    &message,
+                )]));
             }
         }
-        if let Some(destination) = composition.destination {
-            let key = format!("{}/{}", destination.s3.bucket, destination.s3.key);
-            claim("destination.s3.key", key, "")?;
+        self.names
+            .extend(claims.into_iter().map(|(name, _)| (name, self.rows)));
+        if let Some(stem) = stem.filter(|_| self.numbers_duplicates) {
+            self.file_names.push(FileName {
+                row: self.rows,
+                stem: stem.clone(),
+                extension: extension.to_owned(),
+            });
         }
         Ok(())
     }

@@ -58,6 +58,7 @@ mod slips;
 mod table;
 #[cfg(test)]
 mod tests;
+mod triage;
 mod units;
 mod unused;
 #[cfg(test)]
@@ -90,6 +91,8 @@ pub use reading::{Reading, RowSource};
 #[doc(hidden)]
 pub use table::ParsedRows;
 pub use table::{Row, Table, manifest_line};
+#[doc(hidden)]
+pub use triage::{Refusal, Triage};
 #[doc(hidden)]
 pub use unused::merge_unused_data;
 
