@@ -21,6 +21,7 @@ mod batch;
 mod captions;
 mod cluster;
 mod doctor;
+mod envelope;
 mod fonts;
 mod gallery;
 mod heap;

@@ -1,4 +1,4 @@
-//! `--set`, `--values` and `--column`. The CLI expands a template itself, so that values can name local files.
+//! `--set`, `--values` and the options of tables. The CLI expands a template itself, so that values can name local files.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -9,21 +9,42 @@ use framelane_model::template::{Expanded, Missing, Template, UnfilledFields, Val
 use serde_json::{Value, json};
 
 use super::api::{ApiError, describe};
+use super::envelope::json_rows;
 use super::local_files::local_path;
 use crate::composition::{Dialect, Json, Violation, ViolationCode, Warning, WarningCode};
 
 /// Values of a template's variables.
 #[derive(Debug, Args)]
 pub(super) struct ValueFlags {
-    /// Value of a template variable; repeatable. Name list fields like `slides.1.photo`, or read a list from CSV with `days=@prices.csv`.
+    /// Value of a template variable; repeatable. Name list fields like `slides.1.photo`, or read a list from CSV or JSON with `days=@prices.csv`.
     #[arg(long, value_name = "NAME=VALUE", value_parser = pair)]
     set: Vec<(String, String)>,
     /// JSON file with the values of template variables. Paths in it are relative to it; `--set` overrides it.
     #[arg(long, value_name = "FILE")]
     values: Option<PathBuf>,
-    /// Fill a variable or list field from this column of a CSV file, as in `price=AAPL.Close`; repeatable.
+    /// Fill a variable or list field from a column, a nested key or expressions, as in `price=AAPL.Close` or `km={{ metres / 1000 }}`; repeatable.
     #[arg(long, value_name = "NAME=COLUMN", value_parser = pair)]
     column: Vec<(String, String)>,
+    /// Keep only the input rows for which this holds, as in `status == "Active"`; repeatable. With `LIST=` before it, it applies to that list's file.
+    #[arg(long = "where", value_name = "EXPRESSION")]
+    conditions: Vec<String>,
+    /// The key of the rows in a JSON file with several arrays, such as `data.products`. With `LIST=` before it, it applies to that list's file.
+    #[arg(long, value_name = "KEY")]
+    rows_at: Vec<String>,
+}
+
+/// What `--where` and `--rows-at` apply to unless they name a list.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum MainTable {
+    BatchRows,
+    Lists,
+}
+
+/// The options of one file.
+pub(super) struct TableFlags<'a> {
+    pub(super) columns: BTreeMap<String, String>,
+    pub(super) condition: Option<String>,
+    pub(super) rows_at: Option<&'a str>,
 }
 
 fn pair(text: &str) -> Result<(String, String), &'static str> {
@@ -33,11 +54,19 @@ fn pair(text: &str) -> Result<(String, String), &'static str> {
 
 /// Violations as the server would report them.
 pub(super) fn invalid(violations: Vec<Violation>) -> anyhow::Error {
-    let details: Vec<Value> = violations
-        .into_iter()
-        .map(|violation| json!(violation))
-        .collect();
-    ApiError(json!({"error": {"code": "validation_failed", "message": "Invalid template or values.", "details": details}})).into()
+    refused(
+        None,
+        violations
+            .into_iter()
+            .map(|violation| json!(violation))
+            .collect(),
+    )
+}
+
+/// The same, with the `summary` of a batch's invalid rows.
+pub(super) fn refused(summary: Option<&str>, details: Vec<Value>) -> anyhow::Error {
+    let message = summary.unwrap_or("Invalid template or values.");
+    ApiError(json!({"error": {"code": "validation_failed", "message": message, "details": Value::from(details)}})).into()
 }
 
 /// Expands under limits that only bound memory: the server has its own.
@@ -109,12 +138,12 @@ pub(super) fn confine(
     Ok(unfilled)
 }
 
-/// The value of `list` from a CSV file, with absolute paths.
+/// The value of `list` from a file, with absolute paths.
 fn read_list(
     template: &Template,
     list: &str,
     file: &Path,
-    columns: &[(String, String)],
+    flags: &TableFlags<'_>,
     shared: &Values,
 ) -> anyhow::Result<(Values, UnfilledFields)> {
     let bytes =
@@ -122,12 +151,12 @@ fn read_list(
     let directory = std::path::absolute(file)?
         .with_file_name("")
         .canonicalize()?;
-    let (mut table, mut warnings) = Template::table_value(list, &bytes).map_err(invalid)?;
-    table["columns"] = columns
-        .iter()
-        .filter(|(name, _)| template.has_field(list, name))
-        .cloned()
-        .collect();
+    let (mut table, mut warnings) = match json_rows(file, &bytes, flags.rows_at, |_| false)? {
+        Some(rows) => (json!({"rows": rows}), Vec::new()),
+        None => Template::table_value(list, &bytes).map_err(invalid)?,
+    };
+    table["columns"] = json!(flags.columns);
+    table["where"] = json!(flags.condition);
     let mut values = Values::from_iter([(list.to_owned(), table)]);
     let unfilled =
         confine(template, &mut values, shared, &directory, &mut warnings).map_err(invalid)?;
@@ -143,7 +172,11 @@ pub(super) fn print_warnings(warnings: &[Warning]) {
 
 impl ValueFlags {
     pub(super) fn is_empty(&self) -> bool {
-        self.set.is_empty() && self.values.is_none() && self.column.is_empty()
+        self.set.is_empty()
+            && self.values.is_none()
+            && self.column.is_empty()
+            && self.conditions.is_empty()
+            && self.rows_at.is_empty()
     }
 
     /// The file of `--values`.
@@ -151,19 +184,47 @@ impl ValueFlags {
         self.values.as_ref()
     }
 
-    /// The `--column` pairs that no list of `--set LIST=@FILE` takes.
-    pub(super) fn other_columns(&self, template: &Template) -> BTreeMap<String, String> {
+    /// The lists of `--set LIST=@FILE`.
+    fn lists<'t>(&self, template: &'t Template) -> Vec<&'t str> {
         let files = self.set.iter().filter(|(_, text)| text.starts_with('@'));
-        let lists = Vec::from_iter(files.filter_map(|(name, _)| template.list_name(name)));
-        let others = self
-            .column
-            .iter()
-            .filter(|(name, _)| !lists.iter().any(|list| template.has_field(list, name)));
-        others.cloned().collect()
+        files
+            .filter_map(|(name, _)| template.list_name(name))
+            .collect()
+    }
+
+    /// The options for the file of a `list`, or else those that no list takes.
+    pub(super) fn table<'a>(
+        &'a self,
+        template: &Template,
+        list: Option<&str>,
+        main: MainTable,
+    ) -> TableFlags<'a> {
+        let lists = self.lists(template);
+        let is_main = list.is_some() == (main == MainTable::Lists && !lists.is_empty());
+        let own = |text: &'a String| match text.split_once('=') {
+            Some((name, rest)) if lists.contains(&name) && !rest.starts_with('=') => {
+                (list == Some(name)).then_some(rest)
+            }
+            _ => is_main.then_some(text.as_str()),
+        };
+        let columns = self.column.iter().filter(|(name, _)| match list {
+            Some(list) => template.has_field(list, name),
+            None => !lists.iter().any(|list| template.has_field(list, name)),
+        });
+        let conditions = self.conditions.iter().filter_map(own).map(str::to_owned);
+        TableFlags {
+            columns: columns.cloned().collect(),
+            condition: conditions.reduce(|earlier, next| format!("({earlier}) and ({next})")),
+            rows_at: self.rows_at.iter().rev().find_map(own),
+        }
     }
 
     /// The values, with absolute paths, and the fields that their files do not fill.
-    pub(super) fn read(&self, template: &Template) -> anyhow::Result<(Values, UnfilledFields)> {
+    pub(super) fn read(
+        &self,
+        template: &Template,
+        main: MainTable,
+    ) -> anyhow::Result<(Values, UnfilledFields)> {
         let anchored = |mut values: Values, file: &Path| {
             template
                 .urls(&mut values)
@@ -192,7 +253,13 @@ impl ValueFlags {
         template.set_values(&mut values, &pairs).map_err(invalid)?;
         let mut unfilled = UnfilledFields::default();
         for (list, file) in files {
-            let (items, own) = read_list(template, list, Path::new(file), &self.column, &values)?;
+            let (items, own) = read_list(
+                template,
+                list,
+                Path::new(file),
+                &self.table(template, Some(list), main),
+                &values,
+            )?;
             unfilled.extend(own);
             values.extend(items);
             // The pairs have chosen the file's locale, and now override its cells.
@@ -214,12 +281,17 @@ impl ValueFlags {
             return Ok((body, None));
         }
         let template = Template::new(request, Dialect::Native).map_err(invalid)?;
-        if let Some(name) = self.other_columns(&template).keys().next() {
+        let unused = self.table(&template, None, MainTable::Lists);
+        anyhow::ensure!(
+            unused.condition.is_none() && unused.rows_at.is_none(),
+            "--where and --rows-at need a list that is read with --set LIST=@FILE"
+        );
+        if let Some(name) = unused.columns.keys().next() {
             anyhow::bail!(
                 "--column: `{name}` is no field of a list that is read with --set LIST=@FILE"
             );
         }
-        let (values, unfilled) = self.read(&template)?;
+        let (values, unfilled) = self.read(&template, MainTable::Lists)?;
         let expanded = expand(&template, &[&values], missing)
             .map_err(|violations| invalid(unfilled.explain(violations)))?
             .with_unfilled(unfilled);

@@ -248,3 +248,75 @@ async fn warnings_about_rows_are_printed_once() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn the_valid_rows_of_an_api_response_are_rendered() -> Result<()> {
+    let image = json!({"type": "image", "source_url": "{{photo}}", "duration": 1, "opacity": "{{percent}}"});
+    let directory = Directory::new(
+        json!({"photo": {"type": "url"}, "percent": {"type": "number"}}),
+        json!([image]),
+    )
+    .await?;
+    let product = |color, share| json!({"item": {"name": "Hat", "color": color}, "share": share});
+    // The reader, the CLI and the server each reject one.
+    let rows = json!({"total": 6, "products": [product("red", "some"), product("red", "0"), product("green", "1"),
+        product("red", "9"), product("blue", "1"), product("red", "1")]});
+    let command = "batch template.json rows.json --column name=item.name --column photo=photos/{{item.color}}.png \
+                   --column percent={{share*100}} --where share>0 --number-duplicates";
+    directory
+        .expect(&format!("{command} -o out"), &rows, "--skip-invalid")
+        .await?;
+    let summary = "2 rendered, 0 already finished, 0 failed, 3 invalid";
+    directory
+        .expect(&format!("{command} --skip-invalid -o out"), &rows, summary)
+        .await?;
+    ensure!(image::open(directory.file("out/Hat.png"))?.to_rgb8()[(8, 8)].0 == [0, 0, 255]);
+    let manifest = fs::read_to_string(directory.file("out/manifest.csv"))?;
+    let lines = Vec::from_iter(manifest.lines());
+    ensure!(
+        lines[3].contains(",3,,invalid,") && lines[3].contains("rows[2].percent"),
+        "{manifest}"
+    );
+    ensure!(lines[5].contains("Hat-2.png"), "{manifest}");
+    directory
+        .expect(
+            &format!("{command} --skip-invalid --proof proofs"),
+            &rows,
+            "0 failed, 3 invalid",
+        )
+        .await?;
+    ensure!(
+        fs::read_to_string(directory.file("proofs/index.html"))?
+            .contains("\"some\" is not a number")
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_list_is_read_from_an_api_response() -> Result<()> {
+    let stories = json!({"stories": {"type": "list", "fields": {"photo": {"type": "url"}}}});
+    let image = json!({"type": "image", "source_url": "{{ stories[0].photo }}", "duration": 1});
+    let directory = Directory::new(stories, json!([image])).await?;
+    let news = json!({"articles": [{"media": null}, {"media": {"file": "photos/blue.png"}}]});
+    fs::write(directory.file("news.json"), news.to_string())?;
+    for (command, output) in [
+        (
+            "render template.json --set name=a -o a.png --where media",
+            "a.png",
+        ),
+        (
+            "batch template.json rows.json -o out --where stories=media",
+            "out/b.png",
+        ),
+    ] {
+        let command = format!("{command} --set stories=@news.json --column photo=media.file");
+        fs::write(directory.file("rows.json"), r#"[{"name": "b"}]"#)?;
+        let printed = directory.stderr(&command).await?;
+        let frame = image::open(directory.file(output));
+        ensure!(
+            frame.is_ok_and(|frame| frame.to_rgb8()[(8, 8)].0 == [0, 0, 255]),
+            "{printed}"
+        );
+    }
+    Ok(())
+}

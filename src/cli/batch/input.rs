@@ -8,18 +8,18 @@ use std::sync::Arc;
 use anyhow::{Context as _, ensure};
 use framelane_model::capability::SpeechUse;
 use framelane_model::template::{
-    Extreme, FileName, Missing, Packed, ParsedRows, Row, RowOptions, Table, Template, Values,
-    number_duplicates,
+    Extreme, FileName, InvalidRows, Missing, Packed, Reading, Row, RowOptions, RowSource, Table,
+    Template, Triage, Values, number_duplicates,
 };
 use serde_json::{Value, json};
 
 use super::paths::ComputedPaths;
 use super::{BatchCall, print_warnings};
+use crate::cli::envelope::json_rows;
 use crate::cli::local_files::{PLACEHOLDER, check, local_fields, local_path};
-use crate::cli::values::{anchor, confine, expand, invalid};
+use crate::cli::values::{MainTable, anchor, confine, expand, invalid, refused};
 use crate::composition::{Dialect, Json, Violation, ViolationCode, Warning};
 
-const MAX_VIOLATIONS: usize = 100;
 /// `NAME_MAX` of Linux file systems.
 const MAX_NAME_BYTES: usize = 255;
 
@@ -32,11 +32,14 @@ pub(super) struct Input {
     pub(super) table: Table,
     /// One for each row.
     pub(super) outputs: Vec<Output>,
+    /// The rows that `--skip-invalid` leaves out.
+    pub(super) invalid: InvalidRows,
     /// From reading the rows.
     pub(super) warnings: Vec<Warning>,
 }
 
 /// What a row renders.
+#[derive(Default)]
 pub(super) struct Output {
     /// The row's values, with its computed paths.
     values: Values,
@@ -92,33 +95,12 @@ impl Input {
             anchor(url, &call.template);
         });
         let template = Template::new(request.clone(), Dialect::Native).map_err(invalid)?;
-        let bytes = std::fs::read(&call.rows)
-            .with_context(|| format!("failed to read `{}`", call.rows.display()))?;
-        let values = Arc::new(call.values.read(&template)?.0);
-        let options = RowOptions::new(
-            call.group_by.as_deref(),
-            call.values.other_columns(&template),
-        );
-        let parsed: Result<ParsedRows<Vec<Row>>, _> = if call
-            .rows
-            .extension()
-            .is_some_and(|extension| extension.eq_ignore_ascii_case("json"))
-            && !bytes.trim_ascii_start().starts_with(b"{\"")
-        {
-            let rows = Json::parse(&bytes)
-                .with_context(|| format!("`{}` is not valid JSON", call.rows.display()))?;
-            Packed::of_array(rows.into_value())
-                .and_then(|rows| ParsedRows::of_json_with(&rows, &template, &values, &options))
-        } else {
-            ParsedRows::of_csv_with(
-                &bytes,
-                call.charset.as_deref(),
-                &template,
-                &values,
-                &options,
-            )
-        };
-        let (mut table, mut warnings) = parsed.map_err(invalid)?.into_table();
+        let values = Arc::new(call.values.read(&template, MainTable::BatchRows)?.0);
+        let reading = read_rows(call, &template, &values)?;
+        if reading.excluded > 0 {
+            errln!("--where excludes {} of the input rows", reading.excluded);
+        }
+        let (mut table, mut warnings) = reading.parsed.into_table();
         let directory = std::path::absolute(&call.rows)?
             .with_file_name("")
             .canonicalize()?;
@@ -126,11 +108,18 @@ impl Input {
             ComputedPaths::extract(&mut request, &call.template, &values).map_err(invalid)?;
         let template = Template::new(request.clone(), Dialect::Native).map_err(invalid)?;
         let template = template.with_shared(Arc::clone(&values));
-        let (mut outputs, mut violations) = (Vec::new(), Vec::new());
-        for index in 0..table.rows.len() {
-            let label = table.label(index);
+        let mut triage = Triage::default();
+        triage.invalid = reading.invalid;
+        triage.skips_invalid = call.skip_invalid;
+        let mut outputs = Vec::from_iter((0..table.rows.len()).map(|index| Output {
+            name: table.label(index),
+            ..Output::default()
+        }));
+        for (index, slot) in outputs.iter_mut().enumerate() {
+            if triage.is_decided() || triage.invalid.contains(index) {
+                continue;
+            }
             let row = &mut table.rows[index];
-            let mut fails_throughout = false;
             match confine(
                 &template,
                 &mut row.values,
@@ -139,28 +128,25 @@ impl Input {
                 &mut warnings,
             )
             .and_then(|_| paths.complete(&row.values, &values))
-            .and_then(|own| output(&template, own, label))
+            .and_then(|own| output(&template, own, slot.name.clone()))
             {
-                Ok(output) => outputs.push(output),
-                Err(found) => violations.extend(found.into_iter().map(|violation| {
-                    let mut violation = paths.blame(violation);
-                    fails_throughout |= table.generalise(&mut violation);
-                    table.rows[index].blame(index, violation)
-                })),
-            }
-            if fails_throughout {
-                table.list_columns(&mut violations);
-            }
-            if fails_throughout || violations.len() >= MAX_VIOLATIONS {
-                break;
+                Ok(output) => *slot = output,
+                Err(found) => {
+                    let found = found.into_iter().map(|one| paths.blame(one)).collect();
+                    triage.reject(
+                        (index, &table.rows[index]),
+                        found,
+                        &template,
+                        &table,
+                        table.rows.iter(),
+                    );
+                }
             }
         }
-        if !violations.is_empty() {
+        if let Some(refusal) = triage.refusal(outputs.len()) {
             print_warnings(&warnings);
-            return Err(invalid(violations));
-        }
-        if call.number_duplicates {
-            number_outputs(&mut outputs);
+            let details = refusal.violations.iter().map(|one| json!(one));
+            return Err(refused(refusal.summary.as_deref(), details.collect()));
         }
         Ok(Self {
             request,
@@ -169,8 +155,34 @@ impl Input {
             numbers_duplicates: call.number_duplicates,
             table,
             outputs,
+            invalid: triage.invalid,
             warnings,
         })
+    }
+
+    /// The indices of the rows that are not known to be invalid.
+    pub(super) fn valid_rows(&self) -> Vec<usize> {
+        (0..self.outputs.len())
+            .filter(|index| !self.invalid.contains(*index))
+            .collect()
+    }
+
+    /// Numbers duplicates among all valid rows, so that a file's name does not depend on which rows are submitted.
+    pub(super) fn number_outputs(&mut self) {
+        let names = Vec::from_iter(self.valid_rows().into_iter().map(|row| {
+            let (stem, extension) = self.outputs[row].name.rsplit_once('.').unwrap_or_default();
+            FileName {
+                row,
+                stem: stem.to_owned(),
+                extension: extension.to_owned(),
+            }
+        }));
+        let stems = number_duplicates(&names);
+        for name in names {
+            if let Some(stem) = stems.get(&name.row) {
+                self.outputs[name.row].name = format!("{stem}.{}", name.extension);
+            }
+        }
     }
 
     /// The speech engines that any row may use. Values cannot add fields to the template.
@@ -229,6 +241,7 @@ impl Input {
     pub(super) fn extremes(&self, rows: &[usize]) -> Vec<Extreme> {
         let rows = rows
             .iter()
+            .filter(|index| !self.invalid.contains(**index))
             .map(|index| (*index, &self.table.rows[*index].values));
         self.template.extremes(rows)
     }
@@ -267,19 +280,26 @@ impl Input {
     }
 }
 
-/// Numbers duplicates among all rows, so that a file's name does not depend on which rows are submitted.
-fn number_outputs(outputs: &mut [Output]) {
-    let names = Vec::from_iter(outputs.iter().enumerate().map(|(row, output)| {
-        let (stem, extension) = output.name.rsplit_once('.').unwrap_or_default();
-        FileName {
-            row,
-            stem: stem.to_owned(),
-            extension: extension.to_owned(),
-        }
-    }));
-    for (row, stem) in number_duplicates(&names) {
-        outputs[row].name = format!("{stem}.{}", names[row].extension);
-    }
+fn read_rows(
+    call: &BatchCall,
+    template: &Template,
+    shared: &Values,
+) -> anyhow::Result<Reading<Vec<Row>>> {
+    let bytes = std::fs::read(&call.rows)
+        .with_context(|| format!("failed to read `{}`", call.rows.display()))?;
+    let flags = call.values.table(template, None, MainTable::BatchRows);
+    let is_read = |key: &str| {
+        template.has_variable(key) || flags.columns.values().any(|column| column == key)
+    };
+    let rows = json_rows(&call.rows, &bytes, flags.rows_at, is_read)?;
+    let rows = rows.map(Packed::of_array).transpose().map_err(invalid)?;
+    let source = rows.as_ref().map_or(
+        RowSource::Text(&bytes, call.charset.as_deref()),
+        RowSource::Json,
+    );
+    let mut options = RowOptions::new(call.group_by.as_deref(), flags.columns);
+    options.condition = flags.condition;
+    Reading::of(source, template, shared, &options).map_err(invalid)
 }
 
 /// Visits the URLs that the template itself has: in media fields, defaults and its own `values`.

@@ -76,7 +76,14 @@ impl<'a> Run<'a> {
                 (entry["key"] == output.key && entry["size"] == size && !lacks_captions)
                     .then_some((index, entry))
             });
-        let results = finished.collect();
+        let invalid = input.invalid.by_row().iter().map(|(index, violations)| {
+            let lines = Vec::from_iter(violations.iter().map(|one| describe(&json!(one))));
+            (
+                *index,
+                json!({"status": "invalid", "error": lines.join("; ")}),
+            )
+        });
+        let results = finished.chain(invalid).collect();
         Ok(Self {
             input,
             directory,

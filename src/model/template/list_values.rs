@@ -9,7 +9,9 @@ use super::cells::{find, is_near};
 use super::csv_rows::{Layout, decode};
 use super::fields::{Fields, violation};
 use super::formulas::{Fuel, WHERE};
+use super::groups::MAX_GROUPED_ROWS;
 use super::item_columns::{FieldNames, MAX_OTHER_KEYS, canonical};
+use super::json_rows::json_lines;
 use super::mapping::{RowOptions, UnfilledFields};
 use super::reading::{Reading, TableReader};
 use super::series::repeated_in_array;
@@ -26,6 +28,14 @@ impl Template {
         matches!(variable.kind, Kind::List(_)).then_some(variable.name.as_str())
     }
 
+    /// Whether a row's `key` names a variable.
+    #[doc(hidden)]
+    pub fn has_variable(&self, key: &str) -> bool {
+        self.variables
+            .as_ref()
+            .is_some_and(|all| find(all, &canonical(key)).is_some())
+    }
+
     /// Whether `name` stands for a field of `list` in `--column`.
     #[doc(hidden)]
     pub fn has_field(&self, list: &str, name: &str) -> bool {
@@ -37,7 +47,7 @@ impl Template {
         list.is_some_and(|list| FieldNames::of(&list).path_of(name).is_some())
     }
 
-    /// The value of `list` for a CSV file in any encoding.
+    /// The value of `list` for a file of CSV or JSON Lines in any encoding.
     ///
     /// # Errors
     /// The file is not text.
@@ -48,6 +58,9 @@ impl Template {
             .map_err(|message| vec![violation(&path, ViolationCode::Type, message)])?;
         for warning in &mut warnings {
             warning.path.clone_from(&path);
+        }
+        if let Some(rows) = json_lines(&text, MAX_GROUPED_ROWS) {
+            return Ok((json!({"rows": Value::from_iter(rows?.iter())}), warnings));
         }
         Ok((json!({"csv": text.strip_suffix("\n\0")}), warnings))
     }

@@ -117,7 +117,7 @@ pub(super) async fn run(
     let mut proofs = Vec::new();
     let outcome = draw_all(api, input, &rows, directory, &mut proofs).await;
     proofs.sort_by_key(|proof| proof.index);
-    let summary = summary(&proofs, rows.len());
+    let summary = summary(&proofs, rows.len(), input);
     let page = Page {
         title: &call.rows.file_name().unwrap_or_default().to_string_lossy(),
         summary: &summary,
@@ -131,7 +131,9 @@ pub(super) async fn run(
     outcome?;
     written.with_context(|| format!("failed to write `{}`", file.display()))?;
     errln!("{summary}: {}", file.display());
-    let has_failure = proofs.iter().any(|proof| proof.has(Severity::Failure));
+    let has_failure = proofs
+        .iter()
+        .any(|proof| proof.has(Severity::Failure) && !input.invalid.contains(proof.index));
     Ok(if has_failure {
         ExitCode::FAILURE
     } else {
@@ -139,13 +141,22 @@ pub(super) async fn run(
     })
 }
 
-fn summary(proofs: &[Proof], selected: usize) -> String {
+fn summary(proofs: &[Proof], selected: usize, input: &Input) -> String {
+    let invalid = proofs
+        .iter()
+        .filter(|proof| input.invalid.contains(proof.index))
+        .count();
+    let skipped = if invalid == 0 {
+        String::new()
+    } else {
+        format!(", {invalid} invalid")
+    };
     let count = |severity| proofs.iter().filter(|proof| proof.has(severity)).count();
     format!(
-        "{} of {} checked, {} failed, {} with warnings",
+        "{} of {} checked, {} failed{skipped}, {} with warnings",
         proofs.len(),
         row_count(selected),
-        count(Severity::Failure),
+        count(Severity::Failure) - invalid,
         count(Severity::Warning)
     )
 }
@@ -191,6 +202,7 @@ async fn draw_all(
         replace(&file, jpeg).with_context(|| format!("failed to write `{}`", file.display()))?;
         for problem in &proof.problems {
             let label = match proof.severity_of(problem) {
+                _ if input.invalid.contains(index) => continue,
                 Severity::Failure => "failed",
                 _ if warned.insert((problem.code.clone(), problem.path.clone())) => "warning",
                 _ => continue,
@@ -215,6 +227,15 @@ fn replace(file: &Path, jpeg: Option<Vec<u8>>) -> io::Result<()> {
 
 /// Previews one row. An error means that the server has neither drawn nor rejected it.
 async fn draw(api: &Api, input: &Input, uploads: &Uploads, index: usize) -> anyhow::Result<Drawn> {
+    if let Some(violations) = input.invalid.by_row().get(&index) {
+        let problems = serde_json::from_value(json!(violations))?;
+        return Ok(Proof {
+            index,
+            duration: None,
+            problems,
+        }
+        .into());
+    }
     if let Some(message) = uploads.failed_rows.get(&index) {
         return Ok(Proof::failed(index, "upload_failed", message.clone()).into());
     }

@@ -80,6 +80,9 @@ impl Page<'_> {
                      <figcaption>{seconds:.1} s</figcaption></figure>"
                 )
             }
+            None if self.input.invalid.contains(proof.index) => {
+                "<figure class=\"failure\">Invalid</figure>".to_owned()
+            }
             None => "<figure class=\"failure\">Failed</figure>".to_owned(),
         };
         let name = text(&self.input.outputs[proof.index].name);

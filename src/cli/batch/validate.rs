@@ -1,0 +1,103 @@
+//! Has the server validate all rows before anything is uploaded.
+
+use std::collections::BTreeMap;
+
+use anyhow::Context as _;
+use framelane_model::template::merge_unused_data;
+use serde::Deserialize as _;
+use serde_json::{Value, json};
+
+use super::BatchCall;
+use super::input::Input;
+use crate::cli::api::{Api, describe};
+use crate::cli::values::{print_warnings, refused};
+use crate::composition::{Violation, Warning, WarningCode};
+
+/// The errors of skipped rows that are printed. The manifest has all.
+const MAX_PRINTED: usize = 10;
+
+/// Adds the rows that the server would skip to `input`.
+pub(super) async fn validate(api: &Api, input: &mut Input, call: &BatchCall) -> anyhow::Result<()> {
+    let sent = input.valid_rows();
+    let mut body = input.body(&sent, &BTreeMap::new());
+    body["dry_run"] = true.into();
+    // Older servers reject the field.
+    if call.skip_invalid {
+        body["skip_invalid"] = true.into();
+    }
+    let result = api
+        .json(api.post("/v1/batches", serde_json::to_vec(&body)?))
+        .await?;
+    let (errors, warnings): (Vec<Value>, Vec<Value>) = items(&result["violations"])
+        // The quota is checked again for the rows that are really submitted.
+        .filter(|one| call.dry_run && call.only.is_empty() || one["code"] != "quota_exceeded")
+        .map(|one| restated(one, &sent, input))
+        .partition(|one| one["severity"] == "error");
+    if !errors.is_empty() {
+        print_warnings(&input.warnings);
+        return Err(refused(result["summary"].as_str(), errors));
+    }
+    for row in items(&result["invalid_rows"]) {
+        let position = usize::deserialize(&row["row"])?.checked_sub(1);
+        let index = *position
+            .and_then(|position| sent.get(position))
+            .context("the response has an unknown row")?;
+        let errors: Value = items(&row["errors"])
+            .map(|one| restated(one, &sent, input))
+            .collect();
+        input
+            .invalid
+            .add(index, Vec::<Violation>::deserialize(errors)?);
+        input.outputs[index].name = input.table.label(index);
+        input.outputs[index].files.clear();
+    }
+    let mut all_warnings = input.warnings.clone();
+    for warning in warnings {
+        let text = |field: &str| warning[field].as_str().unwrap_or_default();
+        // Reading the rows has found those about cells already, and further invalid rows.
+        if !text("path").starts_with("rows[") && text("code") != WarningCode::RowsSkipped.as_str() {
+            all_warnings.push(Warning::new(text("path"), text("code"), text("message")));
+        }
+    }
+    let row_name = |index| input.table.row_name(index);
+    merge_unused_data(&mut all_warnings, row_name, &BTreeMap::new());
+    all_warnings.extend(input.invalid.warning(input.outputs.len()));
+    print_warnings(&all_warnings);
+    for violation in input.invalid.first_violations().iter().take(MAX_PRINTED) {
+        errln!("  {}", describe(&json!(violation)));
+    }
+    Ok(())
+}
+
+fn items(array: &Value) -> impl Iterator<Item = &Value> {
+    array.as_array().into_iter().flatten()
+}
+
+/// Splits a text at its first `rows[N]`, where N counts the rows that were `sent`, and gives that row's index in the input.
+fn split_at_row<'a>(text: &'a Value, sent: &[usize]) -> Option<(&'a str, usize, &'a str)> {
+    let (before, rest) = text.as_str()?.split_once("rows[")?;
+    let (position, after) = rest.split_once(']')?;
+    Some((before, *sent.get(position.parse::<usize>().ok()?)?, after))
+}
+
+/// A finding of the server in terms of the input's rows.
+fn restated(finding: &Value, sent: &[usize], input: &Input) -> Value {
+    let mut result = finding.clone();
+    // A template may have a list that is called `rows`.
+    if let Some((before, index, after)) = split_at_row(&finding["message"], sent)
+        && (before == "first in " || before.ends_with("is also that of "))
+    {
+        result["message"] = format!("{before}{}{after}", input.table.row_name(index)).into();
+    }
+    if let Some(("", index, field)) = split_at_row(&finding["path"], sent) {
+        result["path"] = format!("rows[{index}]{field}").into();
+        if let Some((number, _)) = &input.table.rows[index].csv {
+            result["message"] = format!(
+                "row {number}: {}",
+                result["message"].as_str().unwrap_or_default()
+            )
+            .into();
+        }
+    }
+    result
+}
