@@ -120,6 +120,7 @@ pub(crate) async fn run<B: Backend>(
                 .map(str::to_owned);
             let path = if arguments["rows"].is_null() {
                 take(&mut arguments, "number_duplicates");
+                take(&mut arguments, "skip_invalid");
                 format!("{project}/renders")
             } else {
                 arguments["project_id"] = project.rsplit('/').next().into();
@@ -287,6 +288,16 @@ async fn wait(api: &impl Backend, path: &str, file: Option<&str>) -> anyhow::Res
     rows.sort_by_key(|row| row["error"].is_null());
     rows.truncate(LISTED_ROWS);
     result["first_results"] = rows.into();
+    if state["rows"]["invalid"].as_u64() > Some(0) {
+        let page = get(
+            api,
+            &format!("{path}/rows?limit={LISTED_ROWS}&status=invalid"),
+        )
+        .await?;
+        result["first_invalid_rows"] = items(&page)
+            .map(|row| pick(row, &["row", "errors"]))
+            .collect();
+    }
     if unsaved > 0 {
         result["error"] = json!({"message": format!("failed to save {unsaved} of the outputs")});
         return Err(ApiError(result).into());
