@@ -20,6 +20,7 @@ import { Warnings } from "./groups";
 import { Matches } from "./matches";
 import { useProofs } from "./proofs";
 import { type Proof, severityOf } from "./ranking";
+import { FormulaFields, type RowFormulas, queryOf } from "./row-formulas";
 import { type BatchInput, type Mapping, type Rows, postBatch } from "./rows";
 import { Running } from "./running";
 import { tasks } from "./ui";
@@ -58,8 +59,11 @@ function isMediaCell({ variables }: Composition, path: string): boolean {
 function statusOf(checked: BatchDryRun | undefined, proofs: Proof[]): string {
   if (!checked) return "Validating…";
   if (!checked.valid) return "Nothing was queued.";
+  const skipped = checked.invalid_rows?.length;
+  const excluded = checked.excluded_count ? ` The condition excludes ${plural(checked.excluded_count, "row")}.` : "";
   const hasFailure = proofs.some((proof) => severityOf(proof) === "failure");
-  return hasFailure ? "The cells are valid, but not every row could be drawn." : "Every row is valid.";
+  if (skipped) return `The batch skips ${plural(skipped, "invalid row")}.${excluded}`;
+  return (hasFailure ? "The cells are valid, but not every row could be drawn." : "Every row is valid.") + excluded;
 }
 
 interface BatchProps {
@@ -89,10 +93,15 @@ export function BatchDialog({
   const [id, setId] = useState("");
   const [numbersDuplicates, setNumbersDuplicates] = useState(false);
   const [groupBy, setGroupBy] = useState("");
+  const [formulas, setFormulas] = useState<RowFormulas>({ where: "", columns: {} });
+  const [skipsInvalid, setSkipsInvalid] = useState(false);
   const [visited, setVisited] = useState<number>();
   const action = useAction();
   const options =
-    (numbersDuplicates ? "&number_duplicates=true" : "") + (groupBy && `&group_by=${encodeURIComponent(groupBy)}`);
+    (numbersDuplicates ? "&number_duplicates=true" : "") +
+    (skipsInvalid ? "&skip_invalid=true" : "") +
+    (groupBy && `&group_by=${encodeURIComponent(groupBy)}`) +
+    queryOf(formulas);
   const { checked, error } = useDryRun(input, options);
   const hasProofs = !!checked?.valid && !isAudio(template);
   const proofs = useProofs(input, checked, hasProofs && !isHidden && !action.isBusy && !id);
@@ -123,7 +132,7 @@ export function BatchDialog({
         checked?.valid &&
         !id && (
           <button class="primary" disabled={action.isBusy || tasks.value > 0} onClick={start}>
-            Start {plural(checked.row_count, "render")}
+            Start {plural(checked.row_count - (checked.invalid_rows?.length ?? 0), "render")}
           </button>
         )
       }
@@ -147,6 +156,15 @@ export function BatchDialog({
             </label>
           )}
           <Columns input={input} onMap={onMap} />
+          <FormulaFields template={template} isGrouped={!!groupBy} formulas={formulas} onChange={setFormulas} />
+          {(skipsInvalid || checked?.summary) && (
+            <label class="row">
+              <input type="checkbox" checked={skipsInvalid} onChange={() => setSkipsInvalid(!skipsInvalid)} />
+              Skip invalid rows
+              {/* The second sentence names the API's option. */}
+              <span class="muted">{checked?.summary?.split(". ")[0]}</span>
+            </label>
+          )}
           <Warnings warnings={warnings} />
           <Matches rows={rows} onFiles={onFiles} />
           {unmatched.length > 0 && (

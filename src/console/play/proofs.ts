@@ -54,9 +54,22 @@ async function draw(input: BatchInput, row: Proof, signal: AbortSignal): Promise
   }
 }
 
+/** The rows before any request. Those that the batch skips have failed already. */
+function undrawn(checked: BatchDryRun | undefined): Proof[] {
+  const invalid = new Map(checked?.invalid_rows?.map(({ row, errors }) => [row, errors]));
+  return (checked?.rows ?? []).map((row) => {
+    const findings = invalid.get(row.row)?.map((error): Finding => ({
+      ...error,
+      path: error.path.replace(/^rows\[\d+\]/, "values"),
+      severity: "failure",
+    }));
+    return findings ? { ...row, findings } : row;
+  });
+}
+
 /** Draws the rows of `checked`, the dry run of `input`, while `isWanted`. It resumes where it has paused. */
 export function useProofs(input: BatchInput, checked: BatchDryRun | undefined, isWanted: boolean): Proofs {
-  const all = useMemo((): Proof[] => [...(checked?.rows ?? [])], [checked]);
+  const all = useMemo(() => undrawn(checked), [checked]);
   const [isDrawing, setDrawing] = useState(false);
   const [retries, setRetries] = useState(0);
   const [, setDrawnCount] = useState(0);

@@ -81,7 +81,7 @@ export function BatchRows({ id, template }: { id: string; template?: Composition
   return (
     <>
       <ul class="batch-rows">
-        {page.data?.data.map(({ row, status, values, render }) => (
+        {page.data?.data.map(({ row, status, values, errors, render }) => (
           <li class="row" key={row}>
             <Thumbnail output={render?.output} />
             <span class="grow clipped">
@@ -94,7 +94,7 @@ export function BatchRows({ id, template }: { id: string; template?: Composition
             ) : (
               <Badge state={status} />
             )}
-            <Alert error={render?.error} />
+            <Alert error={render?.error ?? errors?.[0]} />
             <Warnings warnings={render?.warnings ?? []} />
           </li>
         ))}

@@ -111,6 +111,7 @@ export function RowCounts({ batch: { rows } }: { batch: Batch }): JSX.Element {
   return (
     <span>
       {rows.completed} of {rows.total} completed{rows.failed > 0 && <span class="bad">, {rows.failed} failed</span>}
+      {!!rows.invalid && <span class="bad">, {rows.invalid} invalid</span>}
     </span>
   );
 }

@@ -215,3 +215,25 @@ test.describe(() => {
     expect(requested.sort()).toEqual(["Bo", "Renée"]);
   });
 });
+
+test("an export is filtered and computed, and its invalid rows are skipped", async ({ page }) => {
+  await page.goto("/play");
+  await replace(page, TEMPLATE);
+  const requested = await watchProofs(page);
+  await dropRows(page, "Sport,Metres\nRun,5200\nRide,40000\nRun,far\nRun,800\n");
+  await field(page, "Compute a variable").selectOption("name");
+  await field(page, "Only rows where").fill('sport == "Run"');
+  await field(page, "Formula for Name").fill("{{ meters / 1000 }} km");
+  await page.keyboard.press("Enter");
+  await expect(page.getByText('at character 4: unknown column "meters"')).toBeVisible();
+  await field(page, "Formula for Name").fill("{{ metres / 1000 }} km");
+  await page.keyboard.press("Enter");
+  await expect(page.getByText("1 of 3 rows is invalid")).toBeVisible();
+  await page.getByLabel("Skip invalid rows").check();
+  await expect(page.getByText("The batch skips 1 invalid row. The condition excludes 1 row.")).toBeVisible();
+  await expect(grid(page)).toContainText('"far" is not a number');
+  await expect.poll(() => requested.toSorted()).toEqual(["0.8 km", "5.2 km"]);
+  await audit(page);
+  await button(page, "Start 2 renders").click();
+  await expect(page.getByRole("dialog")).toContainText("2 of 3 completed, 1 invalid");
+});
