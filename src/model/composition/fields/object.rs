@@ -405,10 +405,12 @@ pub(crate) fn reader_except<'a, 'r, 'l>(
         if report.is_full() {
             return None;
         }
-        let suggestion = field_for(name, table.fields().iter().map(|field| field.name));
+        let (suggestion, advice) =
+            field_for(name, table.fields().iter().map(|field| field.name)).unzip();
         let mut message = format!("unknown field in {}", table.name);
         if let Some(meant) = suggestion {
             message = format!("{message}; did you mean {meant}?");
+            message.extend(advice.flatten().map(|advice| format!(" {advice}")));
         } else if let Some(others) = table.tag.and_then(|_| Elements::types_with(name)) {
             message = format!("{message}; {name} is a field of {others}");
         }

@@ -1,41 +1,44 @@
 //! The name a client probably meant.
 
-/// Slips that every client makes sooner or later, whatever their distance.
-const SLIPS: &[(&str, &str)] = &[
-    ("color", "text_color"),
-    ("color", "fill"),
-    ("color", "background_color"),
-    ("background", "background_color"),
-    ("background_color", "fill"),
-    ("fill", "color"),
-    ("radius", "border_radius"),
-    ("rotation", "z_rotation"),
-    ("rotate", "z_rotation"),
-    ("blur", "backdrop_blur"),
-    ("pixelate", "backdrop_pixelate"),
-    ("direction", "flex_direction"),
-    ("flex", "flex_grow"),
-    ("overflow", "clip"),
-    ("children", "elements"),
-    ("start", "time"),
-    ("length", "duration"),
-    ("lenght", "duration"),
-    ("src", "source_url"),
-    ("url", "source_url"),
-    ("fontsize", "font_size"),
-    ("speed", "rate"),
-    ("speech", "audio"),
-    ("fps", "frame_rate"),
-    ("letter_spacing", "tracking"),
-    ("preset", "speed"),
-    ("line_height", "leading"),
-    ("object_position", "focus"),
-    ("object_fit", "fit"),
-    ("fade_in", "fade"),
-    ("fade_out", "fade"),
-    ("crossfade", "cross_dissolve"),
-    ("circle", "ellipse"),
-];
+const FOREIGN_NAMES: &str = include_str!("foreign_names.txt");
+
+/// A name without the differences between `fontSize`, `font-size` and `font_size`.
+fn letters(name: &str) -> impl Iterator<Item = u8> {
+    name.bytes()
+        .filter(|byte| !b"_- ".contains(byte))
+        .map(|byte| byte.to_ascii_lowercase())
+}
+
+/// The lines of [`FOREIGN_NAMES`]: their names, our names and the advice.
+fn foreign_names() -> impl Iterator<Item = (&'static str, &'static str, Option<&'static str>)> {
+    FOREIGN_NAMES
+        .lines()
+        .filter(|line| !line.starts_with('#'))
+        .filter_map(|line| {
+            let mut columns = line.split('|').map(str::trim);
+            Some((columns.next()?, columns.next()?, columns.next()))
+        })
+}
+
+/// The one of `names` that another tool calls `given`, with advice.
+fn translated<'a>(
+    given: &str,
+    names: &(impl Iterator<Item = &'a str> + Clone),
+) -> Option<(&'static str, Option<&'static str>)> {
+    let has_all = |ours: &&str| {
+        ours.split('+')
+            .all(|one| names.clone().any(|name| name == one))
+    };
+    foreign_names()
+        .filter(|(theirs, ..)| {
+            theirs
+                .split(' ')
+                .any(|name| letters(name).eq(letters(given)))
+        })
+        .find_map(|(_, ours, advice)| {
+            Some((ours.split(' ').find(has_all)?.split('+').next()?, advice))
+        })
+}
 
 /// The message for an unsupported field or value, with the alternative from the field's description.
 pub(super) fn unsupported(what: &str, description: &str) -> String {
@@ -61,12 +64,15 @@ pub(crate) fn nearest<'a>(
         .to_ascii_lowercase()
         .replace(['-', ' '], "_")
         .replace("colour", "color");
-    let is_meant =
-        |(slip, meant): &&(&str, &str)| *slip == given && names.clone().any(|name| name == *meant);
-    if let Some((_, meant)) = SLIPS.iter().find(is_meant) {
+    if let Some(name) = names.clone().find(|name| letters(name).eq(letters(&given))) {
+        return Some(name);
+    }
+    if let Some((meant, None)) = translated(&given, &names) {
         return Some(meant);
     }
-    let allowed = (given.chars().count() / 3).max(1);
+    // A name with nothing in common, such as `a` for `2`, is no misspelling.
+    let length = given.chars().count();
+    let allowed = (length / 3).max(1).min(length.saturating_sub(1));
     let alike = names
         .clone()
         .map(|name| (strsim::osa_distance(&given, name), name))
@@ -108,11 +114,11 @@ pub(super) fn most_similar<'a>(given: &str, names: impl Iterator<Item = &'a str>
     scored.into_iter().take(3).map(|(_, name)| name).collect()
 }
 
-/// Like [`nearest`], but never the field of an accessory for a property of the element: `blur` is not `shadow_blur`.
+/// Like [`nearest`], with advice, but never the field of an accessory for a property of the element: `blur` is not `shadow_blur`.
 pub(crate) fn field_for(
     given: &str,
     names: impl Iterator<Item = &'static str> + Clone,
-) -> Option<&'static str> {
+) -> Option<(&'static str, Option<&'static str>)> {
     const ACCESSORIES: [&str; 7] = [
         "shadow",
         "border",
@@ -122,12 +128,18 @@ pub(crate) fn field_for(
         "lut",
         "fade",
     ];
+    if given.len() > LONGEST {
+        return None;
+    }
+    let is_respelled = names.clone().any(|name| letters(name).eq(letters(given)));
+    if !is_respelled && let Some(found) = translated(given, &names) {
+        return Some(found);
+    }
     let meant = nearest(given, names)?;
-    let is_slip = SLIPS.contains(&(given, meant));
     let is_accessory = meant
         .split_once('_')
         .is_some_and(|(first, rest)| ACCESSORIES.contains(&first) && rest == given);
-    (is_slip || !is_accessory).then_some(meant)
+    (!is_accessory).then_some((meant, None))
 }
 
 /// The shortest of `names` that `given` is a part of: `format` stands for `output_format`, `fadeOut` for
@@ -183,6 +195,58 @@ mod tests {
     #[test]
     fn a_slip_is_not_corrected_to_a_field_the_object_lacks() {
         assert_eq!(nearest("url", ["text", "time"].into_iter()), None);
+    }
+
+    #[test]
+    fn a_single_character_is_no_misspelling_of_another() {
+        assert_eq!(nearest("2", ["a", "b"].into_iter()), None);
+        assert_eq!(nearest("B", ["a", "b"].into_iter()), Some("b"));
+    }
+
+    #[test]
+    fn the_table_suggests_only_names_that_exist() {
+        let schema = crate::composition::json_schema().to_string();
+        for name in foreign_names().flat_map(|(_, ours, _)| ours.split([' ', '+'])) {
+            assert!(schema.contains(&format!("\"{name}\"")), "{name}");
+        }
+    }
+
+    #[test]
+    fn the_names_of_other_tools_lead_to_ours() {
+        use crate::composition::{Json, Limits, validate};
+
+        for (kind, given, expected) in [
+            ("text", "font", "font_family?"),
+            ("text", "align", "text_align?"),
+            ("text", "fill_color", "text_color?"),
+            ("text", "size", "font_size?"),
+            ("text", "line-height", "leading?"),
+            ("box", "align", "align_items?"),
+            ("shape", "fillColor", "fill?"),
+            ("video", "trim_start", "in_point?"),
+            ("video", "cutTo", "out_point?"),
+            ("video", "fade_in", "motion? Write"),
+            ("video", "fadeInDuration", "fade_in_duration?"),
+            ("audio", "fade_in", "fade_in_duration?"),
+            (
+                "",
+                "soundtrack",
+                "elements? Add an element of the type audio",
+            ),
+            ("", "fill_color", "background_color?"),
+            ("", "size", "width?"),
+        ] {
+            let body = match kind {
+                "" => serde_json::json!({given: 1}),
+                _ => serde_json::json!({"elements": [{"type": kind, given: 1}]}),
+            };
+            let violations = validate(&Json::new(body), &Limits::default()).unwrap_err();
+            let hint = format!("did you mean {expected}");
+            assert!(
+                violations.iter().any(|one| one.message.contains(&hint)),
+                "{violations:?}"
+            );
+        }
     }
 
     #[test]
