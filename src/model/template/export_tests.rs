@@ -6,7 +6,7 @@ use super::built_in_tests::{shown, template};
 use super::list_tests::expansion;
 use super::tests::{assert_violation, expand};
 use super::{ParsedRows, Row, RowOptions, Template, Values};
-use crate::composition::{Dialect, Violation};
+use crate::composition::{Dialect, Json, Limits, Violation, validate};
 
 fn chart(days: &Value) -> Value {
     json!({"title": "T", "days": days})
@@ -147,5 +147,18 @@ fn a_group_takes_its_title_from_its_key_and_its_date_order_from_the_file() {
             );
             assert_eq!(groups[1]["days"][0]["date"], "25/5/2026");
         }
+    }
+}
+
+#[test]
+fn too_many_elements_name_the_setting() {
+    let text = json!({"type": "text", "text": "a", "duration": 1});
+    let written = Json::new(json!({"elements": vec![text; 501]}));
+    let bars = vec![json!({"label": "A", "value": 1}); 101];
+    for found in [
+        validate(&written, &Limits::default()).unwrap_err(),
+        expand(&template("chart"), &json!({"title": "T", "bars": bars})).unwrap_err(),
+    ] {
+        assert!(found[0].message.contains("limits.elements"), "{found:?}");
     }
 }

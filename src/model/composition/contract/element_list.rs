@@ -89,7 +89,9 @@ impl Kind for Elements {
     fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<Self::Given> {
         let (count, limit) = (count(value), report.limits.elements);
         if count > limit {
-            let message = format!("{count} elements exceed the limit of {limit}");
+            let message = format!(
+                "{count} elements exceed the limit of {limit}, the server's setting limits.elements"
+            );
             report.violation(path, ViolationCode::LimitExceeded, message);
             return None;
         }

@@ -172,7 +172,7 @@ impl<'a> Expansion<'a> {
             self.reject(
                 "elements",
                 ViolationCode::LimitExceeded,
-                format!("the expanded template exceeds the limit of {elements} elements"),
+                format!("the expanded template exceeds the limit of {elements} elements, the server's setting limits.elements"),
             );
         } else if self.size.1 > bytes {
             self.reject(
