@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::built_in_tests::{shown, template};
 use super::list_tests::expansion;
 use super::tests::{assert_violation, expand};
-use super::{ParsedRows, Row, RowOptions, Template, Values};
+use super::{ParsedRows, Row, RowOptions, Table, Template, Values};
 use crate::composition::{Dialect, Json, Limits, Violation, validate};
 
 fn chart(days: &Value) -> Value {
@@ -161,4 +161,21 @@ fn too_many_elements_name_the_setting() {
     ] {
         assert!(found[0].message.contains("limits.elements"), "{found:?}");
     }
+}
+
+#[test]
+fn unused_columns_are_ranked() {
+    let others: String = (0..30)
+        .map(|number| format!("Attribute {number},"))
+        .collect();
+    let rows = format!(
+        "product,price,{others}Sale price\nHat,20,{}15",
+        "1,".repeat(30)
+    );
+    let template = Template::new(template("product-ad"), Dialect::Native).unwrap();
+    let (_, warnings) = Table::from_csv(rows.as_bytes(), None, &template).unwrap();
+    assert!(
+        warnings[0].message.contains("the data in \"Sale price\", "),
+        "{warnings:?}"
+    );
 }

@@ -121,7 +121,7 @@ fn unused_columns_are_named_beside_the_defaults_that_they_fit() {
         (
             "Rating|Job|id",
             "2|Chef|1",
-            "\"Job\", \"Rating\", while the default is used for role, stars;",
+            "\"Rating\", \"Job\", while the default is used for role, stars;",
         ),
         ("Rating", "4/5", "stars"),
         ("Rating", "★★★☆☆", "stars"),

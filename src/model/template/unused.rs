@@ -74,14 +74,24 @@ pub(super) fn bits(variables: &Variables, is_set: impl Fn(&str) -> bool) -> u128
     set.map(|(index, _)| 1_u128 << index).sum()
 }
 
+/// Why a column is reported, from the strongest reason to the weakest.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Evidence {
+    /// Its name is like that of a variable which it does not fill.
+    Name,
+    /// It fits a variable's type, and is named like another variable, as `Sale price` is like `price`.
+    TypeAndTopic,
+    Type,
+    /// Both are text, which alone causes no warning.
+    Text,
+}
+
 /// Collects the unused data of one batch.
 pub(super) struct Unused<'a> {
     template: &'a Template,
     shared: &'a Values,
     examined: usize,
-    /// Whether a column has more in common with a variable than that both are text.
-    has_evidence: bool,
-    columns: BTreeSet<String>,
+    columns: BTreeMap<String, Evidence>,
     defaulted: BTreeSet<String>,
 }
 
@@ -91,8 +101,7 @@ impl<'a> Unused<'a> {
             template,
             shared,
             examined: 0,
-            has_evidence: false,
-            columns: BTreeSet::new(),
+            columns: BTreeMap::new(),
             defaulted: BTreeSet::new(),
         }
     }
@@ -164,8 +173,13 @@ impl<'a> Unused<'a> {
                 .is_none_or(|last| BOOKKEEPING.split(' ').any(|word| word == last));
         let names_variable =
             loose_target(variables, header).is_some() || resembles_item(variables, &header_words);
-        let mut is_related = names_variable;
-        self.has_evidence |= names_variable;
+        let mut reasons = Vec::from_iter(names_variable.then_some(Evidence::Name));
+        let has_topic = || {
+            variables
+                .names()
+                .flat_map(words)
+                .any(|word| header_words.contains(&word))
+        };
         for (index, variable) in variables.0.iter().enumerate() {
             let is_shared = prefix.is_empty()
                 && variable
@@ -183,14 +197,20 @@ impl<'a> Unused<'a> {
             };
             let fits = |cell: &String| self.fits(variable, &name, cell);
             if shares_word || !is_bookkeeping && !names_variable && extra.samples.iter().all(fits) {
-                self.has_evidence |= shares_word || !matches!(variable.kind, Kind::Text { .. });
-                is_related = true;
+                reasons.push(match variable.kind {
+                    _ if shares_word => Evidence::Name,
+                    Kind::Text { .. } => Evidence::Text,
+                    _ => Evidence::Type,
+                });
                 self.defaulted.insert(name);
             }
         }
-        if is_related {
+        if let Some(mut evidence) = reasons.into_iter().min() {
+            if evidence == Evidence::Type && has_topic() {
+                evidence = Evidence::TypeAndTopic;
+            }
             self.columns
-                .insert(format!("{:?}", format!("{prefix}{header}")));
+                .insert(format!("{:?}", format!("{prefix}{header}")), evidence);
         }
     }
 
@@ -225,17 +245,23 @@ impl<'a> Unused<'a> {
     }
 
     pub(super) fn warning(&self) -> Option<Warning> {
-        if !self.has_evidence {
+        if self
+            .columns
+            .values()
+            .all(|evidence| *evidence == Evidence::Text)
+        {
             return None;
         }
-        let mut message = format!("no variable reads the data in {}", listed(&self.columns));
+        let mut ranked = Vec::from_iter(self.columns.keys());
+        ranked.sort_by_key(|name| self.columns[*name]);
+        let mut message = format!("no variable reads the data in {}", listed(ranked));
         if !self.defaulted.is_empty() {
             message += &format!(
                 ", while the default is used for {}",
                 listed(&self.defaulted)
             );
         }
-        message += "; if a column is meant for a variable, give it that variable's name";
+        message += "; if a column is meant for a variable, give it that variable's name, or map it with columns (--column in the CLI)";
         Some(Warning::of("rows", WarningCode::UnusedData, message))
     }
 }
@@ -279,8 +305,9 @@ fn row_index(path: &str) -> Option<usize> {
     index.parse().ok()
 }
 
-fn listed(names: &BTreeSet<String>) -> String {
-    let first = Vec::from_iter(names.iter().take(MAX_NAMES).map(String::as_str)).join(", ");
+fn listed<'a>(names: impl IntoIterator<Item = &'a String>) -> String {
+    let names = Vec::from_iter(names.into_iter().map(String::as_str));
+    let first = names[..names.len().min(MAX_NAMES)].join(", ");
     match names.len().saturating_sub(MAX_NAMES) {
         0 => first,
         more => format!("{first} and {more} more"),
