@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::built_in_tests::{shown, template};
 use super::list_tests::expansion;
 use super::tests::{assert_violation, expand};
-use super::{ParsedRows, Row, RowOptions, Table, Template, Values};
+use super::{Missing, ParsedRows, Row, RowOptions, Table, Template, Values};
 use crate::composition::{Dialect, Json, Limits, Violation, validate};
 
 fn chart(days: &Value) -> Value {
@@ -178,4 +178,35 @@ fn unused_columns_are_ranked() {
         warnings[0].message.contains("the data in \"Sale price\", "),
         "{warnings:?}"
     );
+}
+
+#[test]
+fn html_several_urls_and_a_leading_total_warn() {
+    let cases = json!([
+        ["product-ad", "pitch", "Soft<br/>and warm", "striptags"],
+        ["product-ad", "pitch", "Salt &amp; pepper", "striptags"],
+        ["product-ad", "pitch", "R&D; a <b and b> c <3", ""],
+        ["product-ad", "photo", "https://a.example/1.jpg, https://a.example/2.jpg", "several URLs"],
+        ["product-ad", "photo", "https://a.example/w_1,h_1/https://b.example/2.jpg", ""],
+        ["chart", "bars", {"csv": "label,value\nTotal,3\nA,1\nB,2"}, "the total of the other rows"],
+    ]);
+    for (name, variable, value, expected) in
+        serde_json::from_value::<Vec<(String, String, Value, String)>>(cases).unwrap()
+    {
+        let template = Template::new(template(&name), Dialect::Native).unwrap();
+        let values = Values::from_iter([(variable, value)]);
+        let expanded = template
+            .expand(&[&values], Missing::Example, 500, 1 << 20)
+            .unwrap();
+        let warnings = expanded.warnings();
+        assert_eq!(
+            warnings.len(),
+            usize::from(!expected.is_empty()),
+            "{values:?}: {warnings:?}"
+        );
+        assert!(
+            warnings.iter().all(|one| one.message.contains(&expected)),
+            "{warnings:?}"
+        );
+    }
 }

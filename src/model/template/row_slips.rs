@@ -119,6 +119,10 @@ impl Sheet<'_> {
                     "it looks like a footer, and is rendered too; delete it if it is one",
                 ),
                 (
+                    index == 0 && self.rows.len() > 2 && is_total(cells),
+                    "it looks like the total of the other rows; if it is, exclude it with where (--where in the CLI)",
+                ),
+                (
                     self.short.binary_search(number).is_ok(),
                     "it has fewer cells than the header; the rest count as empty",
                 ),

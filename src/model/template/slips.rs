@@ -125,6 +125,15 @@ fn is_declared(variables: &Variables, name: &str) -> bool {
     }
 }
 
+/// A URL within another one follows a slash or `=`, and one of a list follows a separator.
+fn has_several_urls(text: &str) -> bool {
+    let parts = text.split([',', ';', '|', ' ', '\n']);
+    parts
+        .filter(|part| part.starts_with("http://") || part.starts_with("https://"))
+        .count()
+        > 1
+}
+
 /// Whether a valid list, which may be JSON in a string, has no item.
 fn is_empty_list(list: &Value) -> bool {
     match list {
@@ -170,6 +179,9 @@ impl Template {
                     && self.drawn.contains(&unindexed(&path())) =>
             {
                 PADDED
+            }
+            (Kind::Url, Some(Value::String(url))) if has_several_urls(url) => {
+                "the value has several URLs, and is requested as one; choose one in columns, as with {{ images|split(',')|first }}"
             }
             (Kind::List(_), Some(list)) if variable.default.is_none() && is_empty_list(list) => {
                 "the required list is empty; if that is intended, give the variable the default []"

@@ -1,19 +1,41 @@
-//! Warnings about expressions that are valid, but do not do what they do in other template languages.
+//! Warnings about expressions that are valid, but do not do what they do in other template languages, and about their results.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
 
 use super::Expansion;
 use crate::composition::{Warning, WarningCode};
 use crate::template::expression::Expression;
 use crate::template::{MAX_VIOLATIONS, format};
 
+/// A tag or an entity, as feeds and reviews have them.
+static HTML: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    Regex::new(r"(?i-u)</?(?:a|b|br|div|em|h[1-6]|i|img|li|p|span|strong|ul)(?: ?/?>| [a-z-]+=)|&(?:#x?[0-9a-f]+|[a-z]{2,6});").ok()
+});
+
 impl Expansion<'_> {
     fn warn(&mut self, path: &str, message: &str) {
+        self.warn_with(WarningCode::SuspiciousExpression, path, message);
+    }
+
+    fn warn_with(&mut self, code: WarningCode, path: &str, message: &str) {
         let is_same = |warning: &Warning| warning.path == path && warning.message == message;
         if self.warnings.len() < MAX_VIOLATIONS && !self.warnings.iter().any(is_same) {
-            self.warnings.push(Warning::of(
-                path.to_owned(),
-                WarningCode::SuspiciousExpression,
-                message,
-            ));
+            self.warnings
+                .push(Warning::of(path.to_owned(), code, message));
+        }
+    }
+
+    /// Warns if the `result` of a placeholder would show HTML.
+    pub(super) fn lint_html(&mut self, result: &str, path: &str) {
+        let is_drawn = path.ends_with("].text");
+        if is_drawn
+            && result.contains(['<', '&'])
+            && HTML.as_ref().is_some_and(|html| html.is_match(result))
+        {
+            let message = "a value has HTML, such as <br> or &amp;, which is drawn as it is; remove it with the filter striptags, in the template or in columns";
+            self.warn_with(WarningCode::SuspiciousValue, path, message);
         }
     }
 

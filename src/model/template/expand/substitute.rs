@@ -249,6 +249,7 @@ impl<'a> Expansion<'a> {
                         self.record(path, source.or_else(|| self.named_value(name)));
                         is_recorded = true;
                     }
+                    self.lint_html(&text[length..], path);
                     if is_whole && (value.is_null() || place.takes_type()) {
                         self.count_text(text.len());
                         return (!self.budget.is_exhausted()).then(|| value.to_scalar())?;
