@@ -25,6 +25,7 @@ fn sections() -> BTreeMap<String, &'static str> {
             "projects".to_owned(),
             include_str!("../../docs/projects.md"),
         ),
+        ("exports".to_owned(), include_str!("../../docs/exports.md")),
         ("outputs".to_owned(), include_str!("../../docs/outputs.md")),
         ("speech".to_owned(), include_str!("../../docs/speech.md")),
         ("voices".to_owned(), include_str!("../../docs/voices.md")),
