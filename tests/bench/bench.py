@@ -7,6 +7,7 @@ import batch
 import cache
 import denoise
 import everyday
+import exports
 import fields
 import former
 import graphics
@@ -79,6 +80,8 @@ def main() -> None:
     if only == ["host"]:
         host.measure(binary, arguments.former, media, arguments.pairs)
         return
+    if only == ["exports"]:
+        raise SystemExit(0 if exports.measure(binary, media, arguments.pairs, arguments.former) else 1)
     if only == ["late"]:
         raise SystemExit(0 if late.measure(binary, arguments.former, media, arguments.pairs) else 1)
     if arguments.former:
@@ -100,7 +103,8 @@ def main() -> None:
         raise SystemExit(0 if all(within_bounds) else 1)
     known = {row.name: row for row in ROWS + EXTRA_ROWS}
     if not arguments.fields and (unknown := set(only) - set(known)):
-        others = ", ".join(["cache", "everyday", "host", "late", "phones", "repeats", "templates", *groups])
+        modes = ["cache", "everyday", "exports", "host", "late", "phones", "repeats", "templates"]
+        others = ", ".join([*modes, *groups])
         parser.error(f"unknown rows: {sorted(unknown)}; known: {', '.join(known)}; or: {others}")
     sources.derive(arguments.media)
     if arguments.fields:

@@ -78,8 +78,8 @@ class Server:
     url: str
     origin: str
 
-    def request(self, path: str, body: bytes | None = None) -> bytes:
-        request = urllib.request.Request(urljoin(self.url, path), body, {"content-type": "application/json"})
+    def request(self, path: str, body: bytes | None = None, content_type: str = "application/json") -> bytes:
+        request = urllib.request.Request(urljoin(self.url, path), body, {"content-type": content_type})
         try:
             with urllib.request.urlopen(request, timeout=120) as response:
                 return bytes(response.read())
