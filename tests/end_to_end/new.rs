@@ -109,6 +109,79 @@ async fn the_advert_has_room_for_long_prices() -> Result<()> {
     Ok(())
 }
 
+#[tokio::test]
+async fn the_advert_shows_a_whole_portrait_photo_clear_of_the_controls() -> Result<()> {
+    const LIME: [u8; 3] = [0, 255, 0];
+    let turn = shared_turn().await?;
+    let directory = turn.bench.scratch();
+    image::RgbImage::from_pixel(800, 1200, LIME.into()).save(directory.join("photo.png"))?;
+    stdout(directory, "new product-ad .").await?;
+    stdout(
+        directory,
+        "preview template.json --set photo=photo.png --at 4.9 -o frame.png",
+    )
+    .await?;
+    let frame = image::open(directory.join("frame.png"))?.to_rgb8();
+    let mut photo = frame
+        .enumerate_pixels()
+        .filter(|(.., pixel)| pixel[0] < 8 && pixel[1] > 247);
+    let (left, top, _) = photo.next().context("no photo")?;
+    let (right, bottom, _) = photo.last().context("no photo")?;
+    assert!(
+        (3 * (right - left)).abs_diff(2 * (bottom - top)) < 12,
+        "it is cropped"
+    );
+    assert!(
+        top > 270 && bottom < 1440 && bottom - top > 700,
+        "{top} to {bottom}"
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn no_label_of_the_chart_shrinks_by_itself() -> Result<()> {
+    let _turn = shared_turn().await?;
+    let node = node().start().await?;
+    let labels = [
+        "UK",
+        "Netherlands",
+        "UNITED ARAB EMIRATES",
+        "Saint Vincent and the Grenadines",
+    ];
+    let mut chart: Value =
+        serde_json::from_slice(&std::fs::read(format!("{EXAMPLES}/chart.json"))?)?;
+    chart["elements"] = json!([chart["elements"][0]]);
+    chart["at"] = json!(4);
+    for (ratio, count) in [("9:16", 2), ("1:1", 4), ("16:9", 12)] {
+        let bars = labels
+            .iter()
+            .cycle()
+            .take(count)
+            .map(|label| json!({"label": label, "value": 1}));
+        chart["values"] = json!({"ratio": ratio, "bars": Value::from_iter(bars)});
+        let mut digests = Vec::new();
+        // A minimum of the full size prevents shrinking.
+        for minimum in [Value::Null, json!("{{label_size}}vmin")] {
+            chart["elements"][0]["elements"][2]["elements"][0]["elements"][0]["min_font_size"] =
+                minimum;
+            let headers = [("accept", "application/json")];
+            let preview = node
+                .api()?
+                .request("POST", "/v1/preview", &headers, Some(chart.to_string()))
+                .await?;
+            ensure!(preview.status == 200, "{}", preview.body);
+            digests.push(
+                preview.body["frame_digests"][0]
+                    .as_str()
+                    .context("no digest")?
+                    .to_owned(),
+            );
+        }
+        assert_eq!(digests[0], digests[1], "{ratio}");
+    }
+    Ok(())
+}
+
 /// The `low_contrast` warnings of a template with all its examples, in any of its scenes.
 async fn low_contrast(api: &Api, template: &str, brand_color: &str) -> Result<Vec<Value>> {
     let mut request: Value = serde_json::from_str(template)?;

@@ -164,7 +164,7 @@ test("a template is branded with a photo and a logo, and its badge is moved", as
   await field(page, "Font size").fill("12vmin");
   await expectDraft(page).toHaveProperty(
     "elements.0.elements.0.elements.1.font_size",
-    "{{ 10 if ratio == '1:1' else 12 }}vmin",
+    "{{ 14 if ratio == '16:9' else 12 }}vmin",
   );
   await review(page, "moved");
   for (let step = 0; step < 2; step++) await page.keyboard.press("Control+z");

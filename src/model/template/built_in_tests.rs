@@ -229,3 +229,19 @@ fn the_review_has_an_end_card_only_if_one_is_given() {
     assert!(closed.contains("|THANK YOU|"), "{closed}");
     assert_eq!(closed.replace("THANK YOU|", ""), plain);
 }
+
+#[test]
+fn metres_html_totals_and_clock_times_are_not_shown_as_they_are() {
+    let metres = json!({"title": "Run", "distance": 16586.7, "seconds": 5400});
+    assert_eq!(
+        expand(&template("run"), &metres).unwrap_err()[0].path,
+        "values.distance"
+    );
+    let review = json!({"name": "Ana", "quote": "Clean.<br/>Quiet &amp; warm."});
+    assert!(shown("testimonial", &review).contains("“Clean. Quiet & warm.”"));
+    let mut sales = chart(&[3.0, 1.0, 2.0]);
+    sales["bars"][0]["label"] = json!("Total");
+    assert_eq!(shown("chart", &sales), "|Sales|A|1|A|2|");
+    let clip = with_examples("podcast-clip", json!({"start": "12:30"}));
+    assert_eq!(clip["elements"][1]["in_point"], 750);
+}

@@ -150,7 +150,7 @@ impl TableReader<'_> {
                     Verdict::Invalid(fault) => {
                         findings.faults.insert(rows.count(), fault);
                         // Its keys keep their values for the manifest.
-                    let names = keys.len()..mapped.headers.len();
+                        let names = keys.len()..mapped.headers.len();
                         names
                             .map(|name| (name, row[&mapped.headers[name]].clone()))
                             .collect()
