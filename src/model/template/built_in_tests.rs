@@ -245,3 +245,10 @@ fn metres_html_totals_and_clock_times_are_not_shown_as_they_are() {
     let clip = with_examples("podcast-clip", json!({"start": "12:30"}));
     assert_eq!(clip["elements"][1]["in_point"], 750);
 }
+
+#[test]
+fn the_chart_ranks_the_top_of_a_full_list() {
+    let mut ranking = chart(&Vec::from_iter((0..1000).map(f64::from)));
+    ranking["top"] = json!(2);
+    assert_eq!(shown("chart", &ranking), "|Sales|A|999|A|998|");
+}
