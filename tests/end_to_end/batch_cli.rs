@@ -266,6 +266,13 @@ async fn the_valid_rows_of_an_api_response_are_rendered() -> Result<()> {
     directory
         .expect(&format!("{command} -o out"), &rows, "--skip-invalid")
         .await?;
+    directory
+        .expect(
+            &format!("{command} --set name=Cap --dry-run"),
+            &rows,
+            "every row has its own name",
+        )
+        .await?;
     let summary = "2 rendered, 0 already finished, 0 failed, 3 invalid";
     directory
         .expect(&format!("{command} --skip-invalid -o out"), &rows, summary)

@@ -18,7 +18,7 @@ use super::{BatchCall, print_warnings};
 use crate::cli::envelope::json_rows;
 use crate::cli::local_files::{PLACEHOLDER, check, local_fields, local_path};
 use crate::cli::values::{MainTable, anchor, confine, expand, invalid, refused};
-use crate::composition::{Dialect, Json, Violation, ViolationCode, Warning};
+use crate::composition::{Dialect, Json, Violation, ViolationCode, Warning, WarningCode};
 
 /// `NAME_MAX` of Linux file systems.
 const MAX_NAME_BYTES: usize = 255;
@@ -101,6 +101,7 @@ impl Input {
             errln!("--where excludes {} of the input rows", reading.excluded);
         }
         let (mut table, mut warnings) = reading.parsed.into_table();
+        warnings.extend(overridden(&values, &table, &reading.invalid));
         let directory = std::path::absolute(&call.rows)?
             .with_file_name("")
             .canonicalize()?;
@@ -278,6 +279,23 @@ impl Input {
         }
         Ok(())
     }
+}
+
+/// Warnings for the values of `--set` and `--values` that every row replaces with another.
+fn overridden(shared: &Values, table: &Table, invalid: &InvalidRows) -> Vec<Warning> {
+    let readable = (0..table.rows.len()).filter(|index| !invalid.contains(*index));
+    let rows = Vec::from_iter(readable.map(|index| &table.rows[index]));
+    let is_replaced = |(name, value): &(&String, &Value)| {
+        let is_other = |own: &Value| !own.is_null() && own != "" && own != *value;
+        !rows.is_empty()
+            && rows
+                .iter()
+                .all(|row| row.values.get(*name).is_some_and(is_other))
+    };
+    shared.iter().filter(is_replaced).map(|(name, _)| {
+        let message = format!("every row has its own {name}, which takes precedence; to replace it, write --column '{name}={{{{ \"VALUE\" }}}}'");
+        Warning::of(format!("values.{name}"), WarningCode::SuspiciousValue, message)
+    }).collect()
 }
 
 fn read_rows(
