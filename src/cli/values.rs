@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
-use framelane_model::template::{Expanded, Missing, Template, UnfilledFields, Values};
+use framelane_model::template::{Expanded, Missing, RowOptions, Template, UnfilledFields, Values};
 use serde_json::{Value, json};
 
 use super::api::{ApiError, describe};
@@ -214,7 +214,7 @@ impl ValueFlags {
         let conditions = self.conditions.iter().filter_map(own).map(str::to_owned);
         TableFlags {
             columns: columns.cloned().collect(),
-            condition: conditions.reduce(|earlier, next| format!("({earlier}) and ({next})")),
+            condition: conditions.reduce(|earlier, next| RowOptions::conjunction(&earlier, &next)),
             rows_at: self.rows_at.iter().rev().find_map(own),
         }
     }

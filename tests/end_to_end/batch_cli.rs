@@ -262,7 +262,7 @@ async fn the_valid_rows_of_an_api_response_are_rendered() -> Result<()> {
     let rows = json!({"total": 6, "products": [product("red", "some"), product("red", "0"), product("green", "1"),
         product("red", "9"), product("blue", "1"), product("red", "1")]});
     let command = "batch template.json rows.json --column name=item.name --column photo=photos/{{item.color}}.png \
-                   --column percent={{share*100}} --where share>0 --number-duplicates";
+                   --column percent={{share*100}} --where share>0 --where {{item.name}} --number-duplicates";
     directory
         .expect(&format!("{command} -o out"), &rows, "--skip-invalid")
         .await?;
@@ -326,4 +326,13 @@ async fn a_list_is_read_from_an_api_response() -> Result<()> {
         );
     }
     Ok(())
+}
+
+#[tokio::test]
+async fn a_single_json_line_with_a_mapped_key_is_no_envelope() -> Result<()> {
+    let text = json!({"type": "text", "text": "a", "duration": 1});
+    let directory = Directory::new(json!({}), json!([text])).await?;
+    let row = json!({"Product Title": "Hat", "variants": [{"size": 1}, {"size": 2}]});
+    let command = "batch template.json rows.json --column name=product_title -o out";
+    directory.expect(command, &row, "1 rendered").await
 }

@@ -306,17 +306,15 @@ fn read_rows(
     let bytes = std::fs::read(&call.rows)
         .with_context(|| format!("failed to read `{}`", call.rows.display()))?;
     let flags = call.values.table(template, None, MainTable::BatchRows);
-    let is_read = |key: &str| {
-        template.has_variable(key) || flags.columns.values().any(|column| column == key)
-    };
+    let mut options = RowOptions::new(call.group_by.as_deref(), flags.columns);
+    options.condition = flags.condition;
+    let is_read = |key: &str| template.has_variable(key) || options.names_column(key);
     let rows = json_rows(&call.rows, &bytes, flags.rows_at, is_read)?;
     let rows = rows.map(Packed::of_array).transpose().map_err(invalid)?;
     let source = rows.as_ref().map_or(
         RowSource::Text(&bytes, call.charset.as_deref()),
         RowSource::Json,
     );
-    let mut options = RowOptions::new(call.group_by.as_deref(), flags.columns);
-    options.condition = flags.condition;
     Reading::of(source, template, shared, &options).map_err(invalid)
 }
 

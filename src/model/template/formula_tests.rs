@@ -91,6 +91,7 @@ fn nested_keys_of_json_are_reached() {
     let rows = r#"{"item": {"Name": "A", "tags": ["x", "y"]}, "cents": "150", "parts": [{"caption": "p", "n": 2}, {"caption": "q", "n": 10}]}
         {"item": {"Name": "B", "tags": "solo"}, "cents": 200, "parts": []}"#;
     assert_values(&json!([
+        [r#"{"Slides": [{"caption": "a"}]}"#, {"amount": "{{ slides|length }}"}, "slides", [[{"caption": "a"}]]],
         [rows, {"label": "item.name"}, "label", ["A", "B"]],
         [rows, {"label": "item.tags[0]"}, "label", ["x", "solo"]],
         [rows, {"label": "{{ item.tags|join('+') }}"}, "label", ["x+y", "solo"]],

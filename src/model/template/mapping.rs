@@ -43,6 +43,20 @@ impl RowOptions {
         }
     }
 
+    /// Whether `group_by` or a value of `columns` is this header, in any spelling.
+    #[doc(hidden)]
+    pub fn names_column(&self, header: &str) -> bool {
+        let header = canonical(header);
+        let mut columns = self.columns.values().chain(&self.group_by);
+        columns.any(|column| !column.contains("{{") && canonical(column) == header)
+    }
+
+    /// The condition that holds where both do.
+    #[doc(hidden)]
+    pub fn conjunction(first: &str, second: &str) -> String {
+        format!("({}) and ({})", unbraced(first), unbraced(second))
+    }
+
     pub(super) fn is_plain(&self) -> bool {
         self.columns.is_empty() && self.condition.is_none()
     }
@@ -165,7 +179,7 @@ impl Mapped {
             .collect();
         for &index in &mapped.read {
             // It is no misspelling of another name.
-            if scalar_of(&headers[index]).is_none() && !fields.contains(&headers[index]) {
+            if filled_by(&headers[index]).is_none() && !fields.contains(&headers[index]) {
                 mapped.headers[index].clear();
             }
         }
