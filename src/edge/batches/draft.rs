@@ -15,6 +15,8 @@ use crate::template::{Document, Packed, Row, Table, Template, Values};
 
 /// Bytes of a whole batch's rows, when they are parsed and when they are expanded.
 pub(super) const MAX_BYTES: usize = 256 << 20;
+/// Bytes of a row's violation and of its stored copy. Any row may turn out to be invalid.
+const ERROR_BYTES: usize = 1 << 10;
 
 /// What a batch renders. Stored as JSON.
 #[derive(Debug, Serialize)]
@@ -65,7 +67,8 @@ impl Draft {
 
     /// The bytes to reserve for it, and for a response that has its rows.
     pub(super) fn memory(&self) -> Result<usize, ApiError> {
-        Ok(2 * self.rows.bytes() + parsed_size(encode(&self.input)?.len()) + OVERHEAD_BYTES)
+        let rows = 2 * self.rows.bytes() + self.rows.count() * ERROR_BYTES;
+        Ok(rows + parsed_size(encode(&self.input)?.len()) + OVERHEAD_BYTES)
     }
 
     /// The object to store. It takes over the buffer of the rows.
