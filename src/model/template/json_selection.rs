@@ -182,6 +182,10 @@ impl TableReader<'_> {
 
     /// The shapes of the `keys` that an expression may name.
     fn shapes(self, input: &Packed<Value>, keys: &[String]) -> BTreeMap<usize, Arc<Shape>> {
+        let mut columns = self.options.columns.values();
+        if self.options.condition.is_none() && !columns.any(|text| text.contains(['{', '.', '['])) {
+            return BTreeMap::new();
+        }
         let mut named = self.options.spellings();
         named.extend(
             self.options
