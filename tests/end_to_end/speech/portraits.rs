@@ -314,3 +314,42 @@ async fn doctor_accepts_the_published_face_model() -> Result<()> {
     assert!(line.is_some_and(|line| line.starts_with("ok")), "{report}");
     Ok(())
 }
+
+#[tokio::test]
+#[ignore = "needs the `base` model: `make test-long` runs it"]
+async fn the_sample_of_the_podcast_is_captioned_as_it_is_spoken() -> Result<()> {
+    let turn = shared_turn().await?;
+    let models = Path::new(env!("CARGO_TARGET_TMPDIR")).join("base-model");
+    let pulled = framelane(&models)
+        .args(["models", "pull", "base"])
+        .output()
+        .await?;
+    ensure!(pulled.status.success(), "{pulled:?}");
+    let mut template: serde_json::Value =
+        serde_json::from_str(include_str!("../../../docs/examples/podcast-clip.json"))?;
+    for name in ["headline", "show", "terms"] {
+        template["values"][name] = template["variables"][name]["example"].clone();
+    }
+    template["elements"][0]["elements"][0]["captions_output"] = json!("both");
+    template["elements"][1]["focus"].take();
+    template["render_scale"] = json!(0.25);
+    let file = turn.bench.file("podcast.json");
+    std::fs::write(&file, template.to_string())?;
+    let done = framelane(&models)
+        .args([
+            "render",
+            "--set",
+            "video=docs/examples/media/talk.mp4",
+            "-o",
+        ])
+        .args([&file.with_extension("mp4"), &file])
+        .output()
+        .await?;
+    ensure!(done.status.success(), "{done:?}");
+    let captions = std::fs::read_to_string(file.with_extension("srt"))?;
+    ensure!(
+        captions.replace('\n', " ").contains("green meadow"),
+        "{captions}"
+    );
+    Ok(())
+}
