@@ -17,14 +17,11 @@ pub(super) struct Answer {
     pub(super) is_reusable: bool,
     pub(super) content_type: Option<String>,
     pub(super) disposition: Option<String>,
-    /// `name=value` of each cookie set.
-    pub(super) cookies: Vec<String>,
 }
 
 impl Answer {
     pub(super) fn of(url: Url, headers: &HeaderMap) -> Self {
         let one = |name| text(headers, &name).map(str::to_owned);
-        let cookies = headers.get_all(header::SET_COOKIE).iter();
         Self {
             url,
             etag: one(header::ETAG),
@@ -32,11 +29,6 @@ impl Answer {
             is_reusable: is_reusable(headers),
             content_type: one(header::CONTENT_TYPE),
             disposition: disposition(headers),
-            cookies: cookies
-                .filter_map(|cookie| cookie.to_str().ok()?.split(';').next())
-                .map(|pair| pair.trim().to_owned())
-                .filter(|pair| pair.contains('='))
-                .collect(),
         }
     }
 
@@ -160,7 +152,6 @@ mod tests {
             is_reusable: false,
             content_type: None,
             disposition: disposition.map(str::to_owned),
-            cookies: Vec::new(),
         }
     }
 

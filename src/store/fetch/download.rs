@@ -15,6 +15,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 use url::Url;
 
 use super::answer::{Answer, text};
+use super::cookies::Jar;
 use super::error::FetchError;
 use super::excerpt::Paused;
 use super::guard::{Guard, NoWay};
@@ -38,8 +39,7 @@ pub(super) struct Download<'a> {
     pub(super) url: Url,
     /// The limit of the expected kind of file. Without one, the file's first bytes decide.
     pub(super) size_limit: Option<SizeLimit>,
-    /// Sent to the URL's own host and to no other.
-    pub(super) cookies: Option<String>,
+    pub(super) cookies: Jar,
     /// The only bytes that are requested, and the `ETag` for `If-Range`. Any other response than a 206 is an error.
     pub(super) range: Option<(Range<u64>, Option<String>)>,
     /// Receives the download, paused after its first bytes, if range requests could replace it.
@@ -63,6 +63,8 @@ pub(super) struct Body {
     pub(super) sha256: Digest,
     pub(super) size: u64,
     pub(super) answer: Answer,
+    /// Also those that redirects have set.
+    pub(super) cookies: Jar,
     /// The `Content-Range`, if the body is only the requested range.
     pub(super) part: Option<String>,
     /// Its object, if it is in the store already.
@@ -205,6 +207,7 @@ impl Download<'_> {
             .await
             .map_err(|_| FetchError::Idle(self.limits.idle))?
             .map_err(|error| connection(&error))
+            .inspect(|response| self.cookies.store(url, response.headers()))
     }
 
     fn plain_request(&self, url: &Url) -> RequestBuilder {
@@ -213,9 +216,7 @@ impl Download<'_> {
             .client
             .get(url.clone())
             .header(header::ACCEPT_ENCODING, "identity");
-        if let Some(cookies) = &self.cookies
-            && url.origin() == self.url.origin()
-        {
+        if let Some(cookies) = self.cookies.header(url) {
             request = request.header(header::COOKIE, cookies);
         }
         request
@@ -345,6 +346,7 @@ impl Download<'_> {
             .await?;
         let (sha256, size) = partial.finish().await?;
         Ok(Downloaded::Body(Box::new(Body {
+            cookies: self.cookies.clone(),
             sha256,
             size,
             answer,

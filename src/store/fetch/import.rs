@@ -85,7 +85,7 @@ impl Fetcher {
                     let work = Box::pin(hls::import(
                         self,
                         &file.0,
-                        &body.answer,
+                        &body,
                         directory.path(),
                         progress,
                     ));

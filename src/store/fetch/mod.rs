@@ -6,6 +6,7 @@
 
 mod ahead;
 mod answer;
+mod cookies;
 mod download;
 mod error;
 mod excerpt;
@@ -308,8 +309,9 @@ impl Fetcher {
                 return Err(share::refusal(service, &page, &body.answer.url));
             };
             may_confirm = false;
+            body.cookies.hand_over(&body.answer.url, &target);
             download = self.download(target, limit, meter);
-            download.cookies = Some(body.answer.cookies.join("; ")).filter(|jar| !jar.is_empty());
+            download.cookies = body.cookies;
         }
     }
 
@@ -325,7 +327,7 @@ impl Fetcher {
             limits: &self.limits,
             url,
             size_limit,
-            cookies: None,
+            cookies: cookies::Jar::default(),
             range: None,
             pause: std::sync::Mutex::default(),
             meter,

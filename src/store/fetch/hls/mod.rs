@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use self::ffmpeg::Ffmpeg;
 use self::playlist::Playlist;
 use self::session::Session;
-use super::answer::Answer;
+use super::download::Body;
 use super::progress::Meter;
 use super::{FetchError, Fetcher, read_head};
 use crate::Purpose;
@@ -40,15 +40,16 @@ async fn read(file: &Path) -> Result<Playlist, FetchError> {
     Playlist::parse(&String::from_utf8_lossy(&bytes))
 }
 
-/// Makes one file in `directory` of the playlist in `file`, which came with `answer`.
+/// Makes one file in `directory` of the playlist in `file`, which is that of `body`.
 pub(super) async fn import(
     fetcher: &Fetcher,
     file: &Path,
-    answer: &Answer,
+    body: &Body,
     directory: &Path,
     meter: &dyn Meter,
 ) -> Result<PathBuf, FetchError> {
-    let mut session = Session::new(fetcher, answer, directory, meter);
+    let answer = &body.answer;
+    let session = Session::new(fetcher, body.cookies.clone(), directory, meter);
     let mut playlists = Vec::new();
     match read(file).await? {
         Playlist::Media(media) => playlists.push((answer.url.clone(), media)),

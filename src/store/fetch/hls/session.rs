@@ -1,31 +1,38 @@
 //! Downloads the playlists, keys and segments of one import.
 
-use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use base64::Engine as _;
-use url::{Origin, Url};
+use futures::{StreamExt as _, stream};
+use url::Url;
 
 use super::playlist::{Media, Resource};
 use super::track::{Arrived, Track};
 use super::unsupported;
-use crate::fetch::answer::Answer;
+use crate::fetch::cookies::Jar;
 use crate::fetch::download::{Body, Downloaded};
 use crate::fetch::progress::Meter;
 use crate::fetch::{FetchError, Fetcher, UNASKED, read_head};
 use crate::landing::blocking;
 
 const KEY_BYTES: usize = 16;
-const MAX_COOKIES: usize = 32;
+const CONCURRENT_SEGMENTS: usize = 4;
 
 pub(super) struct Session<'a> {
     fetcher: &'a Fetcher,
     directory: &'a Path,
     meter: Cumulative<'a>,
-    /// The cookies that playlists have set, by name. CDNs authorise segments with them.
-    cookies: HashMap<Origin, BTreeMap<String, String>>,
+    cookies: Jar,
+    /// The bytes of the finished downloads.
+    downloaded: AtomicU64,
+}
+
+/// What the next segment of a track may use again.
+#[derive(Default)]
+struct Latest {
     /// The latest key, with its URI.
     key: Option<(Arc<str>, [u8; KEY_BYTES])>,
     /// The URL and size of the whole file that the latest download has left, if its host ignores ranges.
@@ -35,12 +42,13 @@ pub(super) struct Session<'a> {
 /// Reports the bytes of all downloads as those of one.
 struct Cumulative<'a> {
     meter: &'a dyn Meter,
-    before: u64,
+    received: AtomicU64,
 }
 
 impl Meter for Cumulative<'_> {
-    fn arrived(&self, more: u64, so_far: u64, _total: Option<u64>) {
-        self.meter.arrived(more, self.before + so_far, None);
+    fn arrived(&self, more: u64, _so_far: u64, _total: Option<u64>) {
+        let before = self.received.fetch_add(more, Ordering::Relaxed);
+        self.meter.arrived(more, before + more, None);
     }
 
     fn waiting(&self) {
@@ -51,50 +59,35 @@ impl Meter for Cumulative<'_> {
 impl<'a> Session<'a> {
     pub(super) fn new(
         fetcher: &'a Fetcher,
-        first: &Answer,
+        cookies: Jar,
         directory: &'a Path,
         meter: &'a dyn Meter,
     ) -> Self {
-        let mut session = Self {
+        Self {
             fetcher,
             directory,
-            meter: Cumulative { meter, before: 0 },
-            cookies: HashMap::new(),
-            key: None,
-            whole: None,
-        };
-        session.store_cookies(first);
-        session
-    }
-
-    fn store_cookies(&mut self, answer: &Answer) {
-        let jar = self.cookies.entry(answer.url.origin()).or_default();
-        for pair in answer.cookies.iter().take(MAX_COOKIES) {
-            jar.insert(
-                pair.split('=').next().unwrap_or_default().to_owned(),
-                pair.clone(),
-            );
+            meter: Cumulative {
+                meter,
+                received: AtomicU64::new(0),
+            },
+            cookies,
+            downloaded: AtomicU64::new(0),
         }
     }
 
     async fn download(
-        &mut self,
+        &self,
         url: &Url,
         range: Option<Range<u64>>,
         file: &Path,
     ) -> Result<Box<Body>, FetchError> {
         let mut download = self.fetcher.download(url.clone(), None, &self.meter);
-        let jar = self
-            .cookies
-            .get(&url.origin())
-            .filter(|jar| !jar.is_empty());
-        download.cookies = jar.map(|jar| Vec::from_iter(jar.values().cloned()).join("; "));
+        download.cookies = self.cookies.clone();
         download.range = range.map(|range| (range, None));
         let Downloaded::Body(body) = Box::pin(download.run(file, None)).await? else {
             return Err(UNASKED);
         };
-        self.meter.before += body.size;
-        self.check_size(self.meter.before)?;
+        self.check_size(self.downloaded.fetch_add(body.size, Ordering::Relaxed) + body.size)?;
         Ok(body)
     }
 
@@ -109,7 +102,7 @@ impl<'a> Session<'a> {
 
     /// A media playlist's URL after redirects, and its file.
     pub(super) async fn playlist(
-        &mut self,
+        &self,
         base: &Url,
         uri: &str,
     ) -> Result<(Url, PathBuf), FetchError> {
@@ -118,18 +111,17 @@ impl<'a> Session<'a> {
             .download(&joined(base, uri)?, None, &file)
             .await
             .map_err(|error| about("a media playlist", error))?;
-        self.store_cookies(&body.answer);
         Ok((body.answer.url, file))
     }
 
     /// Joins the decrypted segments in the file `name`.
     pub(super) async fn track(
-        &mut self,
+        &self,
         name: &'static str,
         base: &Url,
         media: &Media,
     ) -> Result<Track, FetchError> {
-        self.key = None;
+        let mut latest = Latest::default();
         let mut track = Track::new(name, self.directory);
         let init = media.init.iter().map(|init| (init, None));
         let segments = media.segments.iter().map(|segment| {
@@ -138,20 +130,47 @@ impl<'a> Session<'a> {
                 Some((segment.seconds, segment.is_discontinuity)),
             )
         });
-        for (resource, listed) in Vec::from_iter(init.chain(segments)) {
+        let resources = Vec::from_iter(init.chain(segments));
+        // A host that ignores ranges would send its whole file for each one.
+        let has_ranges = resources
+            .iter()
+            .any(|(resource, _)| resource.range.is_some());
+        let prefetches = stream::iter(0..resources.len())
+            .map(|index| self.prefetch(base, resources[index].0, index));
+        let mut prefetches =
+            (!has_ranges).then(|| prefetches.buffered(CONCURRENT_SEGMENTS).boxed());
+        for &(resource, listed) in &resources {
             let subject = match listed {
                 Some(_) => format!("segment {} of its {name}", track.segments.len() + 1),
                 None => format!("the EXT-X-MAP of its {name}"),
             };
             let key = self
-                .key(base, resource)
+                .key(base, resource, &mut latest)
                 .await
                 .map_err(|error| about("its key", error))?;
-            let file = self.directory.join("segment");
-            let bytes = self
-                .bytes(&joined(base, &resource.uri)?, resource.range.clone(), &file)
-                .await
-                .map_err(|error| about(&subject, error))?;
+            let prefetched = match &mut prefetches {
+                Some(prefetches) => prefetches.next().await,
+                None => None,
+            };
+            let (file, bytes) = match prefetched {
+                Some(Ok(prefetched)) => prefetched,
+                Some(Err(error @ FetchError::TooLarge(_))) => return Err(error),
+                _ => {
+                    // The host may allow only one connection.
+                    prefetches = None;
+                    let file = self.directory.join("segment");
+                    let bytes = self
+                        .bytes(
+                            &joined(base, &resource.uri)?,
+                            resource.range.clone(),
+                            &file,
+                            &mut latest,
+                        )
+                        .await
+                        .map_err(|error| about(&subject, error))?;
+                    (file, bytes)
+                }
+            };
             let arrived = Arrived {
                 file,
                 bytes,
@@ -166,14 +185,31 @@ impl<'a> Session<'a> {
         Ok(track)
     }
 
+    /// Downloads the resource at `index` into a file that no concurrent download has.
+    async fn prefetch(
+        &self,
+        base: &Url,
+        resource: &Resource,
+        index: usize,
+    ) -> Result<(PathBuf, Range<u64>), FetchError> {
+        let file = self
+            .directory
+            .join(format!("segment-{}", index % CONCURRENT_SEGMENTS));
+        let body = self
+            .download(&joined(base, &resource.uri)?, None, &file)
+            .await?;
+        Ok((file, 0..body.size))
+    }
+
     /// Where in `file` the resource is.
     async fn bytes(
-        &mut self,
+        &self,
         url: &Url,
         range: Option<Range<u64>>,
         file: &Path,
+        latest: &mut Latest,
     ) -> Result<Range<u64>, FetchError> {
-        let known = self.whole.take().filter(|(whole, _)| whole == url);
+        let known = latest.whole.take().filter(|(whole, _)| whole == url);
         if let Some(range) = range.as_ref().filter(|_| known.is_none()) {
             let expected = format!("bytes {}-{}/", range.start, range.end - 1);
             match self.download(url, Some(range.clone()), file).await {
@@ -194,7 +230,7 @@ impl<'a> Session<'a> {
             Some((_, size)) => size,
             None => self.download(url, None, file).await?.size,
         };
-        self.whole = Some((url.clone(), size));
+        latest.whole = Some((url.clone(), size));
         match range {
             Some(range) if range.end > size => Err(unsupported(format!(
                 "has a byte range up to {}, in a file of {size} bytes",
@@ -205,14 +241,15 @@ impl<'a> Session<'a> {
     }
 
     async fn key(
-        &mut self,
+        &self,
         base: &Url,
         resource: &Resource,
+        latest: &mut Latest,
     ) -> Result<Option<[u8; KEY_BYTES]>, FetchError> {
         let Some(uri) = &resource.key else {
             return Ok(None);
         };
-        if let Some((_, key)) = self.key.as_ref().filter(|(known, _)| known == uri) {
+        if let Some((_, key)) = latest.key.as_ref().filter(|(known, _)| known == uri) {
             return Ok(Some(*key));
         }
         let bytes = if let Some((_, encoded)) = uri
@@ -230,7 +267,7 @@ impl<'a> Session<'a> {
         let key = bytes
             .try_into()
             .map_err(|_| unsupported("names an AES-128 key that is not 16 bytes long"))?;
-        self.key = Some((Arc::clone(uri), key));
+        latest.key = Some((Arc::clone(uri), key));
         Ok(Some(key))
     }
 }

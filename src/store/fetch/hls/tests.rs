@@ -26,6 +26,8 @@ enum Fault {
     IgnoresRanges,
     /// Each URL's first response is a 503.
     Busy,
+    /// The first request for the third segment, which is a concurrent one, gets a 403.
+    OneConnection,
     /// These affect the second segment.
     ErrorPage,
     Truncated,
@@ -217,13 +219,20 @@ fn tones(directory: &Path) -> Vec<f64> {
 }
 
 fn respond(file: &Path, headers: &HeaderMap, fault: Fault) -> Response {
+    if file.ends_with("login/index.m3u8") {
+        return (
+            StatusCode::FOUND,
+            [("location", "/index.m3u8"), ("set-cookie", "user=1")],
+        )
+            .into_response();
+    }
     let Ok(bytes) = fs::read(file) else {
         return StatusCode::NOT_FOUND.into_response();
     };
     if file.ends_with("index.m3u8") {
         return ([("set-cookie", "token=1; Path=/")], bytes).into_response();
     }
-    assert_eq!(headers["cookie"], "token=1");
+    assert_eq!(headers["cookie"], "user=1; token=1");
     let Some(range) = headers
         .get("range")
         .filter(|_| fault != Fault::IgnoresRanges)
@@ -254,10 +263,16 @@ async fn imported(directory: &Path, playlist: &str, fault: Fault) -> Result<(), 
         if fault == Fault::Busy && seen.lock().unwrap().insert(uri.clone()) {
             return StatusCode::SERVICE_UNAVAILABLE.into_response();
         }
+        if fault == Fault::OneConnection
+            && uri.path().ends_with("-2")
+            && seen.lock().unwrap().insert(uri.clone())
+        {
+            return StatusCode::FORBIDDEN.into_response();
+        }
         respond(&root.join(&uri.path()[1..]), &headers, fault)
     });
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let url = format!("http://{}/index.m3u8", listener.local_addr().unwrap());
+    let url = format!("http://{}/login/index.m3u8", listener.local_addr().unwrap());
     tokio::spawn(async move { axum::serve(listener, app).await });
     let store = Arc::new(LocalStore::open(directory.join("objects")).unwrap());
     let limits = FetchLimits {
@@ -295,6 +310,7 @@ async fn discontinuities_ranges_offsets_and_keys_are_followed() {
         },
         Case {
             second_part: Some(15.0),
+            fault: Fault::OneConnection,
             ..plain()
         },
         Case {
