@@ -180,6 +180,22 @@ pub(super) fn refuse(system_v_ipc: bool) -> Result<String, String> {
     ))
 }
 
+/// Filters this thread, which may still start a program and wait for it.
+pub(super) fn refuse_in_launcher() -> Result<(), seccompiler::Error> {
+    const NEEDED: &[c_long] = &[
+        libc::SYS_execve,
+        libc::SYS_pidfd_open,
+        #[cfg(target_arch = "x86_64")]
+        libc::SYS_vfork,
+    ];
+    let calls = [REFUSED, REFUSED_HERE, SYSTEM_V_IPC].concat().into_iter();
+    let rules = calls
+        .filter(|call| !NEEDED.contains(call))
+        .map(|call| (call, Vec::new()));
+    seccompiler::apply_filter(&unknown_calls())?;
+    seccompiler::apply_filter(&compile(rules.collect(), libc::EPERM)?)
+}
+
 type Rules = BTreeMap<c_long, Vec<SeccompRule>>;
 
 fn compile(rules: Rules, error: i32) -> Result<BpfProgram, seccompiler::BackendError> {

@@ -138,6 +138,30 @@ fn ruleset(policy: &Policy) -> Result<RulesetCreated, RulesetError> {
         .add_rules(path_beneath_rules(&policy.output, working()))
 }
 
+/// Confines this thread and the processes that it starts.
+pub(super) fn restrict_launcher(program: &Path, directory: &Path) -> Result<(), RulesetError> {
+    let program = program
+        .canonicalize()
+        .unwrap_or_else(|_| program.to_owned());
+    let mut installed = libraries();
+    // A relocatable installation has its libraries beside `bin`, and Homebrew's are in its prefix.
+    installed.extend(program.parent().map(|bin| bin.with_file_name("lib")));
+    installed.extend(["/bin", "/home/linuxbrew/.linuxbrew", "/etc/ld.so.cache"].map(PathBuf::from));
+    installed.push(program);
+    Ruleset::default()
+        .handle_access(AccessFs::from_all(KNOWN))?
+        .scope(Scope::from_all(KNOWN))?
+        .create()?
+        .add_rules(path_beneath_rules(installed, AccessFs::from_read(KNOWN)))?
+        .add_rules(path_beneath_rules(
+            ["/dev/null", "/dev/urandom"],
+            AccessFs::ReadFile | AccessFs::WriteFile,
+        ))?
+        .add_rules(path_beneath_rules([directory], working()))?
+        .restrict_self()?;
+    Ok(())
+}
+
 /// For the directory of outputs: files, and nothing that could lead elsewhere. No links, no
 /// directories, and nothing moved in or out.
 fn working() -> BitFlags<AccessFs> {

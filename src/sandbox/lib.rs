@@ -25,7 +25,7 @@ mod files;
 mod limits;
 mod privileges;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
@@ -190,6 +190,18 @@ impl Confined {
         }
         Ok(self.report)
     }
+}
+
+/// Confines the calling thread for good, so that it can start a `program` that reads clients' media. That has only system
+/// files and `directory`, and no sockets. Layers that the kernel lacks are skipped.
+///
+/// # Errors
+/// When the kernel rejects the Landlock rules.
+pub fn confine_launcher(program: &Path, directory: &Path) -> std::io::Result<()> {
+    files::restrict_launcher(program, directory).map_err(std::io::Error::other)?;
+    // Workers report a kernel without seccomp at startup.
+    let _ = calls::refuse_in_launcher();
+    Ok(())
 }
 
 /// Ignores the signals that ask a server to stop. Terminals and service managers send them to all of

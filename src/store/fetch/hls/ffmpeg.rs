@@ -1,4 +1,4 @@
-//! Runs `FFmpeg` on an import's files, without a network, and reads the timestamps of their packets.
+//! Runs `FFmpeg` on an import's files, without a network or other files, and reads the timestamps of their packets.
 
 use std::io::{self, BufRead as _, BufReader};
 use std::os::unix::process::ExitStatusExt as _;
@@ -132,8 +132,7 @@ impl<'a> Ffmpeg<'a> {
             .stderr(Stdio::piped())
             .kill_on_drop(true);
         let fence = Fence {
-            // Nothing can listen there.
-            port: 0,
+            port: None,
             directory: self.directory.to_owned(),
             file_bytes: self
                 .max_bytes

@@ -532,3 +532,25 @@ fn the_best_variant_is_h264_up_to_1080p() {
         );
     }
 }
+
+#[tokio::test]
+async fn ffmpeg_reads_only_the_files_of_its_import() {
+    use landlock::{AccessFs, CompatLevel, Compatible as _, Ruleset, RulesetAttr as _};
+
+    let data = tempfile::tempdir().unwrap();
+    let own = data.path().join("import");
+    fs::create_dir(&own).unwrap();
+    ffmpeg(
+        data.path(),
+        "-f lavfi -i color=s=32x32:d=1 a.ts import/a.ts",
+    );
+    let progress = Progress::default();
+    let program = Ffmpeg::find(&own, 1 << 20, &progress).unwrap();
+    program.copy("-i a.ts", "b.ts").await.unwrap();
+    let rules = Ruleset::default().set_compatibility(CompatLevel::HardRequirement);
+    let has_landlock = rules.handle_access(AccessFs::ReadFile).is_ok();
+    assert_eq!(
+        program.copy("-i ../a.ts", "b.ts").await.is_err(),
+        has_landlock
+    );
+}

@@ -19,8 +19,8 @@ const RULES: ABI = ABI::V5;
 /// What is left open.
 #[derive(Debug, Clone)]
 pub(in crate::fetch) struct Fence {
-    /// The only port that can be connected to.
-    pub(in crate::fetch) port: u16,
+    /// The only port that can be connected to. `None`: there are no sockets, and only system files and `directory` can be read.
+    pub(in crate::fetch) port: Option<u16>,
     /// The only directory that can be written to, beside `/dev`.
     pub(in crate::fetch) directory: PathBuf,
     /// Most bytes in one file.
@@ -52,7 +52,13 @@ pub(in crate::fetch) async fn start(
         .name("fence".to_owned())
         .spawn(move || {
             let _within = runtime.enter();
-            restrict(&fence).map_err(io::Error::other)?;
+            match fence.port {
+                Some(port) => restrict(&fence, port).map_err(io::Error::other)?,
+                None => framelane_sandbox::confine_launcher(
+                    command.as_std().get_program().as_ref(),
+                    &fence.directory,
+                )?,
+            }
             let child = command.spawn()?;
             let pid = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?));
             let pid = pid.ok_or_else(|| io::Error::other("the process has already exited"))?;
@@ -66,7 +72,7 @@ pub(in crate::fetch) async fn start(
     started.unwrap_or_else(|_| Err(io::Error::other("the spawning thread panicked")))
 }
 
-fn restrict(fence: &Fence) -> Result<(), RulesetError> {
+fn restrict(fence: &Fence, port: u16) -> Result<(), RulesetError> {
     let writes = AccessFs::from_write(RULES);
     let open = [fence.directory.as_path(), "/dev".as_ref()];
     Ruleset::default()
@@ -74,7 +80,7 @@ fn restrict(fence: &Fence) -> Result<(), RulesetError> {
         .handle_access(AccessNet::from_all(RULES))?
         .create()?
         .add_rules(path_beneath_rules(open, writes))?
-        .add_rule(NetPort::new(fence.port, AccessNet::ConnectTcp))?
+        .add_rule(NetPort::new(port, AccessNet::ConnectTcp))?
         .restrict_self()?;
     Ok(())
 }

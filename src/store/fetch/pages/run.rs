@@ -115,7 +115,7 @@ impl ProgramRun<'_> {
         meter: &dyn Meter,
     ) -> Result<Ended, FetchError> {
         let fence = Fence {
-            port: proxy.address().port(),
+            port: Some(proxy.address().port()),
             directory: directory.0.clone(),
             file_bytes: self.limits.bytes.saturating_add(1),
             memory_bytes: MEMORY,
