@@ -100,3 +100,29 @@ async fn hls_playlists_are_imported_whole_or_not_at_all() -> Result<()> {
     assert!(imported["probe"]["audio"].is_object(), "{imported}");
     Ok(())
 }
+
+#[tokio::test]
+async fn a_playlist_whose_end_is_lost_warns_with_both_lengths() -> Result<()> {
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    let origin = bench.origin().await?;
+    let server = node().start().await?;
+    numbered_clip(
+        bench.scratch(),
+        "a.m3u8",
+        "5",
+        150,
+        &["-g", "50", "-sc_threshold", "0", "-hls_time", "10"],
+    );
+    let last = fs::read(bench.file("a2.ts"))?;
+    fs::write(bench.file("a2.ts"), &last[..last.len() / 188 / 4 * 188])?;
+    let probe = import(&server.api()?, &origin.url("a.m3u8")).await?["probe"].take();
+    assert_eq!(probe["warnings"][0]["code"], "playlist_length_mismatch");
+    assert!(
+        probe
+            .to_string()
+            .contains("lists 30.00 s, but its media lasts 2"),
+        "{probe}"
+    );
+    Ok(())
+}

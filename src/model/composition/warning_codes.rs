@@ -274,6 +274,9 @@ warning_codes! {
         SourceDamaged = "source_damaged", Warning,
             cause: "The file is truncated or corrupt; the decodable part is used",
             remedy: "Check the output; replace the file";
+        PlaylistLengthMismatch = "playlist_length_mismatch", Warning,
+            cause: "The media of an [HLS import](api.md#hls-playlists) is shorter or longer than its playlist says",
+            remedy: "Check the import's end, and import the playlist again if media is missing";
         FormatAssumed = "format_assumed", Warning,
             cause: "A caption file's encoding or a LUT's value range was guessed, or an unknown LUT keyword was ignored",
             remedy: "Save captions as UTF-8; export a standard `.cube` with values of 0 to 1";

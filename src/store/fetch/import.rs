@@ -9,7 +9,7 @@ use url::Url;
 use super::answer::clean;
 use super::download::Downloaded;
 use super::error::FetchError;
-use super::hls;
+use super::hls::{self, ListedLength};
 use super::progress::{Meter as _, Progress};
 use super::sniff::{Sniffed, sniff};
 use super::{Fetcher, Scratch, UNASKED};
@@ -62,6 +62,23 @@ impl Fetcher {
         scratch: &Path,
         progress: &Progress,
     ) -> Result<Imported, FetchError> {
+        let imported = self.import_with_lengths(owner, workspace, url, scratch, progress);
+        Ok(imported.await?.0)
+    }
+
+    /// The same, with the lengths that an HLS playlist lists, for a comparison with the probed one.
+    ///
+    /// # Errors
+    /// [`FetchError`], after all retries.
+    #[doc(hidden)]
+    pub async fn import_with_lengths(
+        &self,
+        owner: Option<AssetId>,
+        workspace: &str,
+        url: &str,
+        scratch: &Path,
+        progress: &Progress,
+    ) -> Result<(Imported, Vec<ListedLength>), FetchError> {
         let given = self.guard.admit(url)?;
         let _turn = self.turn(workspace, &given, progress).await?;
         {
@@ -90,19 +107,22 @@ impl Fetcher {
                         progress,
                     ));
                     let joined = tokio::time::timeout(self.limits.total, work).await;
-                    let joined = joined.map_err(|_| FetchError::TooLong(self.limits.total))??;
+                    let (joined, lengths) =
+                        joined.map_err(|_| FetchError::TooLong(self.limits.total))??;
                     let title = filename
                         .as_deref()
                         .and_then(|name| Path::new(name).file_stem()?.to_str());
-                    return self.import_file(owner, &joined, title, progress).await;
+                    let imported = self.import_file(owner, &joined, title, progress).await?;
+                    return Ok((imported, lengths));
                 }
                 Sniffed::Media(content_type) => {
-                    return Ok(Imported {
+                    let imported = Imported {
                         object: self.put_body(owner, &body, &file.0, progress).await?,
                         content_type: content_type.to_owned(),
                         filename,
                         has_separate_audio: false,
-                    });
+                    };
+                    return Ok((imported, Vec::new()));
                 }
                 Sniffed::Other => {
                     return Err(rejection(&head));
@@ -110,7 +130,8 @@ impl Fetcher {
                 Sniffed::Html => {}
             }
         }
-        self.import_page(owner, &given, scratch, progress).await
+        let imported = self.import_page(owner, &given, scratch, progress).await?;
+        Ok((imported, Vec::new()))
     }
 
     async fn import_page(

@@ -46,6 +46,8 @@ pub use error::{FetchError, is_full};
 #[doc(hidden)]
 pub use excerpt::{MIN_EXCERPTED, Wanted};
 pub use guard::{Forbidden, Guard, Names, NoWay, SystemNames, is_public};
+#[doc(hidden)]
+pub use hls::ListedLength;
 pub use import::Imported;
 pub use limits::FetchLimits;
 pub use pages::YtDlp;
@@ -81,6 +83,8 @@ pub struct Fetcher {
     pages: Option<YtDlp>,
     /// Whether HLS playlists are imported also without `pages`.
     imports_playlists: bool,
+    /// The name of the program on `PATH` that remuxes playlists.
+    ffmpeg: &'static str,
     /// Stands in for every service of shared files.
     #[cfg(test)]
     service: Option<Url>,
@@ -136,6 +140,7 @@ impl Fetcher {
             limits,
             pages: None,
             imports_playlists: false,
+            ffmpeg: "ffmpeg",
             cache: None,
             #[cfg(test)]
             service: None,

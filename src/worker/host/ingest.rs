@@ -12,11 +12,11 @@ use futures::StreamExt;
 use serde::{Deserialize, Serialize};
 
 use super::{Shared, goes_on, sources};
-use crate::composition::{ContentType, Named as _};
+use crate::composition::{ContentType, Named as _, Warning, WarningCode};
 use crate::failure;
 use crate::media::Report;
 use crate::plan::Probe;
-use crate::store::fetch::{Sniffed, sniff};
+use crate::store::fetch::{ListedLength, Sniffed, sniff};
 use crate::store::{BulkFile, Purpose, StoreError, keys, moving_file};
 use framelane_types::file_kind::{SUPPORTED, mistaken, search};
 
@@ -25,11 +25,13 @@ const LOOK_EVERY: Duration = Duration::from_millis(250);
 
 /// What is known of an asset before its file is looked into. Kept by the node while the worker
 /// does that.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct Taken {
     pub(super) object: ObjectRef,
     pub(super) content_type: String,
     pub(super) filename: Option<String>,
+    /// Those of an HLS import.
+    lengths: Vec<ListedLength>,
 }
 
 impl Taken {
@@ -37,6 +39,17 @@ impl Taken {
     pub(super) fn probed(self, mut probe: Probe, report: Option<Report>) -> Ingested {
         // A worker's own would be unbounded.
         probe.warnings.clear();
+        if let Some(message) = self
+            .lengths
+            .iter()
+            .find_map(|length| length.mismatch(probe.duration?))
+        {
+            probe.warnings.push(Warning::of(
+                "url",
+                WarningCode::PlaylistLengthMismatch,
+                message,
+            ));
+        }
         Ingested {
             object: self.object,
             content_type: self.content_type,
@@ -75,10 +88,13 @@ async fn import(
 ) -> Result<Taken, Failure> {
     let seen = shared.transfers.begin(asset.id());
     let workspace = &asset.new.workspace;
-    let importing =
-        shared
-            .fetcher
-            .import_for(Some(asset.id()), workspace, url, scratch, seen.progress());
+    let importing = shared.fetcher.import_with_lengths(
+        Some(asset.id()),
+        workspace,
+        url,
+        scratch,
+        seen.progress(),
+    );
     tokio::pin!(importing);
     let mut ticks = tokio::time::interval(LOOK_EVERY);
     let mut last = (0, 0);
@@ -96,12 +112,13 @@ async fn import(
             }
         }
     };
-    let imported =
+    let (imported, lengths) =
         imported.map_err(|error| without_element(failure::of_fetch(&error, "the URL")))?;
     Ok(Taken {
         object: imported.object,
         content_type: imported.content_type,
         filename: asset.new.filename.clone().or(imported.filename),
+        lengths,
     })
 }
 
@@ -132,6 +149,7 @@ async fn fetched(
         content_type: sniffed(&file, None, "").await?,
         object,
         filename: None,
+        lengths: Vec::new(),
     })
 }
 
@@ -204,6 +222,7 @@ async fn upload(
         object,
         content_type,
         filename: asset.new.filename.clone(),
+        lengths: Vec::new(),
     })
 }
 

@@ -24,6 +24,9 @@ const MAX_STREAMS: usize = 32;
 const MIN_STEP: f64 = 0.000_2;
 /// Seconds between two packets from which the timestamps jump.
 const MAX_GAP: f64 = 0.2;
+const PACKETS_PER_LOSS: u64 = 20;
+/// The options that select the first video stream and all audio streams.
+pub(super) const ALL_STREAMS: &str = "-map 0:V:0? -map 0:a?";
 
 pub(super) struct Ffmpeg<'a> {
     program: PathBuf,
@@ -35,7 +38,8 @@ pub(super) struct Ffmpeg<'a> {
 /// The options that open `url`, and add `shift` seconds to its timestamps. No demuxer that opens other files is allowed.
 pub(super) fn input(url: &str, container: Container, shift: f64) -> String {
     let format = match container {
-        Container::Ts => "-f mpegts",
+        // Audio, or a keyframe, may come later than the default 5 s.
+        Container::Ts => "-f mpegts -analyzeduration 120M -probesize 64M",
         Container::Mp4 => "-f mov",
         Container::PackedAudio => "-format_whitelist aac,mp3,ac3,eac3",
     };
@@ -53,6 +57,7 @@ pub(super) struct Stream {
     pub(super) packets: u64,
     /// Seconds in which no packet plays.
     pub(super) gaps: f64,
+    gap_count: u64,
     /// Packets whose timestamp runs backwards.
     pub(super) overlaps: u64,
     /// The duration of the second packet: the first may be trimmed.
@@ -63,6 +68,15 @@ pub(super) struct Stream {
 }
 
 impl Stream {
+    /// The seconds of its gaps, unless they are as frequent as with a variable frame rate.
+    pub(super) fn lost_seconds(&self) -> f64 {
+        if self.gap_count * PACKETS_PER_LOSS <= self.packets {
+            self.gaps
+        } else {
+            0.0
+        }
+    }
+
     fn header(&mut self, name: &str, value: &str) -> Option<()> {
         match name {
             "tb" => {
@@ -94,6 +108,7 @@ impl Stream {
                 .max(pts + if duration > 0.0 { duration } else { step });
             self.overlaps += u64::from(step < MIN_STEP);
             if step > self.packet_seconds + MAX_GAP {
+                self.gap_count += 1;
                 self.gaps += step - self.packet_seconds;
             }
         }
@@ -107,9 +122,14 @@ impl Stream {
 
 impl<'a> Ffmpeg<'a> {
     /// `None`: it is not installed.
-    pub(super) fn find(directory: &'a Path, max_bytes: u64, meter: &'a dyn Meter) -> Option<Self> {
+    pub(super) fn find(
+        name: &str,
+        directory: &'a Path,
+        max_bytes: u64,
+        meter: &'a dyn Meter,
+    ) -> Option<Self> {
         Some(Self {
-            program: on_path("ffmpeg")?,
+            program: on_path(name)?,
             directory,
             max_bytes,
             meter,
@@ -171,9 +191,9 @@ impl<'a> Ffmpeg<'a> {
         }
     }
 
-    /// The first video stream and all audio streams of an [`input`].
-    pub(super) async fn streams(&self, input: &str) -> Result<Vec<Stream>, FetchError> {
-        self.copy(input, "-map 0:V:0? -map 0:a? -f framecrc packets")
+    /// The streams of an [`input`] that `maps` selects.
+    pub(super) async fn streams(&self, input: &str, maps: &str) -> Result<Vec<Stream>, FetchError> {
+        self.copy(input, &format!("{maps} -f framecrc packets"))
             .await?;
         let file = self.directory.join("packets");
         blocking(move || Ok(read_packets(&file)))

@@ -1,9 +1,13 @@
 //! Imports an HLS playlist. Every URL is downloaded here, behind the address guard. `FFmpeg` only measures and remuxes
-//! the local bytes, and its result is held to the playlist.
+//! the local bytes.
 
+mod audio_format;
 mod ffmpeg;
+mod lengths;
 mod periods;
 mod playlist;
+#[cfg(test)]
+mod recording_tests;
 mod remux;
 mod session;
 #[cfg(test)]
@@ -13,6 +17,7 @@ mod track;
 use std::path::{Path, PathBuf};
 
 use self::ffmpeg::Ffmpeg;
+pub use self::lengths::ListedLength;
 use self::playlist::Playlist;
 use self::session::Session;
 use super::download::Body;
@@ -47,7 +52,7 @@ pub(super) async fn import(
     body: &Body,
     directory: &Path,
     meter: &dyn Meter,
-) -> Result<PathBuf, FetchError> {
+) -> Result<(PathBuf, Vec<ListedLength>), FetchError> {
     let answer = &body.answer;
     let session = Session::new(fetcher, body.cookies.clone(), directory, meter);
     let mut playlists = Vec::new();
@@ -65,7 +70,7 @@ pub(super) async fn import(
             }
         }
     }
-    let ffmpeg = Ffmpeg::find(directory, fetcher.limits.bytes, meter);
+    let ffmpeg = Ffmpeg::find(fetcher.ffmpeg, directory, fetcher.limits.bytes, meter);
     let has_discontinuity = playlists[0].1.segments[1..]
         .iter()
         .any(|segment| segment.is_discontinuity);
@@ -78,8 +83,13 @@ pub(super) async fn import(
     for ((base, media), name) in playlists.iter().zip(["variant", "audio"]) {
         tracks.push(session.track(name, base, media).await?);
     }
+    let mut lengths = Vec::from_iter(
+        tracks
+            .iter()
+            .map(|track| track.length(0..track.segments.len())),
+    );
     let Some(ffmpeg) = ffmpeg else {
-        return Ok(directory.join(tracks[0].name));
+        return Ok((directory.join(tracks[0].name), lengths));
     };
     if let Some(marks) = &fetcher.marks {
         // The spliced streams and the result.
@@ -88,5 +98,16 @@ pub(super) async fn import(
             2 * tracks.iter().map(track::Track::size).sum::<u64>(),
         )?;
     }
-    remux::to_mp4(&ffmpeg, &periods::of_tracks(&ffmpeg, &tracks).await?).await
+    let parts = periods::of_tracks(&ffmpeg, &tracks).await?;
+    for (length, track) in lengths.iter_mut().zip(&tracks) {
+        length.measured = periods::measured_seconds(&parts, track);
+    }
+    let is_one_stream = tracks.len() == 1 && parts.len() == 1 && tracks[0].init == 0;
+    match remux::to_mp4(&ffmpeg, &parts).await {
+        // MP4 does not take an audio frame that a loss has cut in two. Renders conceal it.
+        Err(FetchError::Unsupported(_)) if is_one_stream => {
+            Ok((directory.join(tracks[0].name), lengths))
+        }
+        remuxed => Ok((remuxed?, lengths)),
+    }
 }

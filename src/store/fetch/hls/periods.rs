@@ -1,8 +1,9 @@
-//! Divides tracks into periods, whose timestamps are continuous, and holds those to the playlist.
+//! Divides tracks into periods, whose timestamps are continuous. A period's first stream decides that, so a dropout of
+//! a video's audio is only a gap.
 
 use std::ops::Range;
 
-use super::ffmpeg::{Ffmpeg, Stream, input};
+use super::ffmpeg::{ALL_STREAMS, Ffmpeg, Stream, input};
 use super::track::{Container, StoredSegment, TS_CLOCK, Track};
 use super::unsupported;
 use crate::fetch::FetchError;
@@ -11,9 +12,8 @@ use crate::fetch::FetchError;
 const CONTINUOUS: f64 = 0.05;
 /// Frames by which a B-frame may precede the packet before it.
 const REORDERED_FRAMES: f64 = 4.0;
-/// By how much a period may differ from its listed duration: in seconds, and as a share.
-const LENGTH_TOLERANCE: f64 = 0.3;
-const LENGTH_SHARE: f64 = 0.02;
+/// Packets whose timestamp may run backwards within a period.
+const MAX_OVERLAPS: u64 = 2;
 /// The seconds after which a timestamp of 33 bits wraps.
 const WRAP: f64 = (1_u64 << 33) as f64 / TS_CLOCK;
 
@@ -33,6 +33,7 @@ impl<'a> Period<'a> {
         ffmpeg: &Ffmpeg<'_>,
         track: &'a Track,
         range: Range<usize>,
+        maps: &str,
     ) -> Result<Self, FetchError> {
         let shift = track.segments[range.start].timestamp.unwrap_or(0.0);
         let mut period = Self {
@@ -42,7 +43,7 @@ impl<'a> Period<'a> {
             streams: Vec::new(),
         };
         let (video, audio): (Vec<_>, Vec<_>) = ffmpeg
-            .streams(&period.input(0.0))
+            .streams(&period.input(0.0), maps)
             .await?
             .into_iter()
             .partition(|stream| stream.is_video);
@@ -64,6 +65,22 @@ impl<'a> Period<'a> {
         Ok(period)
     }
 
+    /// With all its streams. Cameras declare audio that they never send, which `FFmpeg` cannot copy.
+    async fn of(
+        ffmpeg: &Ffmpeg<'_>,
+        track: &'a Track,
+        range: Range<usize>,
+    ) -> Result<Self, FetchError> {
+        match Self::measured(ffmpeg, track, range.clone(), ALL_STREAMS).await {
+            Err(FetchError::Unsupported(cause))
+                if track.audio_format.is_none() && cause.contains("sample rate not set") =>
+            {
+                Self::measured(ffmpeg, track, range, "-map 0:V:0").await
+            }
+            measured => measured,
+        }
+    }
+
     fn segments(&self) -> &'a [StoredSegment] {
         &self.track.segments[self.range.clone()]
     }
@@ -77,7 +94,16 @@ impl<'a> Period<'a> {
     }
 
     fn listed_seconds(&self) -> f64 {
-        self.segments().iter().map(|segment| segment.seconds).sum()
+        self.track.length(self.range.clone()).listed
+    }
+
+    /// The seconds of its longest stream, without those that the first one has lost.
+    fn measured_seconds(&self) -> f64 {
+        let lengths = self
+            .streams
+            .iter()
+            .map(|(_, stream)| stream.end - stream.start);
+        lengths.fold(0.0, f64::max) - self.lead().lost_seconds()
     }
 
     fn lead(&self) -> &Stream {
@@ -118,49 +144,48 @@ impl<'a> Period<'a> {
         }
     }
 
-    /// Whether its timestamps jump, or its sample rate changes, without a discontinuity in the playlist.
-    fn is_irregular(&self) -> bool {
-        let is_irregular = |stream: &Stream| {
-            let length = stream.end - stream.start;
-            let drift = (stream.packets as f64 * stream.packet_seconds - length).abs();
-            // A gap within the listed duration is a variable frame rate.
-            let jumps = stream.gaps > 0.0 && length > self.listed_seconds() + stream.gaps / 2.0;
-            stream.overlaps > 2 || jumps || !stream.is_video && drift > CONTINUOUS + length / 1000.0
-        };
-        self.check_length().is_err() || self.streams.iter().any(|(_, stream)| is_irregular(stream))
+    /// Whether its timestamps jump. A gap within the listed duration is a dropout, or a variable frame rate.
+    fn jumps(&self) -> bool {
+        let lead = self.lead();
+        let length = self.track.length(self.range.clone());
+        let excess = lead.end - lead.start - length.listed - length.rounding;
+        lead.overlaps > MAX_OVERLAPS || lead.gaps > 0.0 && excess > lead.gaps / 2.0
     }
 
-    fn check_length(&self) -> Result<(), FetchError> {
-        let listed = self.listed_seconds();
-        let lengths = self
-            .streams
-            .iter()
-            .map(|(_, stream)| stream.end - stream.start);
-        let nearest = lengths
-            .min_by(|one, other| (one - listed).abs().total_cmp(&(other - listed).abs()))
-            .unwrap_or(0.0);
-        let mut tolerance = LENGTH_TOLERANCE + LENGTH_SHARE * listed;
-        // Older playlists round durations, or give the last segment that of the others.
-        if self
-            .track
-            .segments
-            .iter()
-            .all(|segment| segment.seconds.fract() == 0.0)
-        {
-            let last = self
-                .track
-                .segments
-                .last()
-                .filter(|_| self.range.end == self.track.segments.len());
-            tolerance += 0.1 * listed + last.map_or(0.0, |last| last.seconds);
+    /// Divides it where its timestamps jump, by bisection.
+    async fn divided(self, ffmpeg: &Ffmpeg<'_>) -> Result<Vec<Self>, FetchError> {
+        // A part of it may have no audio.
+        let lead = format!("-map 0:{}", self.streams[0].0);
+        let mut parts: Vec<Self> = Vec::new();
+        let mut open = vec![self.clone()];
+        while let Some(part) = open.pop() {
+            if part.range.len() > 1 && part.jumps() {
+                let middle = part.range.start.midpoint(part.range.end);
+                let first =
+                    Self::measured(ffmpeg, self.track, part.range.start..middle, &lead).await;
+                let second =
+                    Self::measured(ffmpeg, self.track, middle..part.range.end, &lead).await;
+                match first.and_then(|first| Ok([second?, first])) {
+                    Ok(halves) => {
+                        open.extend(halves);
+                        continue;
+                    }
+                    // A half has no keyframe, so the gap stays.
+                    Err(FetchError::Unsupported(_)) if part.lead().overlaps <= MAX_OVERLAPS => {}
+                    Err(error) => return Err(error),
+                }
+            }
+            if !parts.last_mut().is_some_and(|last| last.absorb(&part)) {
+                parts.push(part);
+            }
         }
-        if (nearest - listed).abs() > tolerance {
-            return Err(unsupported(format!(
-                "lists {listed:.2} s from {}, but the media lasts {nearest:.2} s",
-                self.name()
-            )));
+        if parts.len() == 1 {
+            return Ok(vec![self]);
         }
-        Ok(())
+        for part in &mut parts {
+            *part = Self::of(ffmpeg, self.track, part.range.clone()).await?;
+        }
+        Ok(parts)
     }
 
     /// Appends `next` if its timestamps continue these.
@@ -201,28 +226,14 @@ async fn of_track<'a>(
     let mut periods: Vec<Period<'a>> = Vec::new();
     let runs: Vec<&[StoredSegment]> = track
         .segments
-        .chunk_by(|one, next| !next.is_discontinuity && one.container == next.container)
+        .chunk_by(|one, next| {
+            !next.is_discontinuity && !next.changes_audio_format && one.container == next.container
+        })
         .collect();
     for run in runs {
         let first = periods.last().map_or(0, |last| last.range.end);
-        let whole = Period::measured(ffmpeg, track, first..first + run.len()).await?;
-        if run.len() == 1 || !whole.is_irregular() {
-            periods.push(whole);
-            continue;
-        }
-        let mut seen = std::collections::BTreeSet::new();
-        for (index, segment) in whole.range.zip(run) {
-            let single = Period::measured(ffmpeg, track, index..index + 1).await?;
-            if !seen.insert((segment.head, segment.bytes.end - segment.bytes.start))
-                && segment.container != Container::PackedAudio
-            {
-                return Err(unsupported(format!(
-                    "repeats an earlier segment as {}, without EXT-X-DISCONTINUITY",
-                    single.name()
-                )));
-            }
-            periods.push(single);
-        }
+        let whole = Period::of(ffmpeg, track, first..first + run.len()).await?;
+        periods.extend(whole.divided(ffmpeg).await?);
     }
     if let Some([one, next]) = periods
         .array_windows()
@@ -236,7 +247,6 @@ async fn of_track<'a>(
         )));
     }
     periods.dedup_by(|next, one| !next.segments()[0].is_discontinuity && one.absorb(next));
-    periods.iter().try_for_each(Period::check_length)?;
     Ok(periods)
 }
 
@@ -266,6 +276,16 @@ pub(super) async fn of_tracks<'a>(
         .zip(audio)
         .map(|(variant, audio)| together(variant, audio))
         .collect()
+}
+
+/// The seconds of a `track` in the `parts` of the result. `None`: they do not use it.
+pub(super) fn measured_seconds(parts: &[Vec<Period<'_>>], track: &Track) -> Option<f64> {
+    let own = parts
+        .iter()
+        .flatten()
+        .filter(|period| period.track.name == track.name);
+    own.map(Period::measured_seconds)
+        .reduce(|sum, seconds| sum + seconds)
 }
 
 /// The rendition replaces any audio of the variant.

@@ -31,6 +31,8 @@ pub(super) struct Media {
     /// That of `EXT-X-MAP`.
     pub(super) init: Option<Resource>,
     pub(super) segments: Vec<Segment>,
+    /// Whether an `EXTINF` has a decimal point. Otherwise all are rounded.
+    pub(super) has_decimals: bool,
 }
 
 #[derive(Debug)]
@@ -165,6 +167,7 @@ impl<'a> Reader<'a> {
                     .split(|byte| b", ".contains(byte))
                     .next()
                     .unwrap_or_default();
+                self.media.has_decimals |= number.contains(&b'.');
                 let seconds = TagValue(number).try_as_decimal_floating_point().ok();
                 self.seconds = Some(
                     seconds

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::ops::Range;
 use std::path::PathBuf;
 
-use super::ffmpeg::{Ffmpeg, Stream, input};
+use super::ffmpeg::{ALL_STREAMS, Ffmpeg, Stream, input};
 use super::periods::Period;
 use super::track::Container;
 use super::unsupported;
@@ -113,7 +113,9 @@ pub(super) async fn to_mp4(
         )
         .await?;
     check(
-        &ffmpeg.streams(&input(OUTPUT, Container::Mp4, 0.0)).await?,
+        &ffmpeg
+            .streams(&input(OUTPUT, Container::Mp4, 0.0), ALL_STREAMS)
+            .await?,
         &streams,
     )?;
     Ok(ffmpeg.directory.join(OUTPUT))

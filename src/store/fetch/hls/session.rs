@@ -123,6 +123,7 @@ impl<'a> Session<'a> {
     ) -> Result<Track, FetchError> {
         let mut latest = Latest::default();
         let mut track = Track::new(name, self.directory);
+        track.is_rounded = !media.has_decimals;
         let init = media.init.iter().map(|init| (init, None));
         let segments = media.segments.iter().map(|segment| {
             (

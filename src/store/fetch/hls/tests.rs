@@ -20,7 +20,7 @@ const FRAMES: usize = 15;
 const KEY: [u8; 16] = [7; 16];
 
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
-enum Fault {
+pub(super) enum Fault {
     #[default]
     None,
     IgnoresRanges,
@@ -48,7 +48,7 @@ struct Case {
     fault: Fault,
 }
 
-fn ffmpeg(directory: &Path, arguments: &str) -> Vec<u8> {
+pub(super) fn ffmpeg(directory: &Path, arguments: &str) -> Vec<u8> {
     let done = Command::new("ffmpeg")
         .args(["-v", "error", "-y"])
         .args(arguments.split_whitespace())
@@ -256,6 +256,17 @@ fn respond(file: &Path, headers: &HeaderMap, fault: Fault) -> Response {
 
 /// Serves `directory`, and imports `playlist` from there into `result.mp4`.
 async fn imported(directory: &Path, playlist: &str, fault: Fault) -> Result<(), FetchError> {
+    imported_by("ffmpeg", directory, playlist, fault)
+        .await
+        .map(drop)
+}
+
+pub(super) async fn imported_by(
+    program: &'static str,
+    directory: &Path,
+    playlist: &str,
+    fault: Fault,
+) -> Result<Vec<ListedLength>, FetchError> {
     fs::write(directory.join("index.m3u8"), playlist).unwrap();
     let root = directory.to_owned();
     let seen = Arc::new(Mutex::new(HashSet::new()));
@@ -279,7 +290,7 @@ async fn imported(directory: &Path, playlist: &str, fault: Fault) -> Result<(), 
         backoff: std::time::Duration::from_millis(1),
         ..FetchLimits::default()
     };
-    let fetcher = Fetcher::new(
+    let mut fetcher = Fetcher::new(
         store,
         Guard::new(true),
         limits,
@@ -287,16 +298,21 @@ async fn imported(directory: &Path, playlist: &str, fault: Fault) -> Result<(), 
     )
     .unwrap()
     .with_playlists(true);
-    let imported = fetcher
-        .import("own", &url, directory, &Progress::default())
+    fetcher.ffmpeg = program;
+    let (imported, lengths) = fetcher
+        .import_with_lengths(None, "own", &url, directory, &Progress::default())
         .await?;
-    assert_eq!(imported.filename.as_deref(), Some("index.mp4"));
+    let is_remuxed = program == "ffmpeg" && imported.content_type.ends_with("mp4");
+    assert_eq!(
+        imported.filename.as_deref(),
+        is_remuxed.then_some("index.mp4")
+    );
     fs::write(
         directory.join("result.mp4"),
         fetcher.store.get(&imported.object.key).await.unwrap(),
     )
     .unwrap();
-    Ok(())
+    Ok(lengths)
 }
 
 #[tokio::test]
@@ -345,14 +361,16 @@ async fn discontinuities_ranges_offsets_and_keys_are_followed() {
     }
 }
 
+/// A number from the environment.
+pub(super) fn number(name: &str, default: u64) -> u64 {
+    std::env::var(name)
+        .ok()
+        .and_then(|text| text.parse().ok())
+        .unwrap_or(default)
+}
+
 #[tokio::test]
 async fn an_import_has_every_frame_once_and_in_sync_or_fails() {
-    let number = |name, default| {
-        std::env::var(name)
-            .ok()
-            .and_then(|text| text.parse().ok())
-            .unwrap_or(default)
-    };
     let mut random = StdRng::seed_from_u64(number("PROPTEST_RNG_SEED", 1));
     let harmless = [Fault::None, Fault::IgnoresRanges, Fault::Busy];
     let faults = [
@@ -408,7 +426,6 @@ async fn a_stale_segment_is_rejected_under_any_iv() {
 async fn a_segment_that_starts_with_a_b_frame_is_no_discontinuity() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();
-    // The gap in the audio has each segment measured.
     ffmpeg(
         path,
         r"-f lavfi -i color=s=32x32:r=10:d=3 -f lavfi -i sine=d=3,aselect=not(between(t\,0.3\,0.45))
@@ -473,11 +490,6 @@ async fn what_cannot_be_imported_is_named() {
             "#EXTM3U\n#EXTINF:1,\ngone.ts",
             "import_unsupported",
             "segment 1 of its variant: the server returned HTTP 404",
-        ),
-        (
-            "#EXTM3U\n#EXTINF:4.5,\na.ts\n#EXT-X-DISCONTINUITY",
-            "import_unsupported",
-            "lists 4.50 s",
         ),
         (
             "#EXTM3U\n#EXT-X-KEY:METHOD=AES-128,URI=\"a.ts\"",
@@ -545,7 +557,7 @@ async fn ffmpeg_reads_only_the_files_of_its_import() {
         "-f lavfi -i color=s=32x32:d=1 a.ts import/a.ts",
     );
     let progress = Progress::default();
-    let program = Ffmpeg::find(&own, 1 << 20, &progress).unwrap();
+    let program = Ffmpeg::find("ffmpeg", &own, 1 << 20, &progress).unwrap();
     program.copy("-i a.ts", "b.ts").await.unwrap();
     let rules = Ruleset::default().set_compatibility(CompatLevel::HardRequirement);
     let has_landlock = rules.handle_access(AccessFs::ReadFile).is_ok();

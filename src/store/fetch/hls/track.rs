@@ -1,5 +1,6 @@
 //! The decrypted segments of one media playlist, joined in a file.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, Read, Seek as _, SeekFrom, Write as _};
 use std::ops::Range;
@@ -9,12 +10,16 @@ use std::path::{Path, PathBuf};
 use aws_lc_rs::cipher::{AES_128, DecryptionContext, StreamingDecryptingKey, UnboundCipherKey};
 use framelane_types::Digest;
 
+use super::audio_format::{self, AudioFormat};
+use super::lengths::ListedLength;
 use super::unsupported;
 use crate::fetch::FetchError;
 
 const HEAD_BYTES: u64 = 4096;
-const AES_BLOCK: usize = 16;
+const AES_BLOCK: u64 = 16;
 const TS_PACKET: u64 = 188;
+/// A segment of this size may have only tables, and no timestamp.
+const TS_TABLES: u64 = 3 * TS_PACKET;
 const TS_SYNC: u8 = 0x47;
 /// The ID3 frame in which packed audio states its time, in ticks of [`TS_CLOCK`].
 const TIMESTAMP_OWNER: &[u8] = b"com.apple.streaming.transportStreamTimestamp\0";
@@ -36,6 +41,13 @@ pub(super) struct Track {
     /// The bytes of `EXT-X-MAP`, with which the file starts.
     pub(super) init: u64,
     pub(super) segments: Vec<StoredSegment>,
+    /// Whether the playlist rounds durations to seconds.
+    pub(super) is_rounded: bool,
+    audio_pid: Option<u16>,
+    /// The latest that a segment had.
+    pub(super) audio_format: Option<AudioFormat>,
+    /// The size of each segment since the last discontinuity, and the digest of its ends, which have timestamps.
+    seen: BTreeSet<(u64, Digest)>,
 }
 
 #[derive(Debug)]
@@ -46,8 +58,7 @@ pub(super) struct StoredSegment {
     pub(super) is_discontinuity: bool,
     /// The start of packed audio, in seconds.
     pub(super) timestamp: Option<f64>,
-    /// Of its first bytes, which have its timestamps, except for the block that depends on the IV.
-    pub(super) head: Digest,
+    pub(super) changes_audio_format: bool,
 }
 
 /// A downloaded resource.
@@ -67,6 +78,10 @@ impl Track {
             file: directory.join(name),
             init: 0,
             segments: Vec::new(),
+            is_rounded: false,
+            audio_pid: None,
+            audio_format: None,
+            seen: BTreeSet::new(),
         }
     }
 
@@ -74,6 +89,22 @@ impl Track {
         self.segments
             .last()
             .map_or(self.init, |last| last.bytes.end)
+    }
+
+    /// That of a `range` of its segments.
+    pub(super) fn length(&self, range: Range<usize>) -> ListedLength {
+        ListedLength {
+            rounding: if self.is_rounded {
+                0.5 * range.len() as f64
+            } else {
+                0.0
+            },
+            listed: self.segments[range]
+                .iter()
+                .map(|segment| segment.seconds)
+                .sum(),
+            measured: None,
+        }
     }
 
     /// `listed` is a segment's duration, and whether a discontinuity precedes it. `None`: it is the `EXT-X-MAP`.
@@ -119,6 +150,27 @@ impl Track {
         if is_truncated(&file, &bytes, container)? {
             return Err(damaged("is truncated"));
         }
+        if let Some((_, true)) = listed {
+            self.seen.clear();
+        }
+        if let Some(identity) = identity(&file, &bytes, container)?
+            && !self.seen.insert(identity)
+        {
+            return Err(damaged(
+                "repeats an earlier segment, without EXT-X-DISCONTINUITY",
+            ));
+        }
+        let format = match container {
+            Container::Ts => {
+                audio_format::of_transport_stream(part(&file, &bytes)?, &mut self.audio_pid)
+            }
+            Container::PackedAudio => audio_format::of_frame(&head),
+            Container::Mp4 => None,
+        };
+        let changes_audio_format = format
+            .zip(self.audio_format)
+            .is_some_and(|(new, old)| new != old);
+        self.audio_format = format.or(self.audio_format);
         let start = self.size();
         let mut joined = File::options().create(true).append(true).open(&self.file)?;
         let end = start + io::copy(&mut part(&file, &bytes)?, &mut joined)?;
@@ -129,12 +181,32 @@ impl Track {
                 seconds,
                 is_discontinuity,
                 timestamp,
-                head: crate::digest(head.get(AES_BLOCK..).unwrap_or_default()),
+                changes_audio_format,
             }),
             None => self.init = end,
         }
         Ok(())
     }
+}
+
+/// What tells a segment from the others. `None`: it has no timestamps, so it may equal one.
+fn identity(
+    file: &File,
+    bytes: &Range<u64>,
+    container: Container,
+) -> io::Result<Option<(u64, Digest)>> {
+    let size = bytes.end - bytes.start;
+    if container == Container::PackedAudio || container == Container::Ts && size <= TS_TABLES {
+        return Ok(None);
+    }
+    // The first block depends on the IV.
+    let start = bytes.start + size.min(AES_BLOCK);
+    let tail = start.max(bytes.end.saturating_sub(HEAD_BYTES));
+    let ends = [
+        head_of(file, &(start..bytes.end))?,
+        head_of(file, &(tail..bytes.end))?,
+    ];
+    Ok(Some((size, crate::digest(&ends.concat()))))
 }
 
 fn damaged(problem: &'static str) -> io::Error {
