@@ -101,6 +101,7 @@ long-tests: $(CONSOLE_TOOLS)
 	$(MAKE) --no-print-directory simulation SEEDS=1000
 	$(MAKE) --no-print-directory acceptance CLAIMS=corpus
 	FRAMELANE_CASES=500 $(TEST) --test main -- random:: media::splicing:: media::downloaded:: end_to_end::verdicts::
+	FRAMELANE_CASES=100 $(TEST) --test main -- recordings::jitter
 	FRAMELANE_CASES=300 $(TEST) --test template_memory
 	FRAMELANE_CASES=200 $(TEST) --lib -- fetch::hls::
 	$(TEST) --test main -- --ignored api::batch_archives::

@@ -57,6 +57,7 @@ mod proofs;
 mod qr;
 mod qualify;
 mod rate_control;
+mod recordings;
 mod remote_cli;
 mod render_nodes;
 mod repeats;

@@ -9,6 +9,8 @@ use crate::fixture::declares_codec_delay;
 /// Times closer than this to a picture's begin may show it or the one before: containers round to
 /// milliseconds, and one more is the product's own tolerance.
 const SLACK: f64 = 0.002;
+/// How far irregular timestamps may be moved for an output at 30 fps.
+const HALF_FRAME: f64 = 1.0 / 60.0;
 /// A late start or an early end shows the nearest picture up to this long.
 const HELD: f64 = 0.1;
 /// Longest distance of two pictures.
@@ -33,6 +35,8 @@ pub struct Truth {
 struct Pictures {
     /// Spans of file time, each with a number; they do not overlap and rise.
     shown: Vec<(f64, f64, u16)>,
+    /// Seconds by which a frame may be moved.
+    jitter: f64,
 }
 
 /// What may be seen at a time.
@@ -101,7 +105,7 @@ impl Pictures {
         let mut allowed = Allowed::default();
         let mut covered = false;
         for (from, to, number) in &self.shown {
-            if (from - SLACK..to + SLACK).contains(&time) {
+            if (from - SLACK - self.jitter..to + SLACK + self.jitter).contains(&time) {
                 allowed.numbers.push(*number);
             }
             covered |= (from + SLACK..to - SLACK).contains(&time);
@@ -226,7 +230,12 @@ pub fn of_film(film: &Film) -> Truth {
     let shown = moved(&shown, shift);
     truth.clicks = truth.clicks.iter().map(|click| click + shift).collect();
     truth.warnings = warnings(film, &shown);
-    truth.pictures = Some(Pictures { shown });
+    let jitter = if film.rate == Rate::Variable {
+        HALF_FRAME
+    } else {
+        0.0
+    };
+    truth.pictures = Some(Pictures { shown, jitter });
     truth
 }
 

@@ -2,6 +2,8 @@
 //! frames a second are a few bytes where the rate is constant, and a few megabytes where no two
 //! steps are alike.
 
+mod cadence;
+
 use serde::{Deserialize, Serialize};
 
 use crate::composition::time::MediaTime;
@@ -23,6 +25,7 @@ pub struct FrameTable {
     /// Frame and time at which each run begins.
     starts: Vec<(u64, i64)>,
     count: u64,
+    evened: cadence::Evened,
 }
 
 /// What is kept of a table.
@@ -73,6 +76,7 @@ impl From<Packed> for FrameTable {
             packed,
             starts,
             count,
+            evened: cadence::Evened::default(),
         }
     }
 }

@@ -135,6 +135,7 @@ impl Timeline {
         if let Some(moment) = video.freeze_at.map(held) {
             return frames.at(moment, (moment, moment));
         }
+        let frames = &*frames.without_jitter(self.composition.frame_rate);
         let at = super::hold::frozen_time(self, element, at);
         let (start, (first, end)) = (element.common().time, self.frame_span(element)?);
         let (in_point, out_point) = (

@@ -146,3 +146,16 @@ fn the_nominal_rate_ignores_dropped_frames_and_rounding() {
         );
     }
 }
+
+proptest! {
+    #[test]
+    fn jitter_drops_no_frame_at_any_phase(errors in proptest::collection::vec(-8..=8_i64, 200), phase in 0..40_i128) {
+        let times = Vec::from_iter((0..).zip(&errors).map(|(frame, error)| 40 * frame + error - errors[0]));
+        let table = FrameTable::new(1000, 1, &times, 8000);
+        let evened = table.without_jitter(framelane_types::FrameRate::new(25, 1).unwrap());
+        let shown = Vec::from_iter((0..199).map(|frame| evened.nearest(MediaTime::new(40 * frame + phase, 1000)).unwrap()));
+        prop_assert!(shown.array_windows().all(|[one, next]| *next == one + 1), "{shown:?}");
+        prop_assert!(table.times().zip(evened.times()).all(|(one, other)| one.abs_diff(other) <= 20_000_000));
+        prop_assert_eq!(&*table.without_jitter(framelane_types::FrameRate::new(30, 1).unwrap()), &table);
+    }
+}

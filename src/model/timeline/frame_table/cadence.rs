@@ -1,0 +1,87 @@
+//! Irregular timestamps: their jitter, and the rate of the motion that they record.
+
+use std::borrow::Cow;
+use std::sync::{Arc, OnceLock};
+
+use super::FrameTable;
+use crate::composition::time::FrameRate;
+
+/// Nanoseconds by which rounding to milliseconds changes a step.
+const ROUNDING: f64 = 1e6;
+/// The share by which rates that agree may differ. Heavy jitter makes a measured rate that uncertain.
+const AGREEMENT: f64 = 0.1;
+
+/// The first result of [`FrameTable::without_jitter`]. It is no part of the table's value.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Evened(OnceLock<Arc<(FrameRate, Option<FrameTable>)>>);
+
+impl PartialEq for Evened {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Eq for Evened {}
+
+impl FrameTable {
+    /// The table from which an output at `rate` chooses frames.
+    pub(in crate::timeline) fn without_jitter(&self, rate: FrameRate) -> Cow<'_, Self> {
+        let (known_rate, known) = &**self
+            .evened
+            .0
+            .get_or_init(|| Arc::new((rate, self.evened_for(rate))));
+        if *known_rate == rate {
+            Cow::Borrowed(known.as_ref().unwrap_or(self))
+        } else {
+            self.evened_for(rate)
+                .map_or(Cow::Borrowed(self), Cow::Owned)
+        }
+    }
+
+    /// Each frame follows the previous one by one period, unless that would move it by over half a period. Rounding to
+    /// the output's frames would instead drop many wherever the source is half a frame out of phase with them.
+    fn evened_for(&self, rate: FrameRate) -> Option<Self> {
+        let numerator = i64::from(rate.numerator());
+        let per_second = f64::from(rate.numerator()) / f64::from(rate.denominator());
+        let agrees = |own: f64| (own / per_second - 1.0).abs() <= AGREEMENT;
+        let has_rate =
+            self.nominal_rate().is_some_and(agrees) || self.average_rate().is_some_and(agrees);
+        if !has_rate || !self.has_jitter(per_second) || !self.packed.blanks.is_empty() {
+            return None;
+        }
+        // A tick is a nanosecond divided by the rate's numerator.
+        let period = i64::from(rate.denominator()) * 1_000_000_000;
+        let end = self.end().checked_mul(numerator)?;
+        let mut times: Vec<i64> = Vec::new();
+        for time in self.times() {
+            let time = time.checked_mul(numerator)?;
+            let regular = times
+                .last()
+                .map_or(time, |previous| previous.saturating_add(period));
+            times.push(
+                regular
+                    .clamp(time.checked_sub(period / 2)?, time.checked_add(period / 2)?)
+                    .min(end),
+            );
+        }
+        let mut evened = Self::new(numerator.unsigned_abs() * 1_000_000_000, 1, &times, end);
+        evened.packed.tolerance = self.packed.tolerance;
+        Some(evened)
+    }
+
+    /// Each run's number of steps, and their nanoseconds.
+    fn steps(&self) -> impl Iterator<Item = (u64, f64)> {
+        let tick = 1e9 * self.packed.seconds as f64 / self.packed.ticks as f64;
+        self.packed
+            .runs
+            .iter()
+            .map(move |&(count, step)| (count, step as f64 * tick))
+    }
+
+    /// Whether steps are both too short and too long for `rate`. Dropped frames, edits and joins give only one of those.
+    fn has_jitter(&self, rate: f64) -> bool {
+        let period = 1e9 / rate;
+        self.steps().any(|(_, step)| step < period - ROUNDING)
+            && self.steps().any(|(_, step)| step > period + ROUNDING)
+    }
+}

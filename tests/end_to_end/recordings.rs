@@ -1,0 +1,76 @@
+//! Recordings as people have them, against `FFmpeg`.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use serde_json::json;
+
+use crate::support::clips::{HEIGHT, WIDTH, decoded_numbers, ffmpeg, numbered_clip};
+use crate::support::server::{node, shared_turn};
+
+fn number(name: &str, default: u64) -> u64 {
+    std::env::var(name)
+        .ok()
+        .and_then(|text| text.parse().ok())
+        .unwrap_or(default)
+}
+
+#[tokio::test]
+async fn jitter_loses_at_most_one_frame_more_than_in_ffmpeg() -> Result<()> {
+    const FRAMES: u64 = 229;
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    let origin = bench.origin().await?;
+    let server = node().segment_cache(1 << 28).start().await?;
+    let api = server.api()?;
+    for case in 0..number("FRAMELANE_CASES", 4) {
+        let seed = number("PROPTEST_RNG_SEED", 1) % 100_000 + case;
+        let jitter = 0.005 + 0.008 * (seed % 4) as f64;
+        let rate = 29.8 + 0.1 * (seed % 5) as f64;
+        let filter = format!(
+            r"settb=1/1000,setpts=(N/{rate}+{jitter}*mod(43758*abs(sin(N+{seed}))\,1))/TB,setpts=PTS-STARTPTS"
+        );
+        let name = format!("{case}.mkv");
+        let options = [
+            "-vf",
+            &filter,
+            "-fps_mode",
+            "passthrough",
+            "-enc_time_base",
+            "1/1000",
+        ];
+        let source = numbered_clip(bench.scratch(), &name, "30", FRAMES, &options);
+        let peer = bench.file(&format!("{case}.mp4"));
+        ffmpeg(
+            &[
+                "-i",
+                source.to_str().unwrap(),
+                "-vf",
+                "fps=30",
+                "-preset",
+                "ultrafast",
+            ],
+            &[],
+            &peer,
+        );
+
+        let mut request = json!({"width": WIDTH, "height": HEIGHT, "elements": [{"type": "video", "source_url": origin.url(&name)}]});
+        let shown = decoded_numbers(&bench.rendered(&api, &request).await?.file);
+        let distinct = |numbers: &[u64]| BTreeSet::from_iter(numbers).len();
+        assert!(
+            shown.is_sorted() && distinct(&shown) + 1 >= distinct(&decoded_numbers(&peer)),
+            "{filter}: {shown:?}"
+        );
+        assert_eq!(
+            decoded_numbers(&bench.rendered(&api, &request).await?.file),
+            shown,
+            "from the cache"
+        );
+        request["window"] = json!({"from": 3, "to": 5});
+        assert_eq!(
+            decoded_numbers(&bench.rendered(&api, &request).await?.file),
+            shown[90..150]
+        );
+    }
+    Ok(())
+}
