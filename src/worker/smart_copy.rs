@@ -289,7 +289,8 @@ fn conversions(video: &VideoInfo, track: &PictureReport, headers: &Coded) -> Str
             track
                 .pixel_aspect
                 .or(headers.pixel_aspect)
-                .is_some_and(|(width, height)| width != height),
+                .is_some_and(|(width, height)| width != height)
+                && video.width != video.coded_width,
             "has non-square pixels",
         ),
         (track.crop != [0; 4], "is cropped by its container"),

@@ -74,3 +74,23 @@ async fn jitter_loses_at_most_one_frame_more_than_in_ffmpeg() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_clip_that_was_scaled_to_an_even_width_has_square_pixels() -> Result<()> {
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    let origin = bench.origin().await?;
+    let server = node().start().await?;
+    let arguments = "-f lavfi -i testsrc2=1280x720:25:0.2 -vf scale=-2:480 -colorspace bt709 -color_primaries bt709";
+    ffmpeg(
+        &Vec::from_iter(arguments.split(' ')),
+        &[],
+        &bench.file("a.mp4"),
+    );
+    let request = json!({"format_source": "a", "encoding": {"smart_copy": true}, "elements": [
+        {"type": "video", "id": "a", "source_url": origin.url("a.mp4")}]});
+    let render = &bench.rendered(&server.api()?, &request).await?.render;
+    assert_eq!(render["output"]["width"], 854);
+    assert_eq!(render["warnings"], json!([]));
+    Ok(())
+}

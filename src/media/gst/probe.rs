@@ -237,7 +237,8 @@ fn video_info(
     }
     let rotation = track.orientation.rotation;
     let is_sideways = rotation % 180 == 90;
-    let (across, down) = development.aspect(&first);
+    let (across, down) =
+        without_rounding(development.aspect(&first), frame.width.min(frame.height));
     // The frame is upright already; samples keep the shape they had before the turn.
     let (width, height) = if is_sideways {
         (frame.width, stretched(frame.height, across, down))
@@ -432,4 +433,16 @@ fn stretched(length: u32, across: u32, down: u32) -> u32 {
     let (across, down) = (u64::from(across), u64::from(down.max(1)));
     let length = (u64::from(length) * across + down / 2) / down;
     u32::try_from(length).unwrap_or(u32::MAX).max(1)
+}
+
+/// Square pixels, if the ratio only makes up for a side that was rounded to an even length, as 1280:1281 does at 854×480.
+fn without_rounding((across, down): (u32, u32), shorter_side: u32) -> (u32, u32) {
+    const MAX_PIXELS: f64 = 2.0;
+    const MAX_SHARE: f64 = 0.005;
+    let share = f64::from(across.abs_diff(down)) / f64::from(down);
+    if share <= MAX_SHARE && share * f64::from(shorter_side) <= MAX_PIXELS {
+        (1, 1)
+    } else {
+        (across, down)
+    }
 }
