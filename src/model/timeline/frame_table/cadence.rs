@@ -3,13 +3,17 @@
 use std::borrow::Cow;
 use std::sync::{Arc, OnceLock};
 
-use super::FrameTable;
+use super::{FrameTable, JITTER};
 use crate::composition::time::FrameRate;
 
 /// Nanoseconds by which rounding to milliseconds changes a step.
 const ROUNDING: f64 = 1e6;
 /// The share by which rates that agree may differ. Heavy jitter makes a measured rate that uncertain.
 const AGREEMENT: f64 = 0.1;
+/// The steps over which a rate is measured, so that jitter averages out.
+const WINDOW: usize = 8;
+/// One window in so many may be faster than the motion, as when a stalled recorder catches up.
+const OUTLIERS: usize = 20;
 
 /// The first result of [`FrameTable::without_jitter`]. It is no part of the table's value.
 #[derive(Debug, Clone, Default)]
@@ -83,5 +87,27 @@ impl FrameTable {
         let period = 1e9 / rate;
         self.steps().any(|(_, step)| step < period - ROUNDING)
             && self.steps().any(|(_, step)| step > period + ROUNDING)
+    }
+
+    /// The highest rate that a variable source sustains. `None`: its rate is constant, apart from some dropped frames.
+    pub(in crate::timeline) fn motion_rate(&self) -> Option<f64> {
+        let nominal = self.nominal_rate()?;
+        let is_odd = |(_, step): &(u64, f64)| (step - 1e9 / nominal).abs() > JITTER as f64;
+        let odd_steps: u64 = self.steps().filter(is_odd).map(|(count, _)| count).sum();
+        if odd_steps * OUTLIERS as u64 <= self.count.max(OUTLIERS as u64) {
+            return None;
+        }
+        let times = Vec::from_iter(self.times());
+        let window = WINDOW.min(times.len() - 1);
+        let mut spans = Vec::from_iter(
+            times
+                .windows(window + 1)
+                .map(|times| times[window].saturating_sub(times[0])),
+        );
+        spans.sort_unstable();
+        let fastest = spans[spans.len() / OUTLIERS];
+        spans.retain(|span| span.abs_diff(fastest) <= fastest.unsigned_abs() / 5);
+        let median = spans[spans.len() / 2];
+        (median > 0).then(|| 1e9 * window as f64 / median as f64)
     }
 }

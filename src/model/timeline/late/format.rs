@@ -1,8 +1,8 @@
 //! The size and frame rate of `format_source`.
 
-use crate::composition::Composition;
 use crate::composition::late::Format;
-use crate::composition::time::FrameRate;
+use crate::composition::time::{FrameRate, MediaTime};
+use crate::composition::{Composition, Element, ElementKind, RelativeDuration};
 use crate::output::Container;
 use crate::timeline::Source;
 
@@ -19,6 +19,12 @@ const STANDARD_RATES: [(u32, u32); 9] = [
 ];
 /// The relative difference up to which a measured rate counts as a standard one.
 const TOLERANCE: f64 = 0.02;
+/// A variable rate takes the lowest of these that it exceeds by at most [`VARIABLE_TOLERANCE`].
+const VARIABLE_RATES: [f64; 3] = [25.0, 30.0, 50.0];
+const VARIABLE_TOLERANCE: f64 = 0.07;
+/// A rate under the first is multiplied up to the second, if the composition changes between its frames.
+const LOW_RATE: f64 = 10.0;
+const SMOOTH_RATE: f64 = 24.0;
 const STILL_RATE: f64 = 30.0;
 const MAX_RATE: f64 = 60.0;
 const MAX_GIF_RATE: f64 = 50.0;
@@ -32,12 +38,31 @@ pub(super) fn of(composition: &Composition, element: usize, sources: &[Source]) 
         .position(|used| used.is_of(url, kind))?;
     let info = &sources.get(index)?.info;
     let video = info.video.as_ref()?;
-    // A screen recording has few frames while nothing moves, so its average would drop most of the others.
-    let rate = video
-        .frames
-        .nominal_rate()
-        .or_else(|| video.frames.average_rate())
-        .filter(|_| info.moves());
+    let frames = &video.frames;
+    let nominal = frames.nominal_rate();
+    // Dropped frames do not lower a standard rate.
+    let recorded = nominal
+        .filter(|rate| standard_rate(*rate).is_some())
+        .unwrap_or(0.0);
+    let motion = frames
+        .motion_rate()
+        .filter(|rate| *rate > recorded * (1.0 + TOLERANCE));
+    let rate = motion.map(for_motion).or(nominal);
+    let mut rate = rate
+        .or_else(|| frames.average_rate())
+        .filter(|rate| info.moves() && *rate > 0.0)
+        .unwrap_or(STILL_RATE);
+    let has_other_footage = sources.iter().filter(|source| source.info.moves()).count() > 1;
+    if rate.round() < LOW_RATE
+        && (has_other_footage
+            || needs_more_frames(composition, element, nearest_rate(rate.max(1.0))?))
+    {
+        rate *= (SMOOTH_RATE / rate).ceil();
+    }
+    let divided = rate / (rate / (MAX_RATE * (1.0 + TOLERANCE))).ceil();
+    if standard_rate(divided).is_some() {
+        rate = divided;
+    }
     let limit = match composition.output_format {
         Container::Gif => MAX_GIF_RATE,
         _ => MAX_RATE,
@@ -45,8 +70,82 @@ pub(super) fn of(composition: &Composition, element: usize, sources: &[Source]) 
     Some(Format {
         width: video.width,
         height: video.height,
-        frame_rate: nearest_rate(rate.unwrap_or(STILL_RATE).clamp(1.0, limit))?,
+        frame_rate: nearest_rate(rate.clamp(1.0, limit))?,
     })
+}
+
+/// The standard rate that shows all frames of a variable source while it moves.
+fn for_motion(measured: f64) -> f64 {
+    if standard_rate(measured).is_some() {
+        return measured;
+    }
+    // It is a multiple of the usual low rates.
+    if measured < SMOOTH_RATE {
+        return STILL_RATE;
+    }
+    let mut rates = VARIABLE_RATES.into_iter();
+    rates
+        .find(|rate| measured <= rate * (1.0 + VARIABLE_TOLERANCE))
+        .unwrap_or(MAX_RATE)
+}
+
+/// Whether the composition may change between the frames of the element `own`, which come at `rate`.
+fn needs_more_frames(composition: &Composition, own: usize, rate: FrameRate) -> bool {
+    let is_between = |time: MediaTime| time.next_frame(rate) != time.on_frame(rate);
+    let changes = |element: &Element| {
+        let common = element.common();
+        let trim = element
+            .clip()
+            .into_iter()
+            .flat_map(|clip| [Some(clip.in_point), clip.out_point]);
+        let mut times = trim.chain([Some(common.time), common.duration]).flatten();
+        let is_retimed = element
+            .clip()
+            .is_some_and(|clip| element.index != own || clip.speed != 1.0 || element.has_cuts());
+        times.any(is_between)
+            || is_retimed
+            || is_animated(element)
+            || common.relative_time.is_some()
+            || !matches!(common.relative_duration, None | Some(RelativeDuration::End))
+    };
+    composition.duration.is_some_and(is_between)
+        || composition.relative_end.is_some()
+        || !composition.transitions.is_empty()
+        || !composition.groups.is_empty()
+        || composition
+            .elements
+            .iter()
+            .filter(|element| element.is_visible())
+            .any(changes)
+}
+
+fn is_animated(element: &Element) -> bool {
+    let by_kind = match &element.kind {
+        ElementKind::Text(text) => {
+            let style = &text.style;
+            style.has_pages()
+                || style.word_animation.is_some()
+                || style.animation_preset.is_some()
+                || style.counter.is_some()
+                || style.marquee.is_some()
+                || style
+                    .words
+                    .iter()
+                    .any(|word| word.start.or(word.end).is_some())
+        }
+        ElementKind::Scene(scene) => !scene.transitions.is_empty(),
+        ElementKind::Waveform(_) => true,
+        ElementKind::Video(_)
+        | ElementKind::Image(_)
+        | ElementKind::Audio(_)
+        | ElementKind::Shape(_) => false,
+    };
+    by_kind
+        || element.common().keyframes.is_some()
+        || element
+            .visual()
+            .is_some_and(|visual| !visual.motion.is_empty())
+        || element.look().is_some_and(|look| !look.effects.is_empty())
 }
 
 #[expect(
@@ -55,13 +154,16 @@ pub(super) fn of(composition: &Composition, element: usize, sources: &[Source]) 
     reason = "the rate is from 1 to 60"
 )]
 fn nearest_rate(measured: f64) -> Option<FrameRate> {
+    standard_rate(measured).or_else(|| FrameRate::new(measured.round() as u32, 1))
+}
+
+fn standard_rate(measured: f64) -> Option<FrameRate> {
     let error = |&(frames, seconds): &(u32, u32)| {
         (measured * f64::from(seconds) / f64::from(frames) - 1.0).abs()
     };
     let (frames, seconds) = STANDARD_RATES
         .into_iter()
         .filter(|rate| error(rate) <= TOLERANCE)
-        .min_by(|one, other| error(one).total_cmp(&error(other)))
-        .unwrap_or((measured.round() as u32, 1));
+        .min_by(|one, other| error(one).total_cmp(&error(other)))?;
     FrameRate::new(frames, seconds)
 }

@@ -2,6 +2,8 @@
 //! phrase or a fitted speed may need earlier ones.
 
 mod format;
+#[cfg(test)]
+mod format_tests;
 mod phrases;
 mod played_words;
 mod speed;

@@ -15,13 +15,16 @@ const URL: &str = "https://a.example/a";
 const SPEECH: &str =
     "The first mistake is pride. The second mistake costs $5, or $5 million. Go now! Go now!";
 
-fn validated(body: &Value) -> Validated {
+pub(super) fn validated(body: &Value) -> Validated {
     validate_request(&Json::new(body.clone()), &Limits::default())
         .unwrap_or_else(|found| panic!("{body}: {found:?}"))
 }
 
 /// The final timeline and the warnings of late values, or the path and message of the failure.
-fn resolved(body: &Value, sources: Vec<MediaInfo>) -> Result<(Timeline, Vec<String>), String> {
+pub(super) fn resolved(
+    body: &Value,
+    sources: Vec<MediaInfo>,
+) -> Result<(Timeline, Vec<String>), String> {
     let Validated {
         composition, late, ..
     } = validated(body);
@@ -45,14 +48,14 @@ fn resolved(body: &Value, sources: Vec<MediaInfo>) -> Result<(Timeline, Vec<Stri
     Ok((timeline, warnings.collect()))
 }
 
-fn span(timeline: &Timeline, index: usize) -> [f64; 2] {
+pub(super) fn span(timeline: &Timeline, index: usize) -> [f64; 2] {
     let (start, end) = timeline
         .span(&timeline.composition.elements[index])
         .unwrap();
     [start, end].map(|time| (time.as_f64() * 1000.0).round() / 1000.0)
 }
 
-fn clip(kind: &str, fields: Value) -> Value {
+pub(super) fn clip(kind: &str, fields: Value) -> Value {
     with(
         json!({"type": kind, "id": "clip", "source_url": URL}),
         fields,
@@ -96,6 +99,8 @@ fn a_source_gives_its_size_and_the_nearest_standard_rate() {
         ((3040, 100), json!({}), "90x160 30/1"),
         ((2760, 100), json!({}), "90x160 28/1"),
         ((1, 10), json!({}), "90x160 1/1"),
+        ((100, 1), json!({}), "90x160 50/1"),
+        ((90, 1), json!({}), "90x160 60/1"),
         ((240, 1), json!({}), "90x160 60/1"),
         ((60, 1), json!({"output_format": "gif"}), "90x160 50/1"),
         (

@@ -1,0 +1,67 @@
+//! The formats and source times of any upload.
+
+use serde_json::{Value, json};
+
+use super::tests::{clip, resolved};
+use crate::timeline::FrameTable;
+use crate::timeline::scene_tests::with;
+use crate::timeline::testing::{frames, video};
+
+fn rate_of(table: FrameTable, elements: &[Value]) -> f64 {
+    let body = json!({"format_source": "clip", "elements": elements});
+    let rate = resolved(&body, vec![video(90, 160, table)])
+        .unwrap()
+        .0
+        .composition
+        .frame_rate;
+    (f64::from(rate.numerator()) / f64::from(rate.denominator())).round()
+}
+
+#[test]
+fn a_low_rate_is_multiplied_for_what_changes_between_its_frames() {
+    let words = json!({"word_animation": {"style": "color", "words": [{"text": "a", "start": 0.2, "end": 0.5}]}});
+    for (source_rate, trim, text, expected) in [
+        (1, json!({"in_point": 2}), json!({}), 1.0),
+        (1, json!({"out_point": 2.4}), json!({}), 24.0),
+        (1, json!({}), words.clone(), 24.0),
+        (5, json!({}), json!({"motion": [{"type": "fade"}]}), 25.0),
+        (10, json!({}), words, 10.0),
+    ] {
+        let elements = [
+            clip("video", trim),
+            with(
+                json!({"type": "text", "text": "a", "duration": "end"}),
+                text,
+            ),
+        ];
+        assert_eq!(
+            rate_of(frames(0, source_rate, 100), &elements),
+            expected,
+            "{elements:?}"
+        );
+    }
+}
+
+#[test]
+fn a_variable_source_gets_the_standard_rate_of_its_motion() {
+    for (steps, expected) in [
+        ([vec![500; 60], vec![33; 20]].concat(), 30.0),
+        (vec![32, 32, 32, 32, 32, 32, 32, 32, 32, 48], 30.0),
+        (vec![34, 35, 35, 34, 24, 45], 30.0),
+        (vec![17, 17, 18, 12, 22], 60.0),
+        (vec![34, 46, 40], 25.0),
+    ] {
+        let times = Vec::from_iter(
+            steps
+                .repeat(20)
+                .into_iter()
+                .scan(0, |time, step| Some(std::mem::replace(time, *time + step))),
+        );
+        let table = FrameTable::new(1000, 1, &times, 0);
+        assert_eq!(
+            rate_of(table, &[clip("video", json!({}))]),
+            expected,
+            "{steps:?}"
+        );
+    }
+}
