@@ -25,8 +25,7 @@ impl AcceptedRequest {
         }
         Self {
             composition,
-            has_late_size: !request.composition["format_source"].is_null()
-                && request.composition["width"].is_null(),
+            has_late_size: crate::composition::LateRequest::has_late_size(&request.composition),
             warnings: request.warnings,
             public_url: request.public_url,
         }

@@ -111,8 +111,7 @@ impl Previews {
         request: PreviewRequest,
         late: Option<LateRequest>,
     ) -> Result<Preview, PreviewError> {
-        let mut fetched = self.fetch(request).await?;
-        fetched.late = late;
+        let fetched = self.fetch_with_late(request, late).await?;
         self.draw_fetched(fetched).await
     }
 
@@ -121,6 +120,14 @@ impl Previews {
     /// # Errors
     /// [`PreviewError`].
     pub async fn fetch(&self, request: PreviewRequest) -> Result<FetchedPreview, PreviewError> {
+        self.fetch_with_late(request, None).await
+    }
+
+    async fn fetch_with_late(
+        &self,
+        request: PreviewRequest,
+        late: Option<LateRequest>,
+    ) -> Result<FetchedPreview, PreviewError> {
         let ticket = self
             .single
             .turns
@@ -140,7 +147,10 @@ impl Previews {
         };
         rename(&dirs.input, &parked.input)?;
         let mut files = Files::new(&self.shared, &parked, &progress);
-        files.needs = Needs::of_preview(&request.composition, |url| {
+        let reader = late
+            .as_ref()
+            .map(|late| Box::new(late.for_range_reads(request.composition.clone())));
+        files.needs = Needs::of_preview(reader.as_deref().unwrap_or(&request.composition), |url| {
             stored(url, &request.assets, None)
         });
         let mut sources = Vec::new();
@@ -178,7 +188,7 @@ impl Previews {
         };
         Ok(FetchedPreview {
             order,
-            late: None,
+            late,
             workspace: request.workspace,
             ticket,
             dirs,

@@ -1,4 +1,4 @@
-//! Rules for `format_source`, `phrase` and `fit_speed`. They have no members, so they are collected from the JSON.
+//! Rules for `format_source`, `phrase`, `fit_speed` and percentages of a source. They have no members, so they are collected from the JSON.
 
 use std::collections::BTreeSet;
 
@@ -7,19 +7,15 @@ use serde_json::Value;
 use crate::composition::contract::fit_speed::FitSpeed;
 use crate::composition::contract::{CompositionGiven, ElementGiven};
 use crate::composition::fields::object::{Part as _, read};
+use crate::composition::fields::percentages::percentage;
 use crate::composition::fields::report::{Report, element_at, member};
-use crate::composition::late::{FittedClip, LateFields, Phrase, Relation};
+use crate::composition::late::{FittedClip, LateFields, Phrase, Point, Relation, SourceShare};
 use crate::composition::timing_order::{Unknown, dependencies};
 use crate::composition::{Clip, Composition, Element, ElementKind, Limits, Typed, ViolationCode};
 
 /// The default lowest speeds. Slowed voices sound wrong.
 const MIN_VIDEO_SPEED: f64 = 0.5;
 const MIN_AUDIO_SPEED: f64 = 1.0;
-
-/// Whether a source decides the canvas.
-pub(super) fn has_late_size(request: &Value) -> bool {
-    !request["format_source"].is_null() && request["width"].is_null()
-}
 
 /// The clips with `fit_speed`. Each gets its lowest speed, at which it ends when the fitted clip does.
 pub(super) fn fitted_clips(given: &mut CompositionGiven, request: &Value) -> Vec<FittedClip> {
@@ -68,7 +64,38 @@ pub(super) fn check(
         format_source: format_source(composition, request, report),
         phrases,
         fits,
+        shares: composition
+            .elements
+            .iter()
+            .flat_map(|element| shares(element, request, report))
+            .collect(),
     }
+}
+
+fn shares(element: &Element, request: &Value, report: &mut Report<'_>) -> Vec<SourceShare> {
+    let fields = element_at(request, element.path());
+    let percent = |point: Point| percentage(&fields[point.name()]);
+    let end = percent(Point::Out).unwrap_or(100.0);
+    if percent(Point::In).is_some_and(|start| start >= end) {
+        let message = format!("must be less than the end of the clip, which is {end}%");
+        report.violation(
+            &member(element.path(), "in_point"),
+            ViolationCode::Range,
+            message,
+        );
+    }
+    let share = |point: Point| {
+        Some(SourceShare {
+            fraction: percent(point)? / 100.0,
+            element: element.index,
+            path: member(element.path(), point.name()),
+            point,
+        })
+    };
+    [Point::In, Point::Out, Point::Freeze]
+        .into_iter()
+        .filter_map(share)
+        .collect()
 }
 
 fn format_source(

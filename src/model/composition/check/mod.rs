@@ -37,7 +37,7 @@ use super::{
     type_name,
 };
 
-/// Checks a request body. It rejects `format_source`, `phrase` and `fit_speed`, with which the composition depends on
+/// Checks a request body. It rejects late values, such as `format_source`, with which the composition depends on
 /// the sources.
 ///
 /// # Errors
@@ -83,7 +83,7 @@ pub fn validate_request(json: &Json, limits: &Limits) -> Result<Validated, Vec<V
 fn check(request: &Value, report: &mut Report<'_>) -> Option<(Composition, LateFields)> {
     let mut given = read_composition(request, report)?;
     let is_late = report.late_field.is_some();
-    let has_late_size = is_late && late::has_late_size(request);
+    let has_late_size = is_late && LateRequest::has_late_size(request);
     let fits = is_late.then(|| late::fitted_clips(&mut given, request));
     if !report.is_full() {
         animation::check(&mut given, request, report);

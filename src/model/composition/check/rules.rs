@@ -55,7 +55,7 @@ fn elements(composition: &CompositionGiven) -> impl Iterator<Item = &(usize, Ele
 fn canvas(composition: &CompositionGiven, request: &Value, report: &mut Report<'_>) {
     let is_given = |name: &str| request.get(name).is_some_and(|value| !value.is_null());
     for (present, missing) in [("width", "height"), ("height", "width")] {
-        if is_given(present) && !is_given(missing) {
+        if is_given(present) && !is_given(missing) && !is_given("format_source") {
             let message = format!("{missing} is required when {present} is set");
             report.violation(missing, ViolationCode::Required, message);
         }

@@ -18,6 +18,7 @@ use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::nested::Nested;
 use crate::composition::fields::numbers::{Bool, Fade, Integer, Number, Percent, Seconds};
 use crate::composition::fields::object::{Change, Part, object};
+use crate::composition::fields::percentages::SourceTime;
 use crate::composition::fields::references::{CLIP_ID, MEDIA_URL};
 use crate::composition::fields::spelled::{NAME, TRACK};
 use crate::composition::time::{FrameRate, MediaTime};
@@ -32,8 +33,8 @@ object! {
         fit: Fit, or "\"cover\"" = Choice::<Fit>::NEW;
         /// Audio volume in percent of the source amplitude, 0 (muted) to 100.
         volume: f64, or "100" = Percent::FROM_ZERO;
-        /// Freeze frame: source time, in seconds, of the frame to hold. Requires `duration` and mutes the audio.
-        freeze_at: MediaTime, optional = Seconds::MOMENT;
+        /// Freeze frame: source time, in seconds or as a percentage, of the frame to hold. Requires `duration` and mutes the audio.
+        freeze_at: MediaTime, optional = SourceTime(Seconds::MOMENT);
         /// With `fit: "contain"`, `blur` fills the rest of the box with a blurred copy.
         letterbox: Letterbox, or "\"none\"" = Choice::<Letterbox>::NEW;
         /// Whether its type is `media`.
@@ -137,10 +138,10 @@ object! {
 
     /// Trimming and playback of a video or audio source.
     Clip / ClipGiven = "clip" {
-        /// Trim start, in seconds of source time.
-        in_point: MediaTime, or "0" = Seconds::MOMENT;
-        /// Trim end, in seconds of source time; must be greater than `in_point`. Defaults to the end of the source.
-        out_point: MediaTime, optional = Seconds::LENGTH;
+        /// Trim start, in seconds of source time, or as a percentage of the source such as `"25%"`.
+        in_point: MediaTime, or "0" = SourceTime(Seconds::MOMENT);
+        /// Trim end, in seconds of source time or as a percentage; must be greater than `in_point`. Defaults to the end of the source.
+        out_point: MediaTime, optional = SourceTime(Seconds::LENGTH);
         /// Audio track to play: a zero-based index among the source's audio tracks, or a language tag such as `eng`.
         /// Defaults to the track flagged as default, otherwise the first.
         audio_track: TrackChoice, optional = TRACK;

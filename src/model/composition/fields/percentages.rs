@@ -1,4 +1,4 @@
-//! Times that may be a percentage of the element's duration.
+//! Times that may be a percentage of the element's duration, or of its source's.
 
 use serde_json::{Map, Value, json};
 
@@ -42,6 +42,39 @@ impl Kind for SecondsOrPercent {
             report,
         )?;
         (!self.0.above).then_some(MediaTime::ZERO)
+    }
+}
+
+/// Seconds, or a percentage of the source's length, which is a late value.
+pub(crate) struct SourceTime(pub(crate) Seconds);
+
+impl SourceTime {
+    fn notation(&self) -> SecondsOrPercent {
+        SecondsOrPercent(Seconds {
+            above: self.0.above,
+        })
+    }
+}
+
+impl Described for SourceTime {
+    fn schema(&self, definitions: &mut Map<String, Value>) -> Value {
+        self.notation().schema(definitions)
+    }
+
+    #[cfg(test)]
+    fn another(&self) -> Value {
+        self.0.another()
+    }
+}
+
+impl Kind for SourceTime {
+    type Given = MediaTime;
+
+    fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<MediaTime> {
+        if percentage(value).is_some() {
+            report.late_field.get_or_insert_with(|| path.to_owned());
+        }
+        self.notation().read(value, path, report)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Late values: `format_source`, `phrase` and `fit_speed`, which stand for numbers that only the sources know.
+//! Late values: `format_source`, `phrase`, `fit_speed` and percentages of a source. They stand for numbers that only the sources know.
 //!
 //! A request with them is validated with stand-ins. Once its sources are probed, the numbers are written into its JSON,
 //! which is validated again. The plan and every later stage therefore see an ordinary composition.
@@ -12,6 +12,7 @@ use serde_json::Value;
 pub(crate) use self::numbers::Format;
 pub use self::numbers::LateNumbers;
 pub(crate) use self::stand_in::captions_of;
+use super::fields::report::element_at;
 use super::timing_order::{Unknown, dependencies, order_of};
 use super::{Composition, Warning};
 
@@ -30,7 +31,7 @@ pub struct Validated {
 /// A valid request that waits for its numbers.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct LateRequest {
-    pub(super) json: Value,
+    pub(crate) json: Value,
     pub(crate) fields: LateFields,
     /// The warnings of the first validation.
     pub(super) reported: Vec<Warning>,
@@ -44,6 +45,35 @@ pub(crate) struct LateFields {
     pub(crate) format_source: Option<usize>,
     pub(crate) phrases: Vec<Phrase>,
     pub(crate) fits: Vec<FittedClip>,
+    #[serde(default)]
+    pub(crate) shares: Vec<SourceShare>,
+}
+
+/// A source time that is a fraction of the source's length.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct SourceShare {
+    pub(crate) element: usize,
+    pub(crate) point: Point,
+    /// The path of its field.
+    pub(crate) path: String,
+    pub(crate) fraction: f64,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Point {
+    In,
+    Out,
+    Freeze,
+}
+
+impl Point {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::In => "in_point",
+            Self::Out => "out_point",
+            Self::Freeze => "freeze_at",
+        }
+    }
 }
 
 /// A time that is relative to spoken words.
@@ -96,9 +126,15 @@ impl Phrase {
 }
 
 impl LateRequest {
-    /// Whether the request has a top-level field.
-    pub(crate) fn states(&self, field: &str) -> bool {
-        !self.json[field].is_null()
+    /// Whether a source decides a side of the canvas of `request`.
+    pub fn has_late_size(request: &Value) -> bool {
+        !request["format_source"].is_null()
+            && (request["width"].is_null() || request["height"].is_null())
+    }
+
+    /// Whether the request has a value at `path`.
+    pub(crate) fn states(&self, path: &str) -> bool {
+        !element_at(&self.json, path).is_null()
     }
 }
 

@@ -14,6 +14,9 @@ pub struct LateNumbers {
     /// For each phrase, the offset from its clip's start, or with `until` the duration.
     pub(crate) seconds: Vec<f64>,
     pub(crate) speeds: Vec<f64>,
+    /// The seconds of each share. `None`: its element is invisible or an image.
+    #[serde(default)]
+    pub(crate) points: Vec<Option<f64>>,
 }
 
 /// A source's displayed size, and the frame rate that suits it.
@@ -70,9 +73,15 @@ impl LateRequest {
             .filter(|_| self.fields.format_source.is_some())
         {
             request["format_source"] = Value::Null;
-            if !self.states("width") {
-                request["width"] = format.width.into();
-                request["height"] = format.height.into();
+            let aspect = f64::from(format.width) / f64::from(format.height);
+            match (request["width"].as_f64(), request["height"].as_f64()) {
+                (None, None) => {
+                    request["width"] = format.width.into();
+                    request["height"] = format.height.into();
+                }
+                (Some(width), None) => request["height"] = even(width / aspect).into(),
+                (None, Some(height)) => request["width"] = even(height * aspect).into(),
+                (Some(_), Some(_)) => {}
             }
             if !self.states("frame_rate") {
                 let rate = format.frame_rate;
@@ -97,8 +106,22 @@ impl LateRequest {
                 element["speed"] = speed.max(fit.min).min(fit.max).into();
             }
         }
+        for (share, seconds) in self.fields.shares.iter().zip(&numbers.points) {
+            if let Some(point) = value_at(&mut request, &share.path) {
+                *point = json!(seconds);
+            }
+        }
         request
     }
+}
+
+/// The nearest length that 4:2:0 needs no padding for.
+#[expect(
+    clippy::cast_possible_truncation,
+    reason = "it saturates, and is validated"
+)]
+fn even(pixels: f64) -> i32 {
+    (2.0 * (pixels / 2.0).round()) as i32
 }
 
 fn value_at<'a>(request: &'a mut Value, path: &str) -> Option<&'a mut Value> {

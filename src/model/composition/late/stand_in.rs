@@ -88,7 +88,7 @@ impl LateFields {
         }
     }
 
-    /// Gives `composition` the times that quotas count: a phrase takes none, and a fitted clip its `duration`.
+    /// Gives `composition` the times that quotas count: a phrase and a trim in percent take none, and a fitted clip its `duration`.
     pub(in crate::composition) fn assume_for_quotas(&self, composition: &mut Composition) {
         for fit in &self.fits {
             if let Some(clip) = composition.elements[fit.element].clip_mut() {
@@ -97,6 +97,14 @@ impl LateFields {
         }
         for phrase in &self.phrases {
             phrase.assume(phrase.zero(), composition);
+        }
+        for share in &self.shares {
+            let element = &mut composition.elements[share.element];
+            if element.common().duration.is_none()
+                && let Some(clip) = element.clip_mut()
+            {
+                clip.out_point = Some(clip.in_point);
+            }
         }
     }
 }
@@ -130,6 +138,17 @@ impl LateRequest {
             stand_in.window = None;
             if stand_in.output_format.facts().holds == Holds::Still {
                 stand_in.output_format = Container::Gif;
+            }
+        }
+        // A percentage may be any source time, and an untrimmed loop reads all of them.
+        for share in &self.fields.shares {
+            let element = &mut stand_in.elements[share.element];
+            if let ElementKind::Video(video) = &mut element.kind {
+                video.freeze_at = None;
+            }
+            if let Some(clip) = element.clip_mut() {
+                clip.repeats = true;
+                clip.out_point = None;
             }
         }
         stand_in

@@ -2,10 +2,10 @@
 
 use serde_json::{Value, json};
 
-use super::tests::{clip, resolved};
+use super::tests::{clip, resolved, span, validated};
 use crate::timeline::FrameTable;
 use crate::timeline::scene_tests::with;
-use crate::timeline::testing::{frames, video};
+use crate::timeline::testing::{frames, picture, video};
 
 fn rate_of(table: FrameTable, elements: &[Value]) -> f64 {
     let body = json!({"format_source": "clip", "elements": elements});
@@ -64,4 +64,41 @@ fn a_variable_source_gets_the_standard_rate_of_its_motion() {
             "{steps:?}"
         );
     }
+}
+
+#[test]
+fn a_percentage_is_a_share_of_the_source() {
+    let source = || vec![video(16, 16, frames(0, 10, 200))];
+    let body = |fields| json!({"elements": [clip("video", fields)]});
+    for (fields, seconds, first_frame) in [
+        (json!({"in_point": "25%", "out_point": "40%"}), 3.0, 50),
+        (json!({"in_point": 18, "out_point": "100%"}), 2.0, 180),
+        (json!({"in_point": "50%", "duration": 1}), 1.0, 100),
+        (
+            json!({"in_point": "90%", "duration": 4, "fit_speed": {}}),
+            4.0,
+            180,
+        ),
+        (json!({"freeze_at": "100%", "duration": 1}), 1.0, 199),
+    ] {
+        let body = body(fields);
+        let (timeline, _) = resolved(&body, source()).unwrap();
+        assert_eq!(span(&timeline, 0), [0.0, seconds], "{body}");
+        let shown = timeline.evaluate(framelane_types::FrameIndex(0));
+        let content = &shown.scene.layers().last().unwrap().content;
+        assert!(
+            matches!(content, crate::scene::Content::Video { frame, .. } if *frame == first_frame),
+            "{body}"
+        );
+        let request = validated(&body);
+        let reader = request.late.unwrap().for_range_reads(request.composition);
+        assert_eq!(crate::plan::excerpt(&reader, |_| true), None, "{body}");
+    }
+    let error = resolved(&body(json!({"in_point": "50%", "out_point": 3})), source()).unwrap_err();
+    assert!(error.starts_with("elements[0].in_point: "), "{error}");
+    let photo = json!({"elements": [clip("media", json!({"in_point": "50%", "duration": 1}))]});
+    assert_eq!(
+        resolved(&photo, vec![picture(16, 16)]).unwrap().0.frames,
+        30
+    );
 }

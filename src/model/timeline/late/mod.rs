@@ -6,6 +6,7 @@ mod format;
 mod format_tests;
 mod phrases;
 mod played_words;
+mod shares;
 mod speed;
 #[cfg(test)]
 mod tests;
@@ -43,6 +44,7 @@ impl LateRequest {
     ) -> Result<Decision, ResolveError> {
         let fields = &self.fields;
         let mut decision = Decision::default();
+        decision.numbers.points = shares::apply(&fields.shares, &mut stand_in, sources)?;
         let format = fields
             .format_source
             .and_then(|element| format::of(&stand_in, element, sources));

@@ -108,6 +108,8 @@ fn a_source_gives_its_size_and_the_nearest_standard_rate() {
             json!({"frame_rate": 10, "render_scale": 4}),
             "90x160 10/1",
         ),
+        ((24, 1), json!({"width": 50}), "50x88 24/1"),
+        ((24, 1), json!({"height": 64}), "36x64 24/1"),
         ((24, 1), json!({"width": 64, "height": 36}), "64x36 24/1"),
     ] {
         let body = with(
@@ -421,6 +423,12 @@ fn bad_late_values_are_rejected_by_field() {
             json!({"id": null}),
             with(phrase(), json!({"id": "clip"})),
             "elements[1].duration.phrase",
+        ),
+        (json!({"in_point": "101%"}), plain(), "elements[0].in_point"),
+        (
+            json!({"in_point": "50%", "out_point": "50%"}),
+            plain(),
+            "elements[0].in_point",
         ),
         // Cycles.
         (
