@@ -259,7 +259,9 @@ pub(super) async fn respond(
         }
         refused(error)
     })?;
-    if !Timeline::has_default_size(expanded.json.value()) {
+    if !Timeline::has_default_size(expanded.json.value())
+        && !LateRequest::has_late_size(expanded.json.value())
+    {
         drawn
             .warnings
             .retain(|warning| warning.code != WarningCode::SourceCropped.as_str());

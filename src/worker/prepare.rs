@@ -280,6 +280,9 @@ pub(super) fn prepare(
     let mut known = resolve(tools, probed, &[], limits, run)?;
     if let Some(late) = late {
         late.drop_expected_warnings(&known.timeline.composition, &mut known.warnings);
+        known
+            .warnings
+            .extend(late.cropped_sources(&known.timeline).unwrap_or_default());
     }
     if let Some(made) = speech::instead_of_plan(
         &*tools.engine()?,

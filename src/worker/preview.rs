@@ -104,7 +104,8 @@ pub(super) fn preview(
         late.drop_expected_warnings(&known.timeline.composition, &mut known.warnings);
     }
     // The edge drops these if the request has a size.
-    let mut cropped = known.timeline.cropped_sources();
+    let cropped = late.and_then(|late| late.cropped_sources(&known.timeline));
+    let mut cropped = cropped.unwrap_or_else(|| known.timeline.cropped_sources());
     for unread in order
         .placeholders
         .iter()

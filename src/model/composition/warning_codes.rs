@@ -257,8 +257,8 @@ warning_codes! {
             cause: "The source ends before `out_point` or `freeze_at`; the rest is transparent or silent",
             remedy: "Lower `out_point`";
         SourceCropped = "source_cropped", Warning,
-            cause: "The request has no size, and a video that fills the default canvas loses over 40 % of its area",
-            remedy: "Set [`format_source`](elements/late-values.md#format-of-a-source), or `width` and `height`";
+            cause: "The request has no size, and a video that fills the canvas loses over 40 % of its area",
+            remedy: "Set [`format_source`](elements/late-values.md#format-of-a-source), or `width` and `height`. With `format_source`, set the video's `fit`";
         SourceStartsLate = "source_starts_late", Warning,
             cause: "The first frame is after `in_point`; transparent until then",
             remedy: "Raise `in_point`";

@@ -1,10 +1,10 @@
-//! The warning for a video that the default canvas crops.
+//! The warning for a video that is cropped by a canvas which the request has not chosen.
 
 use serde_json::Value;
 
 use super::Timeline;
 use super::layout::{Natural, box_size};
-use crate::composition::{Element, ElementKind, Fit, Warning, WarningCode};
+use crate::composition::{Element, ElementKind, Fit, LateRequest, Warning, WarningCode};
 use crate::output::Holds;
 
 const DEFAULT_CANVAS: (u32, u32) = (1280, 720);
@@ -21,20 +21,38 @@ impl Timeline {
     /// The warnings that apply if the request has the default size.
     pub fn cropped_sources(&self) -> Vec<Warning> {
         let composition = &self.composition;
-        if (composition.width, composition.height) != DEFAULT_CANVAS
-            || composition.output_format.facts().holds == Holds::Sound
-        {
+        if (composition.width, composition.height) != DEFAULT_CANVAS {
             return Vec::new();
         }
-        let drawn = composition
-            .elements
-            .iter()
-            .filter(|element| element.is_visible() && !element.is_mask());
-        drawn.filter_map(|element| cropped(self, element)).collect()
+        let remedy = "set format_source to its id, or set width and height";
+        drawn(self)
+            .filter_map(|element| cropped(self, element, "default", remedy))
+            .collect()
     }
 }
 
-fn cropped(timeline: &Timeline, element: &Element) -> Option<Warning> {
+impl LateRequest {
+    /// The warnings for videos that the canvas of `format_source` crops. `None`: no source decides the canvas.
+    pub fn cropped_sources(&self, timeline: &Timeline) -> Option<Vec<Warning>> {
+        let is_unintended = |element: &&Element| {
+            let states = |field: &str| self.states(&format!("{}.{field}", element.path()));
+            self.fields.format_source != Some(element.index) && !states("fit") && !states("focus")
+        };
+        let remedy = "set fit to contain to show all of it, or to cover to accept that";
+        let warnings = drawn(timeline)
+            .filter(is_unintended)
+            .filter_map(|element| cropped(timeline, element, "format_source", remedy));
+        Self::has_late_size(&self.json).then(|| warnings.collect())
+    }
+}
+
+fn drawn(timeline: &Timeline) -> impl Iterator<Item = &Element> {
+    let has_frames = timeline.composition.output_format.facts().holds != Holds::Sound;
+    let elements = timeline.composition.elements.iter();
+    elements.filter(move |element| has_frames && element.is_visible() && !element.is_mask())
+}
+
+fn cropped(timeline: &Timeline, element: &Element, origin: &str, remedy: &str) -> Option<Warning> {
     let ElementKind::Video(video) = &element.kind else {
         return None;
     };
@@ -61,8 +79,12 @@ fn cropped(timeline: &Timeline, element: &Element) -> Option<Warning> {
     };
     (fills && loss > MAX_LOSS && !timeline.composition.elements.iter().any(shows_all)).then(|| {
         let message = format!(
-            "the default canvas of {}x{} crops {:.0} % of this {}x{} video; set format_source to its id, or set width and height",
-            canvas.0, canvas.1, 100.0 * loss, source.width, source.height
+            "the {origin} canvas of {}x{} crops {:.0} % of this {}x{} video; {remedy}",
+            canvas.0,
+            canvas.1,
+            100.0 * loss,
+            source.width,
+            source.height
         );
         Warning::of(element.path(), WarningCode::SourceCropped, message)
     })

@@ -102,3 +102,28 @@ fn a_percentage_is_a_share_of_the_source() {
         30
     );
 }
+
+#[test]
+fn a_portrait_clip_after_a_landscape_one_warns_unless_it_has_a_fit() {
+    for (fit, warnings) in [(None, 1), (Some("cover"), 0), (Some("contain"), 0)] {
+        let body = json!({"format_source": "clip", "elements": [clip("video", json!({})),
+            {"type": "video", "source_url": "https://a.example/b", "time": {"after": "clip"}, "fit": fit}]});
+        let (timeline, _) = resolved(
+            &body,
+            vec![
+                video(160, 90, frames(0, 30, 30)),
+                video(90, 160, frames(0, 30, 30)),
+            ],
+        )
+        .unwrap();
+        assert_eq!(
+            validated(&body)
+                .late
+                .unwrap()
+                .cropped_sources(&timeline)
+                .unwrap()
+                .len(),
+            warnings
+        );
+    }
+}
