@@ -1,6 +1,7 @@
 //! What is known of a source's speech: where it is, and its words. All times are milliseconds of source time.
 
 mod align;
+pub(crate) mod boundaries;
 pub(crate) mod markup;
 #[cfg(test)]
 mod markup_tests;

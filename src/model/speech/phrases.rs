@@ -1,10 +1,12 @@
 //! Finds a phrase among timed words, ignoring case and punctuation, and comparing numbers as they are spoken.
 
+use std::cell::OnceCell;
 use std::collections::HashMap;
 use std::ops::Range;
 
-use icu_normalizer::ComposingNormalizerBorrowed;
+use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 
+use super::boundaries::{crosses_sentence, is_number, is_one_number};
 use super::spoken_forms::{self, Token};
 use crate::composition::Word;
 use crate::composition::time::MediaTime;
@@ -12,6 +14,16 @@ use crate::timeline::words::{self, is_unspaced};
 
 /// A phrase of at least this many words may differ from the speech in one of this many.
 const WORDS_PER_ERROR: usize = 4;
+/// In a shorter phrase, one word of this many letters may differ in a third of them.
+const SIMILAR_LETTERS: Range<usize> = 4..40;
+/// Spellings that sound the same, but are too short or too different to count as similar.
+const SPELLINGS: [(&str, &str); 5] = [
+    ("ok", "okay"),
+    ("o.k", "okay"),
+    ("alright", "all right"),
+    ("gonna", "going to"),
+    ("wanna", "want to"),
+];
 
 /// Where a phrase is spoken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -81,16 +93,41 @@ impl Tokens {
     }
 
     fn texts(&self) -> impl Iterator<Item = &str> {
-        (0..self.starts.len()).map(|token| &self.text[self.offset(token)..self.offset(token + 1)])
+        (0..self.starts.len()).map(|token| self.at(token))
     }
 
     fn starts_word(&self, token: usize) -> bool {
         token == 0 || self.words.get(token) != self.words.get(token - 1)
     }
 
+    fn at(&self, token: usize) -> &str {
+        &self.text[self.offset(token)..self.offset(token + 1)]
+    }
+
+    /// Whether `token` continues a number that is written as one word, as "five" does in "$25".
+    fn is_within_number(&self, token: usize) -> bool {
+        let is_digit = |token: usize| self.at(token) == "point" || is_number(self.at(token));
+        !self.starts_word(token) && is_digit(token - 1) && is_digit(token)
+    }
+
+    /// The runs of whole words in which one token is only similar to that of `wanted`.
+    fn find_similar(&self, wanted: &Self) -> Vec<Range<usize>> {
+        let length = wanted.starts.len();
+        let runs = (length..=self.starts.len()).map(|end| end - length..end);
+        let is_match = |run: &Range<usize>| {
+            let pairs = run.clone().map(|token| self.at(token)).zip(wanted.texts());
+            let differing = Vec::from_iter(pairs.filter(|(heard, wanted)| heard != wanted).take(2));
+            matches!(differing[..], [(heard, wanted)] if is_similar(heard, wanted))
+                && self.starts_word(run.start)
+                && self.starts_word(run.end)
+        };
+        runs.filter(is_match).collect()
+    }
+
     /// The runs of tokens that spell `wanted`, without overlaps.
     fn find(&self, wanted: &Self, unit: Unit) -> Vec<Range<usize>> {
-        let is_edge = |token| unit == Unit::Token || self.starts_word(token);
+        let is_edge =
+            |token| self.starts_word(token) || unit == Unit::Token && !self.is_within_number(token);
         let mut runs: Vec<Range<usize>> = Vec::new();
         let mut next = 0;
         for (first, start) in self.starts.iter().enumerate() {
@@ -121,6 +158,29 @@ fn normalized(text: &str) -> String {
         .into_owned()
 }
 
+/// The tokens of `words` without accents, and in one of several spellings.
+fn respelled(words: &[String]) -> Tokens {
+    let respell = |word: &String| {
+        let decomposed = DecomposingNormalizerBorrowed::new_nfd().normalize(word);
+        let plain =
+            normalized(&decomposed.replace(|mark| ('\u{300}'..='\u{36f}').contains(&mark), ""));
+        let bare = plain.trim_matches(|sign: char| !sign.is_alphanumeric());
+        let known = SPELLINGS
+            .iter()
+            .find(|(variant, _)| variant.eq_ignore_ascii_case(bare));
+        known.map_or(plain, |(_, usual)| (*usual).to_owned())
+    };
+    Tokens::spoken(&Vec::from_iter(words.iter().map(respell)))
+}
+
+fn is_similar(one: &str, other: &str) -> bool {
+    let letters = one.chars().count().max(other.chars().count());
+    SIMILAR_LETTERS.contains(&letters)
+        && 3 * strsim::osa_distance(one, other) <= letters
+        && !is_number(one)
+        && !is_number(other)
+}
+
 /// A word with its English contraction or ampersand written out, since scripts and transcripts differ in those.
 fn uncontracted(word: &str) -> String {
     const ENDINGS: [(&str, &str); 9] = [
@@ -143,6 +203,8 @@ fn uncontracted(word: &str) -> String {
 
 /// A phrase.
 pub(crate) struct Query {
+    words: Vec<String>,
+    respelled: Tokens,
     spoken: Tokens,
     written: Tokens,
 }
@@ -153,11 +215,13 @@ impl Query {
         Self {
             spoken: Tokens::spoken(&words),
             written: Tokens::written(&words),
+            respelled: respelled(&words),
+            words,
         }
     }
 
     /// The errors that a match may have.
-    pub(crate) fn tolerance(&self) -> usize {
+    fn tolerance(&self) -> usize {
         if self.written.starts.len() < WORDS_PER_ERROR {
             0
         } else {
@@ -168,6 +232,9 @@ impl Query {
 
 /// The words that phrases are found in.
 pub(crate) struct Index {
+    words: Vec<String>,
+    /// Only a phrase without an exact match needs them.
+    respelled: OnceCell<Tokens>,
     spoken: Tokens,
     written: Tokens,
     times: Vec<Range<MediaTime>>,
@@ -186,6 +253,8 @@ impl Index {
         Self {
             spoken: Tokens::spoken(&texts),
             written: Tokens::written(&texts),
+            words: texts,
+            respelled: OnceCell::new(),
             times: words.iter().map(|word| word.start..word.end).collect(),
         }
     }
@@ -203,8 +272,55 @@ impl Index {
         ];
         searches.into_iter().map(|(tokens, wanted, unit)| {
             let runs = tokens.find(wanted, unit).into_iter();
-            runs.map(|run| self.timed(tokens, run, 0)).collect()
+            let whole = runs.filter(|run| self.is_whole(tokens, run, query));
+            whole.map(|run| self.timed(tokens, run, 0)).collect()
         })
+    }
+
+    /// Lists of matches with errors, the closest first. `partial` is the result of [`Self::approximate`].
+    pub(crate) fn loose(&self, query: &Query, partial: &[Match]) -> Vec<Vec<Match>> {
+        let tokens = self.respelled();
+        let equal = tokens.find(&query.respelled, Unit::Word);
+        let mut whole = equal.clone();
+        whole.retain(|run| self.is_whole(tokens, run, query));
+        // `occurrence` counts the equal ones too.
+        let mut similar = [whole.clone(), tokens.find_similar(&query.respelled)].concat();
+        similar.retain(|run| self.is_whole(tokens, run, query));
+        similar.sort_by_key(|run| run.start);
+        let timed = |runs: Vec<Range<usize>>| {
+            runs.into_iter()
+                .map(|run| self.timed(tokens, run, 1))
+                .collect()
+        };
+        let close = |errors: usize| {
+            partial
+                .iter()
+                .filter(|one| one.errors <= errors)
+                .map(|one| Match { errors, ..*one })
+                .collect()
+        };
+        [whole, similar, equal]
+            .into_iter()
+            .map(timed)
+            .chain((1..=query.tolerance()).map(close))
+            .collect()
+    }
+
+    fn respelled(&self) -> &Tokens {
+        self.respelled.get_or_init(|| respelled(&self.words))
+    }
+
+    /// Whether a run neither joins two sentences nor takes a part of a number.
+    fn is_whole(&self, tokens: &Tokens, run: &Range<usize>, query: &Query) -> bool {
+        let splits_number = |edge: usize| {
+            edge > 0
+                && is_one_number(tokens.at(edge - 1), tokens.at(edge))
+                && self.words[tokens.words[edge - 1]].ends_with(char::is_alphabetic)
+        };
+        let words = &self.words[tokens.words[run.start]..=tokens.words[run.end - 1]];
+        !splits_number(run.start)
+            && !splits_number(run.end)
+            && !crosses_sentence(words, &query.words)
     }
 
     /// The cost of [`Self::approximate`].
@@ -215,13 +331,14 @@ impl Index {
     /// The closest runs that share a token with the phrase, in order and without overlaps: Sellers' algorithm, see
     /// <https://doi.org/10.1016/0196-6774(80)90016-4>.
     pub(crate) fn approximate(&self, query: &Query) -> Vec<Match> {
-        let codes: HashMap<&str, usize> = query.spoken.texts().zip(0..).collect();
-        let wanted: Vec<usize> = query.spoken.texts().map(|text| codes[text]).collect();
+        let tokens = self.respelled();
+        let codes: HashMap<&str, usize> = query.respelled.texts().zip(0..).collect();
+        let wanted: Vec<usize> = query.respelled.texts().map(|text| codes[text]).collect();
         let mut column: Vec<Alignment> = (0..=wanted.len())
             .map(|errors| Alignment { errors, start: 0 })
             .collect();
         let mut runs: Vec<(Alignment, usize)> = Vec::new();
-        for (text, end) in self.spoken.texts().zip(1..) {
+        for (text, end) in tokens.texts().zip(1..) {
             let heard = codes.get(text);
             let mut diagonal = std::mem::replace(
                 &mut column[0],
@@ -261,12 +378,12 @@ impl Index {
             }
         }
         runs.into_iter()
-            .map(|(run, end)| self.timed(&self.spoken, run.start..end, run.errors))
+            .map(|(run, end)| self.timed(tokens, run.start..end, run.errors))
             .collect()
     }
 
     fn follows_pause(&self, token: usize) -> bool {
-        let word = self.spoken.words[token];
+        let word = self.respelled().words[token];
         word > 0 && self.times[word].start - self.times[word - 1].end > MediaTime::new(1, 4)
     }
 

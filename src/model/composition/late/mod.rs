@@ -14,7 +14,7 @@ pub use self::numbers::LateNumbers;
 pub(crate) use self::stand_in::captions_of;
 use super::fields::report::element_at;
 use super::timing_order::{Unknown, dependencies, order_of};
-use super::{Composition, Warning};
+use super::{Composition, Element, RelativeDuration, Warning};
 
 /// A valid request.
 #[derive(Debug, Clone)]
@@ -120,6 +120,17 @@ pub(crate) struct FittedClip {
 }
 
 impl Phrase {
+    /// The scene in which the phrase starts an element.
+    pub(crate) fn scene<'a>(&self, composition: &'a Composition) -> Option<&'a Element> {
+        let element = self
+            .time
+            .element()
+            .filter(|_| self.relation != Relation::Until)?;
+        composition
+            .ancestors(&composition.elements[element])
+            .find(|parent| !parent.is_open_box())
+    }
+
     pub(crate) fn field_path(&self) -> String {
         format!("{}.phrase", self.path)
     }
@@ -173,6 +184,19 @@ impl LateFields {
             }
             needs.insert(phrase.time, inputs);
         }
-        order_of(needs)
+        // A match within a scene is preferred, so its end comes first unless that is circular.
+        let mut preferred = needs.clone();
+        for phrase in &self.phrases {
+            if let Some(scene) = phrase.scene(composition)
+                && let Some(RelativeDuration::Until(_) | RelativeDuration::Of(_)) =
+                    scene.common().relative_duration
+            {
+                preferred
+                    .entry(phrase.time)
+                    .or_default()
+                    .push(Unknown::Duration(scene.index));
+            }
+        }
+        order_of(preferred).or_else(|_| order_of(needs))
     }
 }

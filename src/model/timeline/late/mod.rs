@@ -4,6 +4,8 @@
 mod format;
 #[cfg(test)]
 mod format_tests;
+#[cfg(test)]
+mod phrase_tests;
 mod phrases;
 mod played_words;
 mod shares;
@@ -18,6 +20,9 @@ use crate::composition::time::MediaTime;
 use crate::composition::timing_order::Unknown;
 use crate::composition::{Composition, LateNumbers, LateRequest, Warning, WarningCode};
 use crate::speech::Speech;
+
+/// Each further attempt gives one misheard phrase an earlier match.
+const MAX_ATTEMPTS: usize = 32;
 
 /// What the sources have decided.
 #[derive(Debug, Default)]
@@ -88,46 +93,69 @@ fn decide_times(
     let order = fields
         .timing_order(&timeline.composition)
         .map_err(|time| timeline.unresolved(time))?;
+    let mut errors = Vec::new();
+    for _ in 0..MAX_ATTEMPTS {
+        let mut attempt = timeline.clone();
+        decision.warnings.clear();
+        let Err(error) = settle_all(fields, &order, &mut attempt, &mut phrases, decision) else {
+            return phrases.check_played(&attempt);
+        };
+        errors.push((phrases.resolved_count(), error));
+        if phrases.backtrack(&attempt).is_none() {
+            break;
+        }
+    }
+    let furthest = errors.into_iter().max_by_key(|(resolved, _)| *resolved);
+    furthest.map_or(Ok(()), |(_, error)| Err(error))
+}
+
+fn settle_all<'a>(
+    fields: &'a LateFields,
+    order: &[Unknown],
+    timeline: &mut Timeline,
+    phrases: &mut Phrases<'a>,
+    decision: &mut Decision,
+) -> Result<(), ResolveError> {
     let Decision {
         numbers, warnings, ..
     } = decision;
     numbers.seconds = fields.phrases.iter().map(Phrase::zero).collect();
     for fit in &fields.fits {
-        speed::apply(&mut timeline, fit);
+        speed::apply(timeline, fit);
     }
     // The second pass repeats the warnings of times that stay relative.
     let mut repeated = Vec::new();
-    for time in order {
+    for &time in order {
         let mut own = fields.phrases.iter().zip(&mut numbers.seconds);
         if let Some((phrase, seconds)) =
             own.find(|(phrase, _)| phrase.time == time && phrase.clip.is_some())
         {
-            let value = phrases.resolve(&timeline, phrase, warnings)?;
+            let value = phrases.resolve(timeline, phrase, warnings)?;
             if phrase.relation == Relation::Until {
                 timeline.settle(time, value, warnings)?;
                 *seconds = value.max(timeline.time_of(1)).as_f64();
             } else {
                 *seconds = value.as_f64();
                 phrase.assume(*seconds, &mut timeline.composition);
-                timeline.settle(time, value_of(&timeline, time)?, &mut repeated)?;
+                timeline.settle(time, value_of(timeline, time)?, &mut repeated)?;
             }
         } else {
-            timeline.settle(time, value_of(&timeline, time)?, &mut repeated)?;
+            timeline.settle(time, value_of(timeline, time)?, &mut repeated)?;
         }
         if let Some(fit) = fields
             .fits
             .iter()
             .find(|fit| time.element() == Some(fit.element))
         {
-            speed::apply(&mut timeline, fit);
+            speed::apply(timeline, fit);
         }
     }
     for fit in &fields.fits {
         let clip = timeline.composition.elements[fit.element].clip();
         numbers.speeds.push(clip.map_or(1.0, |clip| clip.speed));
-        warnings.extend(speed::cut_off(&timeline, fit));
+        warnings.extend(speed::cut_off(timeline, fit));
     }
-    phrases.check_played(&timeline)
+    Ok(())
 }
 
 fn value_of(timeline: &Timeline, time: Unknown) -> Result<MediaTime, ResolveError> {

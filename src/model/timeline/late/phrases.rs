@@ -5,8 +5,10 @@ use std::collections::BTreeMap;
 use super::played_words::PlayedWords;
 use crate::composition::late::{Phrase, Relation};
 use crate::composition::time::MediaTime;
+use crate::composition::timing_order::Unknown;
 use crate::composition::{Element, Warning, WarningCode};
-use crate::speech::phrases::{Match, Query};
+use crate::speech::markup::Script;
+use crate::speech::phrases::{Index, Match, Query};
 use crate::timeline::cues::millis;
 use crate::timeline::span::rounding_gap;
 use crate::timeline::{ResolveError, Timeline, words};
@@ -21,6 +23,10 @@ pub(super) struct Phrases<'a> {
     clips: &'a BTreeMap<usize, PlayedWords>,
     comparisons: usize,
     found: Vec<Found<'a>>,
+    /// The output times before which phrases must start, so that later ones have a match.
+    limits: BTreeMap<Unknown, MediaTime>,
+    /// The clip of a phrase that is only spoken before its element starts.
+    passed: Option<usize>,
 }
 
 /// A phrase, and the output time that its clip must reach.
@@ -28,6 +34,17 @@ struct Found<'a> {
     phrase: &'a Phrase,
     clip: usize,
     time: MediaTime,
+    /// Where an earlier match would have to be.
+    earlier: Option<Window>,
+}
+
+/// The output times in which a match is wanted.
+#[derive(Clone, Copy)]
+struct Window {
+    /// With `until`, a match ends after it. Otherwise most of it follows it, since scenes start on frames and after offsets.
+    from: MediaTime,
+    /// A match starts before it.
+    to: Option<MediaTime>,
 }
 
 impl<'a> Phrases<'a> {
@@ -36,6 +53,8 @@ impl<'a> Phrases<'a> {
             clips,
             comparisons: 0,
             found: Vec::new(),
+            limits: BTreeMap::new(),
+            passed: None,
         }
     }
 
@@ -58,18 +77,42 @@ impl<'a> Phrases<'a> {
             Relation::With | Relation::After => clip.common().time,
         };
         let offset = MediaTime::from_f64(phrase.offset);
-        // With a negative offset, the previous scene ends before its words do. They must not end this one too.
-        let earliest_end = (phrase.relation == Relation::Until && phrase.occurrence.is_none())
-            .then(|| origin + rounding_gap() - offset.min(MediaTime::ZERO));
+        let window = match phrase.relation {
+            _ if phrase.occurrence.is_some() => None,
+            Relation::Until => Some(Window {
+                // With a negative offset, the previous scene ends before its words do. They must not end this one too.
+                from: origin + rounding_gap() - offset.min(MediaTime::ZERO),
+                to: self.limits.get(&phrase.time).copied(),
+            }),
+            Relation::With | Relation::After => {
+                phrase.scene(&timeline.composition).map(|scene| Window {
+                    from: scene.common().time,
+                    to: timeline.span(scene).map(|(_, end)| end),
+                })
+            }
+        };
         let search = Search {
             timeline,
             clip,
             phrase,
-            earliest_end,
+            window,
+        };
+        let anywhere = Search {
+            window: None,
+            ..search
         };
         // Any estimate may have moved this phrase's element.
         let is_pending = clips.values().any(|words| words.is_pending);
-        let found = match search.run(words, &mut self.comparisons) {
+        let mut result = search.run(words, &mut self.comparisons);
+        if result.is_err() && window.is_some() {
+            let first = anywhere.run(words, &mut self.comparisons);
+            if phrase.relation == Relation::Until {
+                self.passed = first.is_ok().then_some(clip.index);
+            } else {
+                result = first;
+            }
+        }
+        let found = match result {
             Err(_) if is_pending => search.estimate(origin),
             result => result?,
         };
@@ -103,12 +146,44 @@ impl<'a> Phrases<'a> {
                 phrase,
                 clip: clip.index,
                 time: found.start.min(time),
+                earlier: window
+                    .filter(|_| phrase.relation == Relation::Until)
+                    .map(|window| Window {
+                        to: Some(found.start - rounding_gap()),
+                        ..window
+                    }),
             });
         }
         if phrase.relation == Relation::Until && element.and_then(Element::scene).is_some() {
             time = time.next_frame(timeline.composition.frame_rate);
         }
         Ok(time - origin)
+    }
+
+    /// The phrases that this attempt has resolved.
+    pub(super) fn resolved_count(&self) -> usize {
+        self.found.len()
+    }
+
+    /// Prepares another attempt, if a phrase has failed because a previous one passed over a misheard match for an exact one.
+    pub(super) fn backtrack(&mut self, timeline: &Timeline) -> Option<()> {
+        let clip = self.passed.take()?;
+        let previous = std::mem::take(&mut self.found).into_iter().rev();
+        let mut previous = previous.filter(|found| found.clip == clip && found.earlier.is_some());
+        let culprit = previous.find(|found| {
+            let search = Search {
+                timeline,
+                clip: &timeline.composition.elements[clip],
+                phrase: found.phrase,
+                window: found.earlier,
+            };
+            search
+                .run(&self.clips[&clip], &mut self.comparisons)
+                .is_ok()
+        })?;
+        self.limits
+            .insert(culprit.phrase.time, culprit.earlier?.to?);
+        Some(())
     }
 
     /// Fails if a clip has turned out to end before its phrase, while the output continues.
@@ -138,16 +213,19 @@ struct Search<'a> {
     timeline: &'a Timeline,
     clip: &'a Element,
     phrase: &'a Phrase,
-    /// The output time after which a match must end.
-    earliest_end: Option<MediaTime>,
+    /// `None`: `occurrence` chooses the match.
+    window: Option<Window>,
 }
 
 impl Search<'_> {
     /// The match, in output time. Closer matches take precedence, since sentences of a list may differ in one word.
     fn run(&self, words: &PlayedWords, comparisons: &mut usize) -> Result<Match, ResolveError> {
-        let query = Query::new(&self.phrase.text);
+        let readings = readings(&self.phrase.text, words);
         let mut played = Vec::new();
-        for matches in words.index.exact(&query) {
+        for matches in readings
+            .iter()
+            .flat_map(|(index, query)| index.exact(query))
+        {
             if let Some(found) = self.choose(&matches) {
                 return Ok(found);
             }
@@ -155,21 +233,24 @@ impl Search<'_> {
                 played = matches;
             }
         }
-        *comparisons += words.index.comparisons(&query);
+        *comparisons += readings
+            .iter()
+            .map(|(index, query)| index.comparisons(query))
+            .sum::<usize>();
         if *comparisons > MAX_COMPARISONS {
             let message = "too many words differ from the speech to search for them; shorten the phrases, or give the captions a script";
             return Err(failure("limit_exceeded", self.phrase, message.to_owned()));
         }
-        let partial = words.index.approximate(&query);
-        for errors in 0..=query.tolerance() {
-            let close: Vec<Match> = partial
-                .iter()
-                .copied()
-                .filter(|one| one.errors <= errors)
-                .collect();
-            if let Some(found) = self.choose(&close) {
-                return Ok(Match { errors, ..found });
-            }
+        let mut partial = Vec::new();
+        let mut lists = Vec::new();
+        for (index, query) in &readings {
+            let own = index.approximate(query);
+            lists.extend(index.loose(query, &own).into_iter().enumerate());
+            partial.extend(own);
+        }
+        lists.sort_by_key(|(distance, _)| *distance);
+        if let Some(found) = lists.iter().find_map(|(_, matches)| self.choose(matches)) {
+            return Ok(found);
         }
         Err(failure(
             "invalid_source",
@@ -180,7 +261,7 @@ impl Search<'_> {
 
     /// The wanted one of a round's `matches`, in output time.
     fn choose(&self, matches: &[Match]) -> Option<Match> {
-        let Some(earliest_end) = self.earliest_end else {
+        let Some(window) = self.window else {
             let number = self.phrase.occurrence.unwrap_or(1) - 1;
             let round = number.checked_div(matches.len())?;
             return self.output(matches[number % matches.len()], round as i128);
@@ -188,18 +269,21 @@ impl Search<'_> {
         let played = self.timeline.played(
             self.clip,
             self.clip.clip()?,
-            (earliest_end - self.clip.common().time).max(MediaTime::ZERO),
+            (window.from - self.clip.common().time).max(MediaTime::ZERO),
         );
         let current = self
             .loop_length()
             .map_or(0, |length| (played.ratio() / length.ratio()).to_integer());
-        (current..=current + 1).find_map(|round| {
-            let first = matches.partition_point(|one| {
-                self.output(*one, round)
-                    .is_some_and(|one| one.end <= earliest_end)
-            });
+        let is_early = |one: Match| match self.phrase.relation {
+            Relation::Until => one.end <= window.from,
+            Relation::With | Relation::After => one.end - window.from < window.from - one.start,
+        };
+        let first = (current..=current + 1).find_map(|round| {
+            let first =
+                matches.partition_point(|one| self.output(*one, round).is_some_and(is_early));
             self.output(*matches.get(first)?, round)
-        })
+        });
+        first.filter(|found| window.to.is_none_or(|to| found.start < to))
     }
 
     /// The source time of one round. `None`: the clip does not loop.
@@ -268,6 +352,22 @@ impl Search<'_> {
             )
         }
     }
+}
+
+/// The words and the phrase as they are written, and then without markup.
+fn readings<'a>(phrase: &str, words: &'a PlayedWords) -> Vec<(&'a Index, Query)> {
+    let script = Script::parse(phrase);
+    let mut texts = vec![
+        phrase.to_owned(),
+        script.for_voice().text,
+        script.for_person(&[]).text,
+    ];
+    texts.dedup();
+    let indices = || std::iter::once(&words.index).chain(&words.unannotated);
+    let pairs = texts
+        .iter()
+        .flat_map(|text| indices().map(|index| (index, Query::new(text))));
+    pairs.collect()
 }
 
 fn shown(time: MediaTime) -> MediaTime {

@@ -20,6 +20,8 @@ const SLOW_WORD: (i64, i64) = (400, 60);
 /// The words of one round of a clip. Their times count from its in point, after cuts, at speed 1.
 pub(super) struct PlayedWords {
     pub(super) index: Index,
+    /// The same without cues such as `[Music]`, if there are any.
+    pub(super) unannotated: Option<Index>,
     /// The transcript is incomplete, so the words are estimates at best.
     pub(super) is_pending: bool,
 }
@@ -81,6 +83,7 @@ fn of_captions(
     let Some(round) = timeline.rounds(element, 1)?.pop() else {
         return Ok(PlayedWords {
             index: Index::new(&[]),
+            unannotated: None,
             is_pending: false,
         });
     };
@@ -114,10 +117,27 @@ fn of_captions(
         word.start = round.output(word.start);
         word.end = round.output(word.end);
     }
+    let spoken = without_annotations(&words);
     Ok(PlayedWords {
         index: Index::new(&words),
+        unannotated: (spoken.len() < words.len()).then(|| Index::new(&spoken)),
         is_pending,
     })
+}
+
+fn without_annotations(mut words: &[Word]) -> Vec<Word> {
+    const MAX_WORDS: usize = 6;
+    let mut spoken = Vec::new();
+    while let Some(first) = words.first() {
+        let last = words
+            .iter()
+            .take(MAX_WORDS)
+            .position(|word| word.text.contains([']', ')']));
+        let last = last.filter(|_| first.text.starts_with(['[', '(']));
+        spoken.extend(last.is_none().then(|| first.clone()));
+        words = &words[last.unwrap_or(0) + 1..];
+    }
+    spoken
 }
 
 fn of_file(timeline: &Timeline, url: &str) -> Vec<Word> {

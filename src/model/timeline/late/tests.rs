@@ -62,16 +62,16 @@ pub(super) fn clip(kind: &str, fields: Value) -> Value {
     )
 }
 
-fn until(phrase: &str, fields: Value) -> Value {
+pub(super) fn until(phrase: &str, fields: Value) -> Value {
     json!({"type": "scene", "duration": with(json!({"until": "clip", "phrase": phrase}), fields)})
 }
 
-fn at(time: &Value) -> Value {
+pub(super) fn at(time: &Value) -> Value {
     json!({"type": "scene", "time": time, "duration": 1})
 }
 
 /// `elements` beside a voice of 20 s, whose caption file has one word of `speech` per second.
-fn narrated(
+pub(super) fn narrated(
     speech: &str,
     voice: Value,
     elements: &[Value],

@@ -1,0 +1,78 @@
+//! Phrases from real scripts, in real transcripts. One word is spoken per second.
+
+use serde_json::json;
+
+use super::tests::{at, narrated, span, until};
+use crate::timeline::scene_tests::with;
+
+#[test]
+fn the_closest_whole_match_wins_and_any_other_warns() {
+    for (speech, phrase, expected) in [
+        ("So. Why? Because.", "Why? [pause]", "1"),
+        ("Hi. Buy now!", "**Narrator:** Buy *now*!", "1"),
+        ("get free [upbeat Music] shipping", "free shipping", "1"),
+        ("so [Music] then", "[Music]", "1"),
+        ("so Okay, go", "OK go", "1 warns"),
+        ("Okay go. OK go", "OK go", "2"),
+        ("the café", "cafe", "1 warns"),
+        ("a green medow", "green meadow", "1 warns"),
+        ("a green field", "green meadow", "fails"),
+        ("tip sixteen", "tip sixty", "fails"),
+        ("tip nine", "tip line", "fails"),
+        ("first step. One thing, step one", "step one", "4"),
+        ("first step. One thing", "step one", "1 warns"),
+        ("Ready. Go", "Ready, go", "0"),
+        ("only $25 or $5", "$5", "3"),
+        ("only $25", "$5", "fails"),
+        ("only $25", "25", "1"),
+        ("twenty five dollars or five dollars", "$5", "4"),
+        ("three two one", "two", "1"),
+    ] {
+        let outcome = match narrated(
+            speech,
+            json!({}),
+            &[at(&json!({"with": "clip", "phrase": phrase}))],
+        ) {
+            Ok((timeline, warnings)) => format!(
+                "{}{}",
+                span(&timeline, 0)[0],
+                " warns".repeat(warnings.len())
+            ),
+            Err(_) => "fails".to_owned(),
+        };
+        assert_eq!(outcome, expected, "{phrase} in {speech}");
+    }
+}
+
+#[test]
+fn an_element_takes_the_match_in_its_scene() {
+    let answer = json!({"elements": [{"type": "text", "text": "a", "time": {"with": "clip", "phrase": "the answer"}, "duration": 1}]});
+    let scenes =
+        ["Paris", "Rome", "Oslo", "Bern"].map(|last| with(until(last, json!({})), answer.clone()));
+    let speech =
+        "France? The answer Paris. Italy? The answers Rome. Norway? Oslo. Next? The answer Bern.";
+    let (timeline, _) = narrated(speech, json!({}), &scenes).unwrap();
+    assert_eq!(
+        [1, 3, 5, 7].map(|index| span(&timeline, index)[0]),
+        [1.0, 5.0, 8.0, 11.0]
+    );
+}
+
+#[test]
+fn an_exact_match_yields_if_a_later_scene_would_have_none() {
+    let speech = "Small steps at up. Walk daily. Small steps add up. Bye.";
+    let ends = |lines: &[&str]| {
+        let scenes = Vec::from_iter(lines.iter().map(|line| until(line, json!({}))));
+        narrated(speech, json!({}), &scenes).map(|(timeline, _)| {
+            Vec::from_iter((0..lines.len()).map(|index| span(&timeline, index)[1]))
+        })
+    };
+    let line = "Small steps add up";
+    assert_eq!(ends(&[line, "Walk daily", line]).unwrap(), [4.0, 6.0, 10.0]);
+    assert_eq!(ends(&[line, "Bye"]).unwrap(), [10.0, 11.0]);
+    assert!(
+        ends(&[line, "Walk daily", "unsaid"])
+            .unwrap_err()
+            .starts_with("elements[2]")
+    );
+}
