@@ -64,11 +64,10 @@ fn styled<'a>(cues: &[Cue], style: &'a TextStyle) -> Vec<StyledCue<'a>> {
     if style.page_words().is_some() {
         return paging::of_cues(cues, style, &keywords);
     }
-    let whole = |cue: Cue| StyledCue {
-        keywords: keywords.find(&cue.joined_text()),
-        cue,
-    };
-    cues.iter().cloned().map(whole).collect()
+    let found = cues.iter().cloned().zip(keywords.find_in_cues(cues));
+    found
+        .map(|(cue, keywords)| StyledCue { cue, keywords })
+        .collect()
 }
 
 /// What is written for a while: captions that are there together are written together.

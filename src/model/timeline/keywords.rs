@@ -1,4 +1,4 @@
-//! The `words` of captions from a file or from speech: each entry styles every match in every cue.
+//! The `words` of captions from a file or from speech: each entry styles every match in the cues.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -7,8 +7,13 @@ use icu_properties::CodePointMapData;
 use icu_properties::props::{GeneralCategory, GeneralCategoryGroup};
 use unicode_segmentation::UnicodeSegmentation as _;
 
-use super::words::folded;
+use super::subtitles::Cue;
+use super::words::{folded, split};
 use crate::composition::{Emphasis, StyledWord, TextStyle};
+use crate::speech::boundaries::{crosses_sentence, is_one_number};
+
+/// The longest pause between two cues that a match may span, in milliseconds.
+const MAX_GAP: i64 = 1000;
 
 const UNSTYLED: Emphasis = Emphasis {
     color: None,
@@ -59,23 +64,60 @@ impl<'a> Keywords<'a> {
         root
     }
 
+    /// The matches in each cue's text. One may continue in the next cue.
+    pub(super) fn find_in_cues(&self, cues: &[Cue]) -> Vec<Vec<Keyword<'a>>> {
+        if self.next.is_empty() {
+            return vec![Vec::new(); cues.len()];
+        }
+        let mut by_cue = Vec::new();
+        for run in cues.chunk_by(|one, next| (0..=MAX_GAP).contains(&(next.start - one.end))) {
+            let texts = Vec::from_iter(run.iter().map(Cue::joined_text));
+            let found = self.find(&texts.join("\n"));
+            let mut start = 0;
+            for text in texts {
+                let bytes = start..start + text.len();
+                let later = &found[found.partition_point(|keyword| keyword.bytes.end <= start)..];
+                by_cue.push(
+                    later
+                        .iter()
+                        .map_while(|keyword| keyword.within(&bytes, 0))
+                        .collect(),
+                );
+                start = bytes.end + 1;
+            }
+        }
+        by_cue
+    }
+
     /// The matches in order. Of those that start together, the longest wins.
-    pub(super) fn find(&self, text: &str) -> Vec<Keyword<'a>> {
+    fn find(&self, text: &str) -> Vec<Keyword<'a>> {
         let mut found: Vec<Keyword<'a>> = Vec::new();
         if self.next.is_empty() {
             return found;
         }
         let tokens: Vec<_> = tokens(text).collect();
+        let splits_number = |edge: usize| match tokens.get(edge.saturating_sub(1)..=edge) {
+            Some([(before, token), (after, next)]) => {
+                matches!(&text[before.end..after.start], " " | "-") && is_one_number(token, next)
+            }
+            _ => false,
+        };
         for (first, (bytes, _)) in tokens.iter().enumerate() {
             let styled = found.last().map_or(0, |last| last.bytes.end);
             if bytes.start < styled {
                 continue;
             }
-            let nodes = tokens[first..].iter().scan(self, |node, (bytes, token)| {
-                *node = node.next.get(token)?;
-                Some(node.entry.map(|entry| (entry, bytes.end)))
+            let nodes = (first..tokens.len()).scan(self, |node, last| {
+                *node = node.next.get(&tokens[last].1)?;
+                let entry = node
+                    .entry
+                    .filter(|_| !splits_number(first) && !splits_number(last + 1));
+                Some(entry.map(|entry| (entry, tokens[last].0.end)))
             });
-            if let Some((entry, end)) = nodes.flatten().last() {
+            let whole = nodes.flatten().filter(|(entry, end)| {
+                !crosses_sentence(&split(&text[bytes.start..*end]), &split(&entry.word))
+            });
+            if let Some((entry, end)) = whole.last() {
                 // As on `text`, punctuation is styled where the entry has it too.
                 let word = entry.word.trim();
                 let leading = &word[..word.len() - word.trim_start_matches(is_ignored).len()];
@@ -217,6 +259,10 @@ mod tests {
                 &["now", "absent", "free"][..],
                 "[Free] [now], freedom for [free].",
             ),
+            (
+                &["free shipping", "five", "cafe"],
+                "It is free. Shipping twenty-five, or [five], café",
+            ),
             (&["new", "New York"], "[new] in [New\nYork]"),
             (&["$5", "C++", "10%"], "5 for [$5], C or [C++], 10 is [10%]"),
             (
@@ -237,6 +283,17 @@ mod tests {
             assert_eq!(
                 styled(&expected.replace(['[', ']'], ""), entries, &json!({})),
                 expected
+            );
+        }
+    }
+
+    #[test]
+    fn a_match_continues_in_the_next_cue() {
+        let cues = "get free\n\n00:00:04,0 --> 00:00:05,0\nshipping free\n\n00:00:08,0 --> 00:00:09,0\nshipping";
+        for fields in [json!({}), json!({"max_words": 3})] {
+            assert_eq!(
+                styled(cues, &["free shipping"], &fields),
+                "get [free]|[shipping] free|shipping"
             );
         }
     }

@@ -141,8 +141,8 @@ pub(super) fn of_cues<'a>(
 ) -> Vec<StyledCue<'a>> {
     let millis = |time: MediaTime| i64::try_from(time.round_to(1000)).unwrap_or(i64::MAX);
     let mut paged: Vec<StyledCue<'a>> = Vec::new();
-    for cue in cues {
-        let cue = &cue.without_carried_line();
+    let cues = Vec::from_iter(cues.iter().map(Cue::without_carried_line));
+    for (cue, found) in cues.iter().zip(keywords.find_in_cues(&cues)) {
         if cue.pieces.iter().all(|piece| piece.text.trim().is_empty()) {
             // It bridges two rolling cues.
             if let Some(previous) = paged.last_mut().filter(|page| page.cue.end == cue.start) {
@@ -151,7 +151,6 @@ pub(super) fn of_cues<'a>(
         }
         let (text, timed, ranges) = cues::located_words(cue);
         let span = (cues::millis(cue.start), cues::millis(cue.end));
-        let found = keywords.find(&text);
         for page in pages(&text, &timed, &ranges, style, span) {
             let (mut pieces, mut from) = (Vec::new(), page.text.start);
             for index in page.words.clone() {
