@@ -65,10 +65,65 @@ pub fn regions(
     length: i64,
     progress: impl Fn(),
 ) -> Result<Vec<Span>, MediaError> {
+    regions_in(engine, file, track, (0, length), progress)
+}
+
+/// The millisecond at which the speech in `span` ends, if it has any.
+///
+/// # Errors
+/// When it cannot be decoded.
+pub fn speech_end(
+    engine: &dyn MediaEngine,
+    file: &Path,
+    track: usize,
+    span: Span,
+) -> Result<Option<i64>, MediaError> {
+    let regions = regions_in(engine, file, track, span, || {})?;
+    Ok(regions.last().map(|(_, end)| span.0 + end))
+}
+
+/// The millisecond from which `span` stays 35 dB below its highest level, unless all of it is silent.
+///
+/// # Errors
+/// When it cannot be decoded.
+pub fn audible_end(
+    engine: &dyn MediaEngine,
+    file: &Path,
+    track: usize,
+    span: Span,
+) -> Result<Option<i64>, MediaError> {
+    const WINDOW_MILLIS: usize = 10;
+    /// Milliseconds in which a last consonant fades.
+    const DECAY: usize = 50;
+    const SILENCE: f32 = 0.000_316;
+    let mut energies: Vec<f32> = Vec::new();
+    read(engine, file, track, span, |block| {
+        let windows = block.chunks(WINDOW_MILLIS * SAMPLES_PER_MILLI);
+        energies
+            .extend(windows.map(|window| window.iter().map(|sample| sample * sample).sum::<f32>()));
+        Ok(())
+    })?;
+    let floor = SILENCE * energies.iter().copied().fold(0.0, f32::max);
+    let last = energies.iter().rposition(|energy| *energy > floor);
+    Ok(
+        last.and_then(|last| {
+            Some(span.0 + i64::try_from((last + 1) * WINDOW_MILLIS + DECAY).ok()?)
+        }),
+    )
+}
+
+/// Their times count from the start of `span`.
+fn regions_in(
+    engine: &dyn MediaEngine,
+    file: &Path,
+    track: usize,
+    span: Span,
+    progress: impl Fn(),
+) -> Result<Vec<Span>, MediaError> {
     let failed = |error| MediaError::Engine(format!("voice activity detection failed: {error}"));
     let mut detector = Detector::new().map_err(failed)?;
     let mut samples = 0;
-    read(engine, file, track, (0, length), |block| {
+    read(engine, file, track, span, |block| {
         progress();
         samples += block.len();
         detector.push(block).map_err(failed)

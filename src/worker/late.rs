@@ -1,13 +1,19 @@
 //! The worker's part in late values: it decides them between probing and resolving, and reports the numbers. The host
 //! validates the request with those again, and holds the plan to the result.
 
-use cluster::model::Failure;
-use framelane_model::timeline::Decision;
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 
+use cluster::model::Failure;
+use framelane_model::timeline::{Decision, Tail};
+
+use super::child::Run;
 use super::failure;
 use super::prepare::Probed;
+use super::tools::Tools;
 use crate::composition::time::MediaTime;
 use crate::composition::{Composition, LateNumbers, LateRequest, Limits, ViolationCode, Warning};
+use crate::media::speech;
 
 /// The output of a prepare with the numbers that it has decided.
 pub(crate) const NUMBERS_FILE: &str = "numbers.json";
@@ -22,9 +28,42 @@ pub(crate) fn limits(duration: MediaTime, pixels: u64, render_pixels: u64) -> Li
     }
 }
 
-pub(crate) fn decide(late: &LateRequest, probed: &Probed) -> Result<Decision, Failure> {
-    late.decide(probed.composition.clone(), &probed.infos, &probed.speech)
-        .map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))
+pub(crate) fn decide(
+    tools: &Tools,
+    late: &LateRequest,
+    probed: &Probed,
+    run: &Run,
+) -> Result<Decision, Failure> {
+    let measure = |tail: Tail| {
+        run.advance(1);
+        let end = if tail.is_speech_only {
+            speech::speech_end
+        } else {
+            speech::audible_end
+        };
+        // The mix reports audio that cannot be decoded.
+        end(
+            &*tools.engine().ok()?,
+            probed.files.get(tail.source)?,
+            tail.track,
+            tail.span,
+        )
+        .ok()?
+    };
+    let known = RefCell::new(BTreeMap::new());
+    let listen = |tail: Tail| {
+        *known
+            .borrow_mut()
+            .entry(tail)
+            .or_insert_with(|| measure(tail))
+    };
+    late.decide_listening(
+        probed.composition.clone(),
+        &probed.infos,
+        &probed.speech,
+        &listen,
+    )
+    .map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))
 }
 
 /// The second validation. Its violations are final: every node would find them.

@@ -37,7 +37,7 @@ pub(super) struct Probed {
     /// Those of late values.
     pub(super) warnings: Vec<Warning>,
     media: Vec<FetchedSource>,
-    files: Vec<PathBuf>,
+    pub(super) files: Vec<PathBuf>,
     fonts: Vec<FetchedSource>,
     text: Arc<TextEngine>,
     layouts: LayoutCache,
@@ -256,7 +256,7 @@ pub(super) fn prepare(
         run,
     )?;
     if let Some(late) = late {
-        let decision = late::decide(late, &probed)?;
+        let decision = late::decide(tools, late, &probed, run)?;
         if !decision.missing.is_empty() {
             let chunks = decision.missing.into_iter().collect();
             return run.made(&speech::needed(

@@ -67,7 +67,7 @@ pub(super) fn preview(
         run,
     )?;
     if let Some(late) = late {
-        let decision = late::decide(late, &probed)?;
+        let decision = late::decide(tools, late, &probed, run)?;
         let limits = late::limits(
             order.max_duration,
             tools.settings().pixels,

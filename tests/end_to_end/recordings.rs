@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use serde_json::json;
 
-use crate::support::clips::{HEIGHT, WIDTH, decoded_numbers, ffmpeg, numbered_clip};
+use crate::support::clips::{HEIGHT, WIDTH, decoded_numbers, decoded_sound, ffmpeg, numbered_clip};
 use crate::support::server::{node, shared_turn};
 
 fn number(name: &str, default: u64) -> u64 {
@@ -92,5 +92,41 @@ async fn a_clip_that_was_scaled_to_an_even_width_has_square_pixels() -> Result<(
     let render = &bench.rendered(&server.api()?, &request).await?.render;
     assert_eq!(render["output"]["width"], 854);
     assert_eq!(render["warnings"], json!([]));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_fitted_clip_may_lose_silence_but_warns_of_lost_speech() -> Result<()> {
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    let origin = bench.origin().await?;
+    let server = node().start().await?;
+    let speech = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/media/speech.opus");
+    let mut arguments = vec!["-ss", "1", "-t", "1.9", "-i", speech];
+    arguments.extend("-f lavfi -i color=s=32x32 -af apad -t 3.1".split(' '));
+    ffmpeg(&arguments, &[], &bench.file("a.mp4"));
+    for (kind, duration, speech_end, warning) in [
+        ("audio", 2, 1.9, None),
+        ("audio", 1, 1.0, Some("audio_cut_off")),
+        ("video", 2, 1.9 / 1.5, None),
+        ("video", 1, 1.0, Some("audio_cut_off")),
+    ] {
+        let request = json!({"width": 32, "height": 32, "elements": [
+            {"type": kind, "source_url": origin.url("a.mp4"), "duration": duration, "fit_speed": {"max": 1.5}}]});
+        let made = bench.rendered(&server.api()?, &request).await?;
+        assert_eq!(
+            made.render["warnings"][0]["code"].as_str(),
+            warning,
+            "{request}"
+        );
+        let last = decoded_sound(&made.file)
+            .iter()
+            .rposition(|sample| sample.abs() > 0.01)
+            .unwrap();
+        assert!(
+            (last as f64 / 96_000.0 - speech_end).abs() < 0.1,
+            "{request}: {last}"
+        );
+    }
     Ok(())
 }

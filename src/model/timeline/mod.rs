@@ -102,7 +102,7 @@ pub use cuts::Removed;
 pub use frame_table::FrameTable;
 pub use groups::Groups;
 #[doc(hidden)]
-pub use late::Decision;
+pub use late::{Decision, Listen, Tail};
 #[doc(hidden)]
 pub use layout_cache::LayoutCache;
 pub use mix::{Course, MixClip, MixDenoise, MixDuck, MixPlan, SAMPLE_RATE};

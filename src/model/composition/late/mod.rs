@@ -119,6 +119,11 @@ pub(crate) struct FittedClip {
     pub(crate) max: f64,
 }
 
+impl FittedClip {
+    /// The source time that is inspected on each side of the cut at `max`.
+    pub(crate) const TAIL_SECONDS: f64 = 10.0;
+}
+
 impl Phrase {
     /// The scene in which the phrase starts an element.
     pub(crate) fn scene<'a>(&self, composition: &'a Composition) -> Option<&'a Element> {

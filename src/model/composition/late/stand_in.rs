@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{LateFields, LateRequest, Phrase};
+use super::{FittedClip, LateFields, LateRequest, Phrase};
 use crate::composition::fields::object::{Part as _, read};
 use crate::composition::fields::report::Report;
 use crate::composition::time::{FrameRate, MediaTime};
@@ -138,6 +138,17 @@ impl LateRequest {
             stand_in.window = None;
             if stand_in.output_format.facts().holds == Holds::Still {
                 stand_in.output_format = Container::Gif;
+            }
+        }
+        for fit in &self.fields.fits {
+            let element = &mut stand_in.elements[fit.element];
+            if element.gain() > 0.0 {
+                // Prepare decodes the clip's tail. As with smart copy, it then needs more than the file's index.
+                stand_in.encoding.smart_copy = true;
+                stand_in.duration = None;
+                if let Some(duration) = &mut element.common_mut().duration {
+                    *duration = *duration + MediaTime::from_f64(FittedClip::TAIL_SECONDS / fit.max);
+                }
             }
         }
         // A percentage may be any source time, and an untrimmed loop reads all of them.

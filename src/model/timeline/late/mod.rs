@@ -14,6 +14,7 @@ mod speed;
 mod tests;
 
 use self::phrases::Phrases;
+pub use self::speed::{Listen, Tail};
 use super::{Missing, ResolveError, Source, Timeline};
 use crate::composition::late::{LateFields, Phrase, Relation};
 use crate::composition::time::MediaTime;
@@ -43,9 +44,23 @@ impl LateRequest {
     /// When a source does not suit its element, or does not speak a phrase.
     pub fn decide(
         &self,
+        stand_in: Composition,
+        sources: &[Source],
+        speech: &[Speech],
+    ) -> Result<Decision, ResolveError> {
+        self.decide_listening(stand_in, sources, speech, &|_| None)
+    }
+
+    /// The same, which can tell whether a fitted clip would lose only silence.
+    ///
+    /// # Errors
+    /// As for [`Self::decide`].
+    pub fn decide_listening(
+        &self,
         mut stand_in: Composition,
         sources: &[Source],
         speech: &[Speech],
+        listen: Listen<'_>,
     ) -> Result<Decision, ResolveError> {
         let fields = &self.fields;
         let mut decision = Decision::default();
@@ -59,7 +74,7 @@ impl LateRequest {
         decision.numbers.format = format;
         let timeline = Timeline::with_checked_sources(stand_in, sources.to_vec())?;
         if !fields.phrases.is_empty() || !fields.fits.is_empty() {
-            decide_times(fields, timeline, speech, &mut decision)?;
+            decide_times(fields, timeline, speech, listen, &mut decision)?;
         }
         Ok(decision)
     }
@@ -83,6 +98,7 @@ fn decide_times(
     fields: &LateFields,
     mut timeline: Timeline,
     speech: &[Speech],
+    listen: Listen<'_>,
     decision: &mut Decision,
 ) -> Result<(), ResolveError> {
     timeline.resolve_cuts(speech)?;
@@ -97,7 +113,8 @@ fn decide_times(
     for _ in 0..MAX_ATTEMPTS {
         let mut attempt = timeline.clone();
         decision.warnings.clear();
-        let Err(error) = settle_all(fields, &order, &mut attempt, &mut phrases, decision) else {
+        let Err(error) = settle_all(fields, &order, &mut attempt, &mut phrases, listen, decision)
+        else {
             return phrases.check_played(&attempt);
         };
         errors.push((phrases.resolved_count(), error));
@@ -114,6 +131,7 @@ fn settle_all<'a>(
     order: &[Unknown],
     timeline: &mut Timeline,
     phrases: &mut Phrases<'a>,
+    listen: Listen<'_>,
     decision: &mut Decision,
 ) -> Result<(), ResolveError> {
     let Decision {
@@ -121,7 +139,7 @@ fn settle_all<'a>(
     } = decision;
     numbers.seconds = fields.phrases.iter().map(Phrase::zero).collect();
     for fit in &fields.fits {
-        speed::apply(timeline, fit);
+        speed::apply(timeline, fit, listen);
     }
     // The second pass repeats the warnings of times that stay relative.
     let mut repeated = Vec::new();
@@ -147,13 +165,13 @@ fn settle_all<'a>(
             .iter()
             .find(|fit| time.element() == Some(fit.element))
         {
-            speed::apply(timeline, fit);
+            speed::apply(timeline, fit, listen);
         }
     }
     for fit in &fields.fits {
         let clip = timeline.composition.elements[fit.element].clip();
         numbers.speeds.push(clip.map_or(1.0, |clip| clip.speed));
-        warnings.extend(speed::cut_off(timeline, fit));
+        warnings.extend(speed::cut_off(timeline, fit, listen));
     }
     Ok(())
 }
