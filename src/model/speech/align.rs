@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use super::{Chunk, Span, TimedWord, Transcribed};
+use super::{Chunk, Span, TimedWord, Transcribed, ends_clause};
 use crate::timeline::words;
 
 /// The shortest word, unless its region is too short for that.
@@ -11,6 +11,7 @@ const MIN_WORD: i64 = 60;
 const MAX_DELAY: i64 = 600;
 /// The longest name of a currency.
 const MAX_CURRENCY: i64 = 1000;
+const CURRENCIES: [char; 4] = ['$', '€', '£', '¥'];
 
 /// The engine's output for one chunk.
 #[derive(Debug, Deserialize)]
@@ -91,6 +92,7 @@ impl Chunk {
                 spoken: None,
             });
         }
+        self.move_past_pauses(&mut words);
         for group in words.chunk_by_mut(|one, next| self.region_of(one) == self.region_of(next)) {
             let region = self.region_of(&group[0]);
             fit(group, region);
@@ -104,11 +106,31 @@ impl Chunk {
         }
     }
 
+    /// A word starts where the previous token ends. That is too early if the last syllables before a pause have no token,
+    /// so a clause's first word moves to the rest of its clause.
+    fn move_past_pauses(&self, words: &mut [TimedWord]) {
+        for index in 2..words.len() {
+            let [previous, word, next] = &mut words[index - 2..=index] else {
+                continue;
+            };
+            let own = self.region_of(word);
+            let following = self.region_of(next);
+            let opens_clause =
+                ends_clause(&previous.text, &word.text) && !ends_clause(&word.text, &next.text);
+            let is_early =
+                previous.text.starts_with(CURRENCIES) || word.end > own.1.midpoint(following.0);
+            if opens_clause && is_early && own < following && own == self.region_of(previous) {
+                word.start = following.0;
+                word.end = word.end.max(following.0 + MIN_WORD);
+            }
+        }
+    }
+
     /// The "dollars" of `$5` has no token, so such a word takes the speech up to the next one.
     fn extend_amounts(&self, words: &mut [TimedWord]) {
         let mut next = self.span.1;
         for word in words.iter_mut().rev() {
-            if word.text.starts_with(['$', '€', '£', '¥']) {
+            if word.text.starts_with(CURRENCIES) {
                 let limit = next.min(word.end + MAX_CURRENCY);
                 let speech = self.regions.iter().filter(|region| region.0 < limit);
                 word.end = speech

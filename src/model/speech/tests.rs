@@ -43,6 +43,22 @@ fn an_amount_lasts_while_its_currency_is_spoken() {
 }
 
 #[test]
+fn the_word_after_an_amount_and_a_pause_starts_after_the_pause() {
+    for end in [1900, 2950, 3100] {
+        let words = aligned(
+            &[(1000, 3000), (4000, 5000)],
+            &[
+                (b" $3,456", 1400),
+                (b".", 1500),
+                (b" Your", end),
+                (b" call", 3500),
+            ],
+        );
+        assert_eq!((words[0].2, words[1].1), (3000, 4000), "{words:?}");
+    }
+}
+
+#[test]
 fn a_word_starts_where_the_previous_token_ends_and_within_its_speech() {
     let words = aligned(
         &[(1200, 2000), (4000, 5000)],
