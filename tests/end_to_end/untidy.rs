@@ -154,6 +154,11 @@ async fn warnings_arrive_with_their_message() -> Result<()> {
             &bench.file(name),
         );
     }
+    ffmpeg(
+        &["-f", "lavfi", "-i", "sine=1000:d=1.2"],
+        &[],
+        &bench.file("bleep.wav"),
+    );
     let (origin, node) = (bench.origin().await?, node().slots(1).start().await?);
     let api = node.api()?;
     for (voice, threshold, expected) in [
@@ -162,6 +167,7 @@ async fn warnings_arrive_with_their_message() -> Result<()> {
         ("noisy.wav", -40, Some("always ducks")),
         ("noisy.wav", -20, Some("never ducks")),
         ("offset.wav", -40, None),
+        ("bleep.wav", -40, None),
     ] {
         let composition = json!({"output_format": "wav", "elements": [
             {"type": "audio", "id": "voice", "source_url": origin.url(voice)},

@@ -28,9 +28,10 @@ pub(crate) fn report(mix: &MixPlan, findings: Vec<ClipFindings>) -> MixReport {
     let mut report = MixReport::default();
     for (clip, found) in findings.into_iter().enumerate() {
         let duck = mix.clips[clip].duck.as_ref();
+        let stuck = duck.and_then(|duck| found.triggers.stuck(clip, duck));
         report
             .stuck
-            .extend(duck.and_then(|duck| found.triggers.stuck(clip, duck)));
+            .extend(stuck.filter(|stuck| !stuck.is_always || !ducks_briefly(mix, clip)));
         report
             .damaged
             .extend(
@@ -41,6 +42,15 @@ pub(crate) fn report(mix: &MixPlan, findings: Vec<ClipFindings>) -> MixReport {
             );
     }
     report
+}
+
+/// Whether a clip ducks only under effects such as bleeps, which have no pauses, and recovers between them.
+fn ducks_briefly(mix: &MixPlan, clip: usize) -> bool {
+    const MAX_EFFECT: u64 = 5_000 * MILLISECOND as u64;
+    let own = &mix.clips[clip];
+    let triggers = own.duck.iter().flat_map(|duck| &duck.under);
+    let lengths = triggers.filter_map(|trigger| Some(mix.clips.get(*trigger)?.length));
+    lengths.clone().all(|length| length <= MAX_EFFECT) && lengths.sum::<u64>() < own.length
 }
 
 /// The summaries of all chunks of a mix.
