@@ -125,6 +125,24 @@ impl fmt::Display for ApiError {
     }
 }
 
+/// Adds the phrase of `request` that the error of `response` is about. The server omits it, since errors outlive a purge.
+pub(super) fn quote_phrase(response: &mut Value, request: &Value) {
+    let Some(error) = response.get_mut("error") else {
+        return;
+    };
+    let path = error["details"][0]["path"]
+        .as_str()
+        .filter(|path| path.ends_with(".phrase"));
+    let pointer = path.map(|path| format!("/{}", path.replace(['[', '.'], "/").replace(']', "")));
+    if let Some(phrase) = pointer.and_then(|pointer| request.pointer(&pointer)) {
+        for field in ["/message", "/details/0/message"] {
+            if let Some(Value::String(message)) = error.pointer_mut(field) {
+                *message += &format!(" (phrase: {phrase})");
+            }
+        }
+    }
+}
+
 /// An error, violation or warning on one line: `path: message [code]`.
 pub(super) fn describe(problem: &Value) -> String {
     let message = problem["message"].as_str().unwrap_or("no reason given");

@@ -70,5 +70,10 @@ pub(super) fn run(
                 .with_context(|| format!("failed to write `{}`", output.display()))?;
             Ok(ExitCode::SUCCESS)
         })
-        .map_err(|error| blame(error, expanded.as_ref()))
+        .map_err(|mut error| {
+            if let Some(super::api::ApiError(response)) = error.downcast_mut() {
+                super::api::quote_phrase(response, &body);
+            }
+            blame(error, expanded.as_ref())
+        })
 }

@@ -12,7 +12,7 @@ use framelane_model::capability::SpeechUse;
 use framelane_model::template::Missing;
 use serde_json::Value;
 
-use super::api::{Api, ApiError, ApiFlags, describe};
+use super::api::{Api, ApiError, ApiFlags, describe, quote_phrase};
 use super::captions;
 use super::progress::{self, RenderProgress};
 use super::values::{ValueFlags, add_warnings, blame, locate_warnings};
@@ -203,13 +203,19 @@ pub(super) async fn render_to(
     output: &Path,
     is_quiet: bool,
 ) -> anyhow::Result<Value> {
-    let (path, mut render) = api.create("/v1/renders", body).await?;
+    let (path, mut render) = api.create("/v1/renders", body.clone()).await?;
     let mut progress = RenderProgress::start(&render, is_quiet);
     loop {
         progress.update(&render);
         match render["status"].as_str() {
             Some("completed") => break,
-            Some("failed" | "cancelled") | None => bail!(ApiError(render)),
+            Some("failed" | "cancelled") | None => {
+                quote_phrase(
+                    &mut render,
+                    &serde_json::from_slice(&body).unwrap_or_default(),
+                );
+                bail!(ApiError(render));
+            }
             // A second keeps the bar moving; the end is seen at once.
             Some(_) => {
                 render = api

@@ -336,3 +336,29 @@ async fn a_single_json_line_with_a_mapped_key_is_no_envelope() -> Result<()> {
     let command = "batch template.json rows.json --column name=product_title -o out";
     directory.expect(command, &row, "1 rendered").await
 }
+
+#[tokio::test]
+async fn a_missing_phrase_is_quoted() -> Result<()> {
+    let voice = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/media/speech.opus");
+    let elements = json!([{"type": "scene", "duration": {"until": "voice", "phrase": "{{name}}"}},
+        {"type": "audio", "id": "voice", "source_url": voice}, {"type": "text", "captions_url": "a.srt", "follow": "voice"}]);
+    let directory = Directory::new(json!({}), elements).await?;
+    fs::write(
+        directory.file("a.srt"),
+        "00:00:01,000 --> 00:00:02,000\nMorning\n",
+    )?;
+    for command in [
+        "render template.json --set name=Sunset -o a.png",
+        "preview template.json --set name=Sunset -o a.png",
+        "batch template.json rows.json -o out",
+    ] {
+        directory
+            .expect(
+                command,
+                &json!([{"name": "Sunset"}]),
+                "(phrase: \"Sunset\")",
+            )
+            .await?;
+    }
+    Ok(())
+}

@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 
 use super::paths::ComputedPaths;
 use super::{BatchCall, print_warnings};
+use crate::cli::api::{ApiError, quote_phrase};
 use crate::cli::envelope::json_rows;
 use crate::cli::local_files::{PLACEHOLDER, check, local_fields, local_path};
 use crate::cli::values::{MainTable, anchor, confine, expand, invalid, refused};
@@ -62,6 +63,19 @@ impl Input {
             crate::cli::values::locate_warnings(&mut render, expanded.ok().as_ref());
         }
         render["warnings"].as_array().cloned().unwrap_or_default()
+    }
+
+    /// The error of a row's failed render.
+    pub(super) fn error(&self, row: usize, render: &Value) -> String {
+        let mut render = render.clone();
+        if let Ok(expanded) = expand(
+            &self.template,
+            &[&self.outputs[row].values],
+            Missing::Reject,
+        ) {
+            quote_phrase(&mut render, expanded.json.value());
+        }
+        ApiError(render).to_string()
     }
 
     /// The name of each row's subtitle file. Empty if the template requests none.

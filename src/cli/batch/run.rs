@@ -251,12 +251,9 @@ impl<'a> Run<'a> {
         } else if render["error"].is_object() {
             self.journal
                 .write_all(format!("{}\n", json!({"failed": output.key})).as_bytes())?;
-            result["error"] = ApiError(render.clone()).to_string().into();
-            lines.push(format!(
-                "failed: {}: {}",
-                output.name,
-                ApiError(render.clone())
-            ));
+            let error = self.input.error(index, render);
+            lines.push(format!("failed: {}: {error}", output.name));
+            result["error"] = error.into();
         }
         self.results.insert(index, result);
         Ok(lines)

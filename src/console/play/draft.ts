@@ -2,6 +2,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { type ApiError, type Render, asApiError, isActive, reachableUrl, request } from "../shared/api";
 import type { Composition } from "./composition";
+import { withPhrase } from "./failure";
 
 const MAX_SIDE = 640;
 
@@ -50,7 +51,8 @@ export function useDraft(
         render = await request<Render>("GET", `${unfinished}?wait=1`);
       }
       unfinished = "";
-      if (!render.output?.url) throw new Error(render.error?.message ?? "The draft was cancelled.");
+      if (render.error) throw new Error(withPhrase(render.error, body).message);
+      if (!render.output?.url) throw new Error("The draft was cancelled.");
       show({ progress: 1, url: reachableUrl(render.output.url) });
     }
     render(draftOf(composition, longerSide)).catch((error: unknown) => show({ progress: 0, error: asApiError(error) }));

@@ -3,7 +3,9 @@ import { type Render, isActive, request } from "../shared/api";
 import { Alert, Badge, Dialog, Player, Progress } from "../shared/components";
 import { duration } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
+import { withPhrase } from "./failure";
 import { Warnings } from "./groups";
+import { expanded } from "./preview";
 
 /** Follows a render, and plays it. */
 export function Result({ id, onClose }: { id: string; onClose: () => void }): JSX.Element {
@@ -23,7 +25,7 @@ export function Result({ id, onClose }: { id: string; onClose: () => void }): JS
   );
   return (
     <Dialog title="Render" actions={actions} onClose={onClose}>
-      <Alert error={error ?? cancel.error ?? render?.error} />
+      <Alert error={error ?? cancel.error ?? (render?.error && withPhrase(render.error, expanded.value))} />
       {render && isActive(render.status) && (
         <div>
           <Progress fraction={render.progress} />

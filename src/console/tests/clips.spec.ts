@@ -284,3 +284,22 @@ test("a clip that is dropped on another replaces it, or on request covers or fol
     await button(page, "Undo").click();
   }
 });
+
+test.describe("a phrase that is not spoken", () => {
+  test.use({ provoked: /422/ });
+  test("is quoted when the render fails", async ({ page, browserCopy }) => {
+    await page.goto("/play");
+    await replace(page, CANVAS);
+    await page.locator("[type=file]").setInputFiles(browserCopy(clip("red")));
+    await expectClips(page).toBe("red 0-2");
+    const [video] = (await draft(page)).elements;
+    const word_animation = { style: "color", words: [{ text: "now", start: 0.5, end: 1 }] };
+    const elements = [
+      { type: "text", text: "now", follow: "clip", word_animation },
+      { ...video, id: "clip", duration: { until: "clip", phrase: "later" } },
+    ];
+    await replace(page, { ...CANVAS, elements });
+    await button(page, "Render").click();
+    await expect(page.getByRole("dialog").getByRole("alert")).toContainText("“later”: the phrase was not found");
+  });
+});
