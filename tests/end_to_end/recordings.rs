@@ -130,3 +130,60 @@ async fn a_fitted_clip_may_lose_silence_but_warns_of_lost_speech() -> Result<()>
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_mono_voice_has_half_the_error_of_plain_stereo_and_a_late_pan_does_not_leak() -> Result<()>
+{
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    let origin = bench.origin().await?;
+    let server = node().start().await?;
+    let speech = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/media/speech.opus");
+    let voice = bench.file("voice.wav");
+    ffmpeg(
+        &["-ss", "1", "-t", "2", "-i", speech, "-ac", "2"],
+        &[],
+        &voice,
+    );
+    ffmpeg(
+        &[
+            "-i",
+            voice.to_str().unwrap(),
+            "-b:a",
+            "192k",
+            "-aac_ms",
+            "0",
+            "-aac_is",
+            "0",
+        ],
+        &[],
+        &bench.file("peer.m4a"),
+    );
+    ffmpeg(
+        &["-i", voice.to_str().unwrap(), "-af", "pan=stereo|c0=c0"],
+        &[],
+        &bench.file("left.wav"),
+    );
+    let error_db = |file: &std::path::Path| {
+        let pairs = decoded_sound(file).into_iter().zip(decoded_sound(&voice));
+        10.0 * pairs
+            .map(|(one, other)| (one - other).powi(2))
+            .sum::<f32>()
+            .log10()
+    };
+    let clip = |name, time| json!({"type": "audio", "source_url": origin.url(name), "time": time});
+    let request = json!({"output_format": "m4a", "elements": [clip("voice.wav", 0)]});
+    let excess = error_db(&bench.rendered(&server.api()?, &request).await?.file)
+        - error_db(&bench.file("peer.m4a"));
+    assert!(excess < -3.0, "{excess} dB");
+    for loudness in [None, Some(-16)] {
+        let request = json!({"output_format": "m4a", "encoding": {"loudness": loudness}, "elements": [clip("voice.wav", 0), clip("left.wav", 2)]});
+        let samples = decoded_sound(&bench.rendered(&server.api()?, &request).await?.file);
+        assert!(
+            samples[2 * 100_000..]
+                .chunks(2)
+                .all(|pair| pair[1].abs() < 0.001)
+        );
+    }
+    Ok(())
+}

@@ -71,6 +71,9 @@ pub struct Encode {
     pub(crate) codec: SoundCodec,
     pub(crate) kbps: u32,
     pub(crate) gain: Option<Gain>,
+    /// Whether AAC is coded as mid and side, which requires equal channels in the whole mix.
+    #[serde(default)]
+    pub(crate) is_joint_stereo: bool,
 }
 
 impl Encode {
@@ -81,6 +84,7 @@ impl Encode {
             codec: mix.codec,
             kbps: mix.kbps,
             gain: None,
+            is_joint_stereo: false,
         };
         Self {
             gain: gain.map(|gain| gain.within(&plain.input())),
@@ -88,10 +92,19 @@ impl Encode {
         }
     }
 
+    pub(crate) fn with_equal_channels(self, are_equal: bool) -> Self {
+        Self {
+            is_joint_stereo: are_equal && self.codec == SoundCodec::Aac,
+            ..self
+        }
+    }
+
     /// Whether it is a chunk of `mix`.
     pub fn is_of(&self, mix: &MixPlan) -> bool {
         mix.encode_ranges().contains(&self.range)
-            && *self == Self::new(mix, self.range.clone(), self.gain.as_ref())
+            && *self
+                == Self::new(mix, self.range.clone(), self.gain.as_ref())
+                    .with_equal_channels(self.is_joint_stereo)
     }
 
     /// The samples that it reads, from a whole second on. The limiter settles before the encoder starts.
@@ -166,7 +179,9 @@ pub fn assemble(
         files: summaries,
         progress,
     };
-    let mut report = summaries.report()?;
+    let findings = summaries.findings()?;
+    let has_equal_channels = !findings.iter().any(|clip| clip.is_stereo);
+    let mut report = summary::report(mix, findings);
     let mut normalizer = mix
         .loudness
         .map(|target| Normalizer::new(summaries, ranges, target))
@@ -179,7 +194,8 @@ pub fn assemble(
                 mix,
                 range.clone(),
                 normalizer.as_ref().map(Normalizer::gain),
-            );
+            )
+            .with_equal_channels(has_equal_channels);
             match encoded(&encode)? {
                 Some(file) => chunks.push((encode, file)),
                 None => missing.push(encode),

@@ -21,6 +21,14 @@ pub(crate) struct ClipFindings {
     /// Output samples at which it could not be decoded.
     pub(crate) damaged: Vec<(u64, u64)>,
     pub(crate) triggers: TriggerLevels,
+    /// Whether its channels differ.
+    #[serde(default = "assume_stereo")]
+    pub(crate) is_stereo: bool,
+}
+
+/// For the summary of an older node.
+fn assume_stereo() -> bool {
+    true
 }
 
 /// The report of a mix, from the findings about each of its clips.
@@ -62,7 +70,7 @@ pub(super) struct Summaries<'a> {
 }
 
 impl Summaries<'_> {
-    pub(super) fn report(self) -> io::Result<MixReport> {
+    pub(super) fn findings(self) -> io::Result<Vec<ClipFindings>> {
         let mut all: Vec<ClipFindings> = self
             .mix
             .clips
@@ -85,9 +93,10 @@ impl Summaries<'_> {
             {
                 all[clip].damaged.extend(found.damaged);
                 all[clip].triggers.merge(found.triggers);
+                all[clip].is_stereo |= found.is_stereo;
             }
         }
-        Ok(report(self.mix, all))
+        Ok(all)
     }
 
     /// The integrated loudness after `gain`, found by running the limiter on the records.

@@ -6,6 +6,7 @@ use std::io::{self, BufWriter, Write};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use framelane_model::output::SoundCodec;
 use framelane_types::disk_space::DiskSpace;
 
 use super::GstEngine;
@@ -15,7 +16,7 @@ use super::scratch::Scratch;
 use super::sound_writer::SoundWriter;
 use crate::chunks::{self, Assembly, ChunkEngine, Encode, Progress, SAMPLE_BYTES, summary};
 use crate::sound::loudness::Gain;
-use crate::{DamagedClip, MediaError, MixPlan, MixReport};
+use crate::{DamagedClip, MediaError, MixClip, MixPlan, MixReport};
 
 /// Mixes `plan` into a file at `out`.
 pub(super) fn mix(
@@ -34,18 +35,14 @@ pub(super) fn mix(
         // The number of passes is unknown, so their progress approaches the total without stalling.
         let done = plan
             .loudness
-            .map_or(work, |_| total * work / (work + total));
+            .map_or(work.min(total), |_| total * work / (work + total));
         progress.borrow_mut()(u64::try_from(done).unwrap_or(0));
     };
     if plan.loudness.is_none() {
-        return stream(
-            engine,
-            plan,
-            files,
-            &Encode::new(plan, 0..plan.samples, None),
-            out,
-            &advance,
-        );
+        let is_joint = plan.codec == SoundCodec::Aac
+            && has_equal_channels(engine, &plan.clips, 0..plan.samples, files, &advance)?;
+        let encode = Encode::new(plan, 0..plan.samples, None).with_equal_channels(is_joint);
+        return stream(engine, plan, files, &encode, out, &advance);
     }
     let (report, _) = normalize(engine, plan, files, out, &advance)?;
     progress.borrow_mut()(plan.samples);
@@ -70,6 +67,8 @@ pub(super) fn mix_window(
     let mut mixer = Mixer::new(&chunk.clips, chunk.mixed.clone(), files, engine.stall)?;
     let encode = Encode {
         is_last: true,
+        is_joint_stereo: plan.codec == SoundCodec::Aac
+            && has_equal_channels(engine, &chunk.clips, chunk.mixed.clone(), files, progress)?,
         ..Encode::new(plan, 0..window.end - window.start, None)
     };
     let writer = SoundWriter::create(&encode, out, engine.stall)?;
@@ -93,6 +92,21 @@ pub(super) fn mix_window(
     }
     damaged.retain(|damage| damage.from < damage.to);
     Ok(MixReport { damaged, ..whole })
+}
+
+/// Reads ahead of an encoder that gets the mix as it is made. Noise removal is costly, and treats equal channels alike.
+fn has_equal_channels(
+    engine: &GstEngine,
+    clips: &[MixClip],
+    range: Range<u64>,
+    files: &[PathBuf],
+    progress: Progress<'_>,
+) -> Result<bool, MediaError> {
+    let clips = Vec::from_iter(clips.iter().map(|clip| MixClip {
+        denoise: None,
+        ..clip.clone()
+    }));
+    Mixer::new(&clips, range, files, engine.stall)?.has_equal_channels(|| progress(1))
 }
 
 fn stream(

@@ -96,11 +96,23 @@ impl<'a> Mixer<'a> {
         Ok(Some(block))
     }
 
+    /// Whether all clips have equal channels. It mixes up to the first block in which one has not.
+    pub(super) fn has_equal_channels(mut self, progress: impl Fn()) -> Result<bool, MediaError> {
+        while self.next()?.is_some() {
+            progress();
+            if self.voices.iter().any(|voice| voice.is_stereo) {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
     /// What was found about each clip since the last call.
     pub(super) fn take_findings(&mut self) -> Vec<ClipFindings> {
         let take = |voice: &mut Voice<'_>| ClipFindings {
             damaged: std::mem::take(&mut voice.damaged),
             triggers: std::mem::take(&mut voice.ducker.levels),
+            is_stereo: voice.is_stereo,
         };
         self.voices.iter_mut().map(take).collect()
     }
@@ -115,6 +127,7 @@ struct Voice<'a> {
     /// Output samples at which its sound could not be decoded.
     damaged: Vec<(u64, u64)>,
     ducker: Ducker,
+    is_stereo: bool,
 }
 
 impl<'a> Voice<'a> {
@@ -125,6 +138,7 @@ impl<'a> Voice<'a> {
             done: 0,
             damaged: Vec::new(),
             ducker: Ducker::default(),
+            is_stereo: false,
         }
     }
 
@@ -157,6 +171,7 @@ impl<'a> Voice<'a> {
         let mut block = vec![[0.0_f32; 2]; length];
         let samples = &mut block[first..last];
         source.read(samples)?;
+        self.is_stereo = self.is_stereo || samples.iter().any(|[left, right]| left != right);
         for (lost, until) in source.take_lost() {
             let on_output = |sample: u64| clip.start.saturating_add(sample.min(clip.length));
             let (lost, until) = (on_output(lost), on_output(until));

@@ -24,12 +24,14 @@ const AHEAD: usize = 20;
 const SILENCE: usize = 2_400;
 
 /// Names what besides the job's settings decides the bytes; part of the render fingerprint.
-pub(super) const REVISION: &str = "aac ms=0 is=0; opus 20 ms; mp3 cbr; polyphase";
+pub(super) const REVISION: &str = "aac ms=equal is=0; opus 20 ms; mp3 cbr; polyphase";
 
 /// Kilobits a second that MP3 has.
 const MP3_RATES: [u32; 14] = [
     32, 40, 48, 56, 64, 80, 96, 112, 128, 160, 192, 224, 256, 320,
 ];
+/// From this bitrate, equal channels sound better without perceptual noise substitution.
+const MIN_KBPS_WITHOUT_PNS: u32 = 128;
 /// The most that Opus takes.
 const MOST_OPUS: u32 = 510;
 
@@ -84,8 +86,7 @@ fn coders(codec: SoundCodec, kbps: u32) -> Result<Vec<gst::Element>, MediaError>
         SoundCodec::Aac | SoundCodec::Pcm => {
             let encoder = element("avenc_aac")?;
             set(&encoder, "bitrate", bits(kbps))?;
-            // Joint stereo is broken between this element and the library: a sound on one side alone
-            // comes out on both, at half its height.
+            // Forced joint stereo leaks a one-sided signal into the other channel, and the element has no automatic mode.
             for tool in ["aac-ms", "aac-is"] {
                 // `aac-ms` is a boolean in GStreamer 1.22 and an enum in 1.26.
                 set_any(&encoder, &[tool], &["false", "off"])?;
@@ -146,6 +147,12 @@ impl Stream {
             .build();
         let convert = element("audioconvert")?;
         let coders = coders(encode.codec, encode.kbps)?;
+        if encode.is_joint_stereo {
+            set_any(&coders[0], &["aac-ms"], &["true", "on"])?;
+            if encode.kbps >= MIN_KBPS_WITHOUT_PNS {
+                set_any(&coders[0], &["aac-pns"], &["false", "off"])?;
+            }
+        }
         let muxer = element("mp4mux")?;
         let sink = element("filesink")?;
         set(&sink, "location", location(muxed.path())?)?;
