@@ -113,6 +113,10 @@ def crate_texts() -> dict[str, list[str]]:
         texts[name] += texts_in(directory, "NOTICE*")
         if package["name"] == SWAGGER_UI:
             texts[name] += swagger_texts(directory)
+        if package["name"] == "whisper-rs-sys":
+            # Its tiled matrix product starts with a licence of its own.
+            source = (directory / "whisper.cpp/ggml/src/ggml-cpu/llamafile/sgemm.cpp").read_text()
+            texts[name].append(re.sub(r"(?m)^// ?", "", source.partition("\n\n")[0]))
     return texts
 
 

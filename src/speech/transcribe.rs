@@ -11,7 +11,8 @@ use framelane_sandbox::{Mode, Policy};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use whisper_rs::{
-    DtwMode, DtwModelPreset, FullParams, SamplingStrategy, WhisperContext, WhisperContextParameters,
+    DtwMode, DtwModelPreset, FullParams, SamplingStrategy, WhisperContext,
+    WhisperContextParameters, WhisperState,
 };
 
 use crate::ggml::{Header, ModelFile};
@@ -19,6 +20,15 @@ use crate::unusable;
 
 /// Shorter audio is padded: dynamic time warping aborts on it.
 const MIN_SAMPLES: usize = 2 * 16_000;
+
+/// The samples of one position of the encoder, which has 1,500.
+const POSITION_SAMPLES: usize = 320;
+/// 29.4 s. The tiled matrix product needs a multiple of 8, and a chunk has at most 28 s.
+const POSITIONS: u16 = 1472;
+/// The language is detected on 4.5 s, if that gives it this probability.
+const DETECTION_SAMPLES: usize = 72_000;
+const DETECTION_POSITIONS: u16 = 256;
+const CERTAIN: f32 = 0.9;
 
 /// Of a longer prompt, whisper.cpp keeps only the end.
 const MAX_PROMPT_TOKENS: usize = 223;
@@ -115,6 +125,44 @@ fn fit_prompt<'a>(context: &WhisperContext, terms: &'a str) -> anyhow::Result<(S
     Ok(fitted)
 }
 
+fn parameters(language: &str, positions: u16) -> FullParams<'_, '_> {
+    let mut parameters = FullParams::new(SamplingStrategy::Greedy { best_of: 1 });
+    parameters.set_n_threads(1);
+    parameters.set_language(Some(language));
+    parameters.set_audio_ctx(positions.into());
+    parameters.set_suppress_nst(true);
+    parameters.set_print_progress(false);
+    parameters
+}
+
+/// The most probable language of `samples`, and its probability.
+fn language_of(
+    state: &mut WhisperState,
+    samples: &[f32],
+    positions: u16,
+) -> anyhow::Result<(&'static str, f32)> {
+    // `full` would detect before it applies the size. For 100 ms, it only leaves that and the spectrogram in the state.
+    let mut parameters = parameters("en", positions);
+    parameters.set_duration_ms(100);
+    state.full(parameters, samples)?;
+    let (id, probabilities) = state.lang_detect(0, 1)?;
+    let language = whisper_rs::get_lang_str(id).context("no language was detected")?;
+    Ok((language, probabilities.into_iter().fold(0.0, f32::max)))
+}
+
+/// Tries the middle first, which costs a tenth of the whole. A greeting at the start may be in another language.
+fn detect_language(state: &mut WhisperState, samples: &[f32]) -> anyhow::Result<&'static str> {
+    let margin = samples.len().saturating_sub(DETECTION_SAMPLES) / 2;
+    match language_of(
+        state,
+        &samples[margin..samples.len() - margin],
+        DETECTION_POSITIONS,
+    ) {
+        Ok((language, probability)) if probability >= CERTAIN => Ok(language),
+        _ => Ok(language_of(state, samples, POSITIONS)?.0),
+    }
+}
+
 fn transcribe(
     request: &Request,
     model_preset: DtwModelPreset,
@@ -137,17 +185,19 @@ fn transcribe(
         context.is_multilingual() || language == Some("en"),
         "the model knows only English"
     );
-    let mut parameters = FullParams::new(SamplingStrategy::Greedy { best_of: 1 });
-    parameters.set_n_threads(1);
-    parameters.set_language(language);
-    parameters.set_suppress_nst(true);
-    parameters.set_print_progress(false);
+    let mut state = context.create_state()?;
+    let language = match language {
+        Some(language) => language,
+        None => detect_language(&mut state, samples)?,
+    };
+    // Dynamic time warping aborts on audio beyond the encoder's positions. Zero means all of them.
+    let fits = samples.len() < usize::from(POSITIONS) * POSITION_SAMPLES;
+    let mut parameters = parameters(language, if fits { POSITIONS } else { 0 });
     let terms = request.prompt.replace('\0', " ");
     let (prompt, omitted) = fit_prompt(&context, &terms)?;
     if !prompt.is_empty() {
         parameters.set_initial_prompt(&prompt);
     }
-    let mut state = context.create_state()?;
     state.full(parameters, samples)?;
     let mut tokens = Vec::new();
     for segment in state.as_iter() {
@@ -160,7 +210,5 @@ fn transcribe(
             tokens.push(json!({"bytes": token.to_bytes()?, "end": end, "probability": data.p}));
         }
     }
-    Ok(
-        json!({"language": language.or(whisper_rs::get_lang_str(state.full_lang_id_from_state())), "tokens": tokens, "omitted_terms": omitted}),
-    )
+    Ok(json!({"language": language, "tokens": tokens, "omitted_terms": omitted}))
 }

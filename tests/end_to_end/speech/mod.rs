@@ -4,6 +4,7 @@ mod auxiliary;
 mod cluster;
 mod cuts;
 mod damaged_models;
+mod engine;
 mod faces;
 mod models;
 mod phrases;
