@@ -1,4 +1,4 @@
-//! `framelane-speech`: transcribes or synthesises one chunk, in the workers' sandbox.
+//! `framelane-speech`: transcribes one chunk or synthesises several, in the workers' sandbox.
 //!
 //! A render node starts it, and writes the request to stdin as a line of JSON. An error is the last line of stderr.
 

@@ -28,7 +28,7 @@ pub(super) struct Espeak {
 }
 
 impl Espeak {
-    pub(super) fn load(language: &str) -> anyhow::Result<Self> {
+    pub(super) fn load() -> anyhow::Result<Self> {
         static IS_LOADED: AtomicBool = AtomicBool::new(false);
         ensure!(
             !IS_LOADED.swap(true, Ordering::SeqCst),
@@ -36,7 +36,7 @@ impl Espeak {
         );
         // SAFETY: the signatures are those of espeak_ng.h and speak_lib.h, which allow both null pointers. The library is
         // initialised once and never unloaded.
-        let mut espeak = unsafe {
+        let espeak = unsafe {
             let library = Library::new("libespeak-ng.so.1")
                 .context("failed to load eSpeak NG (install libespeak-ng1)")?;
             let library = ManuallyDrop::new(library);
@@ -52,10 +52,6 @@ impl Espeak {
                 text_to_phonemes: *library.get::<TextToPhonemes>(b"espeak_TextToPhonemes")?,
             }
         };
-        ensure!(
-            espeak.select(language),
-            "eSpeak NG lacks the language `{language}`; upgrade espeak-ng-data, or choose another voice"
-        );
         Ok(espeak)
     }
 

@@ -4,7 +4,7 @@ use anyhow::{bail, ensure};
 use ort::value::Tensor;
 
 use super::espeak::TIE;
-use super::voice::{Inputs, Voice};
+use super::voice::{Inputs, Prepared, Voice};
 
 const STYLE_BYTES: usize = 256 * 4;
 /// One for each number of symbols.
@@ -107,8 +107,11 @@ impl Voice for Kokoro {
         ipa.chars().filter(|symbol| id(*symbol).is_some()).collect()
     }
 
-    fn prepare(&self, _: &mut Vec<u8>) -> Option<String> {
-        Some("/encoder/Clip_output_0".to_owned())
+    fn prepare(&self, _: &mut Vec<u8>) -> Option<Prepared> {
+        Some(Prepared {
+            durations: "/encoder/Clip_output_0".to_owned(),
+            noise_inputs: 0,
+        })
     }
 
     fn inputs(&self, symbols: &[char], rate: f32) -> ort::Result<Inputs> {

@@ -1,10 +1,12 @@
-//! Synthesises one chunk with Piper or Kokoro, on one thread.
+//! Synthesises chunks with Piper or Kokoro, on one thread.
 //!
-//! Stdout gets a line of JSON with the sample rate and the times and spoken forms of the items, and then mono s16le.
+//! Stdout gets a line of JSON with the sample rate and the times and spoken forms of the items, and then `bytes` of mono s16le.
+//! Each further line of stdin is another request for the same voice.
 //! Without items it only checks the libraries and the voice file, and that the model is complete.
 
 mod espeak;
 mod kokoro;
+mod noise;
 mod onnx;
 mod phonemes;
 mod piper;
@@ -18,9 +20,11 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use framelane_sandbox::{Mode, Policy};
+use ort::environment::Environment;
 use serde::Deserialize;
 use serde_json::json;
 
+use self::espeak::Espeak;
 use self::reader::Reader;
 use self::track::{Pause, Track};
 use self::voice::{Model, Voice};
@@ -52,11 +56,6 @@ struct Chunk {
 
 pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
     let chunk = &request.speak;
-    ensure!(
-        (0.5..=2.0).contains(&chunk.rate),
-        "the rate {} is not between 0.5 and 2",
-        chunk.rate
-    );
     let size = chunk
         .model
         .metadata()
@@ -65,14 +64,53 @@ pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
     let runtime = std::path::absolute(&chunk.runtime)?;
     let policy = Policy {
         mode: request.sandbox,
-        readable: vec![runtime.clone(), chunk.model.clone(), chunk.voice.clone()],
+        readable: vec![runtime, chunk.model.clone(), chunk.voice.clone()],
         memory: 3 * size + (2 << 30),
         ..Policy::default()
     };
     framelane_sandbox::confine(&policy)?.seal()?;
     let voice = open_voice(&chunk.voice)?;
-    let mut reader = Reader::new(voice.language(), voice.piper_version())?;
+    let mut espeak = Espeak::load()?;
+    let mut model = None;
+    speak(request, voice.as_ref(), &mut espeak, &mut model)?;
+    for line in io::stdin().lines() {
+        let next = serde_json::from_str::<Request>(&line?).ok();
+        let next =
+            next.filter(|next| next.speak.model == chunk.model && next.speak.voice == chunk.voice);
+        speak(
+            &next.context("invalid request, or one for another voice")?,
+            voice.as_ref(),
+            &mut espeak,
+            &mut model,
+        )?;
+    }
+    Ok(())
+}
 
+fn load_runtime(chunk: &Chunk) -> anyhow::Result<Environment> {
+    let runtime = std::path::absolute(&chunk.runtime)?;
+    voice::load_runtime(&runtime).with_context(|| {
+        format!(
+            "failed to load ONNX Runtime from `{}` (run `make speech`, or set models.runtime to version 1.21 or newer)",
+            runtime.display()
+        )
+    })
+}
+
+/// Responds to one request. The first with words loads the `model`.
+fn speak<'a>(
+    request: &Request,
+    voice: &'a dyn Voice,
+    espeak: &mut Espeak,
+    model: &mut Option<Model<'a>>,
+) -> anyhow::Result<()> {
+    let chunk = &request.speak;
+    ensure!(
+        (0.5..=2.0).contains(&chunk.rate),
+        "the rate {} is not between 0.5 and 2",
+        chunk.rate
+    );
+    let mut reader = Reader::new(espeak, voice.language(), voice.piper_version())?;
     let (mut words, mut unread) = text::words(&chunk.words, voice.language());
     let spoken = spoken_forms(&words, chunk.words.len());
     if let Some(last) = words.last_mut() {
@@ -94,19 +132,22 @@ pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
         return Ok(writeln!(stdout, "{header}")?);
     }
 
-    let environment = voice::load_runtime(&runtime).with_context(|| {
-        format!(
-            "failed to load ONNX Runtime from `{}` (run `make speech`, or set models.runtime to version 1.21 or newer)",
-            runtime.display()
-        )
-    })?;
     let mut track = Track::new(voice.sample_rate(), chunk.rate, chunk.words.len());
     track.pauses.clone_from(&chunk.pauses);
     if utterances.is_empty() {
+        if model.is_none() {
+            load_runtime(chunk)?;
+        }
         onnx::check_complete(&chunk.model).with_context(|| unusable(&chunk.model))?;
     } else {
-        let mut model = Model::load(&environment, &chunk.model, voice.as_ref())
-            .with_context(|| unusable(&chunk.model))?;
+        let model = match model {
+            Some(model) => model,
+            None => model.insert(
+                Model::load(&load_runtime(chunk)?, &chunk.model, voice)
+                    .with_context(|| unusable(&chunk.model))?,
+            ),
+        };
+        model.reset();
         for utterance in &utterances {
             let audio = model
                 .speak(&utterance.symbols, chunk.rate)
@@ -116,6 +157,7 @@ pub(crate) fn run(request: &Request) -> anyhow::Result<()> {
     }
     track.pause_before(chunk.words.len());
     header["sample_rate"] = json!(voice.sample_rate());
+    header["bytes"] = json!(track.samples.as_flattened().len());
     header["times"] = json!(track.times);
     writeln!(stdout, "{header}")?;
     stdout.write_all(track.samples.as_flattened())?;

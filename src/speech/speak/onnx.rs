@@ -8,11 +8,17 @@ use anyhow::{Context as _, ensure};
 
 const MODEL_GRAPH: usize = 7;
 const GRAPH_NODE: usize = 1;
+const GRAPH_INITIALIZER: usize = 5;
+const GRAPH_INPUT: usize = 11;
 const GRAPH_OUTPUT: usize = 12;
+const NODE_INPUT: usize = 1;
 const NODE_OUTPUT: usize = 2;
 const NODE_OPERATOR: usize = 4;
-const NODE_ATTRIBUTE: usize = 5;
+const TENSOR_NAME: usize = 8;
 const NAME: usize = 1;
+/// The tag of a graph's field 3, which is reserved.
+const RESERVED_TAG: u8 = (3 << 3) | 2;
+const RANDOM: &str = "RandomNormalLike";
 
 /// A protobuf field.
 struct Field<'a> {
@@ -43,10 +49,15 @@ pub(super) fn check_complete(path: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Makes a tensor an output. Protobuf merges a repeated message into the first.
+/// Makes a tensor an output.
 pub(super) fn add_output(model: &mut Vec<u8>, tensor: &str) {
     let output = encode(GRAPH_OUTPUT, &encode(NAME, tensor.as_bytes()));
-    let graph = encode(MODEL_GRAPH, &output);
+    append_to_graph(model, &output);
+}
+
+/// Protobuf merges a repeated message into the first.
+fn append_to_graph(model: &mut Vec<u8>, fields: &[u8]) {
+    let graph = encode(MODEL_GRAPH, fields);
     model.reserve_exact(graph.len());
     model.extend(graph);
 }
@@ -58,31 +69,67 @@ pub(super) fn output_of(model: &[u8], operator: &str) -> Option<String> {
     String::from_utf8(find(node.content, NODE_OUTPUT)?.to_vec()).ok()
 }
 
-/// The model with a seed on every `RandomNormalLike` node.
-pub(super) fn seeded(model: &[u8]) -> Option<Vec<u8>> {
+/// Makes the `RandomNormalLike` nodes read the inputs `noise0`, `noise1` and so on, and returns their number. The output
+/// `noise0.used` counts the values that a node takes. An input that is too short repeats.
+pub(super) fn take_noise_as_input(model: &mut Vec<u8>) -> Option<usize> {
+    /// `type { tensor_type { elem_type: FLOAT shape { dim {} } } }`.
+    const FLOAT_VECTOR: &[u8] = &[0x12, 8, 0x0a, 6, 0x08, 1, 0x12, 2, 0x0a, 0];
     let mut graph = Vec::new();
-    let mut seed = 0_f32;
-    for field in fields(find(model, MODEL_GRAPH)?)? {
-        if is_node(&field, "RandomNormalLike") {
-            seed += 1.0;
-            let mut attribute = encode(NAME, b"seed");
-            // `type: FLOAT`, and the tag of `f`.
-            attribute.extend([0xa0, 0x01, 0x01, 0x15]);
-            attribute.extend(seed.to_le_bytes());
-            let node = [field.content, &encode(NODE_ATTRIBUTE, &attribute)].concat();
-            graph.extend(encode(GRAPH_NODE, &node));
-        } else {
-            graph.extend_from_slice(field.encoded);
-        }
-    }
-    let mut edited = encode(MODEL_GRAPH, &graph);
-    for field in fields(model)?
+    let mut offsets = Vec::new();
+    for field in fields(find(model, MODEL_GRAPH)?)?
         .iter()
-        .filter(|field| field.number != MODEL_GRAPH)
+        .filter(|field| is_node(field, RANDOM))
     {
-        edited.extend_from_slice(field.encoded);
+        let text = |number| std::str::from_utf8(find(field.content, number)?).ok();
+        let noise = format!("noise{}", offsets.len());
+        let [zero, one, used, given, indices, wrapped, flat, shape] = [
+            "zero", "one", "used", "given", "indices", "wrapped", "flat", "shape",
+        ]
+        .map(|name| format!("{noise}.{name}"));
+        let parts = [
+            encode(
+                GRAPH_INPUT,
+                &[&encode(NAME, noise.as_bytes()), FLOAT_VECTOR].concat(),
+            ),
+            encode(GRAPH_OUTPUT, &encode(NAME, used.as_bytes())),
+            integer(&zero, 0),
+            integer(&one, 1),
+            node("Size", &[text(NODE_INPUT)?], &used),
+            node("Size", &[&noise], &given),
+            node("Range", &[&zero, &used, &one], &indices),
+            node("Mod", &[&indices, &given], &wrapped),
+            node("Gather", &[&noise, &wrapped], &flat),
+            node("Shape", &[text(NODE_INPUT)?], &shape),
+            node("Reshape", &[&flat, &shape], text(NODE_OUTPUT)?),
+        ];
+        graph.extend(parts.concat());
+        offsets.push(field.encoded.as_ptr().addr() - model.as_ptr().addr());
     }
-    Some(edited)
+    // The runtime skips an unknown field, so the weights need not be moved.
+    for offset in &offsets {
+        model[*offset] = RESERVED_TAG;
+    }
+    append_to_graph(model, &graph);
+    Some(offsets.len())
+}
+
+fn node(operator: &str, inputs: &[&str], output: &str) -> Vec<u8> {
+    let mut node = Vec::from_iter(
+        inputs
+            .iter()
+            .flat_map(|input| encode(NODE_INPUT, input.as_bytes())),
+    );
+    node.extend(encode(NODE_OUTPUT, output.as_bytes()));
+    node.extend(encode(NODE_OPERATOR, operator.as_bytes()));
+    encode(GRAPH_NODE, &node)
+}
+
+/// A constant under 128.
+fn integer(name: &str, value: u8) -> Vec<u8> {
+    // `data_type: INT64`, and `int64_data`.
+    let mut tensor = vec![0x10, 7, 0x38, value];
+    tensor.extend(encode(TENSOR_NAME, name.as_bytes()));
+    encode(GRAPH_INITIALIZER, &tensor)
 }
 
 fn is_node(field: &Field<'_>, operator: &str) -> bool {
@@ -159,26 +206,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_random_nodes_get_a_seed_and_a_truncated_model_is_rejected() {
+    fn only_random_nodes_are_replaced_and_a_truncated_model_is_rejected() {
         let name = "n".repeat(200);
-        let nodes = ["RandomNormalLike", "Ceil"].map(|operator| {
-            let node = [
-                encode(NODE_OUTPUT, name.as_bytes()),
-                encode(NODE_OPERATOR, operator.as_bytes()),
-            ];
-            encode(GRAPH_NODE, &node.concat())
-        });
+        let nodes = ["RandomNormalLike", "Ceil"].map(|operator| node(operator, &["x"], &name));
         let version = [0x08, 0x07];
         let model = [version.to_vec(), encode(MODEL_GRAPH, &nodes.concat())].concat();
-        let edited = seeded(&model).unwrap();
-        let graph = fields(find(&edited, MODEL_GRAPH).unwrap()).unwrap();
+        let mut edited = model.clone();
+        assert_eq!(take_noise_as_input(&mut edited), Some(1));
+        assert_eq!(output_of(&edited, RANDOM), None);
         assert_eq!(
-            find(graph[0].content, NODE_ATTRIBUTE).unwrap(),
-            b"\x0a\x04seed\xa0\x01\x01\x15\0\0\x80\x3f"
+            output_of(&edited[model.len()..], "Reshape").as_ref(),
+            Some(&name)
         );
-        assert_eq!(graph[1].encoded, nodes[1]);
-        assert!(edited.ends_with(&version));
         assert_eq!(output_of(&edited, "Ceil"), Some(name));
-        assert!((0..model.len()).all(|length| seeded(&model[..length]).is_none()));
+        assert!(
+            (0..model.len())
+                .all(|length| take_noise_as_input(&mut model[..length].to_vec()).is_none())
+        );
     }
 }

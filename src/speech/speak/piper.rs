@@ -10,7 +10,7 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use super::espeak::TIE;
 use super::onnx;
-use super::voice::{Inputs, Voice};
+use super::voice::{Inputs, Prepared, Voice};
 
 const START: char = '^';
 const PADDING: char = '_';
@@ -149,9 +149,16 @@ impl Voice for Piper {
             .collect()
     }
 
-    fn prepare(&self, model: &mut Vec<u8>) -> Option<String> {
-        *model = onnx::seeded(model)?;
-        onnx::output_of(model, "Ceil")
+    /// That takes longer than several sentences, and gains little.
+    fn optimises_graph(&self) -> bool {
+        false
+    }
+
+    fn prepare(&self, model: &mut Vec<u8>) -> Option<Prepared> {
+        Some(Prepared {
+            durations: onnx::output_of(model, "Ceil")?,
+            noise_inputs: onnx::take_noise_as_input(model)?,
+        })
     }
 
     fn inputs(&self, symbols: &[char], rate: f32) -> ort::Result<Inputs> {

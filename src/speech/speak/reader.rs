@@ -42,7 +42,7 @@ pub(super) enum Misreading {
 }
 
 pub(super) struct Reader<'a> {
-    espeak: Espeak,
+    espeak: &'a mut Espeak,
     language: &'a str,
     /// The Mandarin voice of version 1.51 reads the pinyin in its own dictionary as English.
     needs_pinyin: bool,
@@ -52,8 +52,16 @@ pub(super) struct Reader<'a> {
 impl<'a> Reader<'a> {
     const PINYIN: &'static str = "cmn-latn-pinyin";
 
-    pub(super) fn new(language: &'a str, piper_version: Option<[u32; 2]>) -> anyhow::Result<Self> {
-        let mut espeak = Espeak::load(language)?;
+    pub(super) fn new(
+        espeak: &'a mut Espeak,
+        language: &'a str,
+        piper_version: Option<[u32; 2]>,
+    ) -> anyhow::Result<Self> {
+        // This also makes it forget the previous text.
+        anyhow::ensure!(
+            espeak.select(language),
+            "eSpeak NG lacks the language `{language}`; upgrade espeak-ng-data, or choose another voice"
+        );
         let is_outdated = REVISIONS.iter().any(|revision| {
             revision.language == language
                 && piper_version >= Some(revision.since)
@@ -123,7 +131,8 @@ mod tests {
 
     #[test]
     fn every_clause_is_read_as_plain_text_without_language_markers() {
-        let mut reader = Reader::new("fr", None).unwrap();
+        let mut espeak = Espeak::load().unwrap();
+        let mut reader = Reader::new(&mut espeak, "fr", None).unwrap();
         assert_eq!(reader.ipa("oui, oui. Oui"), "wˈi wˈi wˈi");
         assert!(reader.ipa("football").starts_with('f'));
         assert_eq!(reader.ipa("[[oui]]"), "wˈi");

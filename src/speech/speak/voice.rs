@@ -5,10 +5,16 @@ use std::path::Path;
 use anyhow::{Context as _, ensure};
 use ort::environment::Environment;
 use ort::session::Session;
-use ort::session::builder::SessionBuilder;
-use ort::value::DynValue;
+use ort::session::builder::{GraphOptimizationLevel, SessionBuilder};
+use ort::value::{DynValue, Tensor};
 
+use super::noise::Noise;
 use super::onnx;
+
+/// Piper takes 192 values for each frame, and a slow symbol has about 16 frames.
+const NOISE_PER_SYMBOL: usize = 192 * 16;
+/// The silence around an utterance, in symbols.
+const PADDING: usize = 8;
 
 /// What differs between Piper and Kokoro.
 pub(super) trait Voice {
@@ -21,9 +27,19 @@ pub(super) trait Voice {
     fn sample_rate(&self) -> u32;
     /// Converts IPA to the symbols that the model knows.
     fn symbols(&self, ipa: &str) -> Vec<char>;
-    /// Makes the model deterministic. Returns the name of the tensor that has each token's duration.
-    fn prepare(&self, model: &mut Vec<u8>) -> Option<String>;
+    /// Whether ONNX Runtime optimises the graph when it loads the model.
+    fn optimises_graph(&self) -> bool {
+        true
+    }
+    /// Makes the model deterministic.
+    fn prepare(&self, model: &mut Vec<u8>) -> Option<Prepared>;
     fn inputs(&self, symbols: &[char], rate: f32) -> ort::Result<Inputs>;
+}
+
+pub(super) struct Prepared {
+    /// The name of the tensor that has each token's duration.
+    pub(super) durations: String,
+    pub(super) noise_inputs: usize,
 }
 
 pub(super) struct Inputs {
@@ -46,6 +62,7 @@ pub(super) struct Model<'a> {
     session: Session,
     voice: &'a dyn Voice,
     durations: String,
+    noise: Vec<Noise>,
 }
 
 impl<'a> Model<'a> {
@@ -55,21 +72,48 @@ impl<'a> Model<'a> {
         voice: &'a dyn Voice,
     ) -> anyhow::Result<Self> {
         let mut bytes = std::fs::read(path)?;
-        let durations = voice
+        let Prepared {
+            durations,
+            noise_inputs,
+        } = voice
             .prepare(&mut bytes)
             .context("it is truncated, or not the model of a voice")?;
         onnx::add_output(&mut bytes, &durations);
-        let session = options(environment)?.commit_from_memory(&bytes)?;
+        let session = options(environment, voice)?.commit_from_memory(&bytes)?;
         Ok(Self {
             session,
             voice,
             durations,
+            noise: (0..noise_inputs).map(Noise::new).collect(),
         })
+    }
+
+    /// Starts another text, whose audio does not depend on the earlier ones.
+    pub(super) fn reset(&mut self) {
+        self.noise = (0..self.noise.len()).map(Noise::new).collect();
     }
 
     pub(super) fn speak(&mut self, symbols: &[char], rate: f32) -> anyhow::Result<Audio> {
         let inputs = self.voice.inputs(symbols, rate)?;
-        let outputs = self.session.run(inputs.tensors)?;
+        let mut tensors = Vec::from_iter(
+            inputs
+                .tensors
+                .into_iter()
+                .map(|(name, tensor)| (name.to_owned(), tensor)),
+        );
+        let length = (symbols.len() + PADDING) * NOISE_PER_SYMBOL;
+        for (index, noise) in self.noise.iter().enumerate() {
+            let values = Vec::from_iter(noise.clone().take(length));
+            tensors.push((
+                format!("noise{index}"),
+                Tensor::from_array(([length], values))?.into_dyn(),
+            ));
+        }
+        let outputs = self.session.run(tensors)?;
+        for (index, noise) in self.noise.iter_mut().enumerate() {
+            let used: i64 = outputs[format!("noise{index}.used").as_str()].try_extract_scalar()?;
+            noise.take(usize::try_from(used)?).for_each(drop);
+        }
         let (_, samples) = outputs[0].try_extract_tensor::<f32>()?;
         let (_, durations) = outputs[self.durations.as_str()].try_extract_tensor::<f32>()?;
         ensure!(
@@ -91,9 +135,13 @@ impl<'a> Model<'a> {
     }
 }
 
-fn options(environment: &Environment) -> ort::Result<SessionBuilder> {
+fn options(environment: &Environment, voice: &dyn Voice) -> ort::Result<SessionBuilder> {
     // A memory pattern is kept for every length of input.
-    Ok(Session::builder(environment)?
+    let builder = Session::builder(environment)?
         .with_intra_threads(1)?
-        .with_memory_pattern(false)?)
+        .with_memory_pattern(false)?;
+    if voice.optimises_graph() {
+        return Ok(builder);
+    }
+    Ok(builder.with_optimization_level(GraphOptimizationLevel::Disable)?)
 }

@@ -62,6 +62,12 @@ pub(super) async fn stage(
             ));
         }
     };
+    if let Some(voices) = &shared.voices.local
+        && super::stages::work(first)
+            .is_none_or(|(label, _)| label != framelane_model::speech::SPEAK)
+    {
+        voices.vacate_slot();
+    }
     // What would only fail at its end is not begun. A delivery writes nothing here.
     let purpose = match first.granted.task.kind {
         TaskKind::Ingest => Purpose::Source,

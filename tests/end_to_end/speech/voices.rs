@@ -181,7 +181,7 @@ async fn a_misreading_is_cached_with_its_warning_and_older_recordings_are_not_us
             let path = entry?.path();
             std::fs::rename(
                 &path,
-                path.to_string_lossy().replace("/voice-3-", "/voice-2-"),
+                path.to_string_lossy().replace("/voice-4-", "/voice-3-"),
             )?;
         }
     }
@@ -277,5 +277,28 @@ async fn rows_share_their_common_speech_until_a_purge() -> Result<()> {
     );
     assert!(!has("Xylophone", "objects").await? && !has("WAVEfmt", &own).await?);
     assert_eq!(preview_warnings(&api, &secret).await?, ["speech_pending"]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_audio_of_a_text_does_not_depend_on_the_texts_before_it() -> Result<()> {
+    let turn = shared_turn().await?;
+    let server = with_voice(node().slots(1).segment_cache(0))
+        .await?
+        .start()
+        .await?;
+    // After "have", eSpeak NG expects a participle.
+    let texts = [(0, "I have"), (2, "read it. Now"), (5, "to")];
+    let mut elements =
+        texts.map(|(time, text)| json!({"type": "audio", "time": time, "speech": {"text": text}}));
+    let mut outputs = Vec::new();
+    for _ in 0..2 {
+        let request = json!({"output_format": "wav", "elements": elements});
+        outputs.push(std::fs::read(
+            &turn.bench.rendered(&server.api()?, &request).await?.file,
+        )?);
+        elements.reverse();
+    }
+    assert!(outputs[0] == outputs[1]);
     Ok(())
 }

@@ -2,15 +2,16 @@
 
 use std::path::PathBuf;
 
-use cluster::model::Digest;
+use cluster::model::{Digest, JobId};
 use framelane_model::speech::{Misreading, Span, SynthesisRequest, TimedWord};
 use serde::Deserialize;
 use serde_json::json;
 use tokio::sync::OnceCell;
 
+use super::idle::IdleEngines;
 use super::recording::{Recording, first_line};
 use crate::host::engine_memory::EngineMemory;
-use crate::host::engine_process::{self, CHECK_TIMEOUT, TIMEOUT};
+use crate::host::engine_process::{self, CHECK_TIMEOUT, Engine};
 use crate::sandbox::Mode;
 use crate::store::{digest, hash_file};
 
@@ -63,6 +64,7 @@ pub struct LocalVoices {
     /// The first is the default.
     voices: Vec<LocalVoice>,
     memory: EngineMemory,
+    idle: IdleEngines,
 }
 
 /// The first line of the engine's output.
@@ -85,6 +87,7 @@ impl LocalVoices {
             voices: Vec::new(),
             // Unlimited.
             memory: EngineMemory::new(0, 0, 0),
+            idle: IdleEngines::default(),
         }
     }
 
@@ -136,8 +139,35 @@ impl LocalVoices {
         })
     }
 
+    /// Frees the memory of a slot for a task that is no synthesis.
+    pub(in crate::host) fn vacate_slot(&self) {
+        self.idle.stop_one();
+    }
+
+    /// The output for a request, from the render's idle engine or else a new one.
+    async fn run(
+        &self,
+        job: JobId,
+        voice: &str,
+        request: &serde_json::Value,
+    ) -> Result<Vec<u8>, String> {
+        let reused = match self.idle.take(job, voice) {
+            Some(engine) => engine.speak(request).await.ok(),
+            None => None,
+        };
+        let (output, engine) = match reused {
+            Some(response) => response,
+            None => Engine::start(&self.program).await?.speak(request).await?,
+        };
+        if let Some(engine) = engine {
+            self.idle.keep(job, voice, engine);
+        }
+        Ok(output)
+    }
+
     pub(super) async fn speak(
         &self,
+        job: JobId,
         voice: &LocalVoice,
         request: &SynthesisRequest,
     ) -> Result<Recording, String> {
@@ -145,7 +175,7 @@ impl LocalVoices {
         let _permit = self.memory.acquire().await;
         let mut line = self.request(voice, &request.spoken, request.rate);
         line["speak"]["pauses"] = json!(request.pauses);
-        let output = engine_process::run(&self.program, &line, &[], TIMEOUT).await?;
+        let output = self.run(job, &voice.name, &line).await?;
         let (header, audio) = first_line(&output.into()).ok_or(INVALID)?;
         let header: Header = serde_json::from_slice(&header).map_err(|_| INVALID)?;
         if header.times.len() != request.written.len()

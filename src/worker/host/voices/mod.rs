@@ -5,6 +5,7 @@
 //! utterance into a WAV file, which is a [`source`] like any other. If a provider's audio is incomplete, it asks for a [`retake`].
 
 mod audio;
+mod idle;
 mod local;
 mod protocols;
 mod provider;
@@ -101,7 +102,7 @@ enum Speaker<'a> {
 
 impl Speaker<'_> {
     /// The start of the names of local voices' cached recordings. The number rises when the same request and model give other audio.
-    const LOCAL_ENTRIES: &'static str = "voice-3-";
+    const LOCAL_ENTRIES: &'static str = "voice-4-";
     /// The same for providers. With another number, every text would be paid for again.
     const PROVIDER_ENTRIES: &'static str = "voice-1-";
 
@@ -122,7 +123,9 @@ impl Speaker<'_> {
     ) -> Result<Recording, Failure> {
         match self {
             Self::Local(engine, voice) => {
-                let spoken = engine.speak(voice, request).await;
+                let spoken = engine
+                    .speak(attempt.assignment.granted.task.job, voice, request)
+                    .await;
                 spoken.map_err(|reason| failure::passing("engine_error", reason, Some(path)))
             }
             Self::Provider(provider) => provider.speak(attempt, request, path).await,
