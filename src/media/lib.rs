@@ -377,7 +377,7 @@ pub trait MediaEngine: Send + Sync {
         Ok(Vec::new())
     }
 
-    /// Checks that `frames` of an H.264 source are closed GOPs, and returns the `avcC` record of their copy at `rate`.
+    /// Checks that `frames` of an H.264 source decode by themselves, and returns the `avcC` record of their copy at `rate`.
     ///
     /// # Errors
     /// [`MediaError::Unsupported`] says why they cannot be copied.

@@ -19,6 +19,10 @@ use crate::timeline::Timeline;
 
 /// Consecutive GOPs are one task up to this many frames.
 const MAX_FRAMES: u64 = 900;
+/// Fewer frames of a GOP are not worth a task and a keyframe. They also agree by chance if speed or rate differ slightly.
+const MIN_PREFIX: u64 = 12;
+/// The most consecutive B-frames.
+const MAX_REORDER: u64 = 16;
 
 /// Output frames with the source frames that they show, in order.
 pub(super) type Copies = Vec<(FrameRange, Copied)>;
@@ -71,12 +75,14 @@ impl Search<'_> {
         }
         let (mut by_config, mut reasons) = (BTreeMap::<_, Copies>::new(), BTreeMap::new());
         for (frames, copied) in self.unchanged_gops() {
-            match self.engine.check_copy(
-                &self.files[copied.source],
-                copied.frames,
-                composition.frame_rate,
-            ) {
-                Ok(config) => extend(by_config.entry(config).or_default(), frames, copied),
+            match self.longest_prefix(copied) {
+                Ok((config, prefix)) => {
+                    let frames = FrameRange {
+                        end: frames.start + prefix.frames.count(),
+                        ..frames
+                    };
+                    extend(by_config.entry(config).or_default(), frames, prefix);
+                }
                 Err(error) => drop(reasons.insert(copied.source, reason(error))),
             }
             self.run.advance(1);
@@ -95,33 +101,61 @@ impl Search<'_> {
         Err(unused(&explain(self, &reasons)))
     }
 
-    /// The GOPs whose frames follow one another in the output, each alone on the canvas.
+    /// The start of a GOP without the B-frames that refer to a frame after it, and its `avcC` record.
+    fn longest_prefix(&self, mut copied: Copied) -> Result<(Vec<u8>, Copied), MediaError> {
+        let shortest = copied.frames.count().saturating_sub(MAX_REORDER).max(2);
+        loop {
+            match self.engine.check_copy(
+                &self.files[copied.source],
+                copied.frames,
+                self.plan.timeline.composition.frame_rate,
+            ) {
+                Err(_) if copied.frames.count() > shortest => copied.frames.end -= 1,
+                result => return Ok((result?, copied)),
+            }
+        }
+    }
+
+    /// Of each GOP, the first frames that follow one another in the output, each alone on the canvas.
     fn unchanged_gops(&self) -> Copies {
-        let (mut gops, mut current) = (Vec::new(), None::<(Copied, u64)>);
+        let mut gops = Copies::new();
         let timeline = &self.plan.timeline;
         for frame in 0..timeline.frames {
             self.run.advance(1);
-            current = unchanged_frame(timeline, frame).and_then(|(source, index, video)| {
-                let continued = current.filter(|(gop, start)| {
-                    gop.source == source && gop.frames.start + frame - start == index
-                });
-                continued.or_else(|| {
-                    let keyframes = self.keyframes.get(source)?;
-                    let end = keyframes
-                        .get(keyframes.binary_search(&index).ok()? + 1)
-                        .copied();
-                    // Next to another IDR frame, a single one might have the same `idr_pic_id`.
-                    let frames = FrameRange::new(index, end.unwrap_or(video.frames.len()))
-                        .filter(|frames| frames.count() > 1)?;
-                    Some((Copied { source, frames }, frame))
-                })
-            });
-            if let Some((gop, start)) =
-                current.take_if(|(gop, start)| *start + gop.frames.count() == frame + 1)
+            let Some((source, index)) = unchanged_frame(timeline, frame) else {
+                continue;
+            };
+            let single = |start: u64| FrameRange {
+                start,
+                end: start + 1,
+            };
+            if self
+                .keyframes
+                .get(source)
+                .is_some_and(|keyframes| keyframes.binary_search(&index).is_ok())
             {
-                gops.extend(FrameRange::new(start, frame + 1).map(|frames| (frames, gop)));
+                gops.push((
+                    single(frame),
+                    Copied {
+                        source,
+                        frames: single(index),
+                    },
+                ));
+            } else if let Some((frames, gop)) = gops.last_mut()
+                && (frames.end, gop.source, gop.frames.end) == (frame, source, index)
+            {
+                frames.end += 1;
+                gop.frames.end += 1;
             }
         }
+        gops.retain(|(frames, gop)| {
+            let video = timeline.sources[gop.source].info.video.as_ref();
+            let is_whole = self.keyframes[gop.source]
+                .binary_search(&gop.frames.end)
+                .is_ok()
+                || video.is_some_and(|video| video.frames.len() == gop.frames.end);
+            frames.count() >= if is_whole { 2 } else { MIN_PREFIX }
+        });
         gops
     }
 
@@ -168,7 +202,7 @@ fn extend(copies: &mut Copies, frames: FrameRange, gop: Copied) {
 }
 
 /// The source and its frame that output frame `frame` equals.
-fn unchanged_frame(timeline: &Timeline, frame: u64) -> Option<(usize, u64, &VideoInfo)> {
+fn unchanged_frame(timeline: &Timeline, frame: u64) -> Option<(usize, u64)> {
     let shown = timeline.evaluate(FrameIndex(frame));
     let (source, info) = timeline.source_of((*shown.elements.last()?)?)?;
     let video = info
@@ -178,7 +212,7 @@ fn unchanged_frame(timeline: &Timeline, frame: u64) -> Option<(usize, u64, &Vide
     let is_alone = path::base(&shown.scene, |_| Some((video.width, video.height)))? + 1
         == shown.scene.nodes.len();
     match shown.scene.layers().last()?.content {
-        Content::Video { frame, .. } if is_alone => Some((source, frame, video)),
+        Content::Video { frame, .. } if is_alone => Some((source, frame)),
         _ => None,
     }
 }

@@ -6,9 +6,8 @@ use std::time::Duration;
 use gstreamer as gst;
 
 use super::moov::{Intended, Priming, SOUND_RATE};
-use super::opened::{Opened, entry};
+use super::opened::Opened;
 use super::remux::PacketWriter;
-use crate::bitstream::Entry;
 use crate::bitstream::avc::ParameterSets;
 use crate::container::{Clock, Codec, Input, Packets};
 use crate::{EncodeSettings, EncodedSegment, MediaError, MixClip, sound};
@@ -61,8 +60,8 @@ pub(super) fn parameter_sets(file: &Path) -> Result<ParameterSets, MediaError> {
     ParameterSets::parse(&description.codec, &description.config, &bytes)
 }
 
-/// Passes the packets of whole, closed GOPs to `take` in decode order, each with its position in presentation order and
-/// whether it is an IDR frame.
+/// Passes the packets from an IDR frame on to `take` in decode order, each with its position in presentation order and
+/// whether it is an IDR frame. They may end wherever no later frame is decoded before one of them.
 pub(super) fn read_gops(
     file: &Path,
     sets: &ParameterSets,
@@ -89,19 +88,18 @@ pub(super) fn read_gops(
     let Some(&(first, 0)) = order.first() else {
         return Err(open());
     };
-    // `stss` also lists recovery points, whose leading frames refer to the previous GOP.
-    let next = first + order.len();
-    if next < track.packets.len() && entry(&mut packets, track, next)? != Entry::Closed {
+    if order
+        .iter()
+        .zip(first..)
+        .any(|((index, _), expected)| *index != expected)
+    {
         return Err(open());
     }
-    for (expected, (index, position)) in (first..).zip(order) {
-        let packet = track
-            .packets
-            .get(index)
-            .filter(|_| index == expected)
-            .ok_or_else(open)?;
+    for (index, position) in order {
+        let packet = track.packets.get(index).ok_or_else(open)?;
         packets.read(track, packet, &mut bytes)?;
         let (slices, is_idr) = sets.slices(&bytes)?;
+        // `stss` also lists recovery points, whose leading frames refer to the previous GOP.
         if index == first && !is_idr {
             return Err(open());
         }
@@ -110,7 +108,7 @@ pub(super) fn read_gops(
     Ok(())
 }
 
-/// Writes whole GOPs as a segment.
+/// Writes such frames as a segment.
 pub(super) fn video(
     file: &Path,
     frames: FrameRange,

@@ -20,7 +20,7 @@ pub struct Reuse {
     pub avc_config: Option<Vec<u8>>,
 }
 
-/// Whole GOPs of a source.
+/// GOPs of a source. The last may lack its end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Copied {
     /// Index in the plan's sources.
