@@ -387,7 +387,7 @@ fn plan_segments(
     files: &[PathBuf],
     (cuts, scratch): (CutSettings, &Path),
     run: &Run,
-) -> Result<Option<Warning>, Failure> {
+) -> Result<Vec<Warning>, Failure> {
     let (timeline, engine) = (&plan.timeline, tools.engine()?);
     let composition = &timeline.composition;
     let keyframes = timeline.sources.iter().zip(files).map(|(source, file)| {
@@ -410,18 +410,22 @@ fn plan_segments(
         scratch,
         run,
     };
-    let (found, mut warning) = match composition
+    let mut warnings = Vec::new();
+    let found = match composition
         .encoding
         .smart_copy
-        .then(|| search.find())
+        .then(|| search.find(&mut warnings))
         .transpose()
     {
-        Ok(found) => (found, None),
-        Err(_) if smart_copy::is_for_audio(plan) => (None, None),
-        Err(warning) => (None, Some(warning)),
+        Ok(found) => found,
+        Err(_) if smart_copy::is_for_audio(plan) => None,
+        Err(warning) => {
+            warnings.push(warning);
+            None
+        }
     };
     if composition.output_format.facts().holds == Holds::Sound {
-        return Ok(warning);
+        return Ok(warnings);
     }
     let (avc_config, copies) = found.unzip();
     let (mut segments, mut reuse) = (
@@ -461,13 +465,15 @@ fn plan_segments(
             interval,
             cuts,
         );
-        warning = warning.or(std::mem::take(&mut reuse)
-            .avc_config
-            .map(|_| smart_copy::unused("the render would have too many segments")));
+        if std::mem::take(&mut reuse).avc_config.is_some() {
+            warnings = vec![smart_copy::unused(
+                "the render would have too many segments",
+            )];
+        }
     }
     (plan.segments, plan.reuse) = (segments, reuse);
     plan.reuse.duplicates = plan.find_duplicates(|| run.advance(1));
-    Ok(warning)
+    Ok(warnings)
 }
 
 /// Finds out what a source is. Pictures are opened by the renderer, which draws them; all

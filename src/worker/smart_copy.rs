@@ -1,6 +1,6 @@
 //! Plans smart copy: which GOPs of the sources the output shows unchanged, or why there are none.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use cluster::model::{FrameIndex, FrameRange};
@@ -15,7 +15,7 @@ use crate::output::{Holds, VideoCodec};
 use crate::plan::{Copied, Plan};
 use crate::render::path;
 use crate::scene::Content;
-use crate::timeline::Timeline;
+use crate::timeline::{Matrix, Timeline, YuvColor};
 
 /// Consecutive GOPs are one task up to this many frames.
 const MAX_FRAMES: u64 = 900;
@@ -23,6 +23,9 @@ const MAX_FRAMES: u64 = 900;
 const MIN_PREFIX: u64 = 12;
 /// The most consecutive B-frames.
 const MAX_REORDER: u64 = 16;
+const MAX_WARNINGS: usize = 10;
+const OTHER_SETTINGS: &str =
+    "its SPS or PPS differs from that of the copied clips; encode all with the same settings";
 
 /// Output frames with the source frames that they show, in order.
 pub(super) type Copies = Vec<(FrameRange, Copied)>;
@@ -56,13 +59,29 @@ pub(super) fn is_for_audio(plan: &Plan) -> bool {
     !shows_video && plan.copied_audio().is_some()
 }
 
+/// Whether only its matrix differs from the output's, as far as the SPS does not tell. Untagged SD counts as BT.601.
+fn is_bt601(video: &VideoInfo) -> bool {
+    video.color
+        == YuvColor {
+            matrix: Matrix::Bt601,
+            ..YuvColor::OUTPUT
+        }
+        && (video.width, video.height) == (video.coded_width, video.coded_height)
+        && video.rotation == 0
+        && !video.mirrored
+}
+
+fn frame_count(copies: &Copies) -> u64 {
+    copies.iter().map(|(frames, _)| frames.count()).sum()
+}
+
 fn is_video(element: &Element) -> bool {
     element.is_visible() && matches!(element.kind, ElementKind::Video(_))
 }
 
 impl Search<'_> {
     /// The `avcC` record that covers most frames, and its copies.
-    pub(super) fn find(&self) -> Result<(Vec<u8>, Copies), Warning> {
+    pub(super) fn find(&self, warnings: &mut Vec<Warning>) -> Result<(Vec<u8>, Copies), Warning> {
         let timeline = &self.plan.timeline;
         let composition = &timeline.composition;
         if composition.coding().codec != Some(VideoCodec::H264) {
@@ -88,17 +107,85 @@ impl Search<'_> {
             self.run.advance(1);
         }
         let mut candidates: Vec<_> = by_config.into_iter().collect();
-        candidates.sort_by_cached_key(|(_, copies)| {
-            copies.iter().map(|(frames, _)| frames.count()).sum::<u64>()
+        // Encoded frames are BT.709.
+        candidates.retain(|(_, copies)| {
+            let video = timeline.sources[copies[0].1.source].info.video.as_ref();
+            video.is_some_and(|video| video.plain) || frame_count(copies) == timeline.frames
         });
+        candidates.sort_by_cached_key(|(_, copies)| frame_count(copies));
         while let Some((config, copies)) = candidates.pop() {
-            match self.try_encoder(&config) {
-                Ok(()) => return Ok((config, copies)),
+            let is_complete = frame_count(&copies) == timeline.frames;
+            match if is_complete {
+                Ok(())
+            } else {
+                self.try_encoder(&config)
+            } {
+                Ok(()) => {
+                    for (_, other) in candidates.iter().flat_map(|(_, copies)| copies) {
+                        reasons.insert(other.source, OTHER_SETTINGS.to_owned());
+                    }
+                    warnings.extend(self.omitted_clips(&copies, &reasons));
+                    return Ok((config, copies));
+                }
                 Err(error) => drop(reasons.insert(copies[0].1.source, reason(error))),
             }
             self.run.advance(1);
         }
-        Err(unused(&explain(self, &reasons)))
+        let videos = composition
+            .elements
+            .iter()
+            .filter(|element| is_video(element));
+        let longest =
+            videos.max_by_key(|element| timeline.span(element).map(|(start, end)| end - start));
+        let reason = longest.and_then(|element| explain(self, element, &reasons));
+        Err(unused(reason.as_deref().unwrap_or(
+            "the composition has no video element, and its audio is not a single unprocessed clip of 48 kHz stereo AAC",
+        )))
+    }
+
+    /// A warning for each played clip of which no frame is among the `copies`.
+    fn omitted_clips(&self, copies: &Copies, reasons: &BTreeMap<usize, String>) -> Vec<Warning> {
+        let timeline = &self.plan.timeline;
+        let videos = timeline
+            .composition
+            .elements
+            .iter()
+            .filter(|element| is_video(element));
+        if videos.count() == 1 || frame_count(copies) == timeline.frames {
+            return Vec::new();
+        }
+        let mut shown = BTreeSet::new();
+        let mut copied = BTreeSet::new();
+        for frame in 0..timeline.frames {
+            self.run.advance(1);
+            let next = copies.get(copies.partition_point(|(frames, _)| frames.end <= frame));
+            let elements = timeline
+                .evaluate(FrameIndex(frame))
+                .elements
+                .into_iter()
+                .flatten();
+            if next.is_some_and(|(frames, _)| frames.start <= frame) {
+                copied.extend(elements);
+            } else {
+                shown.extend(elements);
+            }
+        }
+        let omitted = shown
+            .difference(&copied)
+            .map(|index| &timeline.composition.elements[*index]);
+        let played = omitted.filter(|element| matches!(&element.kind, ElementKind::Video(video) if video.freeze_at.is_none()));
+        let warning = |element: &Element| {
+            let message = format!(
+                "the whole clip is encoded: {}",
+                explain(self, element, reasons)?
+            );
+            Some(Warning::of(
+                element.path(),
+                WarningCode::SmartCopyPartial,
+                message,
+            ))
+        };
+        played.filter_map(warning).take(MAX_WARNINGS).collect()
     }
 
     /// The start of a GOP without the B-frames that refer to a frame after it, and its `avcC` record.
@@ -208,7 +295,7 @@ fn unchanged_frame(timeline: &Timeline, frame: u64) -> Option<(usize, u64)> {
     let video = info
         .video
         .as_ref()
-        .filter(|video| video.codec == "h264" && video.plain)?;
+        .filter(|video| video.codec == "h264" && (video.plain || is_bt601(video)))?;
     let is_alone = path::base(&shown.scene, |_| Some((video.width, video.height)))? + 1
         == shown.scene.nodes.len();
     match shown.scene.layers().last()?.content {
@@ -217,22 +304,17 @@ fn unchanged_frame(timeline: &Timeline, frame: u64) -> Option<(usize, u64)> {
     }
 }
 
-/// Why the longest video element is not copied. `reasons` are the media engine's, by source.
-fn explain(search: &Search<'_>, reasons: &BTreeMap<usize, String>) -> String {
+/// Why a video element is not copied. `reasons` are the media engine's, by source.
+fn explain(
+    search: &Search<'_>,
+    element: &Element,
+    reasons: &BTreeMap<usize, String>,
+) -> Option<String> {
     let timeline = &search.plan.timeline;
     let composition = &timeline.composition;
-    let videos = composition
-        .elements
-        .iter()
-        .filter(|element| is_video(element));
-    let videos = videos.filter_map(|element| {
-        let ((source, info), (start, end)) =
-            (timeline.source_of(element.index)?, timeline.span(element)?);
-        Some((end - start, element.path(), source, info.video.as_ref()?))
-    });
-    let Some((_, path, source, video)) = videos.max_by_key(|(length, ..)| *length) else {
-        return "the composition has no video element, and its audio is not a single unprocessed clip of 48 kHz stereo AAC".to_owned();
-    };
+    let path = element.path();
+    let (source, info) = timeline.source_of(element.index)?;
+    let video = info.video.as_ref()?;
     let rate = f64::from(composition.frame_rate.numerator())
         / f64::from(composition.frame_rate.denominator());
     let source_rate = video.frames.nominal_rate().unwrap_or(rate);
@@ -258,7 +340,7 @@ fn explain(search: &Search<'_>, reasons: &BTreeMap<usize, String>) -> String {
     if composition.render_scale != 1.0 && (width, height) != (video.width, video.height) {
         changes.push("`render_scale` to 1".to_owned());
     }
-    if video.codec != "h264" {
+    Some(if video.codec != "h264" {
         format!("{path} is {}, not H.264", video.codec)
     } else if video.rotation != 0 || video.mirrored {
         format!("{path} is stored rotated or mirrored")
@@ -278,7 +360,12 @@ fn explain(search: &Search<'_>, reasons: &BTreeMap<usize, String>) -> String {
         let found = found
             .filter(|found| !found.is_empty())
             .unwrap_or_else(|| "needs a colour conversion to BT.709".to_owned());
-        format!("{path} {found}")
+        let condition = if is_bt601(video) {
+            "; such clips are copied only if every frame of the output can be"
+        } else {
+            ""
+        };
+        format!("{path} {found}{condition}")
     } else if let Some(reason) = reasons.get(&source) {
         format!("{path} does not qualify, because {reason}")
     } else if changes.is_empty() && !video.frames.is_constant(2 * video.frames.tolerance()) {
@@ -292,7 +379,7 @@ fn explain(search: &Search<'_>, reasons: &BTreeMap<usize, String>) -> String {
             "{path} does not match the output; set {}",
             changes.join(", ")
         )
-    }
+    })
 }
 
 /// What the SPS of a file's video track declares.

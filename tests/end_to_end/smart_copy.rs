@@ -386,3 +386,71 @@ async fn repeated_frames_are_skipped_and_equal_segments_are_encoded_once() -> Re
     }
     Ok(())
 }
+
+/// One second of each of two clips, or all of them.
+fn join([first, second]: [String; 2], duration: Option<u32>) -> Value {
+    json!({"format_source": "a", "encoding": {"smart_copy": true}, "elements": [
+        {"type": "video", "id": "a", "source_url": first, "duration": duration},
+        {"type": "video", "source_url": second, "time": {"after": "a"}, "duration": duration}]})
+}
+
+#[tokio::test]
+async fn generated_clips_are_joined_with_their_colours_or_say_why_not() -> Result<()> {
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    let origin = bench.origin().await?;
+    let server = node().start().await?;
+    let api = server.api()?;
+    for (name, options) in [("a.mp4", ""), ("crf.mp4", "-crf 10 -t 1")] {
+        source(bench, name, &format!("-an -g 250 -b_strategy 0 {options}")).await?;
+    }
+    crate::support::clips::ffmpeg(
+        &["-f", "lavfi", "-i", "testsrc2=320x180:30:1"],
+        &[],
+        &bench.file("sd.mp4"),
+    );
+    // Every fourth frame is a P-frame, so a single frame of each clip remains.
+    let made = bench
+        .rendered(
+            &api,
+            &join([origin.url("a.mp4"), origin.url("a.mp4")], Some(1)),
+        )
+        .await?;
+    assert_eq!(made.render["timing"]["frames_copied"], 58);
+    let original = decoded(&bench.file("a.mp4"), "").await?;
+    for clip in frames(&made.file).await?.chunks(30) {
+        assert!(clip[..29] == original[..29]);
+        assert!(mean_distance(&clip[29], &original[29]) < 3.0);
+    }
+
+    let made = bench
+        .rendered(
+            &api,
+            &join([origin.url("sd.mp4"), origin.url("sd.mp4")], None),
+        )
+        .await?;
+    let rgb = async |file: &Path| {
+        command(&format!(
+            "ffmpeg -v error -i {} -pix_fmt rgb24 -f rawvideo -",
+            file.display()
+        ))
+        .await
+    };
+    assert!(rgb(&made.file).await? == rgb(&bench.file("sd.mp4")).await?.repeat(2));
+    assert!(
+        std::fs::read(&made.file)?
+            .windows(10)
+            .any(|tags| tags.starts_with(b"nclx") && tags[9] == 6)
+    );
+
+    for (second, reason) in [("sd.mp4", "matrix bt601"), ("crf.mp4", "PPS differs")] {
+        let render = &bench
+            .rendered(&api, &join([origin.url("a.mp4"), origin.url(second)], None))
+            .await?
+            .render;
+        assert_eq!(render["timing"]["frames_copied"], 120);
+        assert_eq!(render["warnings"][0]["path"], "elements[1]");
+        assert!(render["warnings"].to_string().contains(reason), "{render}");
+    }
+    Ok(())
+}

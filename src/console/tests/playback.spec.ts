@@ -117,3 +117,45 @@ for (const alpha of [false, true]) {
     expect([...played, ...sought].filter(([frame, shown]) => shown !== Math.floor(frame / 7) + 1)).toEqual([]);
   });
 }
+
+for (const tags of [
+  "-colorspace unknown",
+  "-colorspace smpte170m -color_primaries smpte170m -color_trc smpte170m",
+  "-colorspace bt470bg -color_primaries bt709 -color_trc iec61966-2-1",
+  "-colorspace bt470bg",
+]) {
+  test(`copies of 480p clips that end early keep their frames and colours: ${tags}`, async ({ page }) => {
+    const cwd = mkdtempSync(`${tmpdir()}/framelane-`);
+    const options = `-v error -f lavfi -i testsrc2=832x480:25:1 -preset superfast -b_strategy 0 ${tags} a.mp4`;
+    execFileSync("ffmpeg", options.split(" "), { cwd });
+    // Frame 12 is a P-frame.
+    const elements = [0, 0.52].map((time) => ({ type: "video", source_url: `${cwd}/a.mp4`, time, duration: 0.52 }));
+    const input = JSON.stringify({ width: 832, height: 480, frame_rate: 25, encoding: { smart_copy: true }, elements });
+    execFileSync(BINARY, ["render", "-", "-o", `${cwd}/b.mp4`], { input, stdio: "pipe" });
+    const files = ["a", "b"].map((name) => readFileSync(`${cwd}/${name}.mp4`, "base64"));
+    rmSync(cwd, { recursive: true });
+    await page.setContent(files.map((file) => `<video src="data:video/mp4;base64,${file}"></video>`).join(""));
+    const errors = await page.locator("video").evaluateAll(async ([source, copy]) => {
+      const context = new OffscreenCanvas(832, 480).getContext("2d");
+      const pixels = async (video, index) => {
+        video.currentTime = (index + 0.5) / 25;
+        await new Promise((resolve) => video.addEventListener("seeked", resolve, { once: true }));
+        for (let shown; shown !== index; await new Promise((resolve) => setTimeout(resolve, 10))) {
+          const frame = new VideoFrame(video);
+          shown = Math.round(frame.timestamp * 25e-6);
+          context.drawImage(frame, 0, 0);
+          frame.close();
+        }
+        return context.getImageData(0, 0, 832, 480).data;
+      };
+      const found = [];
+      for (const index of [12, 13, 24]) {
+        const expected = await pixels(source, index % 13);
+        const shown = await pixels(copy, index);
+        found.push(shown.reduce((max, value, byte) => Math.max(max, Math.abs(value - expected[byte])), 0));
+      }
+      return found;
+    });
+    expect(errors).toEqual([0, 0, 0]);
+  });
+}

@@ -8,10 +8,12 @@ use gstreamer as gst;
 use super::moov::{Intended, Priming, SOUND_RATE};
 use super::opened::Opened;
 use super::remux::PacketWriter;
-use crate::bitstream::avc::ParameterSets;
+use crate::bitstream::avc::{BT601, BT709, ParameterSets};
 use crate::container::{Clock, Codec, Input, Packets};
+use crate::pixels::{Layout, decide};
 use crate::{EncodeSettings, EncodedSegment, MediaError, MixClip, sound};
 use framelane_model::output::{Container, SoundCodec};
+use framelane_model::timeline::Matrix;
 use framelane_types::{FrameRange, FrameRate};
 
 /// Samples in an AAC-LC packet.
@@ -22,6 +24,8 @@ const AAC_CONFIG: [u8; 5] = [0x11, 0x90, 0x56, 0xe5, 0x00];
 const AAC_SILENCE: [u8; 6] = [0x21, 0x10, 0x04, 0x60, 0x8c, 0x1c];
 /// Samples by which a packet's time may be off: Matroska counts milliseconds.
 const JITTER: u64 = 48;
+/// The H.273 code of an absent tag.
+const UNSPECIFIED: u8 = 2;
 
 fn unsupported(reason: &str) -> MediaError {
     MediaError::Unsupported(reason.to_owned())
@@ -44,8 +48,11 @@ pub(super) fn keyframes(file: &Path) -> Result<Vec<u64>, MediaError> {
         .collect())
 }
 
-/// The SPS and PPS of an H.264 source.
-pub(super) fn parameter_sets(file: &Path) -> Result<ParameterSets, MediaError> {
+/// The SPS and PPS of an H.264 source, and the `avcC` record of its copy at `rate`.
+pub(super) fn parameter_sets(
+    file: &Path,
+    rate: FrameRate,
+) -> Result<(ParameterSets, Vec<u8>), MediaError> {
     let opened = Opened::of(file)?;
     let track = opened.required_video()?;
     let keyframe = track.packets.iter().find(|packet| packet.flags.is_sync);
@@ -57,7 +64,28 @@ pub(super) fn parameter_sets(file: &Path) -> Result<ParameterSets, MediaError> {
         .ok_or_else(|| unsupported("its format changes"))?;
     let mut bytes = Vec::new();
     Packets::new(Input::open(file)?).read(track, keyframe, &mut bytes)?;
-    ParameterSets::parse(&description.codec, &description.config, &bytes)
+    let sets = ParameterSets::parse(&description.codec, &description.config, &bytes)?;
+    let format = super::probe::format_of(description);
+    let coded = crate::bitstream::coded(&description.codec, &description.config, &bytes);
+    let color = decide(
+        &format.color,
+        coded.as_ref(),
+        Layout::I420,
+        coded.map_or(format.height, |coded| coded.height),
+    );
+    let tags = match color.matrix {
+        Some(Matrix::Bt601) => [
+            color
+                .primaries
+                .filter(|code| (1..=BT601).contains(code) && *code != UNSPECIFIED)
+                .unwrap_or(BT601),
+            BT601,
+            BT601,
+        ],
+        _ => BT709,
+    };
+    let config = sets.tagged_config(rate, tags)?;
+    Ok((sets, config))
 }
 
 /// Passes the packets from an IDR frame on to `take` in decode order, each with its position in presentation order and
@@ -116,8 +144,8 @@ pub(super) fn video(
     out: &Path,
     stall: Duration,
 ) -> Result<EncodedSegment, MediaError> {
-    let sets = parameter_sets(file)?;
-    let mut writer = PacketWriter::h264(&sets.output_config(settings.rate)?, settings, out, stall)?;
+    let (sets, config) = parameter_sets(file, settings.rate)?;
+    let mut writer = PacketWriter::h264(&config, settings, out, stall)?;
     read_gops(file, &sets, frames, |slices, position, is_idr| {
         writer.push(slices, Some(position), is_idr)
     })?;

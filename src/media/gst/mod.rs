@@ -307,9 +307,9 @@ impl MediaEngine for GstEngine {
         frames: FrameRange,
         rate: FrameRate,
     ) -> Result<Vec<u8>, MediaError> {
-        let sets = copy::parameter_sets(file)?;
+        let (sets, config) = copy::parameter_sets(file, rate)?;
         copy::read_gops(file, &sets, frames, |_, _, _| Ok(()))?;
-        sets.output_config(rate)
+        Ok(config)
     }
 
     fn copy(

@@ -321,7 +321,7 @@ fn known_samples(codec: &Codec, coded: &Coded) -> Result<(), MediaError> {
     )))
 }
 
-fn format_of(description: &Description) -> VideoFormat {
+pub(super) fn format_of(description: &Description) -> VideoFormat {
     match &description.detail {
         Detail::Video(format) => format.clone(),
         Detail::Audio(_) | Detail::None => VideoFormat::default(),

@@ -175,6 +175,9 @@ warning_codes! {
         SmartCopyUnused = "smart_copy_unused", Warning,
             cause: "No GOP qualifies for [smart copy](outputs.md#smart-copy), so every frame is encoded",
             remedy: "Follow the message, or remove `smart_copy`";
+        SmartCopyPartial = "smart_copy_partial", Warning,
+            cause: "[Smart copy](outputs.md#smart-copy) takes other clips, but encodes all of this one. The video is correct.",
+            remedy: "Follow the message if speed matters";
         PaddedToEven = "padded_to_even", Warning,
             cause: "An odd side was [padded](outputs.md#formats-and-codecs)",
             remedy: "Use even dimensions";

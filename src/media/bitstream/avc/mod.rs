@@ -33,6 +33,10 @@ const PPS: u8 = 8;
 const AUD: u8 = 9;
 /// Baseline, Main and High.
 const PROFILES: [u8; 3] = [66, 77, 100];
+/// The H.273 codes of every output that is not a copy of BT.601.
+pub(crate) const BT709: [u8; 3] = [1; 3];
+/// The code of BT.601, as SMPTE 170M.
+pub(crate) const BT601: u8 = 6;
 
 fn unsupported(reason: &str) -> MediaError {
     MediaError::Unsupported(reason.to_owned())
@@ -173,6 +177,15 @@ impl ParameterSets {
     /// # Errors
     /// When the SPS cannot be written.
     pub fn output_config(&self, rate: FrameRate) -> Result<Vec<u8>, MediaError> {
+        self.tagged_config(rate, BT709)
+    }
+
+    /// The same with the H.273 codes of the primaries, the transfer function and the matrix.
+    pub(crate) fn tagged_config(
+        &self,
+        rate: FrameRate,
+        [primaries, transfer, matrix]: [u8; 3],
+    ) -> Result<Vec<u8>, MediaError> {
         let restrictions = self
             .sps
             .vui_parameters
@@ -184,9 +197,9 @@ impl ParameterSets {
                 video_format: VideoFormat::Unspecified,
                 video_full_range_flag: false,
                 colour_description: Some(ColourDescription {
-                    colour_primaries: 1,
-                    transfer_characteristics: 1,
-                    matrix_coefficients: 1,
+                    colour_primaries: primaries,
+                    transfer_characteristics: transfer,
+                    matrix_coefficients: matrix,
                 }),
             }),
             timing_info: Some(TimingInfo {

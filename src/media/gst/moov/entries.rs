@@ -1,6 +1,8 @@
 //! What a file's tracks say of their coding, as the muxer wrote it: kept byte by byte, whatever the codec, except for
 //! the colour tags, which become those of the output, and bit rates, which belong to the muxer's own timing.
 
+use crate::bitstream::avc::{BT601, BT709};
+use crate::container::Codec;
 use crate::{MediaError, bitstream};
 use framelane_model::output::Container;
 
@@ -62,9 +64,14 @@ pub(super) fn tagged(
             .split_at_checked(VISUAL)
             .ok_or_else(|| damaged("truncated sample description"))?;
         let mut body = fields.get(8..).unwrap_or_default().to_vec();
+        let mut tags = BT709;
         for (kind, whole) in boxes(own)? {
             match &kind {
                 b"btrt" | b"colr" => {}
+                b"avcC" => {
+                    tags = copied_tags(whole).unwrap_or(BT709);
+                    body.extend_from_slice(whole);
+                }
                 b"av1C" => match bitstream::av1_record(first) {
                     Some(record) => push(&mut body, kind, &record)?,
                     None => body.extend_from_slice(whole),
@@ -72,19 +79,29 @@ pub(super) fn tagged(
                 _ => body.extend_from_slice(whole),
             }
         }
-        body.extend(color(container));
+        body.extend(color(container, tags));
         push(&mut tagged, kind, &body)?;
     }
     Ok(tagged)
 }
 
-/// BT.709, limited range, as each kind of file states it.
-fn color(container: Container) -> Vec<u8> {
+/// The colour tags in an `avcC` box, if it is that of a copy of BT.601.
+fn copied_tags(avc_box: &[u8]) -> Option<[u8; 3]> {
+    let color = bitstream::coded(&Codec::H264, avc_box.get(8..)?, &[])?.color;
+    Some([
+        color.primaries?,
+        color.transfer?,
+        color.matrix.filter(|matrix| *matrix == BT601)?,
+    ])
+}
+
+/// The tags and limited range, as each kind of file states them.
+fn color(container: Container, [primaries, transfer, matrix]: [u8; 3]) -> Vec<u8> {
     let (name, range): (_, &[u8]) = match container {
         Container::Mov => (b"nclc", &[]),
         _ => (b"nclx", &[0]),
     };
-    let body = [name, &[0, 1, 0, 1, 0, 1][..], range].concat();
+    let body = [name, &[0, primaries, 0, transfer, 0, matrix][..], range].concat();
     let size = u8::try_from(8 + body.len()).unwrap_or(u8::MAX);
     [&[0, 0, 0, size], &b"colr"[..], &body].concat()
 }
