@@ -1,6 +1,9 @@
 //! Whole tasks with the synthetic engine, whose pictures carry their own index: what was
 //! asked of the child, and what it made of it.
 
+#[cfg(feature = "gst")]
+mod fallbacks;
+
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};

@@ -7,9 +7,9 @@ mod decoders;
 mod painter;
 #[cfg(test)]
 mod tests;
+mod writer;
 
-use std::collections::VecDeque;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use cluster::model::{Failure, FrameIndex, FrameRange};
@@ -25,12 +25,9 @@ use super::prepare::Known;
 use super::stages::StageTimes;
 use super::tools::{Font, Tools};
 use crate::composition::Named;
-use crate::media::{
-    CodecFrames, Conformance, EncodeSettings, Frame, FrameSink, ImageSettings, MediaEngine,
-    MediaError,
-};
+use crate::media::{CodecFrames, EncodeSettings, Frame, ImageSettings};
 use crate::output::{Container, Holds};
-use crate::plan::{Plan, SegmentAnalysis};
+use crate::plan::Plan;
 use crate::render::path::PathCounts;
 use crate::render::text::TextEngine;
 use crate::render::{GpuTraffic, Stage};
@@ -38,9 +35,8 @@ use crate::timeline::Timeline;
 pub(crate) use decoder_cache::DecoderCache;
 use decoders::Decoders;
 use painter::Painter;
+use writer::Writer;
 
-/// Frames that are drawn at once: while the compositor works on one, the next is prepared.
-const UNDER_WAY: usize = 2;
 /// Longer than a segment, which is then one GOP unless the encoder detects a scene cut.
 const DEFAULT_KEYINT: u32 = 10_000;
 
@@ -85,34 +81,23 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
         }
         let mut digests = keeps_digests.then(FrameDigests::default);
         let start = painter.stage_times();
+        let writer = Writer {
+            engine: &*engine,
+            plan: &plan,
+            range,
+            image,
+            file: &file,
+            run,
+        };
         let encoded = if let Some(copied) = plan.reuse.copies.get(&index) {
-            if digests.is_some() {
-                paint(&mut painter, range, (run, &mut digests), |_| Ok(()))?;
-            }
             let source = order
                 .sources
                 .get(copied.source)
                 .ok_or_else(|| failure::engine("a copy has no source"))?;
-            engine
-                .copy(source, copied.frames, &encode_settings(&plan, range), &file)
-                .inspect(|_| run.reach(range.count()))
+            writer.copy(source, *copied, &mut painter, &mut digests)?
         } else {
-            let mut sink = begin_encoding(&*engine, &plan, range, image, &file)
-                .map_err(|error| of_encoder(&error))?;
-            painter.prefers_nv12 = sink.takes_nv12();
-            paint(&mut painter, range, (run, &mut digests), |frame| {
-                sink.push(frame)
-            })?;
-            sink.finish()
+            writer.encode(&mut painter, &mut digests)?
         };
-        let encoded = encoded.map_err(|error| of_encoder(&error))?;
-        if encoded.frames != range.count() {
-            return Err(failure::engine(format!(
-                "the encoder wrote {} of {} frames",
-                encoded.frames,
-                range.count()
-            )));
-        }
         let damage = painter.take_damage();
         // With the whole file, the decoder may recover a frame from an earlier keyframe.
         if has_partial_sources && damage != Damage::default() {
@@ -138,66 +123,6 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
         })?;
     }
     Ok(())
-}
-
-fn begin_encoding(
-    engine: &dyn MediaEngine,
-    plan: &Plan,
-    segment: FrameRange,
-    image: Option<ImageSettings>,
-    file: &Path,
-) -> Result<Box<dyn FrameSink>, MediaError> {
-    let settings = encode_settings(plan, segment);
-    if let Some(image) = image {
-        return engine.encode_image(&settings, image, file);
-    }
-    let SegmentAnalysis { class, holds } = plan.analyze(segment);
-    if let Some(class) = class {
-        return engine.encode_auto(&settings, class, &holds, file);
-    }
-    let conformance = Conformance {
-        avc_config: plan.reuse.avc_config.clone(),
-        holds,
-    };
-    engine.encode_conformed(&settings, &conformance, file)
-}
-
-fn of_encoder(error: &MediaError) -> Failure {
-    failure::of_media(error, None)
-}
-
-/// Passes the frames of `range` to `take`.
-fn paint(
-    painter: &mut Painter<'_>,
-    range: FrameRange,
-    (run, digests): (&Run, &mut Option<FrameDigests>),
-    mut take: impl FnMut(&Frame) -> Result<(), MediaError>,
-) -> Result<(), Failure> {
-    let mut push = |painter: &mut Painter<'_>, begun| {
-        let picture = painter.finish(begun)?;
-        if let Some(digests) = digests {
-            digests.add(
-                &picture
-                    .deinterleaved()
-                    .map_err(|error| of_encoder(&error))?,
-            );
-        }
-        take(&picture).map_err(|error| of_encoder(&error))?;
-        run.advance(1);
-        Ok::<(), Failure>(())
-    };
-    let mut under_way = VecDeque::with_capacity(UNDER_WAY);
-    for frame in range.iter() {
-        if under_way.len() >= UNDER_WAY
-            && let Some(begun) = under_way.pop_front()
-        {
-            push(painter, begun)?;
-        }
-        under_way.push_back(painter.begin(frame)?);
-    }
-    under_way
-        .into_iter()
-        .try_for_each(|begun| push(painter, begun))
 }
 
 /// Draws single frames of `timeline`, whose source `n` is in `files[n]`, as they would go to the encoder; also what of
