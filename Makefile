@@ -195,9 +195,9 @@ pictures: setup-test speech ## regenerate the contact sheets, strips and illustr
 golden-diff: setup-test ## render the previous version of changed goldens (NAMES="text_bold")
 	@.ci/golden-diff $(NAMES)
 
-bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=audio, batch, cache, copy, cuts, denoise, everyday, exports, graphics, host, late, layout, phones, play, points, proofs, ranges, repeats, ripple, scale, scale-short, speech, static, templates, threads, voices, window or words; FIELDS=1: the cost of single fields; FORMER=binary: against that build)
+bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=audio, batch, cache, copy, cuts, denoise, everyday, exports, graphics, host, jobs, late, layout, phones, play, points, proofs, ranges, repeats, ripple, scale, scale-short, speech, static, templates, threads, voices, window or words; FIELDS=1: the cost of single fields; FORMER=binary: against that build)
 	@.ci/setup bench
-	$(RELEASE) $(if $(findstring speech,$(ONLY))$(findstring voices,$(ONLY))$(findstring templates,$(ONLY))$(findstring phones,$(ONLY)),--bin framelane-speech) $(if $(findstring scale,$(ONLY)),--bin s3)
+	$(RELEASE) $(if $(findstring speech,$(ONLY))$(findstring jobs,$(ONLY))$(findstring voices,$(ONLY))$(findstring templates,$(ONLY))$(findstring phones,$(ONLY)),--bin framelane-speech) $(if $(findstring scale,$(ONLY)),--bin s3)
 ifeq ($(ONLY),play)
 	@$(MAKE) --no-print-directory $(CONSOLE_TOOLS)
 	@BENCH=1 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) npm --prefix src/console test

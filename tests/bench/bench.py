@@ -12,6 +12,7 @@ import fields
 import former
 import graphics
 import host
+import jobs
 import late
 import layout
 import peers
@@ -82,6 +83,8 @@ def main() -> None:
         return
     if only == ["exports"]:
         raise SystemExit(0 if exports.measure(binary, media, arguments.pairs, arguments.former) else 1)
+    if only == ["jobs"]:
+        raise SystemExit(0 if jobs.measure(binary, media, arguments.pairs) else 1)
     if only == ["late"]:
         raise SystemExit(0 if late.measure(binary, arguments.former, media, arguments.pairs) else 1)
     if arguments.former:
@@ -103,7 +106,7 @@ def main() -> None:
         raise SystemExit(0 if all(within_bounds) else 1)
     known = {row.name: row for row in ROWS + EXTRA_ROWS}
     if not arguments.fields and (unknown := set(only) - set(known)):
-        modes = ["cache", "everyday", "exports", "host", "late", "phones", "repeats", "templates"]
+        modes = ["cache", "everyday", "exports", "host", "jobs", "late", "phones", "repeats", "templates"]
         others = ", ".join([*modes, *groups])
         parser.error(f"unknown rows: {sorted(unknown)}; known: {', '.join(known)}; or: {others}")
     sources.derive(arguments.media)
