@@ -80,6 +80,19 @@ impl Tokens {
         tokens
     }
 
+    /// The same with a token for each character.
+    fn letters(&self) -> Self {
+        let words = self
+            .texts()
+            .zip(&self.words)
+            .flat_map(|(text, word)| text.chars().map(|_| *word));
+        Self {
+            text: self.text.clone(),
+            starts: self.text.char_indices().map(|(start, _)| start).collect(),
+            words: words.collect(),
+        }
+    }
+
     fn push(&mut self, word: usize, text: &str) {
         if !text.is_empty() {
             self.starts.push(self.text.len());
@@ -198,7 +211,10 @@ fn uncontracted(word: &str) -> String {
     let long = ENDINGS
         .iter()
         .find_map(|(short, long)| Some(format!("{}{long}", bare.strip_suffix(short)?)));
-    long.as_deref().unwrap_or(word).replace('&', " and ")
+    long.as_deref()
+        .unwrap_or(word)
+        .replace('&', " and ")
+        .replace(['—', '…'], " ")
 }
 
 /// A phrase.
@@ -222,7 +238,12 @@ impl Query {
 
     /// The errors that a match may have.
     fn tolerance(&self) -> usize {
-        if self.written.starts.len() < WORDS_PER_ERROR {
+        let compounds = self
+            .written
+            .texts()
+            .filter(|word| !word.split('-').any(is_number));
+        let hyphens: usize = compounds.map(|word| word.matches('-').count()).sum();
+        if self.written.starts.len() + hyphens < WORDS_PER_ERROR {
             0
         } else {
             self.spoken.starts.len() / WORDS_PER_ERROR
@@ -328,12 +349,37 @@ impl Index {
         self.spoken.starts.len() * query.spoken.starts.len()
     }
 
-    /// The closest runs that share a token with the phrase, in order and without overlaps: Sellers' algorithm, see
-    /// <https://doi.org/10.1016/0196-6774(80)90016-4>.
+    /// The closest runs that share a token with the phrase.
     pub(crate) fn approximate(&self, query: &Query) -> Vec<Match> {
-        let tokens = self.respelled();
-        let codes: HashMap<&str, usize> = query.respelled.texts().zip(0..).collect();
-        let wanted: Vec<usize> = query.respelled.texts().map(|text| codes[text]).collect();
+        self.align(self.respelled(), &query.respelled)
+    }
+
+    /// The runs that differ from a long phrase in at most a quarter of its letters, as where words are divided
+    /// differently. There are none if that takes more than the `comparisons` that are left.
+    pub(crate) fn sounding_like(&self, query: &Query, comparisons: &mut usize) -> Vec<Match> {
+        let cost = self.spoken.text.len() * query.spoken.text.len();
+        if query.tolerance() == 0 || cost > *comparisons {
+            return Vec::new();
+        }
+        *comparisons -= cost;
+        let letters = query.respelled.letters();
+        let close = self
+            .align(&self.respelled().letters(), &letters)
+            .into_iter()
+            .filter(|one| one.errors <= letters.starts.len() / WORDS_PER_ERROR);
+        close
+            .map(|one| Match {
+                errors: query.tolerance() + 1,
+                ..one
+            })
+            .collect()
+    }
+
+    /// The closest runs, in order and without overlaps: Sellers' algorithm, see
+    /// <https://doi.org/10.1016/0196-6774(80)90016-4>.
+    fn align(&self, tokens: &Tokens, phrase: &Tokens) -> Vec<Match> {
+        let codes: HashMap<&str, usize> = phrase.texts().zip(0..).collect();
+        let wanted: Vec<usize> = phrase.texts().map(|text| codes[text]).collect();
         let mut column: Vec<Alignment> = (0..=wanted.len())
             .map(|errors| Alignment { errors, start: 0 })
             .collect();
@@ -365,7 +411,7 @@ impl Index {
             let extends = |other: &Alignment| {
                 whole.errors == other.errors
                     && whole.start == other.start
-                    && !self.follows_pause(end - 1)
+                    && !self.follows_pause(tokens.words[end - 1])
             };
             let apart = runs.partition_point(|(_, end)| *end <= whole.start);
             if whole.errors < wanted.len()
@@ -382,8 +428,7 @@ impl Index {
             .collect()
     }
 
-    fn follows_pause(&self, token: usize) -> bool {
-        let word = self.respelled().words[token];
+    fn follows_pause(&self, word: usize) -> bool {
         word > 0 && self.times[word].start - self.times[word - 1].end > MediaTime::new(1, 4)
     }
 

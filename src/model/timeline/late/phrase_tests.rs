@@ -16,6 +16,22 @@ fn the_closest_whole_match_wins_and_any_other_warns() {
         ("Okay go. OK go", "OK go", "2"),
         ("the café", "cafe", "1 warns"),
         ("a green medow", "green meadow", "1 warns"),
+        (
+            "no setup, your desk joins",
+            "setup—your guest joins",
+            "fails",
+        ),
+        (
+            "no setup, your desk joins",
+            "No setup—your guest joins",
+            "0 warns",
+        ),
+        ("so it's payas who go", "It's pay-as-you-go", "1 warns"),
+        (
+            "so wait, got her half the notes ready",
+            "wait, gotta have the notes ready",
+            "1 warns",
+        ),
         ("a green field", "green meadow", "fails"),
         ("tip sixteen", "tip sixty", "fails"),
         ("tip nine", "tip line", "fails"),

@@ -13,7 +13,7 @@ use crate::timeline::cues::millis;
 use crate::timeline::span::rounding_gap;
 use crate::timeline::{ResolveError, Timeline, words};
 
-/// Pairs of words that the approximate searches of one request may compare.
+/// Pairs of words, and of letters, that the approximate searches of one request may compare.
 const MAX_COMPARISONS: usize = 200_000_000;
 /// The pace at which a preview estimates words that are not transcribed.
 const MILLIS_PER_LETTER: i64 = 80;
@@ -21,12 +21,18 @@ const MILLIS_PER_LETTER: i64 = 80;
 /// The phrases of one request.
 pub(super) struct Phrases<'a> {
     clips: &'a BTreeMap<usize, PlayedWords>,
-    comparisons: usize,
+    comparisons: Comparisons,
     found: Vec<Found<'a>>,
     /// The output times before which phrases must start, so that later ones have a match.
     limits: BTreeMap<Unknown, MediaTime>,
     /// The clip of a phrase that is only spoken before its element starts.
     passed: Option<usize>,
+}
+
+/// The pairs that may still be compared.
+struct Comparisons {
+    words: usize,
+    letters: usize,
 }
 
 /// A phrase, and the output time that its clip must reach.
@@ -51,7 +57,10 @@ impl<'a> Phrases<'a> {
     pub(super) fn new(clips: &'a BTreeMap<usize, PlayedWords>) -> Self {
         Self {
             clips,
-            comparisons: 0,
+            comparisons: Comparisons {
+                words: MAX_COMPARISONS,
+                letters: MAX_COMPARISONS,
+            },
             found: Vec::new(),
             limits: BTreeMap::new(),
             passed: None,
@@ -126,7 +135,7 @@ impl<'a> Phrases<'a> {
             ));
         } else if found.errors > 0 {
             let message = format!(
-                "the speech differs from the phrase in {} word(s)",
+                "the speech differs from the phrase in at least {} word(s)",
                 found.errors
             );
             warnings.push(Warning::during(
@@ -219,7 +228,11 @@ struct Search<'a> {
 
 impl Search<'_> {
     /// The match, in output time. Closer matches take precedence, since sentences of a list may differ in one word.
-    fn run(&self, words: &PlayedWords, comparisons: &mut usize) -> Result<Match, ResolveError> {
+    fn run(
+        &self,
+        words: &PlayedWords,
+        comparisons: &mut Comparisons,
+    ) -> Result<Match, ResolveError> {
         let readings = readings(&self.phrase.text, words);
         let mut played = Vec::new();
         for matches in readings
@@ -233,14 +246,15 @@ impl Search<'_> {
                 played = matches;
             }
         }
-        *comparisons += readings
+        let cost = readings
             .iter()
             .map(|(index, query)| index.comparisons(query))
             .sum::<usize>();
-        if *comparisons > MAX_COMPARISONS {
+        if cost > comparisons.words {
             let message = "too many words differ from the speech to search for them; shorten the phrases, or give the captions a script";
             return Err(failure("limit_exceeded", self.phrase, message.to_owned()));
         }
+        comparisons.words -= cost;
         let mut partial = Vec::new();
         let mut lists = Vec::new();
         for (index, query) in &readings {
@@ -250,6 +264,12 @@ impl Search<'_> {
         }
         lists.sort_by_key(|(distance, _)| *distance);
         if let Some(found) = lists.iter().find_map(|(_, matches)| self.choose(matches)) {
+            return Ok(found);
+        }
+        let by_letters = |(index, query): &(&Index, Query)| {
+            self.choose(&index.sounding_like(query, &mut comparisons.letters))
+        };
+        if let Some(found) = readings.iter().find_map(by_letters) {
             return Ok(found);
         }
         Err(failure(
