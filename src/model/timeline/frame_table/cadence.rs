@@ -82,10 +82,15 @@ impl FrameTable {
             .map(move |&(count, step)| (count, step as f64 * tick))
     }
 
-    /// Whether steps are both too short and too long for `rate`. Dropped frames, edits and joins give only one of those.
+    /// Whether steps are both too short and too long for `rate`, and not just because of dropped frames or one edit.
     fn has_jitter(&self, rate: f64) -> bool {
         let period = 1e9 / rate;
-        self.steps().any(|(_, step)| step < period - ROUNDING)
+        let own = self.nominal_rate().map_or(period, |nominal| 1e9 / nominal);
+        let mut off_grid = self
+            .steps()
+            .filter(|(_, step)| (step - own * (step / own).round()).abs() > ROUNDING);
+        off_grid.nth(1).is_some()
+            && self.steps().any(|(_, step)| step < period - ROUNDING)
             && self.steps().any(|(_, step)| step > period + ROUNDING)
     }
 

@@ -159,3 +159,19 @@ proptest! {
         prop_assert_eq!(&*table.without_jitter(framelane_types::FrameRate::new(30, 1).unwrap()), &table);
     }
 }
+
+#[test]
+fn a_regular_source_with_dropped_frames_keeps_its_times() {
+    let times = Vec::from_iter(
+        (0..200)
+            .filter(|frame| frame % 50 != 7)
+            .map(|frame| 40 * frame),
+    );
+    let table = FrameTable::new(1000, 1, &times, 8000);
+    for rate in [24, 25] {
+        assert_eq!(
+            *table.without_jitter(framelane_types::FrameRate::new(rate, 1).unwrap()),
+            table
+        );
+    }
+}
