@@ -92,3 +92,19 @@ fn an_exact_match_yields_if_a_later_scene_would_have_none() {
             .starts_with("elements[2]")
     );
 }
+
+#[test]
+fn a_parenthesis_is_left_out_only_if_it_is_not_spoken() {
+    for (speech, end) in [
+        ("Buy it now with free shopping. Bye", 6.0),
+        ("Buy it now. Bye", 3.0),
+    ] {
+        let (timeline, _) = narrated(
+            speech,
+            json!({}),
+            &[until("Buy it now (with free shipping).", json!({}))],
+        )
+        .unwrap();
+        assert_eq!(span(&timeline, 0)[1], end, "{speech}");
+    }
+}

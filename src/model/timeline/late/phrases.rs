@@ -227,13 +227,35 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// The match, in output time. Closer matches take precedence, since sentences of a list may differ in one word.
+    /// The match, in output time: as written or without markup, and otherwise without what a person may skip, such as a parenthesis.
     fn run(
         &self,
         words: &PlayedWords,
         comparisons: &mut Comparisons,
     ) -> Result<Match, ResolveError> {
-        let readings = readings(&self.phrase.text, words);
+        let script = Script::parse(&self.phrase.text);
+        let mut texts = vec![self.phrase.text.clone(), script.for_voice().text];
+        texts.dedup();
+        self.closest(&texts, words, comparisons).or_else(|error| {
+            let prose = Some(script.for_person(&[]).text).filter(|prose| !texts.contains(prose));
+            self.closest(prose.as_slice(), words, comparisons)
+                .or(Err(error))
+        })
+    }
+
+    /// Closer matches take precedence, since sentences of a list may differ in one word.
+    fn closest(
+        &self,
+        texts: &[String],
+        words: &PlayedWords,
+        comparisons: &mut Comparisons,
+    ) -> Result<Match, ResolveError> {
+        let indices = || std::iter::once(&words.index).chain(&words.unannotated);
+        let readings = Vec::from_iter(
+            texts
+                .iter()
+                .flat_map(|text| indices().map(|index| (index, Query::new(text)))),
+        );
         let mut played = Vec::new();
         for matches in readings
             .iter()
@@ -372,22 +394,6 @@ impl Search<'_> {
             )
         }
     }
-}
-
-/// The words and the phrase as they are written, and then without markup.
-fn readings<'a>(phrase: &str, words: &'a PlayedWords) -> Vec<(&'a Index, Query)> {
-    let script = Script::parse(phrase);
-    let mut texts = vec![
-        phrase.to_owned(),
-        script.for_voice().text,
-        script.for_person(&[]).text,
-    ];
-    texts.dedup();
-    let indices = || std::iter::once(&words.index).chain(&words.unannotated);
-    let pairs = texts
-        .iter()
-        .flat_map(|text| indices().map(|index| (index, Query::new(text))));
-    pairs.collect()
 }
 
 fn shown(time: MediaTime) -> MediaTime {
