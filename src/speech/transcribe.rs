@@ -3,8 +3,10 @@
 //! After the request, stdin has 16 kHz mono s16le; stdout gets the tokens as JSON. Without
 //! audio it only checks the CPU, and that the model is complete.
 
+use std::ffi::c_void;
 use std::io::{self, Read as _, Write as _};
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Context as _, bail, ensure};
 use framelane_sandbox::{Mode, Policy};
@@ -12,7 +14,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use whisper_rs::{
     DtwMode, DtwModelPreset, FullParams, SamplingStrategy, WhisperContext,
-    WhisperContextParameters, WhisperState,
+    WhisperContextParameters, WhisperState, WhisperSysContext, WhisperSysState,
 };
 
 use crate::ggml::{Header, ModelFile};
@@ -163,6 +165,29 @@ fn detect_language(state: &mut WhisperState, samples: &[f32]) -> anyhow::Result<
     }
 }
 
+/// whisper.cpp continues after its last timestamp, and dynamic time warping aborts if that leaves under 160 ms.
+fn skip_short_remainder(parameters: &mut FullParams<'_, '_>, samples: usize) {
+    const MIN_REMAINDER: usize = 9 * POSITION_SAMPLES;
+    static CONTINUES: AtomicBool = AtomicBool::new(true);
+    extern "C" fn continues(
+        _: *mut WhisperSysContext,
+        _: *mut WhisperSysState,
+        _: *mut c_void,
+    ) -> bool {
+        CONTINUES.load(Ordering::Relaxed)
+    }
+    parameters.set_progress_callback_safe(move |percent: i32| {
+        // The percentage is rounded down.
+        let remainder = samples * usize::try_from(99 - percent).unwrap_or(0) / 100;
+        CONTINUES.store(remainder >= MIN_REMAINDER, Ordering::Relaxed);
+    });
+    #[expect(unsafe_code, reason = "whisper-rs has no safe form of this callback")]
+    // SAFETY: the callback uses none of its pointers.
+    unsafe {
+        parameters.set_start_encoder_callback(Some(continues));
+    }
+}
+
 fn transcribe(
     request: &Request,
     model_preset: DtwModelPreset,
@@ -193,6 +218,7 @@ fn transcribe(
     // Dynamic time warping aborts on audio beyond the encoder's positions. Zero means all of them.
     let fits = samples.len() < usize::from(POSITIONS) * POSITION_SAMPLES;
     let mut parameters = parameters(language, if fits { POSITIONS } else { 0 });
+    skip_short_remainder(&mut parameters, samples.len());
     let terms = request.prompt.replace('\0', " ");
     let (prompt, omitted) = fit_prompt(&context, &terms)?;
     if !prompt.is_empty() {
