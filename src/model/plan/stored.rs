@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 23;
+pub const VERSION: u32 = 24;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -120,8 +120,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                23,
-                "8548986ba607c71ccc7bc4b78b1c8842503f37b07744e9704ff53894297b254d"
+                24,
+                "0c76eb1651e8167fe2ac780e9e659d9855b3e7d16a0ff03a534334cd0bf37af5"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );
