@@ -3,12 +3,14 @@
 
 mod answers;
 mod io;
+mod linger;
 mod peers;
 mod turn;
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use axum::Router;
@@ -18,13 +20,13 @@ use axum::response::Response;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt;
 
 use io::Guarded;
+use linger::Lingering;
 use peers::{OpenConnection, Peers};
 use turn::Turn;
 
@@ -36,11 +38,6 @@ pub(super) const FIELDS: usize = 100;
 
 /// How long connections may take to end once the server stops.
 const GRACE: Duration = Duration::from_secs(2);
-
-/// After an answer that ends a connection: how much more of what the client is sending is
-/// taken, and for how long, so that the answer is not lost to it.
-const LINGER_BYTES: u64 = 1 << 20;
-const LINGER: Duration = Duration::from_secs(1);
 
 /// Before the next connection is accepted when that failed for want of something.
 const ACCEPT_AGAIN: Duration = Duration::from_millis(100);
@@ -67,6 +64,7 @@ pub async fn serve(
     stop: CancellationToken,
 ) {
     let peers = Peers::new(limits.connections, limits.connections_per_peer);
+    let lingering = Lingering::new(limits.connections);
     let mut connections = JoinSet::new();
     loop {
         tokio::select! {
@@ -76,7 +74,7 @@ pub async fn serve(
                 Ok((stream, peer)) => match peers.admit(peer.ip()) {
                     Ok(open) => {
                         let connection = Connection { stream, peer, limits, _open: open };
-                        connections.spawn(connection.serve(router.clone(), stop.clone()));
+                        connections.spawn(connection.serve(router.clone(), lingering.clone(), stop.clone()));
                     }
                     Err(refused) => answers::turn_away(&stream, refused, peers.limit(refused)),
                 },
@@ -110,22 +108,26 @@ struct Connection {
 }
 
 impl Connection {
-    async fn serve(self, router: Router, stop: CancellationToken) {
+    async fn serve(self, router: Router, lingering: Lingering, stop: CancellationToken) {
         // Answers are written whole; waiting for more only delays them.
         let _ = self.stream.set_nodelay(true);
         let turn = Arc::new(Turn::default());
         let io = Guarded::new(self.stream, Arc::clone(&turn), self.limits.send_timeout);
         let peer = self.peer;
+        let has_unread_body = Arc::new(AtomicBool::new(false));
+        let flag = Arc::clone(&has_unread_body);
         let service = hyper::service::service_fn(move |request: Request<Incoming>| {
             let answer = turn.begin();
             let mut request = request.map(Body::new);
             request.extensions_mut().insert(ConnectInfo(peer));
             let answered = router.clone().oneshot(request);
+            let flag = Arc::clone(&flag);
             async move {
                 let response: Response = match answered.await {
                     Ok(response) => response,
                     Err(never) => match never {},
                 };
+                flag.store(linger::is_needed_after(&response), Ordering::Relaxed);
                 Ok::<_, Infallible>(response.map(|body| answer.over(body)))
             }
         });
@@ -146,31 +148,21 @@ impl Connection {
                 }
             }
         };
-        let Err(error) = outcome else { return };
         let parts = connection.into_parts();
         let mut io = parts.io.into_inner();
+        let Err(error) = outcome else {
+            if has_unread_body.load(Ordering::Relaxed) {
+                lingering.close(io.into_inner(), &stop).await;
+            }
+            return;
+        };
         if error.is_timeout() && !parts.read_buf.is_empty() {
             io.refuse_slow_head().await;
         }
         if error.is_parse() || error.is_timeout() {
-            linger(io.into_inner()).await;
+            linger::close_soon(io.into_inner()).await;
         }
     }
-}
-
-/// Takes what the client is still sending: a connection that is closed with bytes unread is
-/// reset, and the answer on its way may be lost with it.
-async fn linger(mut stream: TcpStream) {
-    let taken = async {
-        stream.shutdown().await?;
-        tokio::io::copy(
-            &mut (&mut stream).take(LINGER_BYTES),
-            &mut tokio::io::sink(),
-        )
-        .await
-    };
-    // Whatever comes of it, the connection ends here.
-    let _ = tokio::time::timeout(LINGER, taken).await;
 }
 
 /// Whether accepting failed for the client's part, and the next one can be accepted at once.

@@ -1,5 +1,6 @@
 use axum::middleware::from_fn;
 use axum::routing::{get, post};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpSocket;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
@@ -33,7 +34,8 @@ impl Server {
             .route("/bare", get(|| async { BARE }))
             .route("/large", get(|| async { vec![b'x'; 64 << 20] }))
             .route("/body", post(|body: String| async move { body }))
-            .layer(from_fn(envelope::finish));
+            .layer(from_fn(envelope::finish))
+            .layer(from_fn(crate::unread::close));
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let address = listener.local_addr().expect("an address");
         let stop = CancellationToken::new();
@@ -267,4 +269,41 @@ async fn stopping_waits_for_no_stalled_connection() {
     assert!(took < GRACE + Duration::from_secs(2), "{took:?}");
     assert!(TcpStream::connect(server.address).await.is_err());
     drop(stalled);
+}
+
+const REJECTED: &[u8] = b"PUT / HTTP/1.1\r\nhost: a\r\ncontent-length: 32000000\r\n\r\n";
+
+#[tokio::test]
+async fn a_rejected_body_can_be_sent_to_its_end() {
+    let server = Server::start(LIMITS).await;
+    let mut stream = server.connect().await;
+    stream.write_all(REJECTED).await.unwrap();
+    stream.write_all(&vec![0; 32_000_000]).await.unwrap();
+    assert!(rest(&mut stream).await.starts_with("HTTP/1.1 405"));
+}
+
+#[tokio::test]
+async fn lingering_is_bounded_in_time_and_connections() {
+    for (connections, seconds) in [(4, 10..45), (3, 0..10)] {
+        let server = Server::start(ServeLimits {
+            connections,
+            ..LIMITS
+        })
+        .await;
+        let mut stream = server.connect().await;
+        stream.set_nodelay(true).unwrap();
+        stream.write_all(REJECTED).await.unwrap();
+        rest(&mut stream).await;
+        tokio::time::pause();
+        let start = Instant::now();
+        while start.elapsed() < LIMIT && stream.write_all(b"x").await.is_ok() {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+        assert!(
+            seconds.contains(&start.elapsed().as_secs()),
+            "{:?}",
+            start.elapsed()
+        );
+        tokio::time::resume();
+    }
 }
