@@ -26,3 +26,16 @@ test("the API's types are those of the OpenAPI document (UPDATE_DOCS=1 rewrites 
   if (process.env.UPDATE_DOCS) writeFileSync(FILE, source);
   expect(readFileSync(FILE, "utf8")).toBe(source);
 });
+
+test("the API reference executes a request under a sub-path", async ({ page }) => {
+  await page.route("**/video/**", async (route) => {
+    const response = await route.fetch({ url: route.request().url().replace("/video/", "/") });
+    await route.fulfill({ response });
+  });
+  await page.goto("/video/docs");
+  await page.getByText("Check liveness.").click();
+  await page.getByRole("button", { name: "Try it out" }).click();
+  const responding = page.waitForResponse("**/healthz");
+  await page.getByRole("button", { name: "Execute" }).click();
+  expect(new URL((await responding).url()).pathname).toBe("/video/healthz");
+});

@@ -97,6 +97,8 @@ impl Document {
             "version": config.version,
             "license": {"name": "Apache-2.0 OR MIT", "identifier": "Apache-2.0 OR MIT"},
         });
+        // Relative to the document, so that it holds under a proxy's sub-path and on every listener.
+        document["servers"] = json!([{"url": "."}]);
         document["tags"] = json!([
             {"name": "renders", "description": "Submit compositions and follow their renders"},
             {"name": "tasks", "description": "Transcribe and synthesise speech"},
