@@ -19,7 +19,7 @@ use crate::support::server::{SLOTS, node, shared_turn};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
-fn files(directory: &Path, extension: &str) -> Result<Vec<PathBuf>> {
+pub(super) fn files(directory: &Path, extension: &str) -> Result<Vec<PathBuf>> {
     let mut found = Vec::new();
     for entry in directory.read_dir()? {
         let path = entry?.path();

@@ -48,6 +48,7 @@ mod mistakes;
 mod monitoring;
 mod mutants;
 mod new;
+mod nginx;
 mod nvidia;
 mod observe;
 mod one_shot;
