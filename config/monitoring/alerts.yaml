@@ -2,6 +2,43 @@
 groups:
   - name: framelane
     rules:
+      - alert: FramelaneDown
+        # Only edges and coordinators export this gauge. The first part names the job, where several clusters are scraped.
+        expr: >-
+          count by (job) (last_over_time(framelane_ready[1d])) unless count by (job) (framelane_ready)
+          or on () absent(framelane_ready)
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No framelane server responds"
+          description: "Check `systemctl status framelane` or the pods, and Prometheus's targets."
+
+      - alert: FramelaneTargetDown
+        # With cluster.scale_to_zero, only edges and coordinators must be up.
+        expr: >-
+          up == 0 and on (job) framelane_scale_to_zero == 0
+          or up == 0 and on (job) framelane_ready and on (job, instance) last_over_time(framelane_ready[1d])
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} does not respond"
+          description: "Start the process, or remove it from Prometheus's targets."
+
+      - alert: FramelaneNotReady
+        expr: framelane_ready == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            {{ $labels.instance }} is not ready:
+            {{ if eq $labels.check "render" }}no render node is reachable
+            {{- else if eq $labels.check "store" }}the object store is not writable
+            {{- else }}the data directory is not writable{{ end }}
+          description: "A load balancer sends it no requests. Its /readyz and its log have the cause."
+
       - alert: FramelaneNoQuorum
         expr: max by (job) (framelane_raft_quorum) == 0
         for: 30s

@@ -85,14 +85,8 @@ pub(crate) async fn ready(State(edge): State<Edge>) -> Result<Json<ReadyBody>, A
     if !is_led || edge.parts.coordinator.catch_up().await.is_err() {
         missing.push(("leader", "the cluster has no leader"));
     }
-    if !edge.config().scale_to_zero && !has_render_node(&edge) {
-        missing.push(("render", "no render node is reachable"));
-    }
-    if let Some(problem) = store_problem(&edge).await {
-        missing.push(("store", problem));
-    }
-    if !edge.write_probe.succeeds().await {
-        missing.push(("data_dir", "the data directory is not writable"));
+    for (check, problem) in checks(&edge).await {
+        missing.extend(problem.map(|problem| (check, problem)));
     }
     if missing.is_empty() {
         let observer = &edge.parts.observer;
@@ -106,6 +100,23 @@ pub(crate) async fn ready(State(edge): State<Edge>) -> Result<Json<ReadyBody>, A
     Err(missing.into_iter().fold(error, |error, (part, message)| {
         error.with_detail(part, "unavailable", message)
     }))
+}
+
+/// Each readiness check and its problem. The leader's is apart, because it can take longer than a scrape may.
+async fn checks(edge: &Edge) -> [(&'static str, Option<&'static str>); 3] {
+    let lacks_nodes = !edge.config().scale_to_zero && !has_render_node(edge);
+    let (store, is_writable) = tokio::join!(store_problem(edge), edge.write_probe.succeeds());
+    [
+        (
+            "render",
+            lacks_nodes.then_some("no render node is reachable"),
+        ),
+        ("store", store),
+        (
+            "data_dir",
+            (!is_writable).then_some("the data directory is not writable"),
+        ),
+    ]
 }
 
 fn has_render_node(edge: &Edge) -> bool {
@@ -153,6 +164,9 @@ async fn store_problem(edge: &Edge) -> Option<&'static str> {
     operation_id = "get_metrics",
     responses((status = 200, body = String, content_type = "text/plain", description = "Prometheus text format")))]
 pub(crate) async fn scrape(State(edge): State<Edge>) -> Response {
+    for (check, problem) in checks(&edge).await {
+        metrics::ready(check, problem.is_none());
+    }
     metrics::demand(slots_wanted(&edge).await, edge.config().scale_to_zero);
     gauge(&edge);
     shown(&edge.parts.exposition)

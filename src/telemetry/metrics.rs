@@ -53,6 +53,7 @@ const SLOTS_DEPRECATED: &str = "framelane_slots_total";
 const SLOTS_BUSY: &str = "framelane_slots_busy";
 const SLOTS_WANTED: &str = "framelane_slots_wanted";
 const SCALE_TO_ZERO: &str = "framelane_scale_to_zero";
+const READY: &str = "framelane_ready";
 const EVENT_STREAMS: &str = "framelane_event_streams_open";
 const CONNECTIONS: &str = "framelane_http_connections_open";
 const CONNECTIONS_REFUSED: &str = "framelane_http_connections_refused_total";
@@ -162,6 +163,7 @@ fn describe() {
         "Slots that running and runnable work could use"
     );
     describe_gauge!(SCALE_TO_ZERO, "Whether cluster.scale_to_zero is set");
+    describe_gauge!(READY, "Whether a check of /readyz passes");
     describe_gauge!(EVENT_STREAMS, "Open render event streams (SSE)");
     describe_gauge!(CONNECTIONS, "Open client connections");
     describe_counter!(
@@ -409,6 +411,12 @@ pub fn nodes(ready: u32, slots: u32, busy: u32) {
 pub fn demand(slots_wanted: usize, scale_to_zero: bool) {
     gauge!(SLOTS_WANTED).set(slots_wanted as f64);
     gauge!(SCALE_TO_ZERO).set(f64::from(scale_to_zero));
+}
+
+/// The result of a readiness check.
+#[doc(hidden)]
+pub fn ready(check: &'static str, passes: bool) {
+    gauge!(READY, "check" => check).set(f64::from(passes));
 }
 
 /// A waiting request, counted for as long as this lives.

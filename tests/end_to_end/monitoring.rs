@@ -302,3 +302,18 @@ async fn nodes_show_their_fonts_and_a_lost_one_expires_its_leases() -> Result<()
     ensure!(metric(&server, "lease_expiries_total").await? > 0);
     Ok(())
 }
+
+#[tokio::test]
+async fn a_scrape_reports_readiness_without_any_other_request() -> Result<()> {
+    let _turn = shared_turn().await?;
+    let server = node().start().await?;
+    let passes = async |check| metric(&server, &format!("ready{{check={check:?}}}")).await;
+    for check in ["render", "store", "data_dir"] {
+        wait_until(check, async || Ok(passes(check).await? == 1)).await?;
+    }
+    std::fs::create_dir(server.data_dir().join(".write-probe"))?;
+    wait_until("the check fails", async || {
+        Ok(passes("data_dir").await? == 0)
+    })
+    .await
+}
