@@ -196,6 +196,7 @@ pub(super) fn run(call: &ClusterCall) -> anyhow::Result<ExitCode> {
             server,
         } => {
             let settings = logged(server)?;
+            let _handover = super::Handover::of(&settings);
             let runtime = runtime()?;
             let file = match keep {
                 Some(keep) => {
@@ -234,6 +235,7 @@ pub(super) fn run(call: &ClusterCall) -> anyhow::Result<ExitCode> {
             ..
         } => {
             let settings = logged(server)?;
+            let _handover = super::Handover::of(&settings);
             let takeover = if *force {
                 Takeover::Forced
             } else {

@@ -245,6 +245,7 @@ fn check_fonts(settings: &Settings) -> Vec<Finding> {
 
 /// The store and every destination, as the server would use them.
 fn check_storage(settings: &Settings) -> anyhow::Result<Vec<Finding>> {
+    let _handover = super::Handover::of(settings);
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;

@@ -111,8 +111,7 @@ fn weights(face: &FaceInfo) -> String {
 }
 
 /// The directory that new fonts go to.
-fn directory(flags: &ConfigFlags) -> anyhow::Result<PathBuf> {
-    let settings = flags.load()?;
+fn directory(settings: &crate::settings::Settings) -> anyhow::Result<PathBuf> {
     let own = &settings.fonts.directory;
     let directory = if own.as_os_str().is_empty() {
         FontPlaces::of_user()
@@ -124,7 +123,9 @@ fn directory(flags: &ConfigFlags) -> anyhow::Result<PathBuf> {
 }
 
 fn install(flags: &ConfigFlags) -> anyhow::Result<ExitCode> {
-    let directory = directory(flags)?;
+    let settings = flags.load()?;
+    let _handover = super::Handover::of(&settings);
+    let directory = directory(&settings)?;
     let mut families = tempfile::tempfile()?;
     families.write_all(include_bytes!("../../config/fonts/families.txt"))?;
     families.rewind()?;
@@ -143,7 +144,9 @@ fn install(flags: &ConfigFlags) -> anyhow::Result<ExitCode> {
 }
 
 fn add(files: &[PathBuf], flags: &ConfigFlags) -> anyhow::Result<ExitCode> {
-    let directory = directory(flags)?;
+    let settings = flags.load()?;
+    let _handover = super::Handover::of(&settings);
+    let directory = directory(&settings)?;
     // All are checked before the first is copied.
     let mut added = Vec::new();
     for file in files {

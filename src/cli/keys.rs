@@ -152,6 +152,7 @@ async fn create(
                 .await?
         }
         Keys::Directory(settings) => {
+            let _handover = super::Handover::of(&settings);
             let drawn = drawn();
             let id = drawn.kept.id;
             let store = KeyStore::open(&settings).await?;
@@ -249,6 +250,7 @@ async fn list(place: &Place) -> anyhow::Result<ExitCode> {
         // To look for keys is no reason to make a data directory.
         Keys::Directory(settings) if !KeyStore::exists(&settings) => json!({"data": []}),
         Keys::Directory(settings) => {
+            let _handover = super::Handover::of(&settings);
             let store = KeyStore::open(&settings).await?;
             let keys: Vec<Value> = store.list().iter().map(|key| store.describe(key)).collect();
             store.close().await;
@@ -279,6 +281,7 @@ async fn revoke(id: KeyId, place: &Place) -> anyhow::Result<ExitCode> {
             server.ask(Method::DELETE, &path, None).await?;
         }
         Keys::Directory(settings) => {
+            let _handover = super::Handover::of(&settings);
             ensure!(KeyStore::exists(&settings), "API key not found.");
             let store = KeyStore::open(&settings).await?;
             let revoked = store.revoke(id).await;

@@ -24,6 +24,7 @@ mod doctor;
 mod envelope;
 mod fonts;
 mod gallery;
+mod handover;
 mod heap;
 mod jobs;
 mod keys;
@@ -55,6 +56,7 @@ use std::time::Duration;
 
 use clap::{Args, FromArgMatches as _, Parser, Subcommand};
 
+use self::handover::Handover;
 use crate::settings::{Settings, SettingsError};
 
 /// How long calls may take that are still at work on threads of their own when a server has stopped.
@@ -361,7 +363,9 @@ fn worker(call: WorkerCall) -> ExitCode {
 }
 
 fn rotate_signing_key(flags: &ServerFlags, forget: bool, json: bool) -> anyhow::Result<ExitCode> {
-    let id = crate::app::rotate_signing_key(&flags.load()?, forget)?;
+    let settings = flags.load()?;
+    let _handover = Handover::of(&settings);
+    let id = crate::app::rotate_signing_key(&settings, forget)?;
     if json {
         outln!("{}", serde_json::json!({ "id": id }));
     } else {

@@ -49,6 +49,7 @@ pub(super) fn with_server<T>(
         .data_dir
         .unwrap_or_else(|| directory.path().to_owned());
     settings.storage = Storage::default();
+    let _handover = super::Handover::of(&settings);
     // It renders by itself, and takes no port that a server with the same settings has.
     settings.roles = Settings::default().roles;
     settings.cluster = Cluster::default();

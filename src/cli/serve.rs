@@ -11,6 +11,7 @@ use crate::app::App;
 pub(super) fn run(flags: &ServerFlags, accept_clock: bool) -> anyhow::Result<ExitCode> {
     heap::limit_arenas();
     let mut settings = flags.load()?;
+    let _handover = super::Handover::of(&settings);
     settings.accept_clock = accept_clock;
     let drain_timeout = settings.render.drain_timeout;
     super::start_logging(&settings.log)?;

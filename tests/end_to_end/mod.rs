@@ -64,6 +64,7 @@ mod render_nodes;
 mod repeats;
 mod responses;
 mod scenes;
+mod service;
 mod single_server;
 mod slow_sources;
 mod smart_copy;

@@ -44,8 +44,9 @@ pub(super) enum Command {
 }
 
 pub(super) fn run(Command::Pull { name, hub, flags }: &Command) -> anyhow::Result<ExitCode> {
-    let directory = flags
-        .load()?
+    let settings = flags.load()?;
+    let _handover = super::Handover::of(&settings);
+    let directory = settings
         .speech
         .directory()
         .context("no home directory to keep models in: set speech.directory")?;
