@@ -272,6 +272,7 @@ fn warn(report: &Report) {
 /// The server's settings; what it logs is logged from now on.
 fn logged(server: &ServerFlags) -> anyhow::Result<Settings> {
     let settings = server.load()?;
+    super::warn_of_default_data_dir(&settings);
     super::start_logging(&settings.log)?;
     Ok(settings)
 }

@@ -320,6 +320,7 @@ impl Place {
                 settings.data_dir.clone_from(data_dir);
             }
             if settings.runs(Role::Coordinator) && !KeyStore::is_served(&settings)? {
+                super::warn_of_default_data_dir(&settings);
                 return Ok(Keys::Directory(settings));
             }
         }

@@ -364,6 +364,7 @@ fn worker(call: WorkerCall) -> ExitCode {
 
 fn rotate_signing_key(flags: &ServerFlags, forget: bool, json: bool) -> anyhow::Result<ExitCode> {
     let settings = flags.load()?;
+    warn_of_default_data_dir(&settings);
     let _handover = Handover::of(&settings);
     let id = crate::app::rotate_signing_key(&settings, forget)?;
     if json {
@@ -372,6 +373,18 @@ fn rotate_signing_key(flags: &ServerFlags, forget: bool, json: bool) -> anyhow::
         outln!("key {id} signs URLs after the server restarts");
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Without `--config`, a command that is meant for the packaged service would act on `./data` unnoticed.
+fn warn_of_default_data_dir(settings: &Settings) {
+    const PACKAGED: &str = "/etc/framelane/framelane.toml";
+    if settings.data_dir == Settings::default().data_dir && std::path::Path::new(PACKAGED).is_file()
+    {
+        errln!(
+            "warning: using the data directory `{}`; for framelane.service, add `--config {PACKAGED}`",
+            settings.data_dir.display()
+        );
+    }
 }
 
 /// A closed pipe ends the output and not the command, whose exit code still counts.
