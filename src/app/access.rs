@@ -54,8 +54,10 @@ impl ClusterAccess {
         settings: &Settings,
         data_dir: &Path,
         addresses: Addresses,
+        on_bound: fn(),
     ) -> anyhow::Result<Self> {
         let internal = InternalListener::start(settings).await?;
+        on_bound();
         let api = addresses.first();
         let coordinator = coordinator::open(settings, data_dir, internal.as_ref(), api).await?;
         tokio::select! {

@@ -79,14 +79,15 @@ impl App {
     /// # Errors
     /// As [`App::start`].
     pub async fn start_with_worker(settings: Settings, program: PathBuf) -> anyhow::Result<Self> {
-        Box::pin(Self::start_for(Lifetime::Server, settings, program)).await
+        Box::pin(Self::start_for(Lifetime::Server, settings, program, || ())).await
     }
 
-    /// The same for a node of any lifetime.
+    /// The same for a node of any lifetime. `on_bound` is called once all listeners are bound, before any wait for the cluster.
     pub(crate) async fn start_for(
         lifetime: Lifetime,
         mut settings: Settings,
         program: PathBuf,
+        on_bound: fn(),
     ) -> anyhow::Result<Self> {
         let data_dir = open_data_dir(&settings)?;
         crate::roles::edge::raise_file_limit();
@@ -107,9 +108,10 @@ impl App {
 
         let (access, workers) = if settings.runs(Role::Coordinator) {
             let check = Workers::check_if_needed(&program, &settings, &data_dir, lifetime);
-            let joined = ClusterAccess::of_coordinator(&settings, &data_dir, addresses);
+            let joined = ClusterAccess::of_coordinator(&settings, &data_dir, addresses, on_bound);
             tokio::try_join!(raft_runtime::isolate(Box::pin(joined)), check)?
         } else {
+            on_bound();
             let access = ClusterAccess::elsewhere(&mut settings, &data_dir).await?;
             let workers =
                 Workers::check_if_needed(&program, &settings, &data_dir, lifetime).await?;

@@ -85,6 +85,7 @@ pub(super) fn with_server<T>(
             private.lifetime,
             settings,
             program::OWN.into(),
+            || (),
         ));
         let mut app = tokio::select! {
             _ = terminate.recv() => anyhow::bail!("terminated"),

@@ -7,10 +7,22 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use super::{LAST_CALLS, ServerFlags, heap};
 use crate::app::App;
+use crate::roles::render::Lifetime;
+use crate::settings::SettingsError;
+use crate::worker::program;
+
+/// `EX_CONFIG`, after which the systemd unit does not restart.
+const INVALID_SETTINGS: u8 = 78;
 
 pub(super) fn run(flags: &ServerFlags, accept_clock: bool) -> anyhow::Result<ExitCode> {
     heap::limit_arenas();
-    let mut settings = flags.load()?;
+    let mut settings = match flags.load() {
+        Err(error) if std::env::var_os("NOTIFY_SOCKET").is_some() && is_permanent(&error) => {
+            errln!("framelane: {error:#}");
+            return Ok(ExitCode::from(INVALID_SETTINGS));
+        }
+        loaded => loaded?,
+    };
     let _handover = super::Handover::of(&settings);
     settings.accept_clock = accept_clock;
     let drain_timeout = settings.render.drain_timeout;
@@ -26,7 +38,13 @@ pub(super) fn run(flags: &ServerFlags, accept_clock: bool) -> anyhow::Result<Exi
         let mut interrupt =
             signal(SignalKind::interrupt()).context("failed to install the signal handler")?;
         // A task of its own, so that a signal is seen at once whatever the start waits for.
-        let mut start = tokio::spawn(App::start(settings));
+        let starting = App::start_for(
+            Lifetime::Server,
+            settings,
+            program::OWN.into(),
+            notify_systemd,
+        );
+        let mut start = tokio::spawn(Box::pin(starting));
         let mut app = tokio::select! {
             started = &mut start => started.context("startup was interrupted")??,
             () = either(&mut terminate, &mut interrupt) => {
@@ -50,6 +68,20 @@ pub(super) fn run(flags: &ServerFlags, accept_clock: bool) -> anyhow::Result<Exi
     // A call to a file system that hangs must not hold the process.
     runtime.shutdown_timeout(LAST_CALLS);
     outcome
+}
+
+/// A settings file that cannot be opened may be on a mount that is late.
+fn is_permanent(error: &anyhow::Error) -> bool {
+    match error.downcast_ref() {
+        Some(SettingsError::Read(_, cause)) => cause.kind() == std::io::ErrorKind::InvalidData,
+        _ => true,
+    }
+}
+
+fn notify_systemd() {
+    if let Err(error) = sd_notify::notify(&[sd_notify::NotifyState::Ready]) {
+        tracing::warn!(%error, "failed to notify systemd");
+    }
 }
 
 /// Waits for one of two signals.
