@@ -119,7 +119,16 @@ impl fmt::Display for ApiError {
         {
             return out.write_str(&describe(detail));
         }
-        out.write_str(&describe(error))?;
+        // The details repeat the violation that follows the count.
+        let mut heading = error.clone();
+        if let Some((count, _)) = error["message"]
+            .as_str()
+            .and_then(|message| message.split_once(". "))
+            && count.starts_with("The request has ")
+        {
+            heading["message"] = format!("{count}.").into();
+        }
+        out.write_str(&describe(&heading))?;
         let mut details = error["details"].as_array().into_iter().flatten();
         details.try_for_each(|detail| write!(out, "\n  {}", describe(detail)))
     }

@@ -273,9 +273,15 @@ impl ApiError {
 
     /// A body that breaks the contract.
     pub(crate) fn validation(violations: Vec<Violation>) -> Self {
-        let message = match violations.len() {
+        let count = match violations.len() {
             1 => "The request has 1 violation.".to_owned(),
             count => format!("The request has {count} violations."),
+        };
+        // Some clients, such as n8n, show no details.
+        let message = match violations.first() {
+            Some(first) if first.path.is_empty() => format!("{count} {}", first.message),
+            Some(first) => format!("{count} {}: {}", first.path, first.message),
+            None => count,
         };
         Self {
             details: violations.into_iter().map(Detail::from).collect(),

@@ -281,7 +281,11 @@ async fn invalid_fields_are_reported_as_for_a_render() {
             .post("/v1/batches", &json!({field: 3, "rows": [{}]}))
             .await
             .json();
-        assert_eq!(response["error"]["message"], "The request has 1 violation.");
+        let cause = response["error"]["details"][0]["message"].as_str().unwrap();
+        assert_eq!(
+            response["error"]["message"],
+            format!("The request has 1 violation. {field}: {cause}")
+        );
     }
 }
 

@@ -13,10 +13,12 @@ export function Badge({ state }: { state: string }): JSX.Element {
 
 export function Alert({ error }: { error?: ApiError | Problem | null }): JSX.Element | null {
   if (!error) return null;
+  // The details repeat the violation that follows the count.
+  const heading = /^The request has \d+ violations?\./.exec(error.message)?.[0] ?? error.message;
   return (
     <div class="notice bad" role="alert">
       {!(error instanceof Error) && <code>{error.code} </code>}
-      {error.message}
+      {heading}
       <Problems problems={error.details?.filter((detail) => detail.message !== error.message) ?? []} />
     </div>
   );
