@@ -85,7 +85,7 @@ async fn what_is_not_as_declared_is_refused_and_nothing_of_it_kept() {
         assert_eq!(status(&world, &upload), AssetStatus::Pending);
         assert_eq!(world.store.keys().len(), kept, "nothing stays");
     }
-    let answer = put(&world, link(&upload), "video/mp4", b"12345").await;
+    let answer = put(&world, link(&upload), "application/octet-stream", b"12345").await;
     assert!(answer.status.is_success());
 }
 

@@ -32,7 +32,7 @@ const NO_PLACE: &str =
 /// Send an upload's file.
 ///
 /// Use the upload's `upload_url`, which requires no API key. A body that does not match the
-/// declared `Content-Type` and size is discarded.
+/// declared `Content-Type` and size is discarded. `application/octet-stream` matches any type.
 #[utoipa::path(
     put,
     path = "/v1/uploads/{id}/content",
@@ -73,7 +73,13 @@ pub(crate) async fn content(
         .and_then(|value| value.to_str().ok())
         .unwrap_or_default();
     let content_type = ContentType::parse(declared).unwrap_or(ContentType::Unknown);
-    if content_type != ContentType::Unknown && ContentType::parse(given) != Some(content_type) {
+    // Many clients send any file as this type. It is probed in any case.
+    let essence = given.split(';').next().unwrap_or_default().trim();
+    let is_generic = essence.eq_ignore_ascii_case("application/octet-stream");
+    if !is_generic
+        && content_type != ContentType::Unknown
+        && ContentType::parse(given) != Some(content_type)
+    {
         return Err(ApiError::new(
             Code::UnsupportedMediaType,
             format!(
