@@ -7,7 +7,7 @@ use image::imageops::FilterType;
 use rmcp::model::ContentBlock;
 use serde_json::{Value, json};
 
-use crate::tools::{STATE, pick, post_when_ready};
+use crate::tools::{STATE, pick, post_when_ready, take};
 use crate::{Backend, text};
 
 const MAX_SIDE: u32 = 1568;
@@ -23,7 +23,8 @@ pub(crate) async fn project(
     path: &str,
     mut arguments: Value,
 ) -> anyhow::Result<Vec<ContentBlock>> {
-    let mut body = crate::tools::take(&mut arguments, "options");
+    let wants_image = take(&mut arguments, "image") != false;
+    let mut body = take(&mut arguments, "options");
     let is_unset = |name: &&str| body[*name].is_null() || body[*name] == false;
     let is_render = !body["window"].is_null() && IMAGE_OPTIONS.iter().all(is_unset);
     if !is_render && body["at"].is_null() && body["contact_sheet"].is_null() {
@@ -49,14 +50,18 @@ pub(crate) async fn project(
     }
     let result =
         json!({"duration": preview["layout"]["duration"], "warnings": preview["warnings"]});
+    if !wants_image {
+        return Ok(text(result));
+    }
     Ok([text(result), vec![image(preview).await?]].concat())
 }
 
 pub(crate) async fn asset(
     api: &impl Backend,
-    arguments: &Value,
+    mut arguments: Value,
 ) -> anyhow::Result<Vec<ContentBlock>> {
-    let probe = post_when_ready(api, "/v1/probe?wait=25", arguments).await?;
+    let wants_image = take(&mut arguments, "image") != false;
+    let probe = post_when_ready(api, "/v1/probe?wait=25", &arguments).await?;
     anyhow::ensure!(
         probe["error"].is_null(),
         crate::ApiError(json!({"error": probe["error"]}))
@@ -75,7 +80,9 @@ pub(crate) async fn asset(
         "width": video["width"], "height": video["height"], "frame_rate": video["frame_rate"],
         "has_audio": tracks().any(|track| track["used"] == true && track["audio"].is_object()),
     }));
-    if let Some((width, height)) = video["width"].as_u64().zip(video["height"].as_u64()) {
+    if wants_image
+        && let Some((width, height)) = video["width"].as_u64().zip(video["height"].as_u64())
+    {
         let is_still = video["frames"].as_u64() <= Some(1);
         let longer = width.max(height).max(1);
         let side = |side: u64| {

@@ -81,7 +81,7 @@ pub(crate) async fn run<B: Backend>(
                 ],
             )
         }
-        "get_asset_preview" => return previews::asset(api, &arguments).await,
+        "get_asset_preview" => return previews::asset(api, arguments).await,
         "transcribe" => return transcribe(api, arguments).await,
         "list_templates" => {
             let page = get(

@@ -90,6 +90,13 @@ async fn stdio_shows_a_transparent_gif_at_home_and_cleans_up_on_sigterm() -> Res
         ),
         (3, [17, 12])
     );
+    let arguments = json!({"source_url": "~/a.gif", "image": "false"});
+    let brief = call(
+        "tools/call",
+        json!({"name": "get_asset_preview", "arguments": arguments}),
+    )
+    .await?;
+    assert_eq!(brief["content"], json!([result["content"][0]]));
 
     assert_ne!(temporary.path().read_dir()?.count(), 0);
     Command::new("sh")
