@@ -37,10 +37,10 @@ async fn qualify(turn: &Turn, options: &NodeOptions) -> Result<Value> {
     Ok(report)
 }
 
-/// The recommended settings, as a server reads them.
-fn settings(turn: &Turn, report: &Value) -> Result<Settings> {
+/// Settings of a report, as a server reads them.
+fn settings(turn: &Turn, toml: &Value) -> Result<Settings> {
     let file = turn.bench.file("framelane.toml");
-    fs::write(&file, report["settings"].as_str().context("no settings")?)?;
+    fs::write(&file, toml.as_str().context("no settings")?)?;
     let settings = Settings::load(Some(&file), std::iter::empty())?;
     settings.validate()?;
     Ok(settings)
@@ -69,10 +69,18 @@ async fn a_working_card_is_qualified() -> Result<()> {
         !report["notes"].to_string().contains("differs slightly"),
         "{report:#}"
     );
-    let render = settings(&turn, &report)?.render;
+    let is_slower = list(&report["renders"]).iter().any(|render| {
+        render["hardware"]["seconds"].as_f64() > render["software"]["seconds"].as_f64()
+    });
+    let recommended = settings(&turn, &report["settings"])?.render;
+    assert_eq!(
+        recommended.backend.name(),
+        if is_slower { "cpu" } else { "gpu" }
+    );
+    let render = settings(&turn, &report["hardware_settings"])?.render;
     assert_eq!(
         [render.adapter, render.encoder, render.decoder],
-        ["0000:01:00.0", "nvenc", "nvdec"]
+        ["Fake GPU", "nvenc", "nvdec"]
     );
     assert_eq!(list(&report["renders"]).len(), 2);
     for render in list(&report["renders"]) {
@@ -100,7 +108,7 @@ async fn a_blank_card_and_a_stack_overflow_are_named_with_their_cause() -> Resul
     assert_names(&report, &["02:00.0", SANDBOX]);
     assert_names(&report, &["nvenc", "2 MiB of stack", SANDBOX]);
     assert_eq!(report["verdict"], "failed");
-    let render = settings(&turn, &report)?.render;
+    let render = settings(&turn, &report["settings"])?.render;
     assert_eq!(
         [render.backend.name(), &render.encoder, &render.decoder],
         ["cpu", "auto", "auto"]
@@ -156,5 +164,16 @@ async fn the_report_is_written_without_gstreamer_and_with_invalid_settings() -> 
     let report = qualify(&turn, &options).await?;
     assert_eq!(report["verdict"], "incomplete");
     assert_names(&report, &["software rendering fails"]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_card_without_its_codec_libraries_says_what_to_install() -> Result<()> {
+    let turn = shared_turn().await?;
+    let (options, [card]) = with_cards(&turn)?;
+    fs::write(card.join("nvidia"), "")?;
+    let report = qualify(&turn, &options.variable("CUDA_VISIBLE_DEVICES", "-1")).await?;
+    assert_eq!(report["verdict"], "limited");
+    assert_names(&report, &["libnvidia-encode", "libnvcuvid", "`video`"]);
     Ok(())
 }

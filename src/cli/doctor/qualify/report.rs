@@ -29,7 +29,7 @@ impl Verdict {
     const fn sentence(self) -> &'static str {
         match self {
             Self::Qualified => "qualified. All hardware that was found works.",
-            Self::Limited => "limited. These settings use the hardware that works.",
+            Self::Limited => "limited. Some of the hardware works.",
             Self::Failed => "failed. These settings render in software.",
             Self::NoHardware => "no hardware. No GPU or hardware codec was found.",
             Self::Incomplete => "incomplete. The tests did not finish.",
@@ -69,6 +69,13 @@ pub(super) struct Render {
     pub(super) differences: Vec<Difference>,
 }
 
+impl Render {
+    pub(super) fn is_faster_in_software(&self) -> bool {
+        let both = self.software.as_ref().zip(self.hardware.as_ref());
+        both.is_some_and(|(software, hardware)| software.seconds < hardware.seconds)
+    }
+}
+
 #[derive(Debug, Serialize)]
 pub(super) struct Report {
     #[serde(skip)]
@@ -77,6 +84,8 @@ pub(super) struct Report {
     pub(super) verdict: Verdict,
     /// TOML.
     pub(super) settings: Option<String>,
+    /// Those of the hardware that works, even if it is slower.
+    pub(super) hardware_settings: Option<String>,
     problems: Vec<Problem>,
     notes: Vec<String>,
     /// The step in progress, which is the culprit if the machine froze.
@@ -99,6 +108,7 @@ impl Report {
             version: VERSION,
             verdict: Verdict::Incomplete,
             settings: None,
+            hardware_settings: None,
             problems: Vec::new(),
             notes: Vec::new(),
             step: None,

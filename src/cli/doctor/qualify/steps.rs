@@ -16,11 +16,9 @@ use crate::worker::qualify::{Footage, Measurement, Scope, Trials};
 use crate::worker::{WorkerSettings, sandbox};
 
 const AUTO: &str = "auto";
+const NVIDIA: [(Role, &str); 2] = [(Role::Encoder, "nvenc"), (Role::Decoder, "nvdec")];
 /// The encoder and the decoder of each driver, in order of preference.
-const DRIVERS: [[(Role, &str); 2]; 2] = [
-    [(Role::Encoder, "nvenc"), (Role::Decoder, "nvdec")],
-    [(Role::Encoder, "va"), (Role::Decoder, "va")],
-];
+const DRIVERS: [[(Role, &str); 2]; 2] = [NVIDIA, [(Role::Encoder, "va"), (Role::Decoder, "va")]];
 
 #[derive(Debug, Clone, Copy)]
 enum Role {
@@ -90,6 +88,7 @@ impl<'a> Qualification<'a> {
         for driver in DRIVERS {
             self.driver(driver)?;
         }
+        self.check_nvidia_libraries();
         let mut hardware: Option<Node> = None;
         if self.recommended != self.software {
             hardware = self.renders(&software)?;
@@ -100,9 +99,18 @@ impl<'a> Qualification<'a> {
             (None, true) => Verdict::Failed,
             (None, false) => Verdict::NoHardware,
         };
-        self.report.settings = Some(match hardware {
-            Some(node) => as_toml(&self.recommended, node.slots),
-            None => as_toml(&self.software, software.slots),
+        self.report.hardware_settings = hardware.map(|node| as_toml(&self.recommended, node.slots));
+        self.report.settings = Some(match self.report.hardware_settings.clone() {
+            Some(settings)
+                if !self
+                    .report
+                    .renders
+                    .iter()
+                    .any(Render::is_faster_in_software) =>
+            {
+                settings
+            }
+            _ => as_toml(&self.software, software.slots),
         });
         self.report.step = None;
         Ok(())
@@ -184,13 +192,38 @@ impl<'a> Qualification<'a> {
         if !passed.is_empty() {
             self.recommended.render.backend = Backend::Gpu;
             // With `auto`, a node that loses its driver would start on lavapipe.
-            self.recommended.render.adapter = passed
-                .iter()
-                .map(|card| card.id())
-                .collect::<Vec<String>>()
-                .join(",");
+            self.recommended.render.adapter = self.selector(&facts.adapters, &passed);
         }
         Ok(())
+    }
+
+    /// The `render.adapter` for `passed`. A model's name also holds on a replica that has the card in another slot.
+    fn selector(&mut self, all: &[Adapter], passed: &[&Adapter]) -> String {
+        if let Some(card) = passed.first()
+            && Adapter::select(all, &card.name).is_ok_and(|selected| selected == passed)
+        {
+            return card.name.clone();
+        }
+        self.report.note(
+            "The cards that passed are selected by address, which may differ on another machine.",
+        );
+        Vec::from_iter(passed.iter().map(|card| card.id())).join(",")
+    }
+
+    fn check_nvidia_libraries(&mut self) {
+        let is_nvidia =
+            |card: &Adapter| card.name.contains("NVIDIA") || card.driver.contains("NVIDIA");
+        let is_absent = |(role, name): &(Role, &str)| {
+            let codec = self.report.codecs.get(&role.subject(name));
+            codec.is_some_and(|codec| codec.status == CodecStatus::Absent)
+        };
+        if self.report.cards.iter().any(is_nvidia) && NVIDIA.iter().all(is_absent) {
+            self.report.problem(
+                "nvenc and nvdec",
+                "the card's codecs do not load, so the CPU encodes and decodes. Install the driver's libnvidia-encode and \
+                 libnvcuvid; in a container, add `video` and `compute` to NVIDIA_DRIVER_CAPABILITIES.",
+            );
+        }
     }
 
     /// Whether `card` draws every case without a gross error.
@@ -367,9 +400,9 @@ impl<'a> Qualification<'a> {
         let Some(software) = &render.software else {
             return true;
         };
-        if hardware.seconds > software.seconds {
+        if render.is_faster_in_software() {
             self.report
-                .note(&format!("The {subject} is faster in software."));
+                .note(&format!("The {subject} is faster in software, so the settings use no hardware. The report also has `hardware_settings`."));
         }
         let fault = match self.trials.compare(worker, [hardware, software]) {
             Ok(differences) => {
