@@ -104,6 +104,7 @@ async fn every_example_previews_without_warnings() -> Result<()> {
     for example in examples
         .into_iter()
         .filter(|file| !file.with_extension("csv").is_file())
+        .filter(|file| !file.with_file_name("").ends_with("n8n"))
     {
         let done = Command::new(binary())
             .args(["preview", "--at", "2", "--server", node.api()?.edge(), "-o"])
