@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: image-test speech deb clients docs pictures golden-diff help setup setup-test demo cluster quick test test-long long-tests test-time-bounds test-arm64 test-rust test-browser test-schema lint check notices semver fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
+.PHONY: stack-test image-test speech deb clients docs pictures golden-diff help setup setup-test demo cluster quick test test-long long-tests test-time-bounds test-arm64 test-rust test-browser test-schema lint check notices semver fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
 
 # Every release build selects the whole workspace, so that all resolve the same features and share their artifacts.
 # The build cache's wrapper is for test builds: it turns debug assertions on and MIR optimisations off.
@@ -46,6 +46,11 @@ deb: ## build a Debian package in target/debian
 	@.ci/setup deb
 	$(RELEASE) --bin framelane-speech
 	@.ci/deb
+
+stack-test: deb ## as root, test the package under systemd, with nginx, Caddy, Prometheus and n8n (FORMER=earlier .deb, ONLY=test_n8n)
+	@.ci/setup stack
+	$(RELEASE) --bin s3
+	@tests/stack/run "$$(ls -t "$(TARGET)"/debian/*.deb | head -1)" "$(BIN)/s3" $(ONLY)
 
 image-test: ## build and test the container image and the Compose file (ENGINE=docker; BOOTSTRAP=1: without a registry)
 	@.ci/setup image
