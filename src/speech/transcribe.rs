@@ -194,6 +194,8 @@ fn transcribe(
     samples: &[f32],
 ) -> anyhow::Result<Value> {
     whisper_rs::install_logging_hooks();
+    // With fewer positions than it was trained on, `tiny` makes more errors.
+    let is_tiny = matches!(model_preset, DtwModelPreset::Tiny | DtwModelPreset::TinyEn);
     // Flash attention would turn dynamic time warping off.
     let mut options = WhisperContextParameters {
         flash_attn: false,
@@ -217,7 +219,7 @@ fn transcribe(
     };
     // Dynamic time warping aborts on audio beyond the encoder's positions. Zero means all of them.
     let fits = samples.len() < usize::from(POSITIONS) * POSITION_SAMPLES;
-    let mut parameters = parameters(language, if fits { POSITIONS } else { 0 });
+    let mut parameters = parameters(language, if fits && !is_tiny { POSITIONS } else { 0 });
     skip_short_remainder(&mut parameters, samples.len());
     let terms = request.prompt.replace('\0', " ");
     let (prompt, omitted) = fit_prompt(&context, &terms)?;
